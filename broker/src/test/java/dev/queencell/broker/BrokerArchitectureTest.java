@@ -225,6 +225,18 @@ class BrokerArchitectureTest {
     assertEquals("", String.join("\n", against));
   }
 
+  /** State changes by methods that are named for their events, and keep related fields in step. */
+  @Test
+  void noClassOfTheWriterOpensAMutableFieldToOtherPackages() {
+    var open =
+        writerTypes()
+            .flatMap(type -> type.getFields().stream())
+            .filter(field -> !field.getModifiers().contains(JavaModifier.FINAL))
+            .filter(field -> field.getModifiers().contains(JavaModifier.PUBLIC))
+            .map(JavaField::getFullName);
+    assertEquals(List.of(), open.toList());
+  }
+
   /** A class gets the parts that it uses. One that hands its parts on would be a bag of fields. */
   @Test
   void noClassInASubpackageReachesAPartOfTheWriterThroughAnother() {

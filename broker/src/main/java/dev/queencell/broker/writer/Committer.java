@@ -98,7 +98,7 @@ public final class Committer {
     var rows = parts.commit.rows();
     if (!rows.isEmpty()) {
       parts.clock.addRow(rows);
-      parts.stage.send(new Closed(rows, carried, parts.commit.messagesAppended), overlaps);
+      parts.stage.send(new Closed(rows, carried, parts.commit.messagesAppended()), overlaps);
       if (!parts.stage.isOverlapping()) {
         parts.stage.await();
       }

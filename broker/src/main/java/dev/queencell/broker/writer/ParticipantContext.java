@@ -121,12 +121,12 @@ public final class ParticipantContext {
   /** Whether a queue exists and has {@code encryptionEnabled}. */
   public boolean isEncrypted(String queueName) {
     var queue = queue(queueName);
-    return queue != null && queue.options.encryptionEnabled();
+    return queue != null && queue.options().encryptionEnabled();
   }
 
   /** Why no stream can read a queue that exists; null when one can. */
   public String cycleRefusal(String queueName) {
-    return DeliveryOptions.cycleRefusal(queue(queueName).options);
+    return DeliveryOptions.cycleRefusal(queue(queueName).options());
   }
 
   /** Whether the offsets of an acknowledgement's lease are known; if not, they are read first. */
@@ -164,7 +164,7 @@ public final class ParticipantContext {
   /** Whether pushes to a queue are paused; messages that were accepted earlier still enter. */
   public boolean isPaused(String queueName) {
     var queue = queue(queueName);
-    return queue != null && queue.options.paused().pushes();
+    return queue != null && queue.options().paused().pushes();
   }
 
   public boolean hasQueue(String queueName) {
@@ -221,7 +221,7 @@ public final class ParticipantContext {
     if (partition == null || partition.createdAtMicros > appendedAtMicros) {
       return null;
     }
-    boolean isStored = offset >= partition.firstOffset;
+    boolean isStored = offset >= partition.firstOffset();
     boolean isCompleted = false;
     var awaited = new ArrayList<Group>();
     for (var group : partition.readers()) {
@@ -259,7 +259,7 @@ public final class ParticipantContext {
   /** Appends a message, also a duplicate; returns its offset. */
   public long append(PushItem item) {
     var partition = parts.directory.partition(tenant, item, null);
-    long offset = partition.nextOffset;
+    long offset = partition.nextOffset();
     boolean newKey = item.transactionId() != null && originalOffset(item) < 0;
     parts.appends.append(partition, item.id(), item, null, newKey ? Appends.key(item) : null);
     parts.appends.count(partition.queue, 1);
@@ -270,7 +270,7 @@ public final class ParticipantContext {
   public void deadLetter(PushItem item, String cause, int failures) {
     var partition = parts.directory.partition(tenant, item, null);
 
-    var payload = parts.encryption.moved(item.payload(), partition.queue.options);
+    var payload = parts.encryption.moved(item.payload(), partition.queue.options());
     parts.directory.file(
         partition,
         new DeadLetterRow(
@@ -287,7 +287,7 @@ public final class ParticipantContext {
             parts.commit.nowMicros(),
             null,
             item.producer() == null ? null : item.producer().toBytes(),
-            parts.encryption.movedHeaders(item.headers(), partition.queue.options)));
+            parts.encryption.movedHeaders(item.headers(), partition.queue.options())));
   }
 
   /** A queue of the tenant, or null. */

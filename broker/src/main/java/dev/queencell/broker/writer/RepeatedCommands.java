@@ -22,7 +22,7 @@ final class RepeatedCommands {
 
   /** Takes the commands of a refused commit, and those that were to follow it. */
   synchronized void refused(List<Command> inCommit, List<Command> behind) {
-    if (inCommit.size() == 1 && inCommit.getFirst().strikes > 0) {
+    if (inCommit.size() == 1 && inCommit.getFirst().strikes() > 0) {
       // The command has been refused twice, and this time it was alone in its commit.
       inCommit.getFirst().fail();
     } else {

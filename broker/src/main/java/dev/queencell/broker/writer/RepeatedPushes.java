@@ -177,11 +177,11 @@ public final class RepeatedPushes implements PushCommand.Attempts {
       if (partition != null) {
         var queue = partition.queue;
         boolean isWhole =
-            partition.firstOffset == 0
-                || (keepsLongEnough(queue.retention.allSeconds())
-                    && keepsLongEnough(queue.options.completedRetentionSeconds()));
+            partition.firstOffset() == 0
+                || (keepsLongEnough(queue.retention().allSeconds())
+                    && keepsLongEnough(queue.options().completedRetentionSeconds()));
 
-        tails.put(target, new Tail(partition.source(), partition.nextOffset, now, isWhole));
+        tails.put(target, new Tail(partition.source(), partition.nextOffset(), now, isWhole));
       }
     }
     return tails;

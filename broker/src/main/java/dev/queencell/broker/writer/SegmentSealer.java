@@ -24,7 +24,7 @@ final class SegmentSealer implements AutoCloseable {
 
   void seal() {
     for (var partition : parts.commit.created) {
-      if (partition.open == null) {
+      if (partition.open() == null) {
         // A pop has created it, or its messages were refused, so no segment will schedule its
         // cleanup.
         parts.retention.leave(partition);
@@ -36,7 +36,7 @@ final class SegmentSealer implements AutoCloseable {
       return;
     }
     var segments = new Segment[opened.size()];
-    Arrays.setAll(segments, i -> opened.get(i).open.seal(parts.commit.nowMicros()));
+    Arrays.setAll(segments, i -> opened.get(i).open().seal(parts.commit.nowMicros()));
     var packed = packer.pack(segments);
     for (int i = 0; i < segments.length; i++) {
       addSealed(opened.get(i), segments[i], packed[i]);
@@ -54,14 +54,14 @@ final class SegmentSealer implements AutoCloseable {
             segment.base(),
             segment.count(),
             packed.codec(),
-            parts.slots.slot(partition.queue.segmentRing),
+            parts.slots.slot(partition.queue.segmentRing()),
             createdAt,
             packed.bytes());
     rows.segment(row);
     parts.commit.countRow(partition.queue.key.tenant(), packed.bytes().length);
     var keys = open.keyBytes();
     if (keys != null) {
-      short slot = parts.slots.slot(partition.queue.hashRing);
+      short slot = parts.slots.slot(partition.queue.hashRing());
       rows.hashes.add(new HashRow(partition.id, segment.base(), slot, createdAt, keys));
       parts.commit.countRow(partition.queue.key.tenant(), keys.length);
     }

@@ -163,9 +163,9 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
     for (var each = batches.keySet().iterator(); step == Step.READY && each.hasNext(); ) {
       var batch = each.next();
       step = prepareAcks(parts.acks, batch);
-      if (step == Step.READY && batch.acks.deadLetterBytes() > 0) {
+      if (step == Step.READY && batch.acks().deadLetterBytes() > 0) {
         step = holdDeadLetter(parts.responses, batch, letterBytes);
-        letterBytes += batch.acks.deadLetterBytes();
+        letterBytes += batch.acks().deadLetterBytes();
       }
     }
     if (step == Step.REFUSED) {
@@ -269,12 +269,12 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
       if (queue == null) {
         continue;
       }
-      if (queue.options.paused().pushes()) {
+      if (queue.options().paused().pushes()) {
         refusal = Outcome.refused(Reason.QUEUE_PAUSED, PushOutcome.QUEUE_PAUSED.text());
         return Step.REFUSED;
       }
       var problem = appends.refusal(queue);
-      problem = problem == null ? queue.retention.delayRefusal(item.delaySeconds()) : problem;
+      problem = problem == null ? queue.retention().delayRefusal(item.delaySeconds()) : problem;
       if (problem != null) {
         refusal = Outcome.refused(Reason.DB_ERROR, problem);
         return Step.REFUSED;
@@ -301,11 +301,11 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
   private Step prepareAcks(Acknowledgements acks, AckBatch batch) {
     var step = acks.prepare(batch, this);
     if (step == Step.REFUSED) {
-      var code = batch.refusal.equals(AckOutcome.LEASE_INVALID) ? code(Verdict.NOT_HELD) : null;
-      refusal = rejected(batches.get(batch).getFirst(), batch.refusal, code);
+      var code = batch.refusal().equals(AckOutcome.LEASE_INVALID) ? code(Verdict.NOT_HELD) : null;
+      refusal = rejected(batches.get(batch).getFirst(), batch.refusal(), code);
     }
     for (int i = 0; i < batch.items.size() && step == Step.READY; i++) {
-      var verdict = batch.acks.verdict(i);
+      var verdict = batch.acks().verdict(i);
       if (verdict != Verdict.DONE) {
         return refuse(acks, batches.get(batch).get(i), why(verdict, batch.items.get(i)), verdict);
       }
@@ -320,7 +320,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
       var share = letters;
       var _ = future.whenComplete((outcome, failure) -> share.close());
     }
-    letters.resize(Math.max(letters.bytes(), bytesBefore + batch.acks.deadLetterBytes()));
+    letters.resize(Math.max(letters.bytes(), bytesBefore + batch.acks().deadLetterBytes()));
     if (bytesBefore < letterBytesMax) {
       return Step.READY;
     }
@@ -344,7 +344,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
       hasNew =
           step == Step.READY
               && IntStream.range(0, batch.items.size())
-                  .anyMatch(i -> batch.acks.verdict(i) == Verdict.DONE);
+                  .anyMatch(i -> batch.acks().verdict(i) == Verdict.DONE);
     }
     refusal = rejected(index, error, hasNew ? null : code(verdict));
     return Step.REFUSED;
@@ -399,7 +399,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
       } else if (operations.get(i) instanceof Push(var sent, var traceId, var wasEncrypted)) {
         var item = wasEncrypted ? appends.keptEncrypted(tenant, sent) : sent;
         var partition = directory.partition(tenant, item, null);
-        long offset = partition.nextOffset;
+        long offset = partition.nextOffset();
         var id = appends.append(partition, null, item, traceId, keys[i]);
         results[i] = new Result(true, id, false, null, false, offset);
         touched.add(partition.queue);
@@ -410,8 +410,8 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
 
   private void applyAcks(Acknowledgements acks, Result[] results, Set<Queue> touched) {
     for (var batch : batches.keySet()) {
-      var outcomes = batch.acks.apply();
-      touched.add(batch.cursor.partition.queue);
+      var outcomes = batch.acks().apply();
+      touched.add(batch.cursor().partition.queue);
       acks.count(tenant, batch, outcomes);
       for (int i = 0; i < outcomes.length; i++) {
         var acked = outcomes[i];
@@ -430,7 +430,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
   public void namePartitions(PartitionNames names) {
     pushes().forEach(names::addOf);
     CapCheck.name(caps, destinations, names);
-    batches.keySet().forEach(batch -> names.add(batch.partitionId));
+    batches.keySet().forEach(batch -> names.add(batch.partitionId()));
     participants.forEach(participant -> participant.partitions(names::add, names::add));
   }
 }

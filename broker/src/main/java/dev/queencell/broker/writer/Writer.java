@@ -165,7 +165,7 @@ final class Writer {
     parts.pager.run();
     parts.dueTargets.run(parts.commit.nowMicros());
     // A retried command must be alone in its commit, in case that is refused again.
-    parts.committer.flush(now, gathered.size() != 1 || gathered.getFirst().strikes == 0);
+    parts.committer.flush(now, gathered.size() != 1 || gathered.getFirst().strikes() == 0);
     gathered.clear();
   }
 

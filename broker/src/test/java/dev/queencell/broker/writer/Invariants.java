@@ -149,7 +149,7 @@ final class Invariants {
   private static void checkWindows(Queue queue) {
     for (var group : queue.groups.values()) {
       require(
-          group.lap.windowSize() <= group.ready.size() + group.starvedCursors,
+          group.lap.windowSize() <= group.ready.size() + group.starvedCursors(),
           "a lap's window holds only cursors that are in line",
           group.name);
     }
@@ -167,37 +167,37 @@ final class Invariants {
   /** Checks a writer that has no work, no read under way and no alarm that is due. */
   static void checkAtRest(WriterParts writer) {
     for (var pop : writer.parkedPops()) {
-      if (pop.group == null || pop.isOver() || writer.parked.awaitsCapacity(pop)) {
+      if (pop.group() == null || pop.isOver() || writer.parked.awaitsCapacity(pop)) {
         continue;
       }
       if (pop.request.terms().isForTarget()
-          && TargetGroup.places(pop.group.queue, writer.clock.now()) == 0) {
+          && TargetGroup.places(pop.group().queue, writer.clock.now()) == 0) {
         continue;
       }
-      if (pop.group.starvedCursors > 0 && pop.group.lap.isOn()) {
+      if (pop.group().starvedCursors() > 0 && pop.group().lap.isOn()) {
         // A lap goes no further while its window waits for the limit of open messages.
         continue;
       }
       var pinned = pop.request.partition();
       require(
           pinned != null
-              || pop.group.readyCount() > 0
-              || pop.group.queue.options.paused().pops()
-              || PagedQueue.of(pop.group.queue).isReading()
-              || pop.group.isSeeding()
-              || pop.group.queue.pagedOut.isCounting()
-              || isReplayLimited(pop.group, writer.clock.now())
-              || pop.group.queue.pagedOut.totals().backlogOf(pop.group).messages() == 0,
+              || pop.group().readyCount() > 0
+              || pop.group().queue.options().paused().pops()
+              || PagedQueue.of(pop.group().queue).isReading()
+              || pop.group().isSeeding()
+              || pop.group().queue.pagedOut().isCounting()
+              || isReplayLimited(pop.group(), writer.clock.now())
+              || pop.group().queue.pagedOut().totals().backlogOf(pop.group()).messages() == 0,
           "no pop waits beside a paged-out backlog",
-          pop.group.name);
-      for (var partition : pop.group.queue.partitions.values()) {
-        var cursor = partition.cursor(pop.group);
+          pop.group().name);
+      for (var partition : pop.group().queue.partitions.values()) {
+        var cursor = partition.cursor(pop.group());
         boolean wanted =
             pinned == null
-                ? partition.queue.options.minPopWaitTime() == 0
+                ? partition.queue.options().minPopWaitTime() == 0
                 : pinned.equals(partition.name);
         require(
-            !wanted || !(cursor == null ? isOffered(pop.group, partition) : isReady(cursor)),
+            !wanted || !(cursor == null ? isOffered(pop.group(), partition) : isReady(cursor)),
             "no pop waits beside a ready partition",
             partition);
       }
@@ -207,20 +207,22 @@ final class Invariants {
   private static boolean isUnread(Group group, Partition partition) {
     return group.subscribes()
         && partition.cursor(group) == null
-        && partition.firstOffset < partition.nextOffset;
+        && partition.firstOffset() < partition.nextOffset();
   }
 
   private static boolean isOffered(Group group, Partition partition) {
-    return isUnread(group, partition) && !group.isSeeding() && !group.queue.options.paused().pops();
+    return isUnread(group, partition)
+        && !group.isSeeding()
+        && !group.queue.options().paused().pops();
   }
 
   /** A group without a cursor on a partition has no row there, and will find its messages. */
   private void checkUnread(Group group) {
     var unread =
         group.queue.partitions.values().stream().filter(one -> isUnread(group, one)).toList();
-    require(unread.size() == group.unread, "a group's unread partitions add up", group.name);
+    require(unread.size() == group.unread(), "a group's unread partitions add up", group.name);
     require(
-        unread.isEmpty() ? group.firstUnread == null : unread.contains(group.firstUnread),
+        unread.isEmpty() ? group.firstUnread() == null : unread.contains(group.firstUnread()),
         "a group knows an unread partition",
         group.name);
     for (var partition : group.queue.partitions.values()) {
@@ -234,7 +236,7 @@ final class Invariants {
 
   private void check(Queue queue) {
     require(
-        queue.idle.withWork() - queue.pagedOut.withWork()
+        queue.idle.withWork() - queue.pagedOut().withWork()
             == queue.partitions.values().stream()
                 .filter(one -> one.hasWork() && !one.isFinished())
                 .count(),
@@ -243,7 +245,7 @@ final class Invariants {
     long deadLetters = storedDeadLetters.getOrDefault(-queue.id, 0L);
     for (var partition : queue.partitions.values()) {
       check(partition);
-      deadLetters += partition.deadLetters;
+      deadLetters += partition.deadLetters();
     }
     require(deadLetters == queue.deadLetters.get(), "a queue's dead letters add up", queue.key);
     for (var group : queue.groups.values()) {
@@ -262,22 +264,23 @@ final class Invariants {
           group.name);
       for (var partition : queue.partitions.values()) {
         var cursor = partition.cursor(group);
-        fetching += cursor != null && cursor.fetching ? 1 : 0;
-        open += cursor instanceof MessageCursor messages ? messages.open.size() : 0;
+        fetching += cursor != null && cursor.fetching() ? 1 : 0;
+        open += cursor instanceof MessageCursor messages ? messages.open().size() : 0;
         offloaded +=
             cursor instanceof MessageCursor messages ? messages.offloaded().redeliveryCount() : 0;
       }
-      require(open + offloaded == group.openMessages, "a group's open messages add up", group.name);
+      require(
+          open + offloaded == group.openMessages(), "a group's open messages add up", group.name);
       openMessages += open;
-      require(fetching == group.fetching, "a group counts the reads of its cursors", group.name);
+      require(fetching == group.fetching(), "a group counts the reads of its cursors", group.name);
     }
   }
 
   private void check(Partition partition) {
-    require(partition.open == null, "no segment stays open", partition);
-    require(partition.firstOffset <= partition.nextOffset, "offsets are in order", partition);
+    require(partition.open() == null, "no segment stays open", partition);
+    require(partition.firstOffset() <= partition.nextOffset(), "offsets are in order", partition);
     require(
-        partition.isFilled() == (partition.firstOffset < partition.nextOffset),
+        partition.isFilled() == (partition.firstOffset() < partition.nextOffset()),
         "a partition with messages is listed as filled",
         partition);
     require(
@@ -289,16 +292,17 @@ final class Invariants {
     var stored = storedPartitions.get(partition.id);
     require(
         stored != null
-            && stored.firstOffset() == partition.firstOffset
-            && stored.nextOffset() == partition.nextOffset,
+            && stored.firstOffset() == partition.firstOffset()
+            && stored.nextOffset() == partition.nextOffset(),
         "a partition's offsets are durable",
         partition);
     require(
-        stored.segments() == partition.segmentCount && stored.bytes() == partition.retainedBytes,
+        stored.segments() == partition.segmentCount()
+            && stored.bytes() == partition.retainedBytes(),
         "a partition's segments and bytes add up",
         partition);
     require(
-        partition.deadLetters == storedDeadLetters.getOrDefault(partition.id, 0L),
+        partition.deadLetters() == storedDeadLetters.getOrDefault(partition.id, 0L),
         "a partition's dead letters are durable",
         partition);
     for (var cursor : partition.cursors()) {
@@ -311,28 +315,28 @@ final class Invariants {
 
   private void check(GroupCursor cursor, Partition partition) {
     var row = cursor.toRow();
-    require(row.committed() < partition.nextOffset, "a cursor is below the next offset", row);
-    require(row.leaseEnd() < partition.nextOffset, "a lease ends below the next offset", row);
+    require(row.committed() < partition.nextOffset(), "a cursor is below the next offset", row);
+    require(row.leaseEnd() < partition.nextOffset(), "a lease ends below the next offset", row);
     require(
         row.leaseUntilMicros() == 0 || row.leaseEnd() > row.committed(),
         "a lease holds something",
         row);
     require(
-        Collections.frequency(cursor.group.ready, cursor) == (cursor.inReady ? 1 : 0),
+        Collections.frequency(cursor.group.ready, cursor) == (cursor.inReady() ? 1 : 0),
         "a partition is listed as ready at most once",
         partition);
     require(
-        cursor.inReady || cursor.group.lap.isWaiting(cursor) || !isReady(cursor),
+        cursor.inReady() || cursor.group.lap.isWaiting(cursor) || !isReady(cursor),
         "a ready partition is listed as ready",
         partition);
-    require(!cursor.dirty, "no change of a cursor waits for a later commit", row);
+    require(!cursor.dirty(), "no change of a cursor waits for a later commit", row);
     var stored = storedCursors.get(List.of(partition.id, cursor.group.id));
     require(row.revision() == (stored == null ? 0 : stored.revision()), "revisions agree", row);
     if (lags(row)) {
       stored = loggedCursors.get(List.of(partition.id, cursor.group.id));
     }
     require(stored == null || stored.committed() == row.committed(), "a cursor is durable", row);
-    if (row.leaseUntilMicros() > 0 && !partition.queue.options.relaxesLeases()) {
+    if (row.leaseUntilMicros() > 0 && !partition.queue.options().relaxesLeases()) {
       require(
           stored != null
               && stored.leaseHigh() == row.leaseHigh()
@@ -356,7 +360,7 @@ final class Invariants {
       boolean isRedelivery = cursor.offloaded().isRedelivery(row.offset());
       require(
           (isDeferred ? 1 : 0) + (isRedelivery ? 1 : 0)
-              == (cursor.open.at(row.offset()) == null ? 1 : 0),
+              == (cursor.open().at(row.offset()) == null ? 1 : 0),
           "an open message is in memory, deferred or shelved",
           row);
       require(
@@ -375,7 +379,7 @@ final class Invariants {
         "deferred messages count as due at their time",
         partition);
     int leased = 0;
-    for (var message : cursor.open.all()) {
+    for (var message : cursor.open().all()) {
       var row = message.toRow(cursor);
       require(
           row.equals(stored.get(message.offset)),
@@ -383,11 +387,11 @@ final class Invariants {
           row);
       require(message.offset <= cursor.passed(), "an open message was handed out", row);
       require(
-          message.copyBytes > 0 || message.offset > cursor.committed(),
+          message.copyBytes() > 0 || message.offset > cursor.committed(),
           "an open message keeps its segment, or has a copy",
           row);
       if (message.state() == OpenMessage.State.LEASED) {
-        var holders = writer.leases.held(partition.queue.key.tenant(), message.leaseId);
+        var holders = writer.leases.held(partition.queue.key.tenant(), message.leaseId());
         require(Collections.frequency(holders, cursor) == 1, "a lease is found by its id", row);
         leased++;
       }

@@ -294,7 +294,7 @@ class PagedDeferredTest extends PagingFixture {
             writer -> {
               var heir =
                   writer.directory.group(writer.directory.find(TENANT, "orders"), "successor");
-              heir.terms = SimulatedQueue.ORDINARY.deferring(7 * 350);
+              heir.poppedUnder(SimulatedQueue.ORDINARY.deferring(7 * 350));
               writer.cursors.register(heir, request);
             });
     simulation.pass(Duration.ofSeconds(1));
@@ -364,7 +364,7 @@ class PagedDeferredTest extends PagingFixture {
               writer
                   .directory
                   .find(TENANT, "orders")
-                  .pagedOut
+                  .pagedOut()
                   .lookUp(List.of(one.name()), ids, () -> {}));
     }
 

@@ -42,7 +42,7 @@ final class SimulatedRetention {
     if (retention.unused.drainTo(unused) > 0) {
       var needed =
           unused.stream()
-              .filter(one -> one.deadLetters > 0)
+              .filter(one -> one.deadLetters() > 0)
               .map(one -> one.id)
               .collect(Collectors.toSet());
       term.ask(null, _ -> retention.removeUnused(unused, needed)).join();

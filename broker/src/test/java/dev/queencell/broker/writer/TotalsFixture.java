@@ -130,7 +130,7 @@ abstract class TotalsFixture {
         assertDoesNotThrow(
             () -> PartitionsInStorage.of(found, simulation.storage.reader(), writer.cursors));
     var timeline = writer.directory.timeline();
-    if (found.pagedOut.isCounting()) {
+    if (found.pagedOut().isCounting()) {
       for (var group : Arrays.asList(null, "billing", "audit", "search")) {
         long pending =
             all.stream().mapToLong(one -> QueueViews.of(one, group, timeline).pending()).sum();
@@ -142,10 +142,10 @@ abstract class TotalsFixture {
     for (var group : Arrays.asList(null, "billing", "audit", "search")) {
       var views = all.stream().map(one -> QueueViews.of(one, group, timeline)).toList();
       long pagedCopyBytes =
-          all.stream().filter(one -> one.isPagedOut).mapToLong(Partition::deferredBytes).sum();
+          all.stream().filter(one -> one.isPagedOut()).mapToLong(Partition::deferredBytes).sum();
       checkTotals(
           views,
-          found.copyBytes + pagedCopyBytes,
+          found.copyBytes() + pagedCopyBytes,
           QueueViews.of(found, group, false, timeline),
           group);
     }

@@ -206,7 +206,7 @@ class UnloadedTenantTest {
     assertEquals(List.of(), waiting.getNow(null));
     var partition =
         simulation.engine().calls().term().parts.directory.find(queue.tenant(), queue.name(), "p");
-    assertEquals(List.of(), partition.cursor(PopRequest.QUEUE_MODE).fetched);
+    assertEquals(List.of(), partition.cursor(PopRequest.QUEUE_MODE).fetched());
   }
 
   @Test

@@ -58,6 +58,6 @@ public final class WriterMemory {
 
   /** Whether a queue's totals are being counted. */
   public static boolean isCounting(WriterCalls calls, UUID tenant, String queue) {
-    return calls.onQueue(tenant, queue, found -> found.pagedOut.isCounting()).orElseThrow();
+    return calls.onQueue(tenant, queue, found -> found.pagedOut().isCounting()).orElseThrow();
   }
 }

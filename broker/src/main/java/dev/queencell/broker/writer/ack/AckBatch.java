@@ -68,20 +68,20 @@ public final class AckBatch {
 
   final FailedBatches failedBatches;
 
-  public boolean inTransaction;
+  boolean inTransaction;
 
   /** Why the whole batch is {@link Step#REFUSED}. */
-  public String refusal;
+  String refusal;
 
   /** The decision on a batch that is {@link Step#READY}. */
-  public Acks acks;
+  Acks acks;
 
   /** An {@link AckCommand} replaces a former id by the present one. */
-  public PartitionId partitionId;
+  PartitionId partitionId;
 
   final String groupName;
   final Grants grants;
-  public GroupCursor cursor;
+  GroupCursor cursor;
 
   /** What a search in the segments has found; null before. */
   AckLookup lookedUp;
@@ -141,5 +141,23 @@ public final class AckBatch {
     } catch (IllegalArgumentException e) {
       return new UUID(0, 0);
     }
+  }
+
+  // What other packages read.
+
+  public String refusal() {
+    return refusal;
+  }
+
+  public Acks acks() {
+    return acks;
+  }
+
+  public PartitionId partitionId() {
+    return partitionId;
+  }
+
+  public GroupCursor cursor() {
+    return cursor;
   }
 }

@@ -48,8 +48,8 @@ final class AckLookup {
     this.committed = cursor.passed();
     acknowledged.forEach(key -> keys.merge(key, 1, Integer::sum));
     this.source = cursor.partition.source();
-    this.firstOffset = cursor.partition.firstOffset;
-    this.below = cursor.partition.nextOffset;
+    this.firstOffset = cursor.partition.firstOffset();
+    this.below = cursor.partition.nextOffset();
   }
 
   /** Reads some more segments; true when the search is over. */

@@ -63,7 +63,7 @@ public record Acknowledgements(
     if (step != Step.SEARCH) {
       return step;
     }
-    long keptMicros = partition.queue.retention.hashSeconds() * 1_000_000L;
+    long keptMicros = partition.queue.retention().hashSeconds() * 1_000_000L;
     long sinceMicros = commit.timeline().storedSince(commit.nowMicros() - keptMicros);
     search(batch, new AckLookup(cursor, Arrays.asList(batch.keys)), sinceMicros, waiter);
     return Step.READING;
@@ -94,8 +94,8 @@ public record Acknowledgements(
       if (item.call() != null
           && batch.acks.verdict(i) == Verdict.DONE
           && batch.cursor instanceof MessageCursor cursor) {
-        var message = cursor.open.at(item.offset());
-        boolean isFirstAttempt = message == null || message.deliveries == 1;
+        var message = cursor.open().at(item.offset());
+        boolean isFirstAttempt = message == null || message.deliveries() == 1;
         targets.called(cursor.partition.queue, item.call(), isFirstAttempt, item.error());
       }
     }

@@ -34,7 +34,7 @@ public record FailedBatches(Map<String, Integer> byLease, boolean completesAny) 
 
   /** Whether the call fails the whole batch, of several messages, in which a message came. */
   boolean contains(AckItem item, OpenMessage message) {
-    return message.leaseSize != 1
-        && byLease.getOrDefault(item.leaseId(), 0) >= Math.max(2, message.leaseSize);
+    return message.leaseSize() != 1
+        && byLease.getOrDefault(item.leaseId(), 0) >= Math.max(2, message.leaseSize());
   }
 }

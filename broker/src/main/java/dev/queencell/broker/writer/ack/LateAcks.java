@@ -36,7 +36,7 @@ final class LateAcks {
     this.cursor = cursor;
     this.ended = ended;
     var leases = new ArrayList<>(ended.of(cursor));
-    leases.add(cursor.lease);
+    leases.add(cursor.lease());
     leases.removeIf(lease -> lease == null || !lease.hasKeys() || rule.refuses(lease));
     var wanted = new HashSet<>(Arrays.asList(keys));
     for (var lease : leases) {
@@ -46,7 +46,7 @@ final class LateAcks {
 
   private void add(Lease lease, TransactionKey key, List<Long> offsets) {
     for (long offset : offsets) {
-      if (offset <= lease.completed) {
+      if (offset <= lease.completed()) {
         var messages = unclaimed.computeIfAbsent(key, _ -> new ArrayDeque<>(1));
         if (!lease.isTransacted(offset)) {
           messages.add(new Message(lease, offset));

@@ -111,7 +111,7 @@ final class MessageAcks implements Acks {
     var lookup = batch.lookedUp;
     var named = new HashMap<Name, OpenMessage>();
     deciding.clear();
-    if (cursor.openCount() > cursor.open.size() && loadsFromRows(waiter, now)) {
+    if (cursor.openCount() > cursor.open().size() && loadsFromRows(waiter, now)) {
       return Step.READING;
     }
     for (int i = 0; i < messages.length; i++) {
@@ -133,7 +133,7 @@ final class MessageAcks implements Acks {
     hasUnblamed = false;
     deciding.forEach(
         (message, index) -> {
-          hasUnblamed |= message.failures == 0;
+          hasUnblamed |= message.failures() == 0;
           if (cursor.keepsOrder() && status(index).isFailure()) {
             firstFailure = Math.min(firstFailure, message.offset);
           }
@@ -181,12 +181,12 @@ final class MessageAcks implements Acks {
   }
 
   private boolean isNotInMemory(int index) {
-    return cursor.open.withKey(batch.keys[index], -1) == null;
+    return cursor.open().withKey(batch.keys[index], -1) == null;
   }
 
   /** Whether a lease holds no message here any more; false for none. */
   private boolean isOver(UUID leaseId, long now) {
-    var ofLease = leaseId == null ? null : cursor.open.anyOf(leaseId);
+    var ofLease = leaseId == null ? null : cursor.open().anyOf(leaseId);
     return leaseId != null && (ofLease == null || !ofLease.isHeld(now));
   }
 
@@ -207,7 +207,7 @@ final class MessageAcks implements Acks {
     var key = batch.keys[index];
     var leaseId = leaseIds[index];
     if (batch.items.get(index).offset() >= 0) {
-      var message = cursor.open.at(batch.items.get(index).offset());
+      var message = cursor.open().at(batch.items.get(index).offset());
       return message != null && message.hasKey(key) && mayActOn(message, leaseId, now)
           ? message
           : null;
@@ -227,26 +227,28 @@ final class MessageAcks implements Acks {
 
   private OpenMessage following(Name name, long offset) {
     return name.leaseId() == null
-        ? cursor.open.withKey(name.key(), offset)
-        : cursor.open.withKey(name.leaseId(), name.key(), offset);
+        ? cursor.open().withKey(name.key(), offset)
+        : cursor.open().withKey(name.leaseId(), name.key(), offset);
   }
 
   private boolean mayActOn(OpenMessage message, UUID leaseId, long now) {
     var accepted = batch.unnamed.accepted();
     if (leaseId == null && accepted.isEmpty()) {
-      return message.deliveries > 0;
+      return message.deliveries() > 0;
     }
     return message.isHeld(now)
-        && (leaseId == null ? accepted.contains(message.leaseId) : leaseId.equals(message.leaseId));
+        && (leaseId == null
+            ? accepted.contains(message.leaseId())
+            : leaseId.equals(message.leaseId()));
   }
 
   /** Why an ack matches no open message; null when only a search in the segments can decide. */
   private Verdict whyNot(int index, AckLookup lookup, long now) {
     var key = batch.keys[index];
     long offset = batch.items.get(index).offset();
-    var atOffset = offset < 0 ? cursor.open.withKey(key, -1) : cursor.open.at(offset);
+    var atOffset = offset < 0 ? cursor.open().withKey(key, -1) : cursor.open().at(offset);
     if (atOffset != null) {
-      boolean unseen = leaseIds[index] == null && atOffset.deliveries == 0;
+      boolean unseen = leaseIds[index] == null && atOffset.deliveries() == 0;
       return atOffset.hasKey(key) && !unseen ? Verdict.NOT_HELD : Verdict.UNKNOWN;
     }
     if (isOver(leaseIds[index], now)) {
@@ -272,7 +274,7 @@ final class MessageAcks implements Acks {
             message.offset - 1,
             true,
             message.offset,
-            message.failures,
+            message.failures(),
             options.retryLimit(),
             options.deadLetters(),
             options.countsDeliveries() && !failsWithItsBatch(message));
@@ -408,7 +410,7 @@ final class MessageAcks implements Acks {
     for (int i = 0; i < messages.length; i++) {
       filed[i] = verdicts[i] == Verdict.DONE && becomesLetter(messages[i]);
       heldBy[i] =
-          messages[i] != null && messages[i].state() == State.LEASED ? messages[i].leaseId : null;
+          messages[i] != null && messages[i].state() == State.LEASED ? messages[i].leaseId() : null;
     }
     deciding.forEach(
         (message, index) -> {
@@ -424,7 +426,7 @@ final class MessageAcks implements Acks {
     cursor.settle();
     var outcomes = new AckOutcome[messages.length];
     for (int i = 0; i < outcomes.length; i++) {
-      boolean released = heldBy[i] != null && cursor.open.anyOf(heldBy[i]) == null;
+      boolean released = heldBy[i] != null && cursor.open().anyOf(heldBy[i]) == null;
       outcomes[i] = AckBatch.outcome(verdicts[i], released, filed[i]);
     }
     return outcomes;
@@ -439,7 +441,7 @@ final class MessageAcks implements Acks {
     errors.failed(cursor, offset, decision.committed() == offset ? null : error);
     if (decision.deadLetter() >= 0) {
       var cause = Objects.requireNonNullElse(error, AckBatch.RETRIES_EXHAUSTED);
-      deadLetters.file(cursor, letters.get(offset), offset, cause, message.failures);
+      deadLetters.file(cursor, letters.get(offset), offset, cause, message.failures());
     }
     if (decision.committed() == offset) {
       cursor.close(message);
@@ -458,8 +460,8 @@ final class MessageAcks implements Acks {
 
   private long backoffMs(OpenMessage message, AckItem item) {
     return item.call() == null
-        ? cursor.options().retryDelayMs(message.deliveries)
+        ? cursor.options().retryDelayMs(message.deliveries())
         : TargetRules.backoffMs(
-            cursor.options(), message.deliveries, commit.nowMicros() + message.offset);
+            cursor.options(), message.deliveries(), commit.nowMicros() + message.offset);
   }
 }

@@ -91,7 +91,7 @@ final class SpanAcks implements Acks {
 
   @Override
   public Step prepare(WriterCommand<?> waiter) {
-    var lease = cursor.lease;
+    var lease = cursor.lease();
     var live = lease != null && lease.isLive(leases.nanoTime()) ? lease : null;
     late = null;
     if (rule == null || rule.refuses(live)) {
@@ -123,7 +123,7 @@ final class SpanAcks implements Acks {
   /** Whether the retry count restarts, because this call completes the message that failed. */
   private boolean countsAnew() {
     boolean completes = false;
-    for (int i = 0; cursor.retries > 0 && i < offsets.length; i++) {
+    for (int i = 0; cursor.retries() > 0 && i < offsets.length; i++) {
       if (statuses[i] != AckStatus.COMPLETED) {
         return completes && batch.items.get(i).retriesPerMessage() && offsets[i] > offsets[0];
       }
@@ -134,7 +134,7 @@ final class SpanAcks implements Acks {
 
   /** Finds the offsets of the items; false when one is unknown. */
   private boolean resolve() {
-    var lease = cursor.lease;
+    var lease = cursor.lease();
     if (lease != null && lease.findInOrder(keys, cursor.committed(), offsets)) {
       return true;
     }
@@ -170,7 +170,7 @@ final class SpanAcks implements Acks {
       return;
     }
     Map<TransactionKey, List<Long>> inLease =
-        cursor.lease == null ? Map.of() : cursor.lease.offsetsOf(places.keySet());
+        cursor.lease() == null ? Map.of() : cursor.lease().offsetsOf(places.keySet());
     places.forEach(
         (key, ofKey) -> {
           var messages = inLease.getOrDefault(key, List.of());
@@ -186,7 +186,7 @@ final class SpanAcks implements Acks {
 
   private Step decide(WriterCommand<?> waiter) {
     var options = cursor.options();
-    var lease = cursor.lease;
+    var lease = cursor.lease();
     decision =
         AckRules.decide(
             new AckRules.Before(
@@ -230,7 +230,7 @@ final class SpanAcks implements Acks {
     long dead = decision.deadLetter();
     if (dead >= 0) {
       var cause = Objects.requireNonNullElse(error(dead), AckBatch.RETRIES_EXHAUSTED);
-      deadLetters.file(cursor, poison.segment, dead, cause, cursor.headFailures());
+      deadLetters.file(cursor, poison.segment(), dead, cause, cursor.headFailures());
     }
     boolean givenBack = isGivenBack();
     if (decision.signalAt() != Long.MAX_VALUE && !givenBack) {
@@ -238,7 +238,7 @@ final class SpanAcks implements Acks {
       // An error is kept only while its message comes again.
       errors.failed(cursor, failed, failed > decision.committed() ? error(failed) : null);
     }
-    boolean released = decision.release() && cursor.lease != null;
+    boolean released = decision.release() && cursor.lease() != null;
     long conflated = conflated();
     if (conflated > 0) {
       history.add(cursor.partition.queue, QueueCount.CONFLATED, conflated);
@@ -246,12 +246,12 @@ final class SpanAcks implements Acks {
     countUnnamed();
     noteCompleted();
     long committed = decision.committed();
-    if (cursor.lease == null && decision.retries() > 0) {
+    if (cursor.lease() == null && decision.retries() > 0) {
       // Commits past the messages that retention deleted, or headFailures() would drop this
       // failure.
       committed = Math.max(committed, cursor.nextWanted() - 1);
     }
-    if (givenBack && released && decision.committed() < cursor.attemptBase) {
+    if (givenBack && released && decision.committed() < cursor.attemptBase()) {
       cursor.uncountAttempt();
     } else {
       cursor.answered();
@@ -285,7 +285,7 @@ final class SpanAcks implements Acks {
 
   /** Suspends the partition after a failed delivery, if a {@code retryDelay} applies. */
   private void backOff() {
-    long millis = cursor.options().retryDelayMs(cursor.attempts);
+    long millis = cursor.options().retryDelayMs(cursor.attempts());
     for (int i = 0; i < offsets.length; i++) {
       if (offsets[i] == decision.signalAt() && offsets[i] > decision.committed()) {
         millis = batch.items.get(i).backoffMs(millis);
@@ -311,14 +311,14 @@ final class SpanAcks implements Acks {
   /** Counts the leased messages that are completed only by the acknowledgement of a later one. */
   private void countUnnamed() {
     long unnamed =
-        cursor.lease == null
+        cursor.lease() == null
             ? 0
-            : cursor.lease.countBetween(cursor.committed(), decision.committed());
+            : cursor.lease().countBetween(cursor.committed(), decision.committed());
     for (long offset : offsets) {
       unnamed -= offset > cursor.committed() && offset <= decision.committed() ? 1 : 0;
     }
     if (unnamed > 0) {
-      cursor.lease.skipped();
+      cursor.lease().skipped();
       history.completedUnnamed(cursor.partition.queue, unnamed);
     }
   }
@@ -328,7 +328,7 @@ final class SpanAcks implements Acks {
     if (late != null) {
       late.apply();
     }
-    var lease = cursor.lease;
+    var lease = cursor.lease();
     if (lease != null) {
       lease.completedUpTo(Math.min(decision.committed(), decision.signalAt() - 1));
       for (int i = 0; batch.inTransaction && i < offsets.length; i++) {
@@ -340,7 +340,7 @@ final class SpanAcks implements Acks {
   /** Positions below the message of a conflating lease that are completed with it; or -1. */
   private long conflated() {
     boolean clean =
-        cursor.group.conflation
+        cursor.group.conflation()
             && decision.batchCompleted()
             && decision.committed() == cursor.leaseEnd()
             && batch.items.stream().allMatch(item -> item.status() == AckStatus.COMPLETED);
@@ -356,7 +356,7 @@ final class SpanAcks implements Acks {
 
   @Override
   public boolean isLeased(int index) {
-    var lease = cursor.lease;
+    var lease = cursor.lease();
     return lease != null
         && lease.isLive(leases.nanoTime())
         && offsets[index] > cursor.committed()

@@ -106,7 +106,7 @@ public final class BacklogSamples {
    * earlier samples are hidden instead. Call this before an alarm can change the loaded queues.
    */
   public void fillIn(Tenant tenant) {
-    int first = tenant.firstMissedSample;
+    int first = tenant.firstMissedSample();
     tenant.missSamplesFrom(nextNumber);
     if (samples.isEmpty() || first == nextNumber) {
       return;
@@ -133,7 +133,7 @@ public final class BacklogSamples {
   /** The chart of a loaded tenant's queues in a scope. */
   public BacklogChart chart(Scope scope) {
     var tenant = tenants.find(scope.tenant());
-    int first = tenant == null ? 0 : tenant.firstShownSample;
+    int first = tenant == null ? 0 : tenant.firstShownSample();
     return new BacklogChart(
         directory.queuesOf(scope.tenant()).stream()
             .filter(queue -> queue.isIn(scope))

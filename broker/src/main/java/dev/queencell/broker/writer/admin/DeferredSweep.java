@@ -68,7 +68,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   public static List<Target> targets(
       Queue queue, String group, Function<Partition, Long> committed, Seek seek) {
     var targets = new ArrayList<Target>();
-    if (queue.copyBytes == 0) {
+    if (queue.copyBytes() == 0) {
       return targets;
     }
     boolean sweepsRedeliveries = seek == null || seek.isByTime();
@@ -80,7 +80,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
             && cursor instanceof MessageCursor messages
             && ((seek != null && messages.offloaded().needsSweep(place, seek))
                 || (sweepsRedeliveries
-                    && messages.offloaded().redeliveryFrom(0) < partition.firstOffset))) {
+                    && messages.offloaded().redeliveryFrom(0) < partition.firstOffset()))) {
           targets.add(
               new Target(cursor.group.name, new PartitionId(queue.id, partition.id), place));
         }
@@ -118,7 +118,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   private void read(Cursors cursors, MessageCursor cursor) {
     var partition = cursor.partition;
     var deferred = cursor.deferred();
-    long place = Math.max(target.committed, partition.firstOffset - 1);
+    long place = Math.max(target.committed, partition.firstOffset() - 1);
     long end = deferred.countBelow(below);
     long first = seek.back() ? Math.min(end, deferred.countBelow(place + 1)) : 0;
     long from = Math.max(first, end - MessageTimeouts.COMMIT_MESSAGES_MAX);
@@ -136,7 +136,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   }
 
   private long sweep(Cursors cursors, MessageCursor cursor, List<OpenRow> rows) {
-    long firstOffset = cursor.partition.firstOffset;
+    long firstOffset = cursor.partition.firstOffset();
     long place = Math.max(target.committed, firstOffset - 1);
     boolean skips = place >= cursor.nextWanted();
     long copies = 0;

@@ -63,10 +63,10 @@ public final class ExpiryForecast {
     this.commit = commit;
     this.reader = reader;
     this.queue = queue;
-    this.mayBeDelayed = queue.options.delaysMessages();
+    this.mayBeDelayed = queue.options().delaysMessages();
     this.ageMicros =
-        ifShorter(RetentionPolicy.of(changed).allSeconds(), queue.retention.allSeconds());
-    long ttlMicros = ifShorter(changed.ttlInForceSeconds(), queue.options.ttlInForceSeconds());
+        ifShorter(RetentionPolicy.of(changed).allSeconds(), queue.retention().allSeconds());
+    long ttlMicros = ifShorter(changed.ttlInForceSeconds(), queue.options().ttlInForceSeconds());
     this.visibility =
         new Visibility(
             commit.timeline(), commit.nowMicros(), ttlMicros, Visibility.delayMicros(changed), 0);
@@ -80,7 +80,7 @@ public final class ExpiryForecast {
   public void start(Consumer<ExpiringMessages> then) {
     if (ageMicros > 0 || visibility.ttlMicros() > 0) {
       queue.partitions.values().forEach(this::plan);
-      pagedOutAfter = queue.pagedOut.totals().backlog().messages() > 0 ? Position.START : null;
+      pagedOutAfter = queue.pagedOut().totals().backlog().messages() > 0 ? Position.START : null;
     }
     step(then);
   }
@@ -114,15 +114,15 @@ public final class ExpiryForecast {
   private void plan(Partition partition) {
     long end = partition.sealedEnd();
     long undelivered =
-        partition.cursors().length == 0 || partition.isUnread() ? partition.firstOffset : end;
+        partition.cursors().length == 0 || partition.isUnread() ? partition.firstOffset() : end;
     for (var cursor : partition.cursors()) {
       undelivered = Math.min(undelivered, cursor.nextWanted());
     }
     long from = undelivered;
     var source = partition.source();
-    if (from < end && partition.newestAtMicros < keptFromMicros() && !mayBeDelayed) {
+    if (from < end && partition.newestAtMicros() < keptFromMicros() && !mayBeDelayed) {
       count += end - from;
-    } else if (from < end && (mayBeDelayed || partition.oldestAtMicros < keptFromMicros())) {
+    } else if (from < end && (mayBeDelayed || partition.oldestAtMicros() < keptFromMicros())) {
       reads.add(stored -> countSegments(stored, source, from, end));
     }
     var planned = new Roaring64NavigableMap(false, false);

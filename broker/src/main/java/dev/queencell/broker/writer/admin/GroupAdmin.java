@@ -51,7 +51,7 @@ public record GroupAdmin(
     var cursor = find(key);
     if (cursor == null) {
       command.finish(Outcome.NO_CURSOR);
-    } else if (!cursor.mayGiveUp(offset) || offset >= cursor.partition.nextOffset) {
+    } else if (!cursor.mayGiveUp(offset) || offset >= cursor.partition.nextOffset()) {
       command.finish(Outcome.NOT_FIRST);
     } else if (deadLetters.isOverQuota(cursor)) {
       command.finish(Outcome.OVER_QUOTA);
@@ -60,7 +60,7 @@ public record GroupAdmin(
     } else if (!deadLetters.reads(lookup, cursor, offset, command::resume)
         && !deadLetters.looksUpTarget(cursor, command::resume)) {
       if (lookup.holds(offset)) {
-        giveUp(cursor, lookup.segment, offset, cause);
+        giveUp(cursor, lookup.segment(), offset, cause);
       }
       command.finish(lookup.holds(offset) ? Outcome.DONE : Outcome.NOT_FIRST);
     }
@@ -164,7 +164,7 @@ public record GroupAdmin(
 
   /** A seek back moves no cursor forward, except in a queue that leases spans. */
   private static boolean neverSkips(Seek seek, Queue queue) {
-    return seek.back() && !queue.options.leasesSpans();
+    return seek.back() && !queue.options().leasesSpans();
   }
 
   /** Restarts a group's replay at the oldest partitions, after a seek of the whole queue. */
@@ -212,7 +212,7 @@ public record GroupAdmin(
             cursor == null
                 && group.subscribes()
                 && (neverSkips(seek, queue)
-                    || (committed < partition.firstOffset && !group.isSeeding()));
+                    || (committed < partition.firstOffset() && !group.isSeeding()));
         if (!staysAtBeginning) {
           var placed = cursor == null ? cursors.add(group, partition, committed) : cursor;
           errors.forget(placed);
@@ -230,7 +230,7 @@ public record GroupAdmin(
 
   private int delete(Group group, boolean deleteMetadata) {
     parked.endEmpty(group);
-    int deleted = (int) group.queue.pagedOut.totals().readBy(group).partitions();
+    int deleted = (int) group.queue.pagedOut().totals().readBy(group).partitions();
     for (var partition : group.queue.partitions.values()) {
       var cursor = partition.cursor(group);
       if (cursor != null) {
@@ -250,7 +250,7 @@ public record GroupAdmin(
     if (!deleteMetadata && group.isRegistered()) {
       directory.resubscribe(group);
     }
-    if (group.queue.awaited && group.queue.groups.isEmpty()) {
+    if (group.queue.awaited() && group.queue.groups.isEmpty()) {
       directory.remove(group.queue);
     }
     return deleted;

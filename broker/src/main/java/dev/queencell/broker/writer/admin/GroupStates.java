@@ -115,18 +115,20 @@ public record GroupStates(
     var subscription =
         group.isRegistered()
             ? new GroupState.Subscription(
-                group.mode, instantOf(group.subscribedFromMicros), instantOf(group.createdAtMicros))
+                group.mode(),
+                instantOf(group.subscribedFromMicros()),
+                instantOf(group.createdAtMicros))
             : null;
     return new GroupState(
         group.name,
         group.queue.key.name(),
-        group.conflation,
-        group.queue.options,
+        group.conflation(),
+        group.queue.options(),
         instantOf(commit.nowMicros()),
         subscription,
         group.consumers.count() + discovery.waitingFor(group),
-        group.lastPopMicros == 0 ? null : instantOf(group.lastPopMicros),
-        group.lastAckMicros == 0 ? null : instantOf(group.lastAckMicros),
+        group.lastPopMicros() == 0 ? null : instantOf(group.lastPopMicros()),
+        group.lastAckMicros() == 0 ? null : instantOf(group.lastAckMicros()),
         unlisted,
         cursors.stream().map(this::of).toList());
   }
@@ -164,7 +166,7 @@ public record GroupStates(
         head.offset(),
         dueAt(cursor, head),
         // Deleted messages count at once, since no pop moves a paged-out cursor over them.
-        completed + Math.max(0, partition.firstOffset - 1 - cursor.passed()),
+        completed + Math.max(0, partition.firstOffset() - 1 - cursor.passed()),
         cursor.wasDelivered() && completed > 0,
         new GroupState.Open(
             cursor.openCount(),
@@ -195,7 +197,7 @@ public record GroupStates(
     }
     var cached = cachedDueAt(cursor, head.offset());
     // Only a straggler has outlived its segment.
-    return cached == null && head.offset() < cursor.partition.firstOffset
+    return cached == null && head.offset() < cursor.partition.firstOffset()
         ? instantOf(head.sinceMicros())
         : cached;
   }
@@ -213,10 +215,10 @@ public record GroupStates(
   private Instant cachedDueAt(GroupCursor cursor, long offset) {
     var partition = cursor.partition;
     var cached =
-        cursor.hasPending() && offset < partition.nextOffset ? partition.cachedAt(offset) : null;
+        cursor.hasPending() && offset < partition.nextOffset() ? partition.cachedAt(offset) : null;
     return cached == null
         ? null
-        : instantOf(Visibility.dueMicros(cached, offset, partition.queue.options));
+        : instantOf(Visibility.dueMicros(cached, offset, partition.queue.options()));
   }
 
   private GroupState.Delivery delivery(GroupCursor cursor, GroupCursor.Head head) {

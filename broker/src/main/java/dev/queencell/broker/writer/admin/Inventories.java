@@ -41,7 +41,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
       @JsonSetter(nulls = Nulls.AS_EMPTY) long partitionBytes) {
     public static Size of(Queue queue) {
       var partitions = queue.partitions.values();
-      var pagedOut = queue.pagedOut.totals();
+      var pagedOut = queue.pagedOut().totals();
       return new Size(
           queue.key.name(),
           queue.partitionCount(),
@@ -49,7 +49,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
           queue.retainedBytes(),
           partitions.stream().mapToLong(Partition::completedBytes).sum()
               + Math.max(0, pagedOut.stored().bytes() - pagedOut.backlog().bytes()),
-          queue.deadLetterBytes,
+          queue.deadLetterBytes(),
           queue.partitionRowBytes());
     }
 
@@ -97,7 +97,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
 
   private List<String> names(UUID tenant, Size size, int namesMax) {
     var queue = size.partitions <= namesMax ? directory.find(tenant, size.name) : null;
-    return queue == null || queue.pagedOut.count() > 0
+    return queue == null || queue.pagedOut().count() > 0
         ? null
         : List.copyOf(queue.partitions.keySet());
   }
@@ -175,7 +175,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
       long print =
           queue.id * MIX
               + queue.bytesBesidePartitions()
-              - MIX * queue.pagedOut.totals().backlog().bytes();
+              - MIX * queue.pagedOut().totals().backlog().bytes();
       // emptyPartitions derives from withWork, which changes at an append, before the bytes do.
       print = print * MIX + queue.idle.withWork();
       for (var partition : queue.partitions.values()) {

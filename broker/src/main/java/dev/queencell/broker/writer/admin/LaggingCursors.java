@@ -33,7 +33,7 @@ final class LaggingCursors {
     static Filled of(Queue queue) {
       var partitions = new ArrayList<>(queue.filled.inOrder());
       partitions.sort(
-          Comparator.<Partition>comparingLong(one -> one.oldestAtMicros)
+          Comparator.<Partition>comparingLong(one -> one.oldestAtMicros())
               .thenComparingLong(one -> one.id));
       return new Filled(partitions, partitions.stream().mapToLong(LaggingCursors::stored).sum());
     }
@@ -48,7 +48,7 @@ final class LaggingCursors {
 
   /** An upper bound of the cursors that {@link #of} visits. */
   static int countOf(Group group) {
-    return group.cursorCount() + Math.min(group.unread, unreadMax(group.queue));
+    return group.cursorCount() + Math.min(group.unread(), unreadMax(group.queue));
   }
 
   private static int unreadMax(Queue queue) {
@@ -57,26 +57,26 @@ final class LaggingCursors {
   }
 
   private static long stored(Partition partition) {
-    return partition.nextOffset - partition.firstOffset;
+    return partition.nextOffset() - partition.firstOffset();
   }
 
   Found of(Group group) {
     var own = group.cursors();
     var lagging = new ArrayList<>(own.stream().filter(GroupCursor::hasPending).toList());
-    if (group.unread == 0) {
+    if (group.unread() == 0) {
       return new Found(lagging, 0, 0);
     }
     var all = filled.computeIfAbsent(group.queue, Filled::of);
     var unread =
         all.oldestFirst.stream()
             .filter(partition -> partition.cursor(group) == null)
-            .limit(Math.min(group.unread, unreadMax(group.queue)))
+            .limit(Math.min(group.unread(), unreadMax(group.queue)))
             .toList();
     unread.forEach(partition -> lagging.add(cursors.view(group, partition)));
     long seen = unread.stream().mapToLong(LaggingCursors::stored).sum();
     for (var cursor : own) {
       seen += cursor.partition.isFilled() ? stored(cursor.partition) : 0;
     }
-    return new Found(lagging, group.unread - unread.size(), all.messages - seen);
+    return new Found(lagging, group.unread() - unread.size(), all.messages - seen);
   }
 }

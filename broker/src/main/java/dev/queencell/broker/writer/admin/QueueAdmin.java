@@ -35,13 +35,13 @@ public record QueueAdmin(
 
   public QueueView configure(UUID tenant, QueueSettings sent) {
     var queue = directory.find(tenant, sent.queue());
-    var before = queue == null ? directory.underPlan(tenant, DEFAULTS) : queue.options;
+    var before = queue == null ? directory.underPlan(tenant, DEFAULTS) : queue.options();
     var options = OptionsJson.apply(before, sent.options(), sent.replace());
     encryption.check(options);
     checkDelivery(directory.findPopped(tenant, sent.queue()), options);
     boolean keeps = queue != null && !sent.replace();
-    var newNamespace = sentOr(sent.namespace(), keeps ? queue.namespace : "");
-    var newTask = sentOr(sent.task(), keeps ? queue.task : "");
+    var newNamespace = sentOr(sent.namespace(), keeps ? queue.namespace() : "");
+    var newTask = sentOr(sent.task(), keeps ? queue.task() : "");
     if (queue == null) {
       queue = create(tenant, sent.queue(), newNamespace, newTask, options);
     } else {
@@ -71,12 +71,13 @@ public record QueueAdmin(
   }
 
   private static List<String> differing(Queue queue, QueueSettings sent) {
-    var options = OptionsJson.apply(queue.options, sent.options(), sent.replace());
-    var names = new ArrayList<>(DeclareRules.differing(queue.options, options));
-    if (!sentOr(sent.namespace(), sent.replace() ? "" : queue.namespace).equals(queue.namespace)) {
+    var options = OptionsJson.apply(queue.options(), sent.options(), sent.replace());
+    var names = new ArrayList<>(DeclareRules.differing(queue.options(), options));
+    if (!sentOr(sent.namespace(), sent.replace() ? "" : queue.namespace())
+        .equals(queue.namespace())) {
       names.add("namespace");
     }
-    if (!sentOr(sent.task(), sent.replace() ? "" : queue.task).equals(queue.task)) {
+    if (!sentOr(sent.task(), sent.replace() ? "" : queue.task()).equals(queue.task())) {
       names.add("task");
     }
     return names;
@@ -99,8 +100,10 @@ public record QueueAdmin(
 
   /** Gives a queue other options. Applications send the same ones at every start. */
   public void change(Queue queue, String namespace, String task, QueueOptions options) {
-    var before = queue.options;
-    if (options.equals(before) && namespace.equals(queue.namespace) && task.equals(queue.task)) {
+    var before = queue.options();
+    if (options.equals(before)
+        && namespace.equals(queue.namespace())
+        && task.equals(queue.task())) {
       return;
     }
     queue.change(namespace, task, options);
@@ -121,7 +124,7 @@ public record QueueAdmin(
       }
     }
     queue.groups.values().stream()
-        .filter(group -> group.unread > 0 || options.target() != null)
+        .filter(group -> group.unread() > 0 || options.target() != null)
         .forEach(group -> group.consumers.touchAll());
     // A new namespace or task may match other discovery pops.
     discovery.touch(queue.key.tenant());
@@ -129,15 +132,15 @@ public record QueueAdmin(
 
   /** A queue's cursors are all of one kind. A queue that is only awaited has none yet. */
   private static void checkDelivery(Queue queue, QueueOptions options) {
-    if (queue == null || queue.options.delivery().equals(options.delivery())) {
+    if (queue == null || queue.options().delivery().equals(options.delivery())) {
       return;
     }
-    if (!queue.awaited && !queue.groups.isEmpty()) {
+    if (!queue.awaited() && !queue.groups.isEmpty()) {
       throw new OptionRefusedException(
           "options.delivery can't change from \"%s\" once the queue has been popped; delete its consumer groups first"
-              .formatted(queue.options.delivery()));
+              .formatted(queue.options().delivery()));
     }
-    if (queue.groups.values().stream().anyMatch(group -> group.conflation)) {
+    if (queue.groups.values().stream().anyMatch(group -> group.conflation())) {
       throw new OptionRefusedException(DeliveryOptions.conflationRefusal(options));
     }
   }
@@ -162,7 +165,7 @@ public record QueueAdmin(
         continue;
       }
       deleted += partition.retained();
-      long kept = partition.nextOffset - partition.firstOffset;
+      long kept = partition.nextOffset() - partition.firstOffset();
       if (kept > 0) {
         retention.purge(partition);
       }
@@ -170,7 +173,7 @@ public record QueueAdmin(
         ended += cursor.openCount();
         // A straggler outlives the segments of its partition.
         if (kept > 0 || cursor.openCount() > 0) {
-          cursors.move(cursor, partition.nextOffset - 1, Seek.TO_THE_END);
+          cursors.move(cursor, partition.nextOffset() - 1, Seek.TO_THE_END);
         }
       }
     }

@@ -25,7 +25,7 @@ public final class QueueViews {
   public static QueueView of(
       Queue queue, String groupName, boolean withPartitions, Timeline timeline) {
     var group = groupName == null ? null : queue.groups.get(groupName);
-    var pagedOut = queue.pagedOut.totals();
+    var pagedOut = queue.pagedOut().totals();
     var backlog = groupName == null ? pagedOut.backlog() : pagedOut.depthOf(group);
     long retained = pagedOut.retained();
     long pending = backlog.messages();
@@ -54,10 +54,10 @@ public final class QueueViews {
     return new QueueView(
         new UUID(0x8000L, 0x8000_0000_0000_0000L | queue.id),
         queue.key.name(),
-        queue.namespace,
-        queue.task,
-        timeline.instant(queue.createdAtMicros),
-        queue.options,
+        queue.namespace(),
+        queue.task(),
+        timeline.instant(queue.createdAtMicros()),
+        queue.options(),
         queue.partitionCount(),
         retained,
         pending,
@@ -65,7 +65,7 @@ public final class QueueViews {
         segments,
         retainedBytes,
         queue.deadLetters.get(),
-        group != null && group.conflation,
+        group != null && group.conflation(),
         pendingPartitions,
         readyPartitions,
         ready,
@@ -79,7 +79,7 @@ public final class QueueViews {
         groupName == null
             ? partition.isUnread()
             : group != null && group.subscribes() && partition.cursor(group) == null;
-    long pending = read ? partition.nextOffset - partition.firstOffset : 0;
+    long pending = read ? partition.nextOffset() - partition.firstOffset() : 0;
     long processing = 0;
     long notWaiting = pending;
     for (var cursor : partition.cursors()) {
@@ -101,10 +101,10 @@ public final class QueueViews {
         pending,
         Math.min(processing, pending),
         read ? pending - notWaiting : 0,
-        partition.segmentCount,
+        partition.segmentCount(),
         partition.storedBytes(),
-        partition.segmentCount == 0 ? null : timeline.instant(partition.oldestAtMicros),
-        partition.newestAtMicros == 0 ? null : timeline.instant(partition.newestAtMicros),
-        partition.deadLetters);
+        partition.segmentCount() == 0 ? null : timeline.instant(partition.oldestAtMicros()),
+        partition.newestAtMicros() == 0 ? null : timeline.instant(partition.newestAtMicros()),
+        partition.deadLetters());
   }
 }

@@ -54,7 +54,7 @@ public record TargetAdmin(
     }
     var queue = directory.find(tenant, sent.queue());
     var before =
-        queue == null ? directory.underPlan(tenant, OptionsJson.read("{}")) : queue.options;
+        queue == null ? directory.underPlan(tenant, OptionsJson.read("{}")) : queue.options();
     if (before.target() == null) {
       requireFit(queue, directory.findPopped(tenant, sent.queue()), sent.from());
     }
@@ -68,7 +68,7 @@ public record TargetAdmin(
     } else {
       growth.requireCapacity(
           tenant,
-          QueueCharge.ofConfiguring(queue, sent.queue(), queue.namespace, queue.task, options)
+          QueueCharge.ofConfiguring(queue, sent.queue(), queue.namespace(), queue.task(), options)
               + queue.charge.ofRegistering(PopRequest.QUEUE_MODE));
       change(queue, options);
     }
@@ -80,15 +80,15 @@ public record TargetAdmin(
 
   /** Checks that a queue, which may be missing or only awaited, can get its first target. */
   private static void requireFit(Queue queue, Queue popped, From from) {
-    if (queue != null && queue.options.sqs() != null) {
+    if (queue != null && queue.options().sqs() != null) {
       throw unsupported("an SQS queue can't have a target; set it on a new queue, and push there");
     }
-    if (queue != null && queue.options.leasesSpans() && !queue.groups.isEmpty()) {
+    if (queue != null && queue.options().leasesSpans() && !queue.groups.isEmpty()) {
       throw unsupported(
           "a queue with delivery \"span\" can't have a target once it has been popped; delete its"
               + " consumer groups first, or set the target on a new queue");
     }
-    if (popped != null && popped.groups.values().stream().anyMatch(group -> group.conflation)) {
+    if (popped != null && popped.groups.values().stream().anyMatch(group -> group.conflation())) {
       throw unsupported("a consumer group conflates this queue; delete the group first");
     }
     if (from == null
@@ -221,26 +221,26 @@ public record TargetAdmin(
     if (group != null) {
       parked.endOfTarget(group);
     }
-    queues.change(queue, queue.namespace, queue.task, options);
+    queues.change(queue, queue.namespace(), queue.task(), options);
   }
 
   /** Removes a target; false without one. Its calls in flight still settle their messages. */
   public boolean delete(UUID tenant, String name) {
     var queue = directory.find(tenant, name);
-    if (queue == null || queue.options.target() == null) {
+    if (queue == null || queue.options().target() == null) {
       return false;
     }
-    change(queue, OptionsJson.withTarget(queue.options, null));
+    change(queue, OptionsJson.withTarget(queue.options(), null));
     due.advanced(queue);
     return true;
   }
 
   /** The target of a queue, which may be null. */
   public Optional<View> view(Queue queue) {
-    if (queue == null || queue.options.target() == null) {
+    if (queue == null || queue.options().target() == null) {
       return Optional.empty();
     }
-    var options = queue.options;
+    var options = queue.options();
     var health = options.target().health();
     var timeline = commit.timeline();
     var error = health.lastError();

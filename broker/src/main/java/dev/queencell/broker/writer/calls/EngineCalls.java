@@ -319,7 +319,7 @@ public abstract class EngineCalls implements Engine {
           var size = found == null ? null : found.storedSize();
           var view = writer.queueAdmin.configure(tenant, settings);
           resizes.set(
-              found != null && found.pagedOut.isCounting() && !found.storedSize().equals(size));
+              found != null && found.pagedOut().isCounting() && !found.storedSize().equals(size));
           return view;
         };
     var view = calls.inSteps(tenant, underCaps(caps, settings.destinations(), configure));
@@ -348,7 +348,7 @@ public abstract class EngineCalls implements Engine {
           if (found == null) {
             command.finish(ExpiringMessages.NONE);
           } else {
-            var changed = OptionsJson.apply(found.options, options, replace);
+            var changed = OptionsJson.apply(found.options(), options, replace);
             new ExpiryForecast(writer.commit, writer.reader, found, changed).start(command::finish);
           }
         });

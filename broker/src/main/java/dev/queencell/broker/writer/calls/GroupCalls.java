@@ -63,7 +63,8 @@ public record GroupCalls(WriterCalls calls) {
   /** The same for the paged-out partitions, from the first in which the group may lag. */
   public Stream<List<GroupState>> pagedOutBacklog(UUID tenant, String group, String queue) {
     var after =
-        calls.onQueue(tenant, queue, found -> found.pagedOut.backlogAfter(found.groups.get(group)));
+        calls.onQueue(
+            tenant, queue, found -> found.pagedOut().backlogAfter(found.groups.get(group)));
     return new PartitionLists(calls, tenant, queue)
         .pages(Order.LAST_WRITE, after.orElse(Position.END), stateOf(group));
   }
@@ -229,7 +230,7 @@ public record GroupCalls(WriterCalls calls) {
           var groups = writer.groupAdmin.named(tenant, name, queue);
           var deleted = writer.groupAdmin.delete(tenant, name, queue, deleteMetadata);
           var counting =
-              groups.stream().map(group -> group.queue).filter(one -> one.pagedOut.isCounting());
+              groups.stream().map(group -> group.queue).filter(one -> one.pagedOut().isCounting());
           return new Attempt(deleted, counting.map(one -> one.key.name()).toList());
         };
     return calls.run(tenant, () -> WriterTask.of(tenant, body).flushing());

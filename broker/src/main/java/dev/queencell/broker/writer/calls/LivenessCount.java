@@ -50,14 +50,14 @@ final class LivenessCount {
     this.nowMicros = nowMicros;
     queueId = queue.id;
     view = QueueViews.of(queue, timeline);
-    hasPagedOut = queue.pagedOut.count() > 0;
+    hasPagedOut = queue.pagedOut().count() > 0;
     for (var partition : queue.partitions.values()) {
-      long age = nowMicros - partition.newestAtMicros;
+      long age = nowMicros - partition.newestAtMicros();
       inHour += age <= HOUR_MICROS ? 1 : 0;
       inDay += age <= DAY_MICROS ? 1 : 0;
       inWeek += age <= WEEK_MICROS ? 1 : 0;
       createdInDay += nowMicros - partition.createdAtMicros <= DAY_MICROS ? 1 : 0;
-      addWrite(partition.newestAtMicros);
+      addWrite(partition.newestAtMicros());
     }
   }
 

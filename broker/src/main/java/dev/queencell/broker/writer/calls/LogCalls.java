@@ -65,7 +65,7 @@ public record LogCalls(WriterCalls calls) {
     Newest addAll(Collection<Partition> partitions) {
       for (var one : partitions) {
         var end = new MessageOrder(one.writtenMicros(), one.id, Long.MAX_VALUE);
-        boolean isFilled = one.firstOffset < one.nextOffset || one.mayRetain();
+        boolean isFilled = one.firstOffset() < one.nextOffset() || one.mayRetain();
         if (isFilled && horizon.isBefore(end) && ids.add(one.id)) {
           byEnd.put(end, stateOf(one));
         }
@@ -143,9 +143,9 @@ public record LogCalls(WriterCalls calls) {
     return new StoredQueue(
         queue.id,
         queue.key.name(),
-        queue.namespace,
-        queue.task,
-        queue.options,
+        queue.namespace(),
+        queue.task(),
+        queue.options(),
         PagedQueue.of(queue).purgedEpoch());
   }
 
@@ -182,7 +182,7 @@ public record LogCalls(WriterCalls calls) {
                 ? queue.partitions.values()
                 : Stream.ofNullable(queue.partitions.get(name)).toList();
         newest.addAll(partitions);
-        if (queue.pagedOut.totals().retained() > 0) {
+        if (queue.pagedOut().totals().retained() > 0) {
           pagedQueues.add(queue.key.name());
         }
       }
@@ -210,7 +210,7 @@ public record LogCalls(WriterCalls calls) {
 
   private static PartitionState stateOf(Partition partition) {
     return stored(partition.queue)
-        .partition(partition.id, partition.name, partition.firstOffset, partition.nextOffset);
+        .partition(partition.id, partition.name, partition.firstOffset(), partition.nextOffset());
   }
 
   private static Readers readersOf(WriterParts writer, Partition partition) {
@@ -269,7 +269,7 @@ public record LogCalls(WriterCalls calls) {
         partition.source(),
         partition.uuid(),
         entry.partitionId() != null && !isNamed(former, entry.partitionId(), partition),
-        partition.firstOffset,
+        partition.firstOffset(),
         partition.sealedEnd(),
         cached);
   }
@@ -365,7 +365,7 @@ public record LogCalls(WriterCalls calls) {
         long last = partition.sealedEnd() - 1;
         rows.put(
             place,
-            new PartitionWrite(place, partition.uuid(), last, partition.firstOffset, written));
+            new PartitionWrite(place, partition.uuid(), last, partition.firstOffset(), written));
         if (rows.size() > count) {
           rows.pollLastEntry();
         }

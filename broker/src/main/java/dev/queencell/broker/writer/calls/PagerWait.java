@@ -36,7 +36,7 @@ final class PagerWait {
     try {
       boolean isCounting;
       do {
-        isCounting = calls.onQueue(tenant, queue, one -> one.pagedOut.isCounting()).orElse(false);
+        isCounting = calls.onQueue(tenant, queue, one -> one.pagedOut().isCounting()).orElse(false);
       } while (isCounting && pause());
     } catch (EngineUnavailableException _) {
       // The change is durable, so the request succeeds. The queue's next load counts again.

@@ -96,7 +96,7 @@ public record QueueCalls(WriterCalls calls) {
     }
     var names = begun.names;
     Function<Partition, Long> committed =
-        one -> partition == null || partition.equals(one.name) ? one.nextOffset - 1 : null;
+        one -> partition == null || partition.equals(one.name) ? one.nextOffset() - 1 : null;
     Function<Queue, List<DeferredSweep.Target>> targets =
         found -> DeferredSweep.targets(found, null, committed, Seek.TO_THE_END);
     long deleted = begun.pagedOutMessages;

@@ -166,7 +166,7 @@ public record SeekCalls(WriterCalls calls) {
   /** For a seek by time, the sweep targets in partitions that were paged out since its survey. */
   private static Stream<DeferredSweep.Target> pagedOutSince(
       Queue queue, String group, Map<Long, Long> starts, Seek seek) {
-    if (!seek.isByTime() || !queue.pagedOut.hasDeferred()) {
+    if (!seek.isByTime() || !queue.pagedOut().hasDeferred()) {
       return Stream.empty();
     }
     return starts.keySet().stream()
@@ -241,7 +241,9 @@ public record SeekCalls(WriterCalls calls) {
     var group = queue.groups.get(key.group());
     // A cursor that leases spans goes to the seek's time in either direction.
     boolean needsSearch =
-        isWhole && !queue.options.leasesSpans() && PagedQueue.of(queue).mayHavePassed(group, since);
+        isWhole
+            && !queue.options().leasesSpans()
+            && PagedQueue.of(queue).mayHavePassed(group, since);
     return new Survey(
         queue.id,
         movesOf(partitions, key.group(), since),
@@ -254,10 +256,11 @@ public record SeekCalls(WriterCalls calls) {
   }
 
   private static Move moveOf(Partition one, GroupCursor cursor, long since) {
-    boolean skipsAll = since == Long.MAX_VALUE || (one.open == null && since > one.newestAtMicros);
-    boolean readsAll = one.firstOffset < one.sealedEnd() && since <= one.oldestAtMicros;
+    boolean skipsAll =
+        since == Long.MAX_VALUE || (one.open() == null && since > one.newestAtMicros());
+    boolean readsAll = one.firstOffset() < one.sealedEnd() && since <= one.oldestAtMicros();
     long passed = cursor == null ? -1 : cursor.passedByPops();
-    long start = readsAll ? one.firstOffset : one.nextOffset;
+    long start = readsAll ? one.firstOffset() : one.nextOffset();
     return new Move(one.id, passed, start, !skipsAll && !readsAll);
   }
 }

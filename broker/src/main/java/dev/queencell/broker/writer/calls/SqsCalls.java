@@ -61,7 +61,7 @@ public record SqsCalls(WriterCalls calls) {
         tenant,
         writer ->
             writer.directory.queuesOf(tenant).stream()
-                .filter(queue -> queue.options.sqs() != null)
+                .filter(queue -> queue.options().sqs() != null)
                 .map(queue -> writer.queues.sqs(tenant, queue.key.name()))
                 .toList());
   }

@@ -60,13 +60,13 @@ public final class DedupBudget {
   void used(Partition partition, long bytesBefore) {
     byUse.addLast(partition);
     resized(partition, bytesBefore);
-    if (partition.window.isCrowded() && partition.window.bytes() >= LARGE_BYTES) {
+    if (partition.window().isCrowded() && partition.window().bytes() >= LARGE_BYTES) {
       crowded.add(partition);
     }
   }
 
   private void resized(Partition partition, long bytesBefore) {
-    long now = partition.window.bytes();
+    long now = partition.window().bytes();
     bytes += now - bytesBefore;
     if (now >= LARGE_BYTES && bytesBefore < LARGE_BYTES) {
       large.add(partition);
@@ -83,7 +83,7 @@ public final class DedupBudget {
   }
 
   private void uncount(Partition partition) {
-    bytes -= partition.window.bytes();
+    bytes -= partition.window().bytes();
     partition.dropWindow();
     large.remove(partition);
     crowded.remove(partition);
@@ -95,15 +95,15 @@ public final class DedupBudget {
     expireOne();
     holdCrowded(budget);
     while (bytes > budget && !large.isEmpty()) {
-      var largest = Collections.max(large, Comparator.comparingLong(each -> each.window.bytes()));
-      if (largest.window.bytes() <= claimBytes(budget)) {
+      var largest = Collections.max(large, Comparator.comparingLong(each -> each.window().bytes()));
+      if (largest.window().bytes() <= claimBytes(budget)) {
         break;
       }
       shrink(largest, DedupWindow::halve);
     }
     for (var oldest = byUse.iterator(); bytes > budget && oldest.hasNext(); ) {
       var partition = oldest.next();
-      if (partition.windowPins == 0) {
+      if (partition.windowPins() == 0) {
         oldest.remove();
         uncount(partition);
       }
@@ -123,7 +123,7 @@ public final class DedupBudget {
   private void holdCrowded(long budget) {
     long free = budget - bytes;
     for (var partition : crowded) {
-      long size = partition.window.bytes();
+      long size = partition.window().bytes();
       if (size < WINDOW_BYTES_MAX && (size <= free || 2 * size <= claimBytes(budget))) {
         free -= size;
       } else {
@@ -138,9 +138,9 @@ public final class DedupBudget {
   }
 
   private void shrink(Partition partition, Consumer<DedupWindow> how) {
-    long bytesBefore = partition.window.bytes();
-    long from = partition.window.forgottenBelow();
-    how.accept(partition.window);
+    long bytesBefore = partition.window().bytes();
+    long from = partition.window().forgottenBelow();
+    how.accept(partition.window());
     resized(partition, bytesBefore);
     forgot.accept(partition, from);
   }

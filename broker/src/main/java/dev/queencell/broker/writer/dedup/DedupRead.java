@@ -85,9 +85,9 @@ final class DedupRead {
     this.tenant = partition.queue.key.tenant();
     this.keySource = partition.keySource();
     this.source = partition.source();
-    this.nextOffset = partition.nextOffset;
+    this.nextOffset = partition.nextOffset();
     this.sinceMicros = sinceMicros;
-    this.timeShift = partition.queue.options.timeShift();
+    this.timeShift = partition.queue.options().timeShift();
   }
 
   /**

@@ -110,15 +110,15 @@ public final class DedupWindows {
   }
 
   private DedupWindow window(Partition partition) {
-    if (partition.keyless) {
+    if (partition.keyless()) {
 
       budget.admit(partition, new DedupWindow(Long.MIN_VALUE));
     }
-    return partition.window;
+    return partition.window();
   }
 
   private Verdict verdict(Partition partition, TransactionKey key) {
-    return partition.windowPins == 0 ? null : verdicts.get(new PartitionKey(partition, key));
+    return partition.windowPins() == 0 ? null : verdicts.get(new PartitionKey(partition, key));
   }
 
   /** Reads what deciding on some keys needs, and pins it until the command's {@link #release}. */
@@ -136,17 +136,17 @@ public final class DedupWindows {
     waiting
         .computeIfAbsent(partition, none -> new ArrayList<>())
         .add(new PendingLookup(then, keys));
-    if (!partition.windowLoading) {
+    if (!partition.windowLoading()) {
       readNext(partition);
     }
   }
 
   private void readNext(Partition partition) {
     partition.awaitKeys(waiting.containsKey(partition));
-    if (!partition.windowLoading) {
+    if (!partition.windowLoading()) {
       return;
     }
-    if (partition.window != null && partition.window.covers(since(partition))) {
+    if (partition.window() != null && partition.window().covers(since(partition))) {
       search(partition);
     } else {
       readWindow(partition);
@@ -188,7 +188,7 @@ public final class DedupWindows {
   }
 
   private void search(Partition partition) {
-    var window = partition.window;
+    var window = partition.window();
     long since = since(partition);
     var read = new DedupRead(partition, since);
     var asked = new HashMap<TransactionKey, Verdict>();
@@ -227,8 +227,8 @@ public final class DedupWindows {
   }
 
   private void forgot(Partition partition, long from) {
-    if (from / SURVEY_OFFSETS != partition.window.forgottenBelow() / SURVEY_OFFSETS) {
-      partition.window.searches = 0;
+    if (from / SURVEY_OFFSETS != partition.window().forgottenBelow() / SURVEY_OFFSETS) {
+      partition.window().searches = 0;
       var read = new DedupRead(partition, since(partition));
       read.planSurvey();
       run(read, () -> {});
@@ -261,7 +261,7 @@ public final class DedupWindows {
   }
 
   private long since(Partition partition) {
-    long windowMicros = partition.queue.options.dedupWindowSeconds() * 1_000_000L;
+    long windowMicros = partition.queue.options().dedupWindowSeconds() * 1_000_000L;
     return commit.timeline().storedSince(commit.nowMicros() - windowMicros);
   }
 }

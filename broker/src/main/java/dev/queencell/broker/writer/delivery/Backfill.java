@@ -71,9 +71,9 @@ final class Backfill {
     this.skippedUntilMicros = skippedUntilMicros;
     this.sinceMicros = sinceMicros;
     this.then = then;
-    targetMoves = target.moves;
+    targetMoves = target.moves();
     isInheritance = inherits(target);
-    scanFrom = isInheritance ? target.partition.firstOffset : Long.MAX_VALUE;
+    scanFrom = isInheritance ? target.partition.firstOffset() : Long.MAX_VALUE;
     sources(target.group, target.partition).forEach(sources::add);
   }
 
@@ -117,14 +117,14 @@ final class Backfill {
         new JobWalk(
             group,
             timeouts,
-            queue.options.leasesSpans() ? Stream.empty() : unplaced,
+            queue.options().leasesSpans() ? Stream.empty() : unplaced,
             one -> isNeeded(group, one) || inherits(one.cursor(group)));
     if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && queue.defersJobs())) {
-      long placedEpoch = queue.pagedOut.lastPlacedEpoch(group);
+      long placedEpoch = queue.pagedOut().lastPlacedEpoch(group);
       Predicate<Partition> wasPlaced =
           one ->
-              one.pagedRow.epoch() < placedEpoch
-                  || (one.cursor(group) != null && one.cursor(group).revision > 0);
+              one.pagedRow().epoch() < placedEpoch
+                  || (one.cursor(group) != null && one.cursor(group).revision() > 0);
       walk.addPagedOut(
           one ->
               !(isFirstTry && wasPlaced.test(one))
@@ -135,11 +135,11 @@ final class Backfill {
   }
 
   private static boolean isNeededSince(Group group, Partition partition, long sinceMicros) {
-    return partition.newestAtMicros >= sinceMicros && isNeeded(group, partition);
+    return partition.newestAtMicros() >= sinceMicros && isNeeded(group, partition);
   }
 
   private static boolean mayHavePagedSources(Group group, long sinceMicros) {
-    var paged = group.queue.pagedOut;
+    var paged = group.queue.pagedOut();
     return paged.totals().outliving() > 0
         && sinceMicros <= paged.newestMicros()
         && group.queue.groups.values().stream()
@@ -207,7 +207,7 @@ final class Backfill {
     scanFrom = segments.isEmpty() ? to : Math.clamp(segments.getLast().end(), from + 1, to);
     var frames = new Segment.Walk();
     for (var segment : segments) {
-      long first = Math.max(Math.max(from, segment.base()), target.partition.firstOffset);
+      long first = Math.max(Math.max(from, segment.base()), target.partition.firstOffset());
       for (long offset = first; offset < Math.min(to, segment.end()) && !isCancelled(); offset++) {
         var frame = frames.frameAt(segment, offset);
         long dueMicros =
@@ -247,13 +247,13 @@ final class Backfill {
   private boolean isCancelled() {
     // A backfill in another partition may have given up the inheritance.
     return (isInheritance && !target.group.inherits())
-        || target.gone
-        || target.moves != targetMoves
+        || target.gone()
+        || target.moves() != targetMoves
         || target.group.isBeingDeleted();
   }
 
   private boolean isMissing(long offset) {
-    return offset < target.partition.firstOffset
+    return offset < target.partition.firstOffset()
         && !given.contains(offset)
         && !target.isOpen(offset);
   }
@@ -287,7 +287,7 @@ final class Backfill {
    */
   private void giveUp() {
     var group = target.group;
-    group.resubscribe(group.mode, commit.nowMicros());
+    group.resubscribe(group.mode(), commit.nowMicros());
     if (!group.isSeeding()) {
       commit.rows().groups.add(group.toRow());
     }

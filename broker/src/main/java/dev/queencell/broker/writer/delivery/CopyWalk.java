@@ -48,7 +48,7 @@ final class CopyWalk {
   }
 
   boolean hasNext() {
-    return !cursor.gone && (!wanted.isEmpty() || offsets.hasNext());
+    return !cursor.gone() && (!wanted.isEmpty() || offsets.hasNext());
   }
 
   /** Reads the next wanted copies, and passes on those whose messages are still open. */

@@ -14,7 +14,7 @@ import dev.queencell.broker.writer.state.Seek;
  */
 record CursorSeek(Seek seek, long handedOut, long firstOffset, boolean skips) {
   static CursorSeek of(GroupCursor cursor, long newCommitted, Seek seek) {
-    long firstOffset = cursor.partition.firstOffset;
+    long firstOffset = cursor.partition.firstOffset();
     long passed = cursor.nextWanted() - 1;
     long place = Math.max(newCommitted, firstOffset - 1);
     long handedOut = seek.back() ? Math.min(place, passed) : place;

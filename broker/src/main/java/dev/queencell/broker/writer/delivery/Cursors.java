@@ -50,7 +50,7 @@ public record Cursors(
   }
 
   private GroupCursor create(Group group, Partition partition, long committed) {
-    return partition.queue.options.leasesSpans()
+    return partition.queue.options().leasesSpans()
         ? new SpanCursor(leases, group, partition, committed)
         : new MessageCursor(group, partition, committed, commit, reader, budget, leases, timeouts);
   }
@@ -60,7 +60,7 @@ public record Cursors(
     var group = partition.queue.groups.get(groupName);
     var cursor = group == null ? null : partition.cursor(group);
     if (cursor == null && group != null && group.subscribes()) {
-      cursor = add(group, partition, partition.firstOffset - 1);
+      cursor = add(group, partition, partition.firstOffset() - 1);
       follow(cursor);
     }
     return cursor;
@@ -69,7 +69,7 @@ public record Cursors(
   /** The cursor whose turn it is, at the head of the ready list of a group that has one ready. */
   public GroupCursor firstReady(Group group) {
     if (group.isUnreadNext()) {
-      add(group, group.firstUnread, group.firstUnread.firstOffset - 1).lineUp(true);
+      add(group, group.firstUnread(), group.firstUnread().firstOffset() - 1).lineUp(true);
     }
     return group.ready.element();
   }
@@ -92,7 +92,7 @@ public record Cursors(
   public GroupCursor view(Group group, Partition partition) {
     var cursor = partition.cursor(group);
     return cursor == null && group.subscribes()
-        ? create(group, partition, partition.firstOffset - 1)
+        ? create(group, partition, partition.firstOffset() - 1)
         : cursor;
   }
 
@@ -172,12 +172,12 @@ public record Cursors(
 
   /** Places a registered group's cursors; {@code isNew} unless a seeding may have begun before. */
   public void seed(Group group, boolean isNew) {
-    boolean skipsAll = isNew && group.mode.equals(NEW) && !group.inherits();
+    boolean skipsAll = isNew && group.mode().equals(NEW) && !group.inherits();
     long sinceMicros = group.startMicros();
     var toBackfill =
         skipsAll ? null : Backfill.beforeSubscription(commit, timeouts, group, sinceMicros, isNew);
     group.subscribe();
-    if (group.mode.equals(Group.MODE_ALL)) {
+    if (group.mode().equals(Group.MODE_ALL)) {
       group.queue.partitions.values().forEach(partition -> addIfNeeded(group, partition));
       if (toBackfill.isEmpty()) {
         toBackfill.close();
@@ -197,7 +197,7 @@ public record Cursors(
 
   private void subscribe(Group group, PopRequest request) {
     boolean conflates =
-        request.conflation() && !group.isQueueMode() && group.queue.options.leasesSpans();
+        request.conflation() && !group.isQueueMode() && group.queue.options().leasesSpans();
     boolean readsAll = group.isQueueMode() && !request.terms().isForTarget();
     if (readsAll || (request.from() == null && !request.fromNew())) {
       group.register(Group.MODE_ALL, 0, conflates);
@@ -206,7 +206,7 @@ public record Cursors(
       boolean isOnly =
           group.queue.groups.values().stream()
               .allMatch(one -> one == group || (one.hasOrphaned() && !one.isDeletionAbandoned()));
-      long orphanedAt = isOnly ? group.queue.options.orphanedAtMicros() : 0;
+      long orphanedAt = isOnly ? group.queue.options().orphanedAtMicros() : 0;
       group.register(NEW, orphanedAt == 0 ? commit.nowMicros() : orphanedAt, conflates);
     } else {
       group.register(TIMESTAMP, micros(request.from(), commit.timeline()), conflates);
@@ -217,8 +217,8 @@ public record Cursors(
   private List<GroupCursor> addCursorsAtEnds(Group group) {
     var placed = new ArrayList<GroupCursor>();
     for (var partition : group.queue.partitions.values()) {
-      if (partition.firstOffset < partition.nextOffset && partition.cursor(group) == null) {
-        placed.add(add(group, partition, partition.nextOffset - 1));
+      if (partition.firstOffset() < partition.nextOffset() && partition.cursor(group) == null) {
+        placed.add(add(group, partition, partition.nextOffset() - 1));
       }
     }
     return placed;
@@ -251,7 +251,7 @@ public record Cursors(
         () -> {
           if (isNeeded && group.isSeeding()) {
             // No look-ahead has run in the partitions that were paged out during the backfill.
-            group.queue.pagedOut.searchJobsToDefer();
+            group.queue.pagedOut().searchJobsToDefer();
           }
           end(group);
         };
@@ -299,7 +299,7 @@ public record Cursors(
     boolean goesOn = isWanted.getAsBoolean();
     for (int i = 0; i < CURSORS_PER_COMMIT && goesOn && cursors.hasNext(); i++) {
       var cursor = cursors.next();
-      if (!cursor.gone) {
+      if (!cursor.gone()) {
         write(cursor);
       }
     }
@@ -327,18 +327,18 @@ public record Cursors(
 
   /** Retention keeps all messages during a seeding, and looks again when a cursor changes. */
   private void resumeRetention(Group group) {
-    group.queue.pagedOut.readersChanged();
+    group.queue.pagedOut().readersChanged();
     var waiting =
-        group.cursors().stream().filter(cursor -> cursor.partition.waitsForGroup).toList();
+        group.cursors().stream().filter(cursor -> cursor.partition.waitsForGroup()).toList();
     // Some of these partitions may be paged out between two commits, so the pager looks once more.
-    writeWhile(group::exists, waiting.iterator(), () -> group.queue.pagedOut.readersChanged());
+    writeWhile(group::exists, waiting.iterator(), () -> group.queue.pagedOut().readersChanged());
   }
 
   private static void write(GroupCursor placed) {
     // Without a row, a subscriber starts at the beginning, and any other group is placed anew.
     boolean needsRow =
-        placed.committed() >= placed.partition.firstOffset || !placed.group.subscribes();
-    if (needsRow && !placed.gone) {
+        placed.committed() >= placed.partition.firstOffset() || !placed.group.subscribes();
+    if (needsRow && !placed.gone()) {
       if (placed.group.subscribes()) {
         placed.partition.withoutUse(placed::markDirty);
       } else {
@@ -351,12 +351,12 @@ public record Cursors(
   /** Places the cursors by the subscription's instant, once that has been read. */
   private void placeSince(Group group, JobWalk toBackfill) {
     group.beginSeeding();
-    if (group.inherits() || !toBackfill.isEmpty() || group.queue.pagedOut.hasBegun()) {
+    if (group.inherits() || !toBackfill.isEmpty() || group.queue.pagedOut().hasBegun()) {
       // A page-in writes the group's cursors, and a crash must not leave them without a backfill.
       commit.rows().groups.add(group.toRow(false));
     }
     var _ = addCursorsAtEnds(group);
-    long sinceMicros = group.subscribedFromMicros;
+    long sinceMicros = group.subscribedFromMicros();
     var ids = group.queue.partitionsById.keySet().stream().mapToLong(Long::longValue).toArray();
     reader.read(
         group.queue.key.tenant(),
@@ -386,10 +386,10 @@ public record Cursors(
 
   /** Whether an unwritten cursor says no more than its absence would. */
   private static boolean isNeedless(GroupCursor cursor) {
-    return cursor.committed() < cursor.partition.firstOffset
+    return cursor.committed() < cursor.partition.firstOffset()
         && cursor.group.isSeeding()
-        && !(cursor.wasDelivered() || cursor.inReady || cursor.fetching)
-        && cursor.suspension == null
+        && !(cursor.wasDelivered() || cursor.inReady() || cursor.fetching())
+        && cursor.suspension() == null
         && !needsCursorsAtOnce(cursor.group);
   }
 
@@ -402,18 +402,18 @@ public record Cursors(
     if (partition.cursor(group) != null) {
       return;
     }
-    if (partition.nextOffset == 0) {
+    if (partition.nextOffset() == 0) {
       write(add(group, partition, -1));
       return;
     }
     Instant from = request.from();
     long sinceMicros = 0;
     if (group.isRegistered()) {
-      sinceMicros = group.subscribedFromMicros;
+      sinceMicros = group.subscribedFromMicros();
     } else if (!group.isQueueMode() && from != null) {
       sinceMicros = micros(from, commit.timeline());
     } else if (!group.isQueueMode() && request.fromNew() && !group.predates(partition)) {
-      write(add(group, partition, partition.nextOffset - 1));
+      write(add(group, partition, partition.nextOffset() - 1));
       return;
     }
     placePinned(group, partition, sinceMicros);
@@ -422,14 +422,14 @@ public record Cursors(
   private void placePinned(Group group, Partition partition, long sinceMicros) {
     group.queue.size.readersChanged();
     if (sinceMicros <= 0 && !Backfill.isNeeded(group, partition)) {
-      write(add(group, partition, partition.firstOffset - 1));
+      write(add(group, partition, partition.firstOffset() - 1));
       return;
     }
-    var cursor = add(group, partition, partition.nextOffset - 1);
+    var cursor = add(group, partition, partition.nextOffset() - 1);
     cursor.beginFetch();
     reader.startSince(
         partition,
-        partition.firstOffset,
+        partition.firstOffset(),
         sinceMicros,
         start -> {
           if (cursor.isUnplaced()) {
@@ -447,13 +447,13 @@ public record Cursors(
       if (partition.cursor(group) != null) {
         continue;
       }
-      if (isFirst && group.isRegistered() && commit.nowMicros() < group.subscribedFromMicros) {
+      if (isFirst && group.isRegistered() && commit.nowMicros() < group.subscribedFromMicros()) {
         // The subscription begins in the future, so the group skips this partition's messages.
-        add(group, partition, partition.nextOffset - 1).markDirty();
+        add(group, partition, partition.nextOffset() - 1).markDirty();
       } else if (!group.subscribes()) {
-        add(group, partition, partition.firstOffset - 1).markDirty();
+        add(group, partition, partition.firstOffset() - 1).markDirty();
       } else if (needsCursorsAtOnce(group)) {
-        var _ = add(group, partition, partition.firstOffset - 1);
+        var _ = add(group, partition, partition.firstOffset() - 1);
       } else {
         group.consumers.touch(partition.name);
       }

@@ -37,7 +37,7 @@ public record DeadLetterFiling(
 
   /** The fetch of one message, from the cache or PostgreSQL, that becomes a dead letter. */
   public static final class Lookup {
-    public Segment segment;
+    Segment segment;
     private long readOffset = -1;
     private long measuredOffset = -1;
     private int measuredBytes;
@@ -55,6 +55,10 @@ public record DeadLetterFiling(
       }
       return measuredBytes;
     }
+
+    public Segment segment() {
+      return segment;
+    }
   }
 
   /** Whether the storage quota keeps a cursor's messages from being given up. */
@@ -67,7 +71,7 @@ public record DeadLetterFiling(
    * is full takes nothing from the cache: the reader gives tenants turns, and waits for commits.
    */
   public Segment cached(GroupCursor cursor, long offset) {
-    return commit.copiedBytes < OpenCommit.COPIED_BYTES_MAX
+    return commit.copiedBytes() < OpenCommit.COPIED_BYTES_MAX
         ? cursor.partition.cachedAt(offset)
         : null;
   }
@@ -140,11 +144,11 @@ public record DeadLetterFiling(
     boolean takes =
         queue != null
             && queue != source
-            && (queue.options.sqs() == null) == (source.options.sqs() == null)
-            && !queue.options.paused().pushes()
+            && (queue.options().sqs() == null) == (source.options().sqs() == null)
+            && !queue.options().paused().pushes()
             && growth.admitsCopy(queue, cursor.partition.name)
-            && encryption.refusal(queue.options) == null
-            && encryption.refusal(source.options) == null;
+            && encryption.refusal(queue.options()) == null
+            && encryption.refusal(source.options()) == null;
     return takes && hasCapacity(queue, cursor.partition) ? queue : null;
   }
 
@@ -168,22 +172,24 @@ public record DeadLetterFiling(
     var queue = redrive != null && needsLookup(cursor, redrive) ? target(cursor, redrive) : null;
     if (queue != null) {
       var name = targetName(cursor.partition);
-      queue.pagedOut.lookUp(
-          List.of(name),
-          List.of(),
-          () -> {
-            if (target(cursor, redrive) == queue) {
-              directory.partition(queue, name);
-            }
-            then.run();
-          });
+      queue
+          .pagedOut()
+          .lookUp(
+              List.of(name),
+              List.of(),
+              () -> {
+                if (target(cursor, redrive) == queue) {
+                  directory.partition(queue, name);
+                }
+                then.run();
+              });
     }
     return queue != null;
   }
 
   private boolean needsLookup(GroupCursor cursor, Redrive redrive) {
     var queue = directory.find(cursor.tenant(), redrive.toQueue());
-    return queue != null && queue.pagedOut.mayHold(targetName(cursor.partition));
+    return queue != null && queue.pagedOut().mayHold(targetName(cursor.partition));
   }
 
   private static String targetName(Partition from) {

@@ -272,7 +272,7 @@ public final class DeferredMessages {
 
   private void charge(long moreBytes) {
     bytes += moreBytes;
-    long owed = cursor.partition.isPagedOut ? 0 : bytes;
+    long owed = cursor.partition.isPagedOut() ? 0 : bytes;
     cursor.chargeDeferred(owed - chargedBytes);
     chargedBytes = owed;
   }
@@ -358,7 +358,7 @@ public final class DeferredMessages {
 
   /** Loads the due message without a read, if it is the only one: memory has its row. */
   public void loadIfOnlyDue() {
-    if (dueCount == 1 && isSettled() && !cursor.dirty && contains(firstDue.offset())) {
+    if (dueCount == 1 && isSettled() && !cursor.dirty() && contains(firstDue.offset())) {
       loaded = counted;
       load(firstDue);
       outdated = false;

@@ -84,10 +84,10 @@ final class JobWalk implements IdlePartitions.Holder {
 
   /** Extends a new walk to those of the partitions that are paged out now which pass a filter. */
   void addPagedOut(Predicate<Partition> filter) {
-    if (queue.pagedOut.count() > 0) {
-      long epoch = queue.pagedOut.beginEpoch();
+    if (queue.pagedOut().count() > 0) {
+      long epoch = queue.pagedOut().beginEpoch();
       isWantedIfPagedOut =
-          one -> one.pagedRow.epoch() < epoch && isWanted.test(one) && filter.test(one);
+          one -> one.pagedRow().epoch() < epoch && isWanted.test(one) && filter.test(one);
       after = Position.START;
     }
   }
@@ -143,7 +143,8 @@ final class JobWalk implements IdlePartitions.Holder {
 
   /** Counts messages and KiB of copies. Only the copies of deferred messages have a known size. */
   private static long weight(Partition partition) {
-    long weight = partition.nextOffset - partition.firstOffset + partition.deferredBytes() / 1_024;
+    long weight =
+        partition.nextOffset() - partition.firstOffset() + partition.deferredBytes() / 1_024;
     for (var cursor : partition.cursors()) {
       int deferred =
           cursor instanceof MessageCursor messages ? messages.offloaded().deferredCount() : 0;
@@ -168,12 +169,14 @@ final class JobWalk implements IdlePartitions.Holder {
       idleMax++;
       timeouts.alarmIn(RETRY_MICROS, then);
     } else {
-      queue.pagedOut.listWithJobs(
-          after,
-          (page, next) -> {
-            after = next;
-            pageIn(page, then);
-          });
+      queue
+          .pagedOut()
+          .listWithJobs(
+              after,
+              (page, next) -> {
+                after = next;
+                pageIn(page, then);
+              });
     }
     return true;
   }
@@ -184,7 +187,7 @@ final class JobWalk implements IdlePartitions.Holder {
     if (ids.isEmpty()) {
       then.run();
     } else {
-      queue.pagedOut.lookUp(List.of(), ids, then);
+      queue.pagedOut().lookUp(List.of(), ids, then);
     }
   }
 

@@ -46,19 +46,19 @@ public final class Lease {
   int chargedBytes;
 
   /** Who popped; null after a crash. */
-  public Caller holder;
+  Caller holder;
 
   /** The lease is relaxed and not stored yet, see {@link Leases}. */
-  public boolean unwritten;
+  boolean unwritten;
 
   /** The number of the lease's pop, since pops may share a lease id; 0 after a crash. */
-  public long popNumber;
+  long popNumber;
 
   /** The highest offset that acknowledgements have completed during this lease; or -1. */
-  public long completed = -1;
+  private long completed = -1;
 
   /** A message was completed only by the acknowledgement of a later one. */
-  public boolean skips;
+  private boolean skips;
 
   /** The messages that a transaction has acknowledged, counted back from the end; null for none. */
   private BitSet transacted;
@@ -246,5 +246,19 @@ public final class Lease {
     offsets = in.optional(in::numbers);
     count = offsets == null ? 0 : offsets.length;
     return this;
+  }
+
+  // What other packages read.
+
+  public boolean unwritten() {
+    return unwritten;
+  }
+
+  public long popNumber() {
+    return popNumber;
+  }
+
+  public long completed() {
+    return completed;
   }
 }

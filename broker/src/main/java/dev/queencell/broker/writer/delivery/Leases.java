@@ -124,12 +124,12 @@ public final class Leases {
   /** Ends a cursor's lease whose deadline has passed. */
   private void expire(SpanCursor cursor) {
     var lease = cursor.lease;
-    boolean single = cursor.group.conflation || lease.end <= cursor.nextWanted();
+    boolean single = cursor.group.conflation() || lease.end <= cursor.nextWanted();
     var options = cursor.options();
     var decision = LeaseExpiry.decide(options, single, cursor.retries, cursor.unanswered);
     history.leaseExpired(cursor.partition.queue);
     if (decision.givesUp() && !(options.deadLetters() && deadLetters.isOverQuota(cursor))) {
-      if (lease.end + 1 < cursor.partition.nextOffset) {
+      if (lease.end + 1 < cursor.partition.nextOffset()) {
         // The cursor joins the ready list now, whether or not the dead letter must be read first.
         cursor.lineUp(false);
       }
@@ -209,7 +209,7 @@ public final class Leases {
     var lease = cursor.lease;
     var source = cursor.partition.source();
     // A conflating lease was given for its last message alone.
-    long from = cursor.group.conflation ? lease.end : cursor.committed() + 1;
+    long from = cursor.group.conflation() ? lease.end : cursor.committed() + 1;
     reader.readInSteps(
         cursor.tenant(),
         stored -> stored.forward(source, from, lease.end + 1, Limits.BATCH_MAX, Long.MAX_VALUE),

@@ -71,7 +71,7 @@ final class LookAhead {
   }
 
   private boolean isBlocked() {
-    return cursor.gone || cursor.fetching || cursor.group.isSeeding();
+    return cursor.gone() || cursor.fetching() || cursor.group.isSeeding();
   }
 
   /** When the first new message is due; 0 when that is not known. */
@@ -100,14 +100,14 @@ final class LookAhead {
       return;
     }
 
-    int moves = cursor.moves;
+    int moves = cursor.moves();
     reading = true;
     reader.segmentAt(
         cursor.partition,
         head,
         found -> {
           reading = false;
-          if (cursor.moves == moves && cursor.nextWanted() == head) {
+          if (cursor.moves() == moves && cursor.nextWanted() == head) {
             if (found.isEmpty() || !found.getFirst().holds(head)) {
               stopAt(head, 0);
             } else {
@@ -121,7 +121,7 @@ final class LookAhead {
 
   /** Spares a replay's pop a second read of a segment. */
   private void keepForReplay(ColdReader reader, Segment segment) {
-    if (cursor.inWindow && !isBlocked() && segment.holds(cursor.nextWanted())) {
+    if (cursor.inWindow() && !isBlocked() && segment.holds(cursor.nextWanted())) {
       reader.cache(cursor.partition, segment);
     }
   }

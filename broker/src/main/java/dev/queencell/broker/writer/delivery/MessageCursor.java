@@ -44,10 +44,10 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 public final class MessageCursor extends GroupCursor {
   public static final long MICROS = 1_000_000;
 
-  public OpenMessages open = OpenMessages.NONE;
+  OpenMessages open = OpenMessages.NONE;
 
   /** No new message is due before this time; 0 when nothing is known. */
-  public long headDueMicros;
+  long headDueMicros;
 
   /** {@link MessageTimeouts} is reading messages of this cursor, and starts no second read. */
   boolean awaitsRead;
@@ -119,7 +119,7 @@ public final class MessageCursor extends GroupCursor {
 
   /** When a message expires by age. Retention misses a message whose segment is gone. */
   long expiryMicros(long createdAtMicros) {
-    int seconds = partition.queue.retention.allSeconds();
+    int seconds = partition.queue.retention().allSeconds();
     return seconds == 0 ? Long.MAX_VALUE : ageFrom(createdAtMicros) + seconds * MICROS;
   }
 
@@ -289,7 +289,7 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public void addCopiedOffsets(Roaring64NavigableMap offsets) {
-    open.below(partition.firstOffset).forEach(offsets::addLong);
+    open.below(partition.firstOffset()).forEach(offsets::addLong);
     offloaded().addOffsetsTo(offsets);
   }
 
@@ -316,9 +316,9 @@ public final class MessageCursor extends GroupCursor {
   /** Whether some open message is stored only as a copy. */
   boolean outlivesSegments() {
     var first = open.after(-1);
-    return (first != null && first.offset < partition.firstOffset)
-        || offloaded().redeliveryFrom(0) < partition.firstOffset
-        || (deferred != null && deferred.countBelow(partition.firstOffset) > 0);
+    return (first != null && first.offset < partition.firstOffset())
+        || offloaded().redeliveryFrom(0) < partition.firstOffset()
+        || (deferred != null && deferred.countBelow(partition.firstOffset()) > 0);
   }
 
   /**
@@ -326,7 +326,7 @@ public final class MessageCursor extends GroupCursor {
    * is completed, so a copy would free no segment but the message's own.
    */
   boolean copiesStragglers() {
-    return !ordered && partition.queue.retention.completedSeconds() > 0;
+    return !ordered && partition.queue.retention().completedSeconds() > 0;
   }
 
   boolean isOpen(long offset) {
@@ -343,7 +343,7 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public boolean wasDelivered() {
-    return revision > 0 || dirty;
+    return revision() > 0 || dirty();
   }
 
   @Override
@@ -354,11 +354,11 @@ public final class MessageCursor extends GroupCursor {
   @Override
   public long deliverable() {
     long messages = returned().hasNext() ? open.visible.size() : 0;
-    if (redeliveries != null && !starved && (messages > 0 || reachesRedeliveries(-1))) {
+    if (redeliveries != null && !starved() && (messages > 0 || reachesRedeliveries(-1))) {
       messages += redeliveries.count;
     }
-    messages += starved ? 0 : offloaded().dueDeferredCount();
-    if (!starved && headDueMicros == 0 && admitsNew()) {
+    messages += starved() ? 0 : offloaded().dueDeferredCount();
+    if (!starved() && headDueMicros == 0 && admitsNew()) {
       messages += undelivered();
     }
     return Math.min(messages, concurrencyLeft());
@@ -406,7 +406,7 @@ public final class MessageCursor extends GroupCursor {
 
   /** Defers a {@link Backfill}'s message, which the cursor has passed or which has no segment. */
   void addBackfilled(OpenMessage message, Segment alone) {
-    handedOut = Math.max(passed(), partition.firstOffset - 1);
+    handedOut = Math.max(passed(), partition.firstOffset() - 1);
     offloaded().addDeferred(message, alone);
     deferred.rewindTo(message.dueMicros);
   }
@@ -569,7 +569,7 @@ public final class MessageCursor extends GroupCursor {
 
   /** After open messages have changed: sets committed offset, charge, alarm and readiness. */
   public void settle() {
-    if (gone) {
+    if (gone()) {
       return;
     }
     advance();
@@ -727,7 +727,7 @@ public final class MessageCursor extends GroupCursor {
 
   /** Applies a seek to a message in memory; see {@link Seek#keeps} for {@code skips}. */
   void seek(OpenMessage message, Seek seek, boolean skips) {
-    apply(new CursorSeek(seek, handedOut, partition.firstOffset, skips), message);
+    apply(new CursorSeek(seek, handedOut, partition.firstOffset(), skips), message);
   }
 
   private void apply(CursorSeek move, OpenMessage message) {
@@ -772,12 +772,12 @@ public final class MessageCursor extends GroupCursor {
   @Override
   public void reconsider() {
     var message = open.after(committed());
-    while (message != null && message.offset < partition.firstOffset) {
+    while (message != null && message.offset < partition.firstOffset()) {
       close(message);
       message = open.after(message.offset);
     }
     if (redeliveries != null) {
-      redeliveries.closeBetween(committed() + 1, partition.firstOffset);
+      redeliveries.closeBetween(committed() + 1, partition.firstOffset());
     }
     lookAnew();
   }
@@ -795,11 +795,11 @@ public final class MessageCursor extends GroupCursor {
 
   /** Whether the bound of open messages holds messages back, also between two tries. */
   private boolean lacksCapacity() {
-    return starved
+    return starved()
         || (headDueMicros != 0 && defers() && budget.isFull(group))
-        || (group.terms != null
+        || (group.terms() != null
             && undelivered() + offloaded().dueDeferredCount() > 0
-            && budget.available(group, group.terms, 0) == 0);
+            && budget.available(group, group.terms(), 0) == 0);
   }
 
   @Override
@@ -814,7 +814,7 @@ public final class MessageCursor extends GroupCursor {
   public CursorRow toRow() {
     long unreached = beforeLookAhead == Long.MAX_VALUE ? -1 : beforeLookAhead + 1;
     return new CursorRow(
-        partition.id, group.id, revision, committed(), 0, 0, passed(), 0, 0, unreached, 0);
+        partition.id, group.id, revision(), committed(), 0, 0, passed(), 0, 0, unreached, 0);
   }
 
   @Override
@@ -873,11 +873,19 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   protected long suspendedUntilMicros() {
-    return leases.microsAt(suspension.alarm().at);
+    return leases.microsAt(suspension().alarm().at);
   }
 
   @Override
   protected void suspendUntil(Suspension.Why why, long micros) {
     leases.suspend(this, why, leases.nanosAt(micros));
+  }
+
+  public OpenMessages open() {
+    return open;
+  }
+
+  public long headDueMicros() {
+    return headDueMicros;
   }
 }

@@ -94,7 +94,8 @@ public final class MessageTimeouts {
 
   /** When the oldest straggler expires by age; retention misses it if its segment is gone. */
   private static long copyEnd(MessageCursor cursor) {
-    var oldest = cursor.partition.queue.retention.allSeconds() == 0 ? null : cursor.open.after(-1);
+    var oldest =
+        cursor.partition.queue.retention().allSeconds() == 0 ? null : cursor.open.after(-1);
     return oldest == null || oldest.copyBytes == 0
         ? Long.MAX_VALUE
         : cursor.expiryMicros(oldest.createdAtMicros);

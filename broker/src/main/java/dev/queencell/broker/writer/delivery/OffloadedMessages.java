@@ -145,7 +145,7 @@ public record OffloadedMessages(MessageCursor cursor) {
   /** Offloads some of the visible messages that a commit has taken, unless a read is under way. */
   void offloadReturned() {
     cursor.offloadsAtMicros = cursor.nowMicros() + OFFLOAD_PAUSE_MICROS;
-    if (cursor.gone || cursor.fetching || cursor.redeliveries().isReading()) {
+    if (cursor.gone() || cursor.fetching() || cursor.redeliveries().isReading()) {
       return;
     }
     var durable = cursor.open.visible.stream().filter(message -> !message.dirty);

@@ -272,7 +272,7 @@ public final class OffloadedRedeliveries {
   public void seekCopies(Seek seek, long from, Runnable then) {
     var copies =
         offsetsFrom(from)
-            .takeWhile(offset -> offset < cursor.partition.firstOffset)
+            .takeWhile(offset -> offset < cursor.partition.firstOffset())
             .limit(MessageTimeouts.COMMIT_MESSAGES_MAX)
             .boxed()
             .toList();

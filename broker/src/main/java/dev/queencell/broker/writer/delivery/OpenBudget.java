@@ -139,14 +139,14 @@ public final class OpenBudget {
     long leased = account == null ? 0 : account.leased;
     long ofPlan =
         Math.max(
-            max - leased, Math.min(max / GROUP_PARTS - group.leasedMessages, 2 * max - leased));
+            max - leased, Math.min(max / GROUP_PARTS - group.leasedMessages(), 2 * max - leased));
     long ofHeap =
         Math.max(
             heapLeft(open, tenant),
-            Math.min(TENANT_MESSAGES_MIN - group.openMessages, 2 * open.free() - held(group)));
+            Math.min(TENANT_MESSAGES_MIN - group.openMessages(), 2 * open.free() - held(group)));
     long ofTenant =
         Math.min(ofPlan - redelivering, ofHeap) - (account == null ? 0 : account.loading);
-    int ofGroup = Limits.OPEN_MESSAGES_MAX - group.openMessages;
+    int ofGroup = Limits.OPEN_MESSAGES_MAX - group.openMessages();
     return (int) Math.max(0, Math.min(ofGroup, ofTenant));
   }
 
@@ -187,7 +187,7 @@ public final class OpenBudget {
         account != null
             && account.deferrals != null
             && account.deferrals.waitNanos(clock.nanoTime()) > 0;
-    return isThrottled || commit.nowMicros() < group.defersFromMicros || group.isBeingDeleted()
+    return isThrottled || commit.nowMicros() < group.defersFromMicros() || group.isBeingDeleted()
         ? Deferral.LATER
         : Deferral.NOW;
   }
@@ -207,7 +207,7 @@ public final class OpenBudget {
     var tenant = group.queue.key.tenant();
     var account = accounts.get(tenant);
     long bytesMax =
-        group.terms == null ? DEFERRED_BYTES_WITHOUT_TERMS : group.terms.deferredBytesMax();
+        group.terms() == null ? DEFERRED_BYTES_WITHOUT_TERMS : group.terms().deferredBytesMax();
     long bytes =
         (account == null ? 0 : account.deferredBytes) + directory.pagedDeferredBytes(tenant);
     return bytes >= bytesMax || lacksDisk.test(tenant);
@@ -216,8 +216,8 @@ public final class OpenBudget {
   /** The same by the quota sent with a queue's last pop. */
   boolean lacksStorageToDefer(Queue queue) {
     return queue.groups.values().stream()
-        .filter(group -> group.terms != null)
-        .max(Comparator.comparingLong(group -> group.lastPopMicros))
+        .filter(group -> group.terms() != null)
+        .max(Comparator.comparingLong(group -> group.lastPopMicros()))
         .filter(this::isFull)
         .isPresent();
   }
@@ -300,7 +300,7 @@ public final class OpenBudget {
   }
 
   void unstarve(MessageCursor cursor) {
-    if (cursor.starved) {
+    if (cursor.starved()) {
       cursor.endStarving();
       var account = account(cursor);
       var ofGroup = account.starved.get(cursor.group);

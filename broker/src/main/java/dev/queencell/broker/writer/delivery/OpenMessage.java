@@ -36,37 +36,37 @@ public final class OpenMessage {
 
   long openedAtMicros;
   private State state = State.NEW;
-  public long dueMicros;
+  long dueMicros;
 
   /** The last lease, also after its expiry; null when its consumer has given the message up. */
-  public UUID leaseId;
+  UUID leaseId;
 
-  public long leasedAtMicros;
-  public long firstDeliveredMicros;
-  public int deliveries;
+  long leasedAtMicros;
+  long firstDeliveredMicros;
+  int deliveries;
 
   /** The failures that count towards {@code retryLimit}. */
-  public int failures;
+  int failures;
 
   /** The size of the copy in a straggler's row; 0 without a copy. */
-  public int copyBytes;
+  int copyBytes;
 
   /** The row says that the message is deferred; it says so until the message changes. */
   boolean deferred;
 
   /** Leases in a row that have expired. */
-  public int unanswered;
+  int unanswered;
 
   /** The message may have made a batch fail, so each pop that takes it takes no other message. */
-  public boolean alone;
+  boolean alone;
 
   /** Who popped, and the number of that pop; null and 0 after a crash, since no row has them. */
-  public Caller holder;
+  Caller holder;
 
-  public long popNumber;
+  long popNumber;
 
   /** The number of messages in the lease; 0 for unknown, -1 after a change of the deadline. */
-  public int leaseSize;
+  int leaseSize;
 
   /** The message has a row. */
   boolean stored;
@@ -226,5 +226,47 @@ public final class OpenMessage {
         unanswered,
         leaseSize,
         alone);
+  }
+
+  // What other packages read.
+
+  public long dueMicros() {
+    return dueMicros;
+  }
+
+  public UUID leaseId() {
+    return leaseId;
+  }
+
+  public long leasedAtMicros() {
+    return leasedAtMicros;
+  }
+
+  public long firstDeliveredMicros() {
+    return firstDeliveredMicros;
+  }
+
+  public int deliveries() {
+    return deliveries;
+  }
+
+  public int failures() {
+    return failures;
+  }
+
+  public int copyBytes() {
+    return copyBytes;
+  }
+
+  public int unanswered() {
+    return unanswered;
+  }
+
+  public boolean alone() {
+    return alone;
+  }
+
+  public int leaseSize() {
+    return leaseSize;
   }
 }

@@ -63,12 +63,12 @@ public final class Requeue {
 
   /** Whether a group's deletion has to wait for a requeue. */
   public static boolean isNeeded(Group group) {
-    return !(group.isBeingDeleted() && group.deletion.requeued)
+    return !(group.isBeingDeleted() && group.deletion().requeued())
         && (withCopies(group).findAny().isPresent() || mayHavePagedCopies(group));
   }
 
   private static Stream<Partition> withCopies(Group group) {
-    return group.queue.copyBytes == 0
+    return group.queue.copyBytes() == 0
         ? Stream.empty()
         : group.queue.partitions.values().stream().filter(one -> hasCopies(group, one));
   }
@@ -80,7 +80,7 @@ public final class Requeue {
   }
 
   private static boolean mayHavePagedCopies(Group group) {
-    var paged = group.queue.pagedOut;
+    var paged = group.queue.pagedOut();
     return paged.hasDeferred(group)
         && (paged.totals().outliving() > 0 || group.queue.groups.size() > 1);
   }
@@ -91,26 +91,26 @@ public final class Requeue {
    */
   public static long orphanedAtMicros(Group last, long nowMicros) {
     if (last.isBeingDeleted()) {
-      return firstTryMicros(last, last.deletion.startedAtMicros);
+      return firstTryMicros(last, last.deletion().startedAtMicros());
     }
     boolean hasBacklog =
-        last.unread > 0
-            || !last.queue.pagedOut.backlogAfter(last).isEnd()
+        last.unread() > 0
+            || !last.queue.pagedOut().backlogAfter(last).isEnd()
             || last.cursors().stream().anyMatch(cursor -> cursor.pending() > 0);
-    boolean mayHaveJobs = last.queue.defersJobs() && last.queue.options.sqs() == null;
+    boolean mayHaveJobs = last.queue.defersJobs() && last.queue.options().sqs() == null;
     return hasBacklog ? firstTryMicros(last, mayHaveJobs || isNeeded(last) ? nowMicros : 0) : 0;
   }
 
   /** When an unfinished deletion of a queue's last group began; without one, the given time. */
   private static long firstTryMicros(Group last, long otherwiseMicros) {
-    return last.hasOrphaned() ? last.queue.options.orphanedAtMicros() : otherwiseMicros;
+    return last.hasOrphaned() ? last.queue.options().orphanedAtMicros() : otherwiseMicros;
   }
 
   /** Begins to requeue the messages of some groups, or only waits for a requeue under way. */
   public void start(List<Group> groups) {
     var running =
-        groups.stream().filter(one -> one.isBeingDeleted() && !one.deletion.requeued).findAny();
-    running.map(one -> one.deletion).orElse(deletion).waiting.add(then);
+        groups.stream().filter(one -> one.isBeingDeleted() && !one.deletion().requeued()).findAny();
+    running.map(one -> one.deletion()).orElse(deletion).waiting.add(then);
     if (running.isPresent()) {
       return;
     }
@@ -182,7 +182,7 @@ public final class Requeue {
   /** Retention keeps a segment that no group reads, but not one that all groups have skipped. */
   private boolean mayBeLost(GroupCursor cursor, long offset, List<Group> others) {
     var partition = cursor.partition;
-    if (offset >= partition.firstOffset
+    if (offset >= partition.firstOffset()
         && (others.stream().allMatch(Group::isBeingDeleted) || hasHeir(cursor.group, others))) {
       return false;
     }
@@ -198,7 +198,7 @@ public final class Requeue {
 
   private static boolean holds(Group group, Partition partition, long offset) {
     var cursor = partition.cursor(group);
-    return cursor == null ? offset >= partition.firstOffset : cursor.isPending(offset);
+    return cursor == null ? offset >= partition.firstOffset() : cursor.isPending(offset);
   }
 
   /** Whether a group has got a message, and holds it no longer. */
@@ -208,7 +208,7 @@ public final class Requeue {
       return false;
     }
     boolean wasBackfilled =
-        group.subscribes() && group.subscribedFromMicros <= createdAt && cursor.defers();
+        group.subscribes() && group.subscribedFromMicros() <= createdAt && cursor.defers();
     // Nobody completes a message before it is due.
     return group.createdAtMicros <= createdAt
         || (wasBackfilled && cursor.dueMicros(copy.alone()) <= commit.nowMicros());

@@ -23,21 +23,21 @@ public final class SpanCursor extends GroupCursor {
   public static final int WINDOW_MESSAGES = 100;
 
   /** The live lease, or null. */
-  public Lease lease;
+  Lease lease;
 
   /** Delivery attempts of the batch that began at {@link #attemptBase}. */
-  public int attempts;
+  private int attempts;
 
-  public long attemptBase = -1;
+  private long attemptBase = -1;
 
   /** The failures of the batch at the cursor that count towards {@code retryLimit}. */
-  public int retries;
+  int retries;
 
   /** Leases in a row that expired without an acknowledgement, see {@link LeaseExpiry}. */
-  public int unanswered;
+  int unanswered;
 
   /** Up to this offset each lease covers one message; -1 for no such offset. */
-  public long singlyUpTo = -1;
+  long singlyUpTo = -1;
 
   /** The cursor's row has a {@link RetryRow} that is not empty. */
   private boolean hasStoredRetry;
@@ -130,7 +130,7 @@ public final class SpanCursor extends GroupCursor {
   @Override
   public long deliverable() {
     // Of a conflated partition only the newest message is delivered.
-    return group.conflation ? Math.min(1, undelivered()) : undelivered();
+    return group.conflation() ? Math.min(1, undelivered()) : undelivered();
   }
 
   @Override
@@ -161,7 +161,7 @@ public final class SpanCursor extends GroupCursor {
             : new Hold(lease.id, lease.holder, 0, lease.deadlineNanos - nanoTime),
         lease != null || attemptBase == nextWanted() ? attempts : 0,
         headFailures(),
-        awaitsRetry() ? Math.max(0, suspension.alarm().at - nanoTime) : 0,
+        awaitsRetry() ? Math.max(0, suspension().alarm().at - nanoTime) : 0,
         false);
   }
 
@@ -208,7 +208,7 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public boolean mayGiveUp(long offset) {
-    return group.conflation ? offset >= nextWanted() : offset == nextWanted();
+    return group.conflation() ? offset >= nextWanted() : offset == nextWanted();
   }
 
   @Override
@@ -277,7 +277,7 @@ public final class SpanCursor extends GroupCursor {
   public long processing() {
     return lease == null
         ? 0
-        : Math.max(0, lease.end - Math.max(committed(), partition.firstOffset - 1));
+        : Math.max(0, lease.end - Math.max(committed(), partition.firstOffset() - 1));
   }
 
   @Override
@@ -301,7 +301,7 @@ public final class SpanCursor extends GroupCursor {
     return new CursorRow(
         partition.id,
         group.id,
-        revision,
+        revision(),
         committed(),
         leased ? lease.id.getMostSignificantBits() : 0,
         leased ? lease.id.getLeastSignificantBits() : 0,
@@ -331,16 +331,16 @@ public final class SpanCursor extends GroupCursor {
     hasStoredRetry = true;
     if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) {
       suspendUntil(Suspension.Why.RETRY, row.retryAtMicros());
-      if (partition.isPagedOut) {
-        suspension.alarm().cancel();
+      if (partition.isPagedOut()) {
+        suspension().alarm().cancel();
       }
     }
   }
 
   @Override
   public void pagedIn() {
-    if (suspension != null) {
-      suspendUntil(suspension.why(), suspendedUntilMicros());
+    if (suspension() != null) {
+      suspendUntil(suspension().why(), suspendedUntilMicros());
     }
   }
 
@@ -363,11 +363,37 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   protected long suspendedUntilMicros() {
-    return leases.microsAt(suspension.alarm().at);
+    return leases.microsAt(suspension().alarm().at);
   }
 
   @Override
   public void suspendUntil(Suspension.Why why, long micros) {
     leases.suspend(this, why, leases.nanosAt(micros));
+  }
+
+  // What other packages read.
+
+  public Lease lease() {
+    return lease;
+  }
+
+  public int attempts() {
+    return attempts;
+  }
+
+  public long attemptBase() {
+    return attemptBase;
+  }
+
+  public int retries() {
+    return retries;
+  }
+
+  public int unanswered() {
+    return unanswered;
+  }
+
+  public long singlyUpTo() {
+    return singlyUpTo;
   }
 }

@@ -159,7 +159,7 @@ public final class TimerDestinations {
     public boolean refresh(WriterCommand<?> command) {
       boolean isDue =
           isStale
-              && readAtMicros < command.awaitedTimersAtMicros
+              && readAtMicros < command.awaitedTimersAtMicros()
               && nowMicros() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
       if (isDue) {
         await(command);

@@ -14,16 +14,16 @@ public abstract class Command {
   public final UUID tenant;
 
   /** The number of commits with this command that the database has refused. */
-  public int strikes;
+  private int strikes;
 
   /** The eviction step at which the command last lacked memory; negative for never. */
-  public long lackedAtStep = -1;
+  private long lackedAtStep = -1;
 
   /** When the command first waited for the destinations of timers, in broker time. */
-  public long awaitedTimersAtMicros = Long.MAX_VALUE;
+  private long awaitedTimersAtMicros = Long.MAX_VALUE;
 
   /** Identifies the term that has looked up the command's partitions; null before. */
-  public Object lookedUpIn;
+  private Object lookedUpIn;
 
   /** When the command entered the inbox. */
   long arrivedNanos;
@@ -93,5 +93,17 @@ public abstract class Command {
   /** Fails the request for good, because PostgreSQL refuses its rows. */
   public void fail() {
     refuse(new EngineUnavailableException("the database has refused the commit", null));
+  }
+
+  public int strikes() {
+    return strikes;
+  }
+
+  public long awaitedTimersAtMicros() {
+    return awaitedTimersAtMicros;
+  }
+
+  public Object lookedUpIn() {
+    return lookedUpIn;
   }
 }

@@ -40,12 +40,12 @@ public record Appends(
 
   /** The reason why a queue can't encrypt messages as its options require; null when it can. */
   public String refusal(Queue queue) {
-    return encryption.refusal(queue.options);
+    return encryption.refusal(queue.options());
   }
 
   /** Whether a queue has reached its {@code maxSize}. */
   public boolean isFull(Queue queue) {
-    return !queue.size.hasCapacity(queue.options.maxSize(), clock::nanoTime);
+    return !queue.size.hasCapacity(queue.options().maxSize(), clock::nanoTime);
   }
 
   public boolean isDiskFull(UUID tenant) {
@@ -62,7 +62,7 @@ public record Appends(
   public UUID append(
       Partition partition, UUID id, PushItem item, UUID traceId, TransactionKey key) {
     var messageId = id == null ? commit.mint(item.tag()) : id;
-    var stored = encryption.stored(item, partition.queue.options);
+    var stored = encryption.stored(item, partition.queue.options());
     partition.queue.idle.appended(partition);
     appendStored(partition, messageId, stored, traceId, key);
     return messageId;
@@ -94,9 +94,9 @@ public record Appends(
       new DueTimes(partition).add(item.delaySeconds(), commit);
     }
     var segment = partition.openSegment(commit);
-    boolean deduplicates = key != null && queue.options.dedupWindowSeconds() > 0;
+    boolean deduplicates = key != null && queue.options().dedupWindowSeconds() > 0;
     if (deduplicates) {
-      dedup.add(partition, key, partition.nextOffset, commit.nowMicros());
+      dedup.add(partition, key, partition.nextOffset(), commit.nowMicros());
     }
     segment.add(messageId, item, traceId, deduplicates ? key : null);
     partition.appended(commit);
@@ -110,7 +110,7 @@ public record Appends(
   /** Appends a message from another queue. An encrypted message stays encrypted in any queue. */
   public void move(Queue source, Queue target, UUID id, PushItem opened) {
     var item =
-        target.options.encryptionEnabled() ? opened : encryption.stored(opened, source.options);
+        target.options().encryptionEnabled() ? opened : encryption.stored(opened, source.options());
     append(directory.partition(target, item.partition()), id, item, null, null);
     quota.copied(target.key.tenant(), item.contentBytes());
     count(target, 1);
@@ -122,7 +122,7 @@ public record Appends(
    */
   public PushItem keptEncrypted(UUID tenant, PushItem opened) {
     var queue = directory.queueForEncrypted(tenant, opened.queue());
-    return queue.options.encryptionEnabled()
+    return queue.options().encryptionEnabled()
         ? opened
         : encryption.stored(opened, QueueDirectory.IMPLICIT_ENCRYPTED);
   }
@@ -172,7 +172,7 @@ public record Appends(
   /** The partition of an item, if it exists and has a deduplication window. */
   private Partition deduplicating(UUID tenant, PushItem item) {
     var queue = directory.find(tenant, item.queue());
-    return queue == null || queue.options.dedupWindowSeconds() <= 0
+    return queue == null || queue.options().dedupWindowSeconds() <= 0
         ? null
         : queue.partitions.get(item.partition());
   }

@@ -81,7 +81,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
     int withWork = queue == null ? 0 : queue.idle.withWork();
     int cap = growth.partitionsMax(queue, caps.partitionsMax);
     // The names of paged-out partitions are unknown, so they lower the cap.
-    int pagedOut = queue == null ? 0 : queue.pagedOut.withWork();
+    int pagedOut = queue == null ? 0 : queue.pagedOut().withWork();
     Stream<Partition> inMemory =
         queue == null ? Stream.empty() : queue.partitions.values().stream();
     var names = inMemory.filter(Partition::hasWork).map(one -> one.name);
@@ -113,7 +113,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
             group ->
                 Map.entry(
                     group.name,
-                    queue.pagedOut.totals().backlogOf(group).partitions()
+                    queue.pagedOut().totals().backlogOf(group).partitions()
                         + sample.stream().filter(one -> one.pendingFor(group) > 0).count()))
         .filter(lag -> lag.getValue() > 0)
         .max(Map.Entry.comparingByValue())

@@ -202,14 +202,14 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
 
   /** Why a queue refuses an item now; null when the queue accepts it. */
   private static Failure refusalOf(Appends appends, Queue queue, PushItem item) {
-    var tooLate = queue.retention.delayRefusal(item.delaySeconds());
+    var tooLate = queue.retention().delayRefusal(item.delaySeconds());
     if (tooLate != null) {
       return Failure.refused(tooLate);
     }
-    if (queue.options.paused().pushes()) {
+    if (queue.options().paused().pushes()) {
       return PushOutcome.QUEUE_PAUSED;
     }
-    var full = queue.options.backPressure() ? PushOutcome.BACK_PRESSURE : PushOutcome.QUEUE_FULL;
+    var full = queue.options().backPressure() ? PushOutcome.BACK_PRESSURE : PushOutcome.QUEUE_FULL;
     return appends.isFull(queue) ? full : null;
   }
 

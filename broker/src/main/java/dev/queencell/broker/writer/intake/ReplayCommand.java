@@ -57,7 +57,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
           return;
         }
         growth.requireCapacity(tenant, growth.bytesToMake(tenant, job.order().destination()));
-        if (source.options.encryptionEnabled()) {
+        if (source.options().encryptionEnabled()) {
           directory.queueForEncrypted(tenant, job.order().destination());
         } else {
           directory.queue(tenant, job.order().destination());
@@ -86,10 +86,10 @@ public final class ReplayCommand extends WriterCommand<Step> {
   private Destination firstDestination(Queue source, Queue destination) {
     var partitions =
         source.partitions.values().stream()
-            .filter(one -> one.deadLetters > 0 && source != destination)
+            .filter(one -> one.deadLetters() > 0 && source != destination)
             .map(one -> one.name)
             .filter(name -> destination == null || !destination.partitions.containsKey(name))
-            .filter(name -> destination == null || !destination.pagedOut.mayHold(name));
+            .filter(name -> destination == null || !destination.pagedOut().mayHold(name));
     return new Destination(job.order().destination(), partitions.findAny().orElse(null));
   }
 
@@ -138,7 +138,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
 
   private static String obstacle(
       Appends appends, GrowthLimits growth, Queue destination, String partition) {
-    if (destination.options.paused().pushes()) {
+    if (destination.options().paused().pushes()) {
       return "pushes to the destination queue are paused";
     }
     if (appends.isDiskFull(destination.key.tenant())) {

@@ -85,7 +85,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   }
 
   private static boolean hasUndelivered(Partition partition) {
-    return (partition.isUnread() && partition.firstOffset < partition.nextOffset)
+    return (partition.isUnread() && partition.firstOffset() < partition.nextOffset())
         || Stream.of(partition.cursors()).anyMatch(cursor -> cursor.undelivered() > 0);
   }
 
@@ -109,7 +109,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   }
 
   private static boolean isOutdated(Partition partition) {
-    var row = partition.pagedRow;
+    var row = partition.pagedRow();
     return partition.openCount() != row.deferred().rows()
         || Stream.of(partition.cursors())
             .anyMatch(cursor -> cursor.deferredUntilMicros() < row.wakeMicros());

@@ -27,8 +27,8 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
       return;
     }
     // Without a cursor, a partition would be offered out of turn.
-    while (group.unread > 0 && group.queue.charge.admitsSpareCursors()) {
-      var _ = cursors.need(group.firstUnread, group.name);
+    while (group.unread() > 0 && group.queue.charge.admitsSpareCursors()) {
+      var _ = cursors.need(group.firstUnread(), group.name);
     }
     int step = group.queue.idle.sizes().windowStep();
     int needed = Math.max(width, step);
@@ -41,7 +41,7 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
         lap.lineUpEarly(_ -> true);
       }
     }
-    if (group.starvedCursors > 0 && group.readyCount() == 0) {
+    if (group.starvedCursors() > 0 && group.readyCount() == 0) {
       // The window waits for the limit of open messages, and only completions free capacity.
       lap.lineUpEarly(GroupCursor::hasRedelivery);
     }
@@ -116,7 +116,7 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
   }
 
   private boolean delivers() {
-    return !group.isSeeding() && !group.queue.options.paused().pops();
+    return !group.isSeeding() && !group.queue.options().paused().pops();
   }
 
   /** Fills the window up to a size; true if a paged-out partition may be next before that. */

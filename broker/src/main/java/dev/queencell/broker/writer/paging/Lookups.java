@@ -67,7 +67,7 @@ public final class Lookups {
 
   /** Whether a command must wait for a lookup; it resumes with its partitions in memory. */
   public boolean holds(Command command, Consumer<Command> resume) {
-    if (directory.pagedOutCount() == 0 || term.equals(command.lookedUpIn)) {
+    if (directory.pagedOutCount() == 0 || term.equals(command.lookedUpIn())) {
       return false;
     }
     var unknown = new Collector(directory, command.tenant, true);
@@ -80,7 +80,8 @@ public final class Lookups {
             resume.accept(command);
           }
         };
-    unknown.byQueue.forEach((queue, named) -> queue.pagedOut.lookUp(named.names, named.ids, then));
+    unknown.byQueue.forEach(
+        (queue, named) -> queue.pagedOut().lookUp(named.names, named.ids, then));
     return !unknown.byQueue.isEmpty();
   }
 
@@ -113,7 +114,7 @@ public final class Lookups {
     public void add(String queue, String partition) {
       if (queue != null && partition != null) {
         last = last != null && last.key.name().equals(queue) ? last : directory.find(tenant, queue);
-        if (last != null && (!onlyUnknown || last.pagedOut.mayHold(partition))) {
+        if (last != null && (!onlyUnknown || last.pagedOut().mayHold(partition))) {
           of(last).names.add(partition);
         }
       }
@@ -125,7 +126,7 @@ public final class Lookups {
       var queue = id == null ? null : directory.find(tenant, id.queue());
       if (queue != null
           && (!onlyUnknown
-              || (queue.pagedOut.count() > 0
+              || (queue.pagedOut().count() > 0
                   && !queue.partitionsById.containsKey(id.partition())))) {
         of(queue).ids.add(id.partition());
       }
@@ -148,7 +149,7 @@ public final class Lookups {
     var asked = new Asked(PartitionRead.begin(queue, true), named);
     int rows = named.size() * (1 + queue.groups.size() + asked.read.searchesMax());
     if (rows > SHARED_ROWS_OF_QUEUE_MAX
-        || queue.pagedOut.hasDeferred()
+        || queue.pagedOut().hasDeferred()
         || PagedQueue.of(queue).hasOutdatedRows()) {
       ask(queue.key.tenant(), List.of(asked));
     } else {

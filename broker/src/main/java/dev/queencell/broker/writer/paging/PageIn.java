@@ -82,7 +82,7 @@ public record PageIn(
       Group group, long afterId, PagedGroup.Bounds bounds, Consumer<List<Partition>> then) {
     var queue = group.queue;
     var read = PartitionRead.begin(queue, true);
-    long placedEpoch = queue.pagedOut.lastPlacedEpoch(group);
+    long placedEpoch = queue.pagedOut().lastPlacedEpoch(group);
     var wanted =
         new PagedRows.Candidates(
             queue.id,
@@ -93,7 +93,7 @@ public record PageIn(
             pageSize(queue),
             isAheadOfOthers(group) ? group.id : 0,
             placedEpoch);
-    short slotMax = queue.slotMax;
+    short slotMax = queue.slotMax();
     reader.askInSteps(
         queue.key.tenant(),
         stored -> {
@@ -106,7 +106,7 @@ public record PageIn(
             var page = read.partitions(cursors);
             then.accept(page);
             for (var partition : page) {
-              if (!partition.isPagedOut) {
+              if (!partition.isPagedOut()) {
                 segments
                     .getOrDefault(partition.id, List.of())
                     .forEach(segment -> reader.cache(partition, segment));
@@ -121,7 +121,7 @@ public record PageIn(
    * that has stopped. A row says only that some group is ready there.
    */
   private static boolean isAheadOfOthers(Group group) {
-    var totals = group.queue.pagedOut.totals();
+    var totals = group.queue.pagedOut().totals();
     return 3 * totals.backlogOf(group).partitions() < 2 * totals.backlog().partitions();
   }
 
@@ -160,7 +160,7 @@ public record PageIn(
   void take(Partition partition) {
 
     directory.pageIn(partition);
-    if (partition.sweepDue) {
+    if (partition.sweepDue()) {
       commit.contentsChanged(partition);
     }
     for (var cursor : partition.cursors()) {

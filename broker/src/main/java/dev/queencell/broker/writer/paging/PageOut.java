@@ -92,7 +92,7 @@ public record PageOut(
   }
 
   private static boolean isNextOfAny(List<Group> groups, Partition partition) {
-    return partition.firstOffset < partition.nextOffset
+    return partition.firstOffset() < partition.nextOffset()
         && groups.stream()
             .anyMatch(group -> partition.cursor(group) == null && group.needsUnread());
   }
@@ -103,7 +103,7 @@ public record PageOut(
       retention.cancel(partition);
       windows.remove(partition);
       var queue = partition.queue;
-      if (!queue.pagedOut.hasBegun()) {
+      if (!queue.pagedOut().hasBegun()) {
         directory.beginPaging(queue, open -> new PagedQueue(queue, open));
       }
       directory.pageOut(partition);
@@ -125,7 +125,7 @@ public record PageOut(
   private boolean hasDelayedSqsMessages(Partition partition) {
     var queue = partition.queue;
     return queue.isFifo()
-        && partition.newestAtMicros + Visibility.delayMicros(queue.options) > commit.nowMicros()
+        && partition.newestAtMicros() + Visibility.delayMicros(queue.options()) > commit.nowMicros()
         && !queue.idle.isCrowded();
   }
 }

@@ -48,7 +48,7 @@ public record PagedChanges(PagedQueue paged) {
     boolean hadDeferred = paged.hasDeferred(group);
     boolean mayKeepDeferred = hadDeferred && !endsAllDeferred(placement);
     record(group, placement, mayKeepDeferred);
-    paged.of(group).hasConsumed |= skipsAll && !paged.queue.options.leasesSpans();
+    paged.of(group).hasConsumed |= skipsAll && !paged.queue.options().leasesSpans();
     sums.readAll(group);
     if (hadDeferred) {
       searchOutdatedRows();
@@ -163,7 +163,7 @@ public record PagedChanges(PagedQueue paged) {
   public void optionsChanged(QueueOptions before) {
     if (paged.count() > 0) {
       resize(RetentionPolicy.of(before).storedSize(before), paged.queue.storedSize());
-      var options = paged.queue.options;
+      var options = paged.queue.options();
       if (Visibility.delayMicros(options) < Visibility.delayMicros(before)
           || (options.leasesSpans() && !options.equals(before))
           || options.partitionRate() != before.partitionRate()
@@ -174,7 +174,7 @@ public record PagedChanges(PagedQueue paged) {
         long epoch = paged.beginEpoch();
         paged.resumedEpoch = options.hasBackoffOf(before) ? paged.resumedEpoch : epoch;
       }
-      if (paged.queue.retention.allSeconds() != RetentionPolicy.of(before).allSeconds()) {
+      if (paged.queue.retention().allSeconds() != RetentionPolicy.of(before).allSeconds()) {
         searchOutdatedRows();
       }
       paged.touchLaggingGroups();

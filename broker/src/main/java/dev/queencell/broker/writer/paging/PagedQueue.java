@@ -130,7 +130,7 @@ public final class PagedQueue implements PagedOut {
   }
 
   public static PagedQueue of(Queue queue) {
-    return (PagedQueue) queue.pagedOut;
+    return (PagedQueue) queue.pagedOut();
   }
 
   /** Restores the state of a queue that has its groups. */
@@ -395,7 +395,7 @@ public final class PagedQueue implements PagedOut {
       return 0;
     }
     int seconds =
-        rule == Expiry.AGE ? queue.retention.allSeconds() : queue.retention.completedSeconds();
+        rule == Expiry.AGE ? queue.retention().allSeconds() : queue.retention().completedSeconds();
     return seconds == 0
         ? Long.MAX_VALUE
         : commit.timeline().ageFrom(position.micros()) + seconds * 1_000_000L;
@@ -408,16 +408,16 @@ public final class PagedQueue implements PagedOut {
     withWork += partition.hasWork() ? 1 : 0;
     addToSums(partition, 1);
     noteConsumed(partition);
-    if (partition.firstOffset == partition.nextOffset) {
+    if (partition.firstOffset() == partition.nextOffset()) {
       rewind(Expiry.DISUSE, partition.usedMicros());
     } else {
-      rewind(Expiry.AGE, partition.oldestAtMicros);
-      if (!partition.waitsForGroup) {
-        rewind(Expiry.COMPLETION, partition.oldestAtMicros);
+      rewind(Expiry.AGE, partition.oldestAtMicros());
+      if (!partition.waitsForGroup()) {
+        rewind(Expiry.COMPLETION, partition.oldestAtMicros());
       }
     }
     lastName = isBeyondLast(partition.name) ? partition.name : lastName;
-    newestMicros = Math.max(newestMicros, partition.newestAtMicros);
+    newestMicros = Math.max(newestMicros, partition.newestAtMicros());
     spanMicrosMax = Math.max(spanMicrosMax, partition.spanMicros());
     cursorsMax = Math.max(cursorsMax, partition.cursors().length);
     unscanned++;
@@ -454,8 +454,9 @@ public final class PagedQueue implements PagedOut {
     for (var group : partition.readers()) {
       var paged = of(group);
       var cursor = partition.cursor(group);
-      if (cursor != null && cursor.passed() >= partition.firstOffset) {
-        paged.passedBeforeMicros = Math.max(paged.passedBeforeMicros, partition.newestAtMicros + 1);
+      if (cursor != null && cursor.passed() >= partition.firstOffset()) {
+        paged.passedBeforeMicros =
+            Math.max(paged.passedBeforeMicros, partition.newestAtMicros() + 1);
       }
       if (cursor == null && partition.pendingFor(group) > 0) {
         isReady |= paged.addBacklog(partition, false);
@@ -473,7 +474,7 @@ public final class PagedQueue implements PagedOut {
       isReady |= own.addBacklog(cursor.partition, cursor.isDelayed());
     }
     if (cursor.isDeferralRefused()) {
-      undeferredAfter = undeferredAfter.rewoundTo(cursor.partition.lastDueMicros);
+      undeferredAfter = undeferredAfter.rewoundTo(cursor.partition.lastDueMicros());
     }
     if (cursor.openCount() > cursor.waitingCount()) {
       isReady |= own.addBacklog(cursor.partition, cursor.blockedUntilMicros() > nowMicros());

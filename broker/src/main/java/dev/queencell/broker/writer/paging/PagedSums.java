@@ -116,10 +116,10 @@ final class PagedSums implements PagedTotals {
 
   /** Adds (1) or subtracts (-1) a partition. */
   void count(Partition partition, int sign) {
-    long messages = partition.nextOffset - partition.firstOffset;
+    long messages = partition.nextOffset() - partition.firstOffset();
     var own =
         new Tally(
-            1, Long.signum(messages), messages, partition.segmentCount, partition.storedBytes());
+            1, Long.signum(messages), messages, partition.segmentCount(), partition.storedBytes());
     var copies = new Outliving(partition.retained() - messages, messages == 0 ? 1 : 0);
     stored = stored.plus(own, sign);
     outliving = outliving.plus(copies, sign);

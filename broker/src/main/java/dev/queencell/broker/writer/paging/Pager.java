@@ -101,7 +101,7 @@ public record Pager(
 
   /** The kinds of reads take turns, and lookups get every second one. */
   private boolean startRead(Queue queue, boolean isLoaded) {
-    if (!queue.pagedOut.hasBegun()) {
+    if (!queue.pagedOut().hasBegun()) {
       return false;
     }
     var delays = walks.delays();
@@ -131,7 +131,7 @@ public record Pager(
   /** Resumes the requests that wait for a deleted queue; they find no partition. */
   private void endWaits(Queue queue) {
     var reads = PagedQueue.of(queue).reads;
-    if (queue.pagedOut.hasBegun()) {
+    if (queue.pagedOut().hasBegun()) {
       reads.lookups.forEach(lookup -> commit.later(lookup.then()));
       reads.lookups.clear();
       reads.listings.forEach(

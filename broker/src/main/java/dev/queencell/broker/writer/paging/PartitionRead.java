@@ -277,26 +277,26 @@ final class PartitionRead {
 
   private void addCursor(
       Cursors cursors, Partition partition, Group group, List<Placement> placements) {
-    boolean isPurged = isPurged(partition.pagedRow);
+    boolean isPurged = isPurged(partition.pagedRow());
     var id = new CursorId(partition.id, group.id);
     var row = cursorRows.get(id);
     boolean isMoved = row != null && isPurged;
     long next =
         row == null || isMoved
-            ? partition.firstOffset
+            ? partition.firstOffset()
             : Math.max(row.committed(), row.leaseEnd()) + 1;
     Predicate<OpenRow> isEnded = _ -> isPurged;
     for (var placement : placements) {
-      if (placement.epoch() > partition.pagedRow.epoch()
+      if (placement.epoch() > partition.pagedRow().epoch()
           && (placement.kind() != Placement.Kind.SUBSCRIPTION || (row == null && !isMoved))) {
         long start = startOf(partition, placement.sinceMicros());
         isEnded =
-            isEnded.or(endedBy(placement, start, start > Math.max(next, partition.firstOffset)));
+            isEnded.or(endedBy(placement, start, start > Math.max(next, partition.firstOffset())));
         next = placement.kind() == Placement.Kind.SEEK_BACK ? Math.min(next, start) : start;
         isMoved = true;
       }
     }
-    if (row == null && (!isMoved || (group.subscribes() && next == partition.firstOffset))) {
+    if (row == null && (!isMoved || (group.subscribes() && next == partition.firstOffset()))) {
       return;
     }
     var cursor =
@@ -310,7 +310,7 @@ final class PartitionRead {
       if (isMoved) {
         span.endSingleDeliveries();
       }
-      if (span.awaitsRetry() && (isMoved || partition.pagedRow.epoch() < paged.resumedEpoch)) {
+      if (span.awaitsRetry() && (isMoved || partition.pagedRow().epoch() < paged.resumedEpoch)) {
         span.endSuspension();
         span.outdateRow();
       }
@@ -323,7 +323,7 @@ final class PartitionRead {
       // The queue's sums count a message as waiting if it was not due at the page-out.
       messages.load(
           new DeferredMessages.PagedOutRows(byEnd.get(false), byEnd.get(true)),
-          partition.pagedRow.wakeMicros());
+          partition.pagedRow().wakeMicros());
     }
     if (isMoved) {
       cursor.pass(next - 1);
@@ -337,12 +337,12 @@ final class PartitionRead {
   }
 
   private long startOf(Partition partition, long sinceMicros) {
-    return sinceMicros <= partition.oldestAtMicros
-        ? partition.firstOffset
+    return sinceMicros <= partition.oldestAtMicros()
+        ? partition.firstOffset()
         : Math.max(
-            partition.firstOffset,
+            partition.firstOffset(),
             starts
                 .getOrDefault(sinceMicros, Map.of())
-                .getOrDefault(partition.id, partition.nextOffset));
+                .getOrDefault(partition.id, partition.nextOffset()));
   }
 }

@@ -28,7 +28,7 @@ final class BatchLinger {
 
   /** Whether the pop is not to be served in this pass. */
   boolean holds(WriterClock clock, Cursors cursors, Group group, PopCommand pop, long nanoTime) {
-    long holdMs = Math.clamp(group.queue.options.minPopWaitTime(), 0, HOLD_MS_MAX);
+    long holdMs = Math.clamp(group.queue.options().minPopWaitTime(), 0, HOLD_MS_MAX);
     if (holdMs == 0 || !pop.waits || pop.request.batch() == 1 || awaitsRead) {
       return false;
     }
@@ -85,7 +85,7 @@ final class BatchLinger {
         partitionsLeft--;
       }
     }
-    counted.removeIf(cursor -> cursor.gone);
+    counted.removeIf(cursor -> cursor.gone());
     counted.reversed().forEach(cursor -> cursor.lineUp(true));
     return messages;
   }

@@ -111,7 +111,7 @@ public final class MessageOffer implements PopClaims.Offer {
     if (cursor.offloaded().dueDeferredCount() == 1
         && !cursor.returned().hasNext()
         && cursor.admitsNew()
-        && !cursor.starved
+        && !cursor.starved()
         && wantsMore()
         && (autoAck || available() > 0)) {
       cursor.deferred().loadIfOnlyDue();
@@ -124,11 +124,11 @@ public final class MessageOffer implements PopClaims.Offer {
     if (end == End.EXHAUSTED && cursor.offloaded().redeliveryCount() > 0) {
       end = pieces.isEmpty() && loadsRedeliveries() ? End.READING : End.COMPLETE;
     }
-    if (end == End.EXHAUSTED && !cursor.starved && cursor.offloaded().dueDeferredCount() > 0) {
+    if (end == End.EXHAUSTED && !cursor.starved() && cursor.offloaded().dueDeferredCount() > 0) {
       end = loadDeferred();
     }
     // Pinned pops get here while the partition is not ready; two would alternate reads for ever.
-    boolean newOnesWait = cursor.starved || cursor.headDueMicros != 0;
+    boolean newOnesWait = cursor.starved() || cursor.headDueMicros() != 0;
     if (end == End.EXHAUSTED && cursor.admitsNew() && !newOnesWait) {
       end = addNew();
     }
@@ -169,7 +169,7 @@ public final class MessageOffer implements PopClaims.Offer {
         continue;
       }
       if (visible.ageFrom(segment) > segment.createdAtMicros()
-          && message.deliveries == 0
+          && message.deliveries() == 0
           && visible.delayEndMicros(segment, frame) > visible.nowMicros()) {
         tooEarly.put(message, visible.delayEndMicros(segment, frame));
         continue;
@@ -195,8 +195,8 @@ public final class MessageOffer implements PopClaims.Offer {
   private boolean comesAlone(OpenMessage message) {
     var options = cursor.options();
     return !autoAck
-        && (message.alone
-            || (message.failures > 0 && cursor.keepsOrder() && options.countsDeliveries()));
+        && (message.alone()
+            || (message.failures() > 0 && cursor.keepsOrder() && options.countsDeliveries()));
   }
 
   /** While a pop waits for the read of a message that comes alone, it tries no other partition. */
@@ -239,7 +239,7 @@ public final class MessageOffer implements PopClaims.Offer {
       if (message.state() == State.VISIBLE && cursor.partition.cachedAt(message.offset) == null) {
         offsets.add(message.offset);
       }
-      message = cursor.open.after(message.offset);
+      message = cursor.open().after(message.offset);
     }
     reader.fetchAt(claims.pop::isOver, cursor, seen, offsets, cursor::complete);
     return End.READING;
@@ -317,12 +317,12 @@ public final class MessageOffer implements PopClaims.Offer {
     }
     if (wantsMore() && hasPlace()) {
       claims.skipExpired(cursor);
-      if (cursor.fetching) {
+      if (cursor.fetching()) {
         return End.READING;
       }
       next = cursor.nextWanted();
     }
-    while (wantsMore() && next < cursor.partition.nextOffset && headDueMicros == 0 && !starved) {
+    while (wantsMore() && next < cursor.partition.nextOffset() && headDueMicros == 0 && !starved) {
       if (!hasPlace()) {
         // A starved cursor tries again and again, and must not read each time.
         starved = true;
@@ -368,7 +368,7 @@ public final class MessageOffer implements PopClaims.Offer {
     for (; wantsMore() && frame.next(); next++) {
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
       message.delayUntil(visible.delayEndMicros(segment, frame));
-      if (message.dueMicros > visible.nowMicros()) {
+      if (message.dueMicros() > visible.nowMicros()) {
         if (!setsAside(message, segment, frame)) {
           return;
         }
@@ -394,7 +394,7 @@ public final class MessageOffer implements PopClaims.Offer {
   private boolean setsAside(OpenMessage delayed, Segment segment, Frames.Reader frame) {
     long now = visible.nowMicros();
     if (cursor.keepsOrder() || !claims.pop.request.terms().passesDelayed()) {
-      headDueMicros = delayed.dueMicros;
+      headDueMicros = delayed.dueMicros();
       return false;
     }
     boolean fitsMemory =
@@ -408,11 +408,11 @@ public final class MessageOffer implements PopClaims.Offer {
       var alone = new Segment(delayed.offset, 1, segment.createdAtMicros(), frame.alone());
       toDefer.add(new Piece(delayed, alone, true));
     } else if (deferral == OpenBudget.Deferral.LATER) {
-      headDueMicros = Math.min(delayed.dueMicros, now + deferral.pauseMicros);
+      headDueMicros = Math.min(delayed.dueMicros(), now + deferral.pauseMicros);
     } else if (fitsMemory && mayHoldPartition(delayed)) {
       setAside.add(delayed);
     } else {
-      headDueMicros = Math.min(delayed.dueMicros, now + NO_CAPACITY_MICROS);
+      headDueMicros = Math.min(delayed.dueMicros(), now + NO_CAPACITY_MICROS);
     }
     return headDueMicros == 0;
   }
@@ -427,7 +427,7 @@ public final class MessageOffer implements PopClaims.Offer {
 
   /** Moves the cursor over the new messages of the offer. */
   private void pass() {
-    setAside.forEach(message -> cursor.add(message, State.WAITING, null, message.dueMicros));
+    setAside.forEach(message -> cursor.add(message, State.WAITING, null, message.dueMicros()));
     setAside.clear();
     toDefer.forEach(piece -> cursor.offloaded().addDeferred(piece.message(), piece.segment()));
     toDefer.clear();
@@ -467,8 +467,8 @@ public final class MessageOffer implements PopClaims.Offer {
         cursor.close(message);
       }
       boolean suspect =
-          message.alone
-              && LeaseExpiry.isSuspect(cursor.options(), message.failures, message.unanswered);
+          message.alone()
+              && LeaseExpiry.isSuspect(cursor.options(), message.failures(), message.unanswered());
       extend(runs, message, piece.segment(), suspect);
     }
     cursor.delivered(pieces.size(), now);
@@ -494,12 +494,12 @@ public final class MessageOffer implements PopClaims.Offer {
         last != null
                 && last.firstOffset() + last.count() == message.offset
                 && last.skip() + last.count() == skip
-                && last.deliveries() == message.deliveries
-                && last.firstDeliveredMicros() == message.firstDeliveredMicros
+                && last.deliveries() == message.deliveries()
+                && last.firstDeliveredMicros() == message.firstDeliveredMicros()
             ? runs.removeLast().count()
             : 0;
     runs.add(
         Run.of(segment, skip - before, before + 1)
-            .delivered(message.deliveries, message.firstDeliveredMicros, suspect));
+            .delivered(message.deliveries(), message.firstDeliveredMicros(), suspect));
   }
 }

@@ -32,14 +32,14 @@ public record Offers(
   void collect(GroupCursor cursor, PopClaims claims) {
     if (cursor.isBehindGap()) {
       // The messages that the cursor still wanted are gone for good; its row says so from here on.
-      cursor.completeBelow(cursor.partition.nextOffset);
+      cursor.completeBelow(cursor.partition.nextOffset());
     }
     if (cursor instanceof MessageCursor perMessage) {
       new MessageOffer(perMessage, claims, reader, budget, timeouts).offerNext();
       return;
     }
     skipExpired(cursor, claims);
-    if (!cursor.fetching && cursor.hasPending()) {
+    if (!cursor.fetching() && cursor.hasPending()) {
       new SpanOffer((SpanCursor) cursor, claims, reader).offerNext();
     }
   }
@@ -56,11 +56,13 @@ public record Offers(
     // A conflating pop does not deliver the head, and must not chase one that expires during each
     // read.
     var visible =
-        cursor.group.conflation ? claims.visibilityBeforeReads(cursor) : claims.visibility(cursor);
+        cursor.group.conflation()
+            ? claims.visibilityBeforeReads(cursor)
+            : claims.visibility(cursor);
     long start = cursor.nextWanted();
     long offset = start;
     boolean cold = false;
-    while (offset < cursor.partition.nextOffset) {
+    while (offset < cursor.partition.nextOffset()) {
       var segment = cursor.segmentAt(offset);
       if (segment == null) {
         cold = true;
@@ -89,7 +91,7 @@ public record Offers(
         from,
         aliveFromMicros,
         start -> {
-          if (cursor.moves == moves && start > cursor.nextWanted()) {
+          if (cursor.moves() == moves && start > cursor.nextWanted()) {
             cursor.completeBelow(start);
           }
           cursor.endFetch();

@@ -165,7 +165,7 @@ public final class ParkedPops {
 
   private void countEmpty(PopCommand pop) {
     counters.popEmpty.increment();
-    if (pop.group != null && !pop.group.queue.awaited) {
+    if (pop.group != null && !pop.group.queue.awaited()) {
       history.add(pop.group.queue, QueueCount.POP_EMPTY, 1);
     }
   }

@@ -143,7 +143,7 @@ public final class PopClaims {
   }
 
   private boolean waitsForCapacity(GroupCursor cursor) {
-    boolean waits = bytesMax == 0 && cursor.fetched.isEmpty() && cursor.isReady();
+    boolean waits = bytesMax == 0 && cursor.fetched().isEmpty() && cursor.isReady();
     lacksCapacity |= waits;
     return waits;
   }
@@ -156,7 +156,7 @@ public final class PopClaims {
   private int partitionsMax(Group group) {
     var request = pop.request;
     int sent = request.partitions() <= 0 ? Integer.MAX_VALUE : request.partitions();
-    if (group.conflation) {
+    if (group.conflation()) {
       // A batch of one message per partition.
       int wide = request.width() == Width.SENT ? sent : request.batch();
       return Math.min(wide, Limits.CONFLATED_PARTITIONS_MAX);
@@ -179,13 +179,13 @@ public final class PopClaims {
     if (closed || cursor.isHeld() || waitsForCapacity(cursor)) {
       return;
     }
-    if (!cursor.fetched.isEmpty()) {
+    if (!cursor.fetched().isEmpty()) {
       long ceiling = Math.min(RESPONSE_BYTES_MAX, pressure.popBytesMax());
       bytesMax =
-          Math.max(bytesMax, Math.clamp(bytes + Segment.bytesOf(cursor.fetched), 1, ceiling));
+          Math.max(bytesMax, Math.clamp(bytes + Segment.bytesOf(cursor.fetched()), 1, ceiling));
     }
     source.collect(cursor, this);
-    if (cursor.fetching) {
+    if (cursor.fetching()) {
       reading.add(cursor);
       boolean loadsRows =
           cursor instanceof MessageCursor messages
@@ -193,7 +193,7 @@ public final class PopClaims {
                   > 0;
       longReads +=
           !loadsRows
-                  && !cursor.group.conflation
+                  && !cursor.group.conflation()
                   && ColdReader.isShort(cursor.partition, cursor.pending())
               ? 0
               : 1;
@@ -292,7 +292,7 @@ public final class PopClaims {
   public static Claim claimOf(GroupCursor cursor, List<Run> runs) {
     var partition = cursor.partition;
     var queue = partition.queue;
-    var options = queue.options;
+    var options = queue.options();
     return new Claim(
         queue.key.name(),
         partition.name,

@@ -65,7 +65,7 @@ public final class PopCommand extends Command implements PopTicket {
   public final boolean waits;
 
   /** The group in which the pop is parked; null for a discovery pop. Set by the writer. */
-  public Group group;
+  Group group;
 
   Alarms.Alarm<Runnable> alarm;
 
@@ -155,8 +155,8 @@ public final class PopCommand extends Command implements PopTicket {
 
   /** Notes a group's conflation policy and whether it is at its limit, for the pop's response. */
   void asks(Group asked) {
-    policy = policy.and(asked.conflation, request);
-    limited |= asked.starvedCursors > 0;
+    policy = policy.and(asked.conflation(), request);
+    limited |= asked.starvedCursors() > 0;
     asked.poppedUnder(request.terms());
   }
 
@@ -307,5 +307,9 @@ public final class PopCommand extends Command implements PopTicket {
   @Override
   public void namePartitions(PartitionNames names) {
     names.add(request.queue(), request.partition());
+  }
+
+  public Group group() {
+    return group;
   }
 }

@@ -33,8 +33,8 @@ import java.util.function.Predicate;
  */
 public final class PopMatch {
   private static final Comparator<Group> BY_RANK =
-      Comparator.<Group>comparingInt(group -> -group.queue.options.priority())
-          .thenComparingLong(group -> group.queue.served)
+      Comparator.<Group>comparingInt(group -> -group.queue.options().priority())
+          .thenComparingLong(group -> group.queue.served())
           .thenComparingLong(group -> group.queue.id);
 
   /** Ends before the proxy's deadline. */
@@ -102,7 +102,7 @@ public final class PopMatch {
     if (!admitsLeases(queue, request)) {
       throw EngineUnavailableException.memoryFull();
     }
-    var refusal = request.conflation() ? DeliveryOptions.conflationRefusal(queue.options) : null;
+    var refusal = request.conflation() ? DeliveryOptions.conflationRefusal(queue.options()) : null;
     if (refusal != null) {
       pop.reject(HttpProblem.badRequest(refusal));
       return;
@@ -197,7 +197,7 @@ public final class PopMatch {
         servePinned(pops.pinned.get(name), cursor, nanoTime);
       }
       for (var pop : List.copyOf(pops.impatientPinned.getOrDefault(name, Set.of()))) {
-        parked.endIfImpatient(pop, cursor != null && (cursor.fetching || group.isSeeding()));
+        parked.endIfImpatient(pop, cursor != null && (cursor.fetching() || group.isSeeding()));
       }
     }
   }
@@ -242,13 +242,13 @@ public final class PopMatch {
         serveParked(pops, pop, nanoTime);
       }
     }
-    pops.linger.awaitsRead &= group.fetching > 0;
+    pops.linger.awaitsRead &= group.fetching() > 0;
     boolean refills = !pops.parked.isEmpty() && refill(group).refillIfEmpty();
     for (var pop : new ArrayList<>(pops.impatient)) {
       if (held && group.readyCount() > 0) {
         serveParked(pops, pop, nanoTime);
       }
-      boolean reads = refills || group.fetching > 0;
+      boolean reads = refills || group.fetching() > 0;
       boolean foundNothing = !pop.isOver() && !reads && !parked.awaitsCapacity(pop);
       if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold) {
         pops.impatient.remove(pop);
@@ -348,14 +348,14 @@ public final class PopMatch {
         cursors.register(group, pop.request);
         group.popped();
         pop.asks(group);
-        fetching |= queue.pagedOut.pagesInFor(group) || group.fetching > 0;
+        fetching |= queue.pagedOut().pagesInFor(group) || group.fetching() > 0;
         // A group that becomes ready during the reads stays skipped, as it would be without reads.
         if (group.isSeeding() || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
           skipped.add(group);
         } else if (group.readyCount() > 0
-            || group.starvedCursors > 0
+            || group.starvedCursors() > 0
             || group.lap.isOn()
-            || queue.pagedOut.hasBegun()) {
+            || queue.pagedOut().hasBegun()) {
           candidates.add(group);
         }
       }
@@ -372,10 +372,10 @@ public final class PopMatch {
       }
       if (group.readyCount() > 0 && claims.claimReady(group)) {
         serving.add(group.queue);
-      } else if (group.starvedCursors > 0 && group.readyCount() == 0 && group.fetching == 0) {
+      } else if (group.starvedCursors() > 0 && group.readyCount() == 0 && group.fetching() == 0) {
         skipped.add(group);
       }
-      fetching |= group.fetching > 0;
+      fetching |= group.fetching() > 0;
       if (group.readyCount() == 0 && refill(group).refillIfEmpty()) {
         fetching = true;
         waitForPageIfHeld(pop, group);

@@ -54,12 +54,12 @@ final class PopReads {
   }
 
   boolean areUnderWay() {
-    return haveBegun() && !over && newestRound.stream().anyMatch(cursor -> cursor.fetching);
+    return haveBegun() && !over && newestRound.stream().anyMatch(cursor -> cursor.fetching());
   }
 
   /** Whether the pop has had reads, and all of them have returned. */
   boolean haveEnded() {
-    return haveBegun() && cursors.stream().noneMatch(cursor -> cursor.fetching);
+    return haveBegun() && cursors.stream().noneMatch(cursor -> cursor.fetching());
   }
 
   /** When the pop would have been served without its reads. */
@@ -93,7 +93,7 @@ final class PopReads {
   /** Forgets all rounds, and releases their segments, which may stay in the tail cache. */
   void end(ColdReader reader) {
     if (haveBegun()) {
-      cursors.stream().filter(each -> !each.fetching).forEach(reader::drop);
+      cursors.stream().filter(each -> !each.fetching()).forEach(reader::drop);
       cursors = null;
       skipped = List.of();
       widths = Map.of();

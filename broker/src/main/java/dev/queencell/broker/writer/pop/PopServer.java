@@ -67,7 +67,7 @@ public record PopServer(
   private Claim take(PopClaims claims, PopClaims.Offer offer) {
     var cursor = offer.cursor();
     int count = offer.count();
-    if (!cursor.fetched.isEmpty()) {
+    if (!cursor.fetched().isEmpty()) {
       reader.drop(cursor);
     }
     cursor.group.lap.endTurn(cursor);

@@ -46,8 +46,8 @@ public record PopsByName(
     var queue = group.queue;
     var tenant = queue.key.tenant();
     long heapBytes = QueueCharge.ofPartition(queue, name) + queue.charge.ofCursors(group.name, 1);
-    return !queue.awaited
-        && queue.options.sqs() == null
+    return !queue.awaited()
+        && queue.options().sqs() == null
         && NameShape.problemOf(name) == null
         && !disk.refuses(tenant)
         && growth.hasCapacity(tenant, heapBytes)

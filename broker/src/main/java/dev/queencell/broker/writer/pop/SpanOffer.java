@@ -50,7 +50,7 @@ final class SpanOffer implements PopClaims.Offer {
   }
 
   void offerNext() {
-    if (cursor.group.conflation) {
+    if (cursor.group.conflation()) {
       claimNewest();
     } else {
       claimSpan();
@@ -62,14 +62,14 @@ final class SpanOffer implements PopClaims.Offer {
     var found = new ArrayList<Run>(1);
     long start = cursor.nextWanted();
     long offset = start;
-    boolean singly = start <= cursor.singlyUpTo && !pop.request.autoAck();
+    boolean singly = start <= cursor.singlyUpTo() && !pop.request.autoAck();
     int left = singly ? 1 : claims.wanted();
 
     var seen = new ArrayList<Segment>(1);
 
     boolean missing = false;
     boolean hidden = false;
-    while (!hidden && left > 0 && claims.hasCapacity() && offset < partition.nextOffset) {
+    while (!hidden && left > 0 && claims.hasCapacity() && offset < partition.nextOffset()) {
       var segment = cursor.segmentAt(offset);
       if (segment == null) {
         missing = true;
@@ -131,10 +131,10 @@ final class SpanOffer implements PopClaims.Offer {
       return;
     }
     long soonest = Long.MAX_VALUE;
-    long end = cursor.partition.nextOffset;
+    long end = cursor.partition.nextOffset();
     for (int tries = 0; end > start; tries++) {
       var segment = tries < NEWEST_SKIPS_MAX ? cursor.partition.cachedAt(end - 1) : null;
-      if (segment == null && cursor.fetched.isEmpty()) {
+      if (segment == null && cursor.fetched().isEmpty()) {
         readNewest(end, NEWEST_SKIPS_MAX - tries);
         return;
       }
@@ -165,7 +165,7 @@ final class SpanOffer implements PopClaims.Offer {
       long periodLeft =
           NEWEST_SUSPENSION_MICROS_MAX
               - Math.floorMod(
-                  visible.nowMicros() - cursor.partition.newestAtMicros,
+                  visible.nowMicros() - cursor.partition.newestAtMicros(),
                   NEWEST_SUSPENSION_MICROS_MAX);
       suspend(Suspension.Why.DELAY, Math.min(soonest, periodLeft));
     }
@@ -173,7 +173,7 @@ final class SpanOffer implements PopClaims.Offer {
 
   /** The newest segment below an offset among those that were read; may be empty. */
   private Segment fetchedBelow(long end) {
-    return cursor.fetched.stream()
+    return cursor.fetched().stream()
         .filter(segment -> segment.base() < end)
         .findFirst()
         .orElse(NewestRead.NONE);
@@ -191,8 +191,8 @@ final class SpanOffer implements PopClaims.Offer {
   /** Whether the pop waits for the read of that message, or for the end of its window. */
   private boolean waitsForHead(long start) {
     var head = cursor.segmentAt(start);
-    if (head == null && cursor.fetched.isEmpty()) {
-      readNewest(cursor.partition.nextOffset, NEWEST_SKIPS_MAX);
+    if (head == null && cursor.fetched().isEmpty()) {
+      readNewest(cursor.partition.nextOffset(), NEWEST_SKIPS_MAX);
       return true;
     }
     if (head != null && gathers(head)) {
@@ -258,9 +258,9 @@ final class SpanOffer implements PopClaims.Offer {
    */
   private boolean isSuspect(long start) {
     var options = cursor.options();
-    boolean singly = start <= cursor.singlyUpTo;
-    int expiries = Math.max(cursor.unanswered, singly ? 1 : 0);
+    boolean singly = start <= cursor.singlyUpTo();
+    int expiries = Math.max(cursor.unanswered(), singly ? 1 : 0);
     return (singly && !options.countsDeliveries())
-        || LeaseExpiry.isSuspect(options, cursor.retries, expiries);
+        || LeaseExpiry.isSuspect(options, cursor.retries(), expiries);
   }
 }

@@ -158,20 +158,21 @@ public final class Eviction {
     long seenBytes = 0;
     int seen = 0;
     for (var resident : tenants.loaded()) {
-      long silence = now - resident.usedMicros;
+      long silence = now - resident.usedMicros();
       boolean isSilent = silence >= silenceMicros(use);
       boolean wantsCapacity = lacked && isShort(use) && leaving.isEmpty();
       if ((!isSilent && !wantsCapacity) || seenBytes >= STEP_BYTES || seen == STEP_TENANTS_MAX) {
         break;
       }
-      if (!isSilent && !resident.isUnasked) {
+      if (!isSilent && !resident.isUnasked()) {
         continue;
       }
       var tenant = resident.id;
       long bytes = accounting.bytes(tenant);
       boolean isInTheWay = wantsCapacity || (use.used() >= use.capacity() && residency.isAwaited());
-      boolean isEarly = silence < bytes * SILENCE_MICROS_PER_BYTE || now < resident.dueUntilMicros;
-      if ((isEarly && !isInTheWay) || (now < resident.staysUntilMicros && !isShort(use))) {
+      boolean isEarly =
+          silence < bytes * SILENCE_MICROS_PER_BYTE || now < resident.dueUntilMicros();
+      if ((isEarly && !isInTheWay) || (now < resident.staysUntilMicros() && !isShort(use))) {
         continue;
       }
       seen++;
@@ -220,7 +221,7 @@ public final class Eviction {
     var largest =
         tenants.loaded().stream().mapToLong(tenant -> accounting.bytes(tenant.id)).max().orElse(0);
     return tenants.loaded().stream()
-        .filter(tenant -> now - tenant.loadedMicros >= TURN_MICROS)
+        .filter(tenant -> now - tenant.loadedMicros() >= TURN_MICROS)
         .filter(tenant -> accounting.bytes(tenant.id) >= Math.max(bytesMin, largest / 2))
         .max(Comparator.comparingLong(tenant -> accounting.bytes(tenant.id)))
         .orElse(null);
@@ -240,10 +241,11 @@ public final class Eviction {
   /** Whether an idle tenant stays while memory is not short; records until when. */
   private boolean stays(Tenant resident, long now) {
     resident.stayUntil(unloader.dormantMicros(resident.id));
-    if (now >= resident.staysUntilMicros && unloader.wakeMicros(resident.id) < now + SOON_MICROS) {
+    if (now >= resident.staysUntilMicros()
+        && unloader.wakeMicros(resident.id) < now + SOON_MICROS) {
       resident.stayUntil(now + SOON_MICROS);
     }
-    return now < resident.staysUntilMicros;
+    return now < resident.staysUntilMicros();
   }
 
   /** Saves the queues of as many loaded tenants as a quick stop allows, in the last commit. */
@@ -289,7 +291,7 @@ public final class Eviction {
             var summary = unloader.summarize(tenant, next, wakeAtMicrosMin);
             summaries.put(
                 tenant, before != null ? before.plus(summary) : next.isEmpty() ? null : summary);
-            next.stream().filter(queue -> !queue.awaited).map(Size::of).forEach(sizes::add);
+            next.stream().filter(queue -> !queue.awaited()).map(Size::of).forEach(sizes::add);
             queues.addAll(next);
           }
         });

@@ -93,7 +93,7 @@ final class LoadAdmission {
   }
 
   private long heapBytes(UUID tenant) {
-    return Math.max(tenants.summary(tenant).heapBytes(), tenants.find(tenant).neededBytes);
+    return Math.max(tenants.summary(tenant).heapBytes(), tenants.find(tenant).neededBytes());
   }
 
   /** The use of memory, as if the largest tenant that waits for it were loaded. */

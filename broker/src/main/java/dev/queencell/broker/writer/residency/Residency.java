@@ -256,7 +256,7 @@ public final class Residency {
     if (!tenants.isUnloaded(tenant)) {
       return tenants.use(tenant, now) != null || tenants.state(tenant) != State.DRAINING;
     }
-    var refusal = tenants.find(tenant).refusal;
+    var refusal = tenants.find(tenant).refusal();
     if (tenants.moveRefusal(tenant) != null || (refusal != null && now < refusal.untilMicros())) {
       return true;
     }
@@ -272,7 +272,7 @@ public final class Residency {
     if (!tenants.isUnloaded(tenant)) {
       return null;
     }
-    var refusal = tenants.find(tenant).refusal;
+    var refusal = tenants.find(tenant).refusal();
     // Without a refusal, the command was admitted because of a move that has ended since.
     return refusal == null ? EngineUnavailableException.moving(false) : refusal.why();
   }
@@ -381,7 +381,7 @@ public final class Residency {
     endQuickLoad(tenant);
     long now = commit.nowMicros();
     if (wanted.contains(tenant)
-        && now - tenants.find(tenant).wantedMicros >= CAPACITY_WAIT_MICROS_MAX
+        && now - tenants.find(tenant).wantedMicros() >= CAPACITY_WAIT_MICROS_MAX
         && !isInTransit(tenant)) {
       refuse(tenant, EngineUnavailableException.noCapacityToLoad(), now + SECOND_MICROS);
     }
@@ -405,7 +405,7 @@ public final class Residency {
         continue;
       }
       long heapBytes = tenants.summary(tenant).heapBytes();
-      bytes += tenants.find(tenant).loadsAlone ? BATCH_BYTES_MAX + 1 : heapBytes;
+      bytes += tenants.find(tenant).loadsAlone() ? BATCH_BYTES_MAX + 1 : heapBytes;
       if (!batch.isEmpty()
           && bytes > Math.min(BATCH_BYTES_MAX, LoadAdmission.availableBytes(use))) {
         break;

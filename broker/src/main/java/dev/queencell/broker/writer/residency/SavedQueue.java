@@ -70,17 +70,17 @@ final class SavedQueue {
     var detailed = new ArrayList<GroupCursor>();
     for (var partition : queue.partitions.values()) {
       queue.idle.storeIfReplayed(partition);
-      if (partition.usedAtSeconds != 0
-          || partition.waitsForGroup
-          || queue.options.delaysMessages()) {
+      if (partition.usedAtSeconds() != 0
+          || partition.waitsForGroup()
+          || queue.options().delaysMessages()) {
         begin(out, Entry.PARTITION)
             .number(partition.id)
-            .number(partition.usedAtSeconds)
-            .number(partition.lastDueMicros)
-            .flag(partition.waitsForGroup);
+            .number(partition.usedAtSeconds())
+            .number(partition.lastDueMicros())
+            .flag(partition.waitsForGroup());
       }
       for (var cursor : partition.cursors()) {
-        if (cursor.revision == 0 && !cursor.dirty) {
+        if (cursor.revision() == 0 && !cursor.dirty()) {
           name(begin(out, Entry.UNWRITTEN_CURSOR), cursor).number(cursor.committed());
         }
         if (cursor.hasStateToSave()) {
@@ -92,10 +92,10 @@ final class SavedQueue {
       group.save(begin(out, Entry.GROUP).number(group.id));
       group.lap.save(out);
       for (var cursor : group.ready) {
-        if (!cursor.gone) {
+        if (!cursor.gone()) {
           name(begin(out, Entry.READY_CURSOR), cursor)
               .number(FilledPartitions.countAhead(filled, cursor))
-              .flag(cursor.inWindow);
+              .flag(cursor.inWindow());
         }
       }
     }
@@ -104,7 +104,7 @@ final class SavedQueue {
         Comparator.comparingLong(GroupCursor::wakeMicros)
             .thenComparingLong(cursor -> cursor.partition.id));
     begin(out, Entry.END)
-        .number(queue.served)
+        .number(queue.served())
         .each(detailed, cursor -> cursor.save(name(out, cursor)));
     rows.savedQueues.add(new SavedQueueRow(queue.id, out.toBytes()));
   }

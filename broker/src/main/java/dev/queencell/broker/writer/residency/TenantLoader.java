@@ -147,7 +147,7 @@ public final class TenantLoader {
   private void addPartition(StoredQueues.StoredPartition stored) {
     var row = stored.row();
     var queue = queues.get(row.queueId());
-    if (queue == null || queue.awaited) {
+    if (queue == null || queue.awaited()) {
       return;
     }
     var partition =
@@ -162,10 +162,10 @@ public final class TenantLoader {
 
   private void addDeadLetters(StoredQueues.DeadLetterSum sum) {
     var queue = queues.get(sum.queueId());
-    if (queue != null && !queue.awaited) {
+    if (queue != null && !queue.awaited()) {
       directory.addDeadLetterBytes(queue, sum.bytes());
       queue.deadLetters.addAndGet(
-          sum.partitionId() == 0 && queue.pagedOut.count() > 0 ? sum.count() : 0);
+          sum.partitionId() == 0 && queue.pagedOut().count() > 0 ? sum.count() : 0);
     }
     var partition = partitions.get(sum.partitionId());
     if (partition != null) {

@@ -66,7 +66,7 @@ public record TenantUnloader(
         || queue.idle.hasHolder()
         || queue.groups.values().stream().anyMatch(Group::isInUse)
         || queue.partitions.values().stream()
-            .anyMatch(one -> one.windowLoading || RetentionSchedule.isTaken(one));
+            .anyMatch(one -> one.windowLoading() || RetentionSchedule.isTaken(one));
   }
 
   /** Whether {@link #isAtWork}, or the tenant has commands in the inbox. */
@@ -79,7 +79,9 @@ public record TenantUnloader(
     for (var queue : queues) {
       for (var partition : queue.partitions.values()) {
         for (var cursor : partition.cursors()) {
-          if (cursor instanceof SpanCursor span && span.lease != null && span.lease.unwritten) {
+          if (cursor instanceof SpanCursor span
+              && span.lease() != null
+              && span.lease().unwritten()) {
             cursor.markDirty();
           }
         }
@@ -96,7 +98,7 @@ public record TenantUnloader(
   private long wakeMicros(Collection<Queue> queues) {
     long micros = Long.MAX_VALUE;
     for (var queue : queues) {
-      if (queue.options.sqs() != null && queue.options.sqs().runningMove() != null) {
+      if (queue.options().sqs() != null && queue.options().sqs().runningMove() != null) {
         return 0;
       }
       micros = Math.min(micros, PagedQueue.of(queue).wakeMicros());
@@ -127,7 +129,7 @@ public record TenantUnloader(
    */
   TenantSummary summarize(UUID tenant, List<Queue> popped, long wakeAtMicrosMin) {
     long stayingBytes = bytesOf(directory.poppedOf(tenant)) - bytesOf(popped);
-    var queues = popped.stream().filter(queue -> !queue.awaited).toList();
+    var queues = popped.stream().filter(queue -> !queue.awaited()).toList();
     var views = queues.stream().map(queue -> QueueViews.of(queue, commit.timeline())).toList();
     var deepest =
         views.stream()
@@ -136,7 +138,7 @@ public record TenantUnloader(
     var deadLetters =
         new TenantSummary.DeadLetters(
             views.stream().mapToLong(QueueView::deadLetters).sum(),
-            queues.stream().mapToLong(queue -> queue.deadLetterBytes).sum(),
+            queues.stream().mapToLong(queue -> queue.deadLetterBytes()).sum(),
             deepest.map(QueueView::name).orElse(null),
             deepest.map(QueueView::deadLetters).orElse(0L));
     return new TenantSummary(
@@ -193,7 +195,7 @@ public record TenantUnloader(
     for (var cursor : partition.cursors()) {
       cursor.endSuspension();
       cursor.discard();
-      if (!cursor.fetching) {
+      if (!cursor.fetching()) {
         reader.drop(cursor);
       }
     }

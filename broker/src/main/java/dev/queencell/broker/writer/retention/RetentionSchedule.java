@@ -86,11 +86,11 @@ public final class RetentionSchedule {
   /** Schedules a partition's next expiry or cleanup, unless an earlier look is scheduled. */
   public void watch(Partition partition) {
     followCrowding(partition.queue);
-    if (partition.due == TAKEN || partition.waitsForGroup) {
+    if (partition.due() == TAKEN || partition.waitsForGroup()) {
       return;
     }
     long at = dueMicros(partition);
-    if (partition.due == null ? at != Long.MAX_VALUE : at < partition.due.at) {
+    if (partition.due() == null ? at != Long.MAX_VALUE : at < partition.due().at) {
       // An empty partition waits for its cleanup; its first segment may be due long before.
       cancel(partition);
       add(partition, at);
@@ -99,7 +99,7 @@ public final class RetentionSchedule {
 
   /** The same for a partition that has been loaded, and may have been waiting for a group. */
   public void watchLoaded(Partition partition) {
-    if (partition.waitsForGroup) {
+    if (partition.waitsForGroup()) {
       waitForGroup(partition);
     }
     watch(partition);
@@ -125,13 +125,15 @@ public final class RetentionSchedule {
   private void watchEmptyIfCrowded(Queue queue) {
     if (queue.isCrowded()) {
       commit.pagingDue.add(queue);
-      queue.partitions.values().stream().filter(one -> one.segmentCount == 0).forEach(this::watch);
+      queue.partitions.values().stream()
+          .filter(one -> one.segmentCount() == 0)
+          .forEach(this::watch);
     }
   }
 
   public void cancel(Partition partition) {
-    if (partition.due != null) {
-      partition.due.cancel();
+    if (partition.due() != null) {
+      partition.due().cancel();
       partition.scheduleRetention(null);
     }
   }
@@ -139,7 +141,7 @@ public final class RetentionSchedule {
   /** Computes a partition's due time anew, also when it becomes later. */
   public void watchAnew(Partition partition) {
     partition.endWaitForGroup();
-    if (partition.due != TAKEN) {
+    if (partition.due() != TAKEN) {
       cancel(partition);
       watch(partition);
     }
@@ -147,7 +149,7 @@ public final class RetentionSchedule {
 
   /** Reschedules a partition whose old segments may have waited for a completed message. */
   public void completed(Partition partition) {
-    if (partition.queue.retention.completedSeconds() > 0 && partition.waitsForGroup) {
+    if (partition.queue.retention().completedSeconds() > 0 && partition.waitsForGroup()) {
       watchAnew(partition);
     }
   }
@@ -170,14 +172,14 @@ public final class RetentionSchedule {
   }
 
   private long dueMicros(Partition partition) {
-    if (partition.sweepDue) {
+    if (partition.sweepDue()) {
       return 0;
     }
-    if (partition.segmentCount == 0) {
+    if (partition.segmentCount() == 0) {
       return removalMicros(partition);
     }
-    int seconds = partition.queue.retention.firstSeconds();
-    return seconds == 0 ? Long.MAX_VALUE : expiryMicros(partition.oldestAtMicros, seconds);
+    int seconds = partition.queue.retention().firstSeconds();
+    return seconds == 0 ? Long.MAX_VALUE : expiryMicros(partition.oldestAtMicros(), seconds);
   }
 
   /** When an empty partition is removed, unless it is used again. */
@@ -192,7 +194,7 @@ public final class RetentionSchedule {
    * shared by name} while the tenant has storage to spare.
    */
   public long cleanupMicros(Queue queue, boolean isSharedByName) {
-    var options = queue.options;
+    var options = queue.options();
     // The transaction keys go with their partition.
     int seconds = Math.max(options.emptyPartitionSeconds(), options.dedupWindowSeconds());
     long usual = options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
@@ -217,13 +219,13 @@ public final class RetentionSchedule {
       if (UpgradeGrace.endMicros(partition.queue) <= now) {
         followGrace(partition.queue);
         watchAnew(partition);
-      } else if (partition.sweepDue || mayExpire(partition, now)) {
+      } else if (partition.sweepDue() || mayExpire(partition, now)) {
         partition.scheduleRetention(TAKEN);
         partition.endWaitForGroup();
         taken.add(partition);
       } else if (dueMicros(partition) > now) {
         watch(partition);
-      } else if (partition.segmentCount == 0) {
+      } else if (partition.segmentCount() == 0) {
         unused.add(partition);
       } else {
         waitForGroup(partition);
@@ -239,10 +241,10 @@ public final class RetentionSchedule {
   private void waitForGroup(Partition partition) {
     partition.scheduleRetention(null);
     partition.waitForGroup();
-    int seconds = partition.queue.retention.allSeconds();
+    int seconds = partition.queue.retention().allSeconds();
     long at =
         Math.min(
-            seconds > 0 ? expiryMicros(partition.oldestAtMicros, seconds) : Long.MAX_VALUE,
+            seconds > 0 ? expiryMicros(partition.oldestAtMicros(), seconds) : Long.MAX_VALUE,
             UpgradeGrace.endMicros(partition.queue));
     if (at != Long.MAX_VALUE) {
       add(partition, at);
@@ -255,7 +257,7 @@ public final class RetentionSchedule {
       directory.upgraded(queue, commit.nowMicros());
     } else if (UpgradeGrace.endMicros(queue) <= commit.nowMicros()) {
       directory.upgraded(queue, 0);
-      queue.pagedOut.readersChanged();
+      queue.pagedOut().readersChanged();
       queue.partitions.values().forEach(this::completed);
     }
   }
@@ -269,27 +271,27 @@ public final class RetentionSchedule {
 
   /** Whether retention's thread works on a partition's segments. */
   public static boolean isTaken(Partition partition) {
-    return partition.due == TAKEN;
+    return partition.due() == TAKEN;
   }
 
   /** When retention next needs a partition in memory; the largest number for never. */
   public long wakeMicros(Partition partition) {
-    if (partition.due != null) {
-      return partition.due.at;
+    if (partition.due() != null) {
+      return partition.due().at;
     }
-    return partition.waitsForGroup ? Long.MAX_VALUE : dueMicros(partition);
+    return partition.waitsForGroup() ? Long.MAX_VALUE : dueMicros(partition);
   }
 
   /** Whether every group has completed a partition's oldest message. */
   public static boolean isHeadCompleted(Partition partition) {
-    return completedBelow(partition) > partition.firstOffset;
+    return completedBelow(partition) > partition.firstOffset();
   }
 
   private boolean mayExpire(Partition partition, long now) {
-    var policy = partition.queue.retention;
-    return partition.segmentCount > 0
-        && (isOlder(partition.oldestAtMicros, policy.allSeconds(), now)
-            || (isOlder(partition.oldestAtMicros, policy.completedSeconds(), now)
+    var policy = partition.queue.retention();
+    return partition.segmentCount() > 0
+        && (isOlder(partition.oldestAtMicros(), policy.allSeconds(), now)
+            || (isOlder(partition.oldestAtMicros(), policy.completedSeconds(), now)
                 && isHeadCompleted(partition)));
   }
 
@@ -303,7 +305,8 @@ public final class RetentionSchedule {
 
   /** The offset below which every group has completed every message; 0 without a group. */
   private static long completedBelow(Partition partition) {
-    if (partition.queue.options.sqs() != null && partition.cursor(PopRequest.QUEUE_MODE) == null) {
+    if (partition.queue.options().sqs() != null
+        && partition.cursor(PopRequest.QUEUE_MODE) == null) {
       // An SQS queue keeps its messages for queue mode, also before the first receive.
       return 0;
     }
@@ -323,7 +326,7 @@ public final class RetentionSchedule {
 
   /** A partition's first kept offset, with the table slots of its rows. */
   public static Start start(Partition partition) {
-    return new Start(partition.id, partition.firstOffset, partition.queue.slotMax);
+    return new Start(partition.id, partition.firstOffset(), partition.queue.slotMax());
   }
 
   /**
@@ -340,12 +343,12 @@ public final class RetentionSchedule {
         // A purge may have passed the segments since they were read.
         var known =
             heads.getOrDefault(partition.id, List.of()).stream()
-                .filter(head -> head.end() > partition.firstOffset)
+                .filter(head -> head.end() > partition.firstOffset())
                 .toList();
         boolean moved = expire(partition, known, now);
-        if (partition.sweepDue) {
+        if (partition.sweepDue()) {
           dead.add(new Dead(partition, start(partition)));
-        } else if (moved || partition.segmentCount == 0 || dueMicros(partition) > now) {
+        } else if (moved || partition.segmentCount() == 0 || dueMicros(partition) > now) {
           // The oldest segment may be younger than the lower bound that made the partition due.
           leave(partition);
         } else if (known.isEmpty()) {
@@ -375,7 +378,7 @@ public final class RetentionSchedule {
   }
 
   private boolean expire(Partition partition, List<Head> heads, long now) {
-    var policy = partition.queue.retention;
+    var policy = partition.queue.retention();
     long completedBelow = completedBelow(partition);
     int gone = 0;
     for (var head : heads) {
@@ -384,17 +387,17 @@ public final class RetentionSchedule {
         break;
       }
       gone++;
-      history.add(partition.queue, rule, head.end() - partition.firstOffset);
+      history.add(partition.queue, rule, head.end() - partition.firstOffset());
       partition.expireSegment(head.end(), head.bytes());
     }
-    long boundMicros = partition.oldestAtMicros;
+    long boundMicros = partition.oldestAtMicros();
     if (gone < heads.size()) {
       partition.oldestIsSince(heads.get(gone).createdAtMicros());
     } else if (gone > 0) {
       // A lower bound for the next segment, which the next round corrects.
       partition.oldestIsSince(heads.getLast().createdAtMicros());
     }
-    if (gone > 0 || partition.oldestAtMicros != boundMicros) {
+    if (gone > 0 || partition.oldestAtMicros() != boundMicros) {
       commit.contentsChanged(partition);
     }
     if (gone == 0) {
@@ -402,7 +405,7 @@ public final class RetentionSchedule {
     }
     history.add(partition.queue, QueueCount.RETENTION_EVENTS, 1);
 
-    partition.uncacheBelow(partition.firstOffset);
+    partition.uncacheBelow(partition.firstOffset());
     for (var cursor : partition.cursors()) {
       cursor.reconsider();
     }
@@ -420,7 +423,7 @@ public final class RetentionSchedule {
   public void swept(List<Dead> dead) {
     for (var one : dead) {
       var partition = one.partition();
-      if (partition.firstOffset == one.start().firstOffset() && directory.isThere(partition)) {
+      if (partition.firstOffset() == one.start().firstOffset() && directory.isThere(partition)) {
         partition.swept();
         commit.checkpointDue(partition);
       }

@@ -16,18 +16,18 @@ public final class UpgradeGrace {
 
   /** Whether the migration has marked a queue, and no load has given the mark its time. */
   static boolean isPending(Queue queue) {
-    return queue.options.upgradedAtMicros() < 0;
+    return queue.options().upgradedAtMicros() < 0;
   }
 
   /** When a queue's grace period ends; {@code Long.MAX_VALUE} without one. */
   public static long endMicros(Queue queue) {
-    long upgradedAt = queue.options.upgradedAtMicros();
+    long upgradedAt = queue.options().upgradedAtMicros();
     return upgradedAt <= 0 ? Long.MAX_VALUE : upgradedAt + MICROS;
   }
 
   /** Whether a partition's oldest message is kept for a group that has no cursor there. */
   static boolean keeps(Partition partition) {
-    return partition.oldestAtMicros < partition.queue.options.upgradedAtMicros()
+    return partition.oldestAtMicros() < partition.queue.options().upgradedAtMicros()
         && partition.queue.groups.values().stream()
             .anyMatch(group -> group.predates(partition) && partition.cursor(group) == null);
   }

@@ -50,7 +50,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
     var outcomes = new HandleOutcome[handles.size()];
     for (int i = 0; i < outcomes.length; i++) {
       var cursor = queue == null ? null : cursor(directory, queue, handles.get(i));
-      var message = cursor == null ? null : cursor.open.at(handles.get(i).offset());
+      var message = cursor == null ? null : cursor.open().at(handles.get(i).offset());
       outcomes[i] = queue == null ? HandleOutcome.NO_QUEUE : act(history, i, cursor, message);
       if (message != null) {
         cursor.group.acknowledged();
@@ -84,12 +84,12 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
 
   /** Whether the handle is of the message's last delivery. */
   final boolean isLast(int index, OpenMessage message) {
-    return handles.get(index).leaseId().equals(message.leaseId);
+    return handles.get(index).leaseId().equals(message.leaseId());
   }
 
   /** Whether a message's lease has expired. A lease of 0 s never counts as expired. */
   static boolean hasEnded(OpenMessage message, long nowMicros) {
-    return !message.isHeld(nowMicros) && message.dueMicros != message.leasedAtMicros;
+    return !message.isHeld(nowMicros) && message.dueMicros() != message.leasedAtMicros();
   }
 
   /** Deletes SQS messages by their receipt handles. A message that is gone counts as deleted. */
@@ -129,7 +129,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
     @Override
     HandleOutcome act(QueueMinutes history, int index, MessageCursor cursor, OpenMessage message) {
       if (message == null
-          || message.leaseId == null
+          || message.leaseId() == null
           || message.state() == State.SPENT
           || (cursor.keepsOrder() && !isLast(index, message))) {
         return HandleOutcome.NOT_HELD;
@@ -140,7 +140,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
       if (cursor.keepsOrder() && hasEnded(message, now)) {
         return HandleOutcome.EXPIRED;
       }
-      if (due - message.leasedAtMicros >= sinceDeliveryMicrosMax + MessageCursor.MICROS) {
+      if (due - message.leasedAtMicros() >= sinceDeliveryMicrosMax + MessageCursor.MICROS) {
         return HandleOutcome.TOO_LONG;
       }
       if (seconds > 0
@@ -150,7 +150,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
       }
       message.leftItsBatch();
       var state = seconds == 0 ? State.VISIBLE : State.LEASED;
-      cursor.place(message, state, message.leaseId, due);
+      cursor.place(message, state, message.leaseId(), due);
       return HandleOutcome.DONE;
     }
   }

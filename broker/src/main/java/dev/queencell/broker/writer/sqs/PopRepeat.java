@@ -62,7 +62,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
       if (holder instanceof MessageCursor cursor
           && cursor.group.name.equals(PopRequest.QUEUE_MODE)
           && cursor.group.queue.key.name().equals(queueName)) {
-        var messages = cursor.open.of(leaseId);
+        var messages = cursor.open().of(leaseId);
         messages.sort(Comparator.comparingLong(message -> message.offset));
         held.put(cursor, messages);
       }
@@ -85,8 +85,8 @@ public final class PopRepeat extends WriterCommand<Repeated> {
   }
 
   private boolean isIntact(OpenMessage message, int stillLeased, long now) {
-    return (message.leaseSize == 0 || message.leaseSize == stillLeased)
-        && now - message.leasedAtMicros <= withinSeconds * MessageCursor.MICROS
+    return (message.leaseSize() == 0 || message.leaseSize() == stillLeased)
+        && now - message.leasedAtMicros() <= withinSeconds * MessageCursor.MICROS
         && (!read.containsKey(message) || read.get(message).count() > 0);
   }
 

@@ -45,25 +45,25 @@ public final class SqsCounts {
       return;
     }
 
-    waiting = queue.pagedOut.totals().depthOf(queue.groups.get(PopRequest.QUEUE_MODE)).messages();
+    waiting = queue.pagedOut().totals().depthOf(queue.groups.get(PopRequest.QUEUE_MODE)).messages();
     for (var partition : queue.partitions.values()) {
       var cursor = partition.cursor(PopRequest.QUEUE_MODE);
-      long from = partition.firstOffset;
+      long from = partition.firstOffset();
       if (cursor != null) {
         from = Math.max(from, cursor.nextWanted());
         inFlight += cursor.processing();
         waiting += cursor.openCount() - cursor.processing();
       }
-      waiting += partition.nextOffset - from;
+      waiting += partition.nextOffset() - from;
       long delayMicros = delayMicros(partition);
-      if (delayMicros > 0 && from < partition.nextOffset) {
+      if (delayMicros > 0 && from < partition.nextOffset()) {
         addDelayed(partition, from, nowMicros - delayMicros);
       }
     }
   }
 
   private static long delayMicros(Partition partition) {
-    long ofQueue = Visibility.delayMicros(partition.queue.options);
+    long ofQueue = Visibility.delayMicros(partition.queue.options());
     if (partition.queue.isFifo()) {
       return ofQueue;
     }
@@ -74,11 +74,11 @@ public final class SqsCounts {
 
   private void addDelayed(Partition partition, long from, long sinceMicros) {
     long sealedEnd = Math.max(from, partition.sealedEnd());
-    delayed += partition.nextOffset - sealedEnd;
-    if (partition.newestAtMicros < sinceMicros) {
+    delayed += partition.nextOffset() - sealedEnd;
+    if (partition.newestAtMicros() < sinceMicros) {
       return;
     }
-    if (partition.oldestAtMicros >= sinceMicros || tails.size() == SEARCHES_MAX) {
+    if (partition.oldestAtMicros() >= sinceMicros || tails.size() == SEARCHES_MAX) {
       delayed += sealedEnd - from;
     } else {
       tails.add(new Tail(partition.source(), from, sealedEnd, sinceMicros));

@@ -40,7 +40,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
 
   public void process(Appends appends, QueueDirectory directory, GrowthLimits growth) {
     var source = directory.find(addressed);
-    var before = source == null ? null : source.options.sqs().runningMove();
+    var before = source == null ? null : source.options().sqs().runningMove();
     if (before == null || !before.id().equals(taskId)) {
       finish(false);
       return;
@@ -57,7 +57,8 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     }
     if (!task.equals(before)) {
       directory.note(
-          source, OptionsJson.withSqs(source.options, source.options.sqs().withNewestMove(task)));
+          source,
+          OptionsJson.withSqs(source.options(), source.options().sqs().withNewestMove(task)));
     }
     finish(passed == moves.size());
   }
@@ -75,7 +76,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     if (partition == null
         || group == null
         || !(partition.cursor(group) instanceof MessageCursor cursor)
-        || cursor.open.at(move.handle().offset()) == null) {
+        || cursor.open().at(move.handle().offset()) == null) {
       return task;
     }
     var item = move.item();
@@ -85,7 +86,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     var destination = directory.find(tenant, item.queue());
     if (destination == null
         || destination == source
-        || destination.options.sqs() == null
+        || destination.options().sqs() == null
         || SqsCommands.isFifo(item.queue()) != addressed.isFifo()) {
       return failed(task, "The destination of a message does not exist.");
     }

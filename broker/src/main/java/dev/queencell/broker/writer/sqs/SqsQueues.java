@@ -37,7 +37,7 @@ public record SqsQueues(
     var known = directory.findPopped(command.tenant, name);
     var deletion = entries.get(deletion(command.tenant, name));
     if (known != null
-        && (!known.awaited || known.groups.values().stream().anyMatch(one -> one.conflation))) {
+        && (!known.awaited() || known.groups.values().stream().anyMatch(one -> one.conflation()))) {
       command.finish(Creation.NAME_TAKEN);
     } else if (deletion != null && !deletion.isDue(commit.nowMicros())) {
       command.finish(Creation.DELETED_RECENTLY);
@@ -68,17 +68,17 @@ public record SqsQueues(
 
   public boolean change(SqsQueue seen, Change change) {
     var queue = directory.find(seen);
-    if (queue == null || !queue.options.sqs().equals(seen.sqs())) {
+    if (queue == null || !queue.options().sqs().equals(seen.sqs())) {
       return false;
     }
     growth.requireCapacity(
         seen.tenant(), QueueCharge.ofSqs(change.sqs()) - QueueCharge.ofSqs(seen.sqs()));
-    var withSqs = OptionsJson.withSqs(queue.options, change.sqs());
+    var withSqs = OptionsJson.withSqs(queue.options(), change.sqs());
     if (change.options().isEmpty()) {
       directory.note(queue, withSqs);
     } else {
       var options = OptionsJson.apply(withSqs, change.options(), false);
-      admin.change(queue, queue.namespace, queue.task, options);
+      admin.change(queue, queue.namespace(), queue.task(), options);
     }
     return true;
   }

@@ -175,7 +175,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
       return Sent.refused(obstacle);
     }
     var partition = directory.partition(queue, partitionOf(growth, queue, send.item()));
-    long offset = partition.nextOffset;
+    long offset = partition.nextOffset();
     var id = appends.append(partition, null, send.item(), null, null);
     if (key != null) {
       var attributes = new Original(id, offset, groupKey != null).attributes();
@@ -199,8 +199,8 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   /** A purge and a deletion end all deduplication ids at once, without touching their entries. */
   private static boolean isInForce(Entry entry, Queue queue, long nowMicros) {
     return !entry.isDue(nowMicros)
-        && entry.updatedAtMicros() >= queue.createdAtMicros
-        && entry.updatedAtMicros() > queue.options.sqs().purgedAtMicros();
+        && entry.updatedAtMicros() >= queue.createdAtMicros()
+        && entry.updatedAtMicros() > queue.options().sqs().purgedAtMicros();
   }
 
   /** Why a queue takes no message now; null when it does. */
@@ -208,7 +208,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
     if (appends.refusal(queue) != null) {
       return Obstacle.NO_ENCRYPTION_KEY;
     }
-    if (queue.options.paused().pushes()) {
+    if (queue.options().paused().pushes()) {
       return Obstacle.PAUSED;
     }
     return appends.isFull(queue) ? Obstacle.FULL : null;

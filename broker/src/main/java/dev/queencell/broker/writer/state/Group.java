@@ -39,21 +39,21 @@ public final class Group {
   private Subscription subscription;
 
   /** The subscription's mode: {@code new}, {@code all} or {@code timestamp}. */
-  public String mode;
+  String mode;
 
   /** The subscription covers the messages since then; 0 for all. */
-  public long subscribedFromMicros;
+  long subscribedFromMicros;
 
   /** The group gets only the newest message of each partition. */
-  public boolean conflation;
+  boolean conflation;
 
   /** When a pop last came or ended, and when an acknowledgement last came; 0 for unknown. */
-  public long lastPopMicros;
+  private long lastPopMicros;
 
-  public long lastAckMicros;
+  private long lastAckMicros;
 
   /** The group lags: its last pop got an old message, so pacing must not slow its consumers. */
-  public boolean behind;
+  boolean behind;
 
   /** The group was being seeded when its queue's paging state was last stored. */
   private boolean wasSeeding;
@@ -71,15 +71,15 @@ public final class Group {
   private long taken = Long.MIN_VALUE;
 
   /** The number of unread {@link FilledPartitions}, and the first of them or null. */
-  public int unread;
+  int unread;
 
-  public Partition firstUnread;
+  Partition firstUnread;
 
   /**
    * The cursor that was last paged in for the group's backlog, or null. It stays in memory while it
    * lags, so that the lag has an age.
    */
-  public GroupCursor sample;
+  private GroupCursor sample;
 
   /**
    * The cursor that was last paged in as the one whose deferred message falls due next, or null. It
@@ -92,24 +92,24 @@ public final class Group {
   public final Lap lap = new Lap(this);
 
   /** Cursors whose next segments are being read. */
-  public int fetching;
+  int fetching;
 
   /** Open messages in memory and offloaded ones, in all partitions; see {@code OpenBudget}. */
-  public int openMessages;
+  private int openMessages;
 
-  public int leasedMessages;
+  private int leasedMessages;
 
   /** Cursors that wait for capacity in the {@code OpenBudget}. */
-  public int starvedCursors;
+  int starvedCursors;
 
   /** The limits of the group's last pop; null for unknown. */
-  public MessageLimits terms;
+  private MessageLimits terms;
 
   /** The group defers no message before this time, since a seek is under way. */
-  public long defersFromMicros;
+  private long defersFromMicros;
 
   /** Null unless a deletion has had to requeue messages first. */
-  public Deletion deletion;
+  private Deletion deletion;
 
   /** How far a group's subscription to all partitions of its queue has come. */
   public enum Subscription {
@@ -147,9 +147,9 @@ public final class Group {
    * ({@code Requeue}). It expires, in case the deletion is never finished.
    */
   public static final class Deletion {
-    public long startedAtMicros;
-    public long expiresAtMicros;
-    public boolean requeued;
+    private long startedAtMicros;
+    private long expiresAtMicros;
+    private boolean requeued;
 
     /** The requests that go on when the requeue has ended: the first one, and its retries. */
     public final List<Runnable> waiting = new ArrayList<>(1);
@@ -167,6 +167,14 @@ public final class Group {
       requeued = true;
       List.copyOf(waiting).forEach(Runnable::run);
       waiting.clear();
+    }
+
+    public long startedAtMicros() {
+      return startedAtMicros;
+    }
+
+    public boolean requeued() {
+      return requeued;
     }
   }
 
@@ -619,5 +627,63 @@ public final class Group {
     lastAckMicros = in.number();
     defersFromMicros = in.number();
     restoreTerms(in);
+  }
+
+  // What other packages read.
+
+  public String mode() {
+    return mode;
+  }
+
+  public long subscribedFromMicros() {
+    return subscribedFromMicros;
+  }
+
+  public boolean conflation() {
+    return conflation;
+  }
+
+  public long lastPopMicros() {
+    return lastPopMicros;
+  }
+
+  public long lastAckMicros() {
+    return lastAckMicros;
+  }
+
+  public int unread() {
+    return unread;
+  }
+
+  public Partition firstUnread() {
+    return firstUnread;
+  }
+
+  public int fetching() {
+    return fetching;
+  }
+
+  public int openMessages() {
+    return openMessages;
+  }
+
+  public int leasedMessages() {
+    return leasedMessages;
+  }
+
+  public int starvedCursors() {
+    return starvedCursors;
+  }
+
+  public MessageLimits terms() {
+    return terms;
+  }
+
+  public long defersFromMicros() {
+    return defersFromMicros;
+  }
+
+  public Deletion deletion() {
+    return deletion;
   }
 }

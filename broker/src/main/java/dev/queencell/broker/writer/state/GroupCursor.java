@@ -34,19 +34,19 @@ public abstract class GroupCursor {
   private boolean hasSlippedBack;
 
   /** Number of the last write of the stored row; 0: there is none yet. */
-  public int revision;
+  int revision;
 
   /** The cursor is in its group's ready list. */
-  public boolean inReady;
+  boolean inReady;
 
   /** New messages wait for capacity in the {@code OpenBudget}; never set for spans. */
-  public boolean starved;
+  private boolean starved;
 
   /** The group's {@link Lap} has given the cursor a turn. */
-  public boolean inWindow;
+  boolean inWindow;
 
   /** A push has come since the cursor's last turn, so it may get the next one early. */
-  public boolean isPushed;
+  boolean isPushed;
 
   /**
    * Unread {@link FilledPartitions} up to this number come before the cursor in that list. Negative
@@ -58,25 +58,25 @@ public abstract class GroupCursor {
   int indexInGroup;
 
   /** The cursor's next segments are being read from PostgreSQL. */
-  public boolean fetching;
+  boolean fetching;
 
   /** The cursor was deleted; a pending read or alarm must not revive it. */
-  public boolean gone;
+  boolean gone;
 
   /** The suspension of the partition's delivery; null for none. */
-  public Suspension suspension;
+  private Suspension suspension;
 
   /** Segments that were read for the next delivery; kept here even if the cache evicts them. */
-  public List<Segment> fetched = List.of();
+  List<Segment> fetched = List.of();
 
   /** The open commit will write or log the cursor. */
-  public boolean dirty;
+  boolean dirty;
 
   /** Counts seeks and purges; a read that began before one of them is discarded. */
-  public int moves;
+  int moves;
 
   /** Retention has deleted the offsets below this; 0 when no gap is known. */
-  public long skipTo;
+  long skipTo;
 
   /**
    * A snapshot of the group's oldest uncompleted message in the partition, and of its delivery,
@@ -611,4 +611,46 @@ public abstract class GroupCursor {
   protected abstract long suspendedUntilMicros();
 
   protected abstract void suspendUntil(Suspension.Why why, long micros);
+
+  // What other packages read.
+
+  public int revision() {
+    return revision;
+  }
+
+  public boolean inReady() {
+    return inReady;
+  }
+
+  public boolean starved() {
+    return starved;
+  }
+
+  public boolean inWindow() {
+    return inWindow;
+  }
+
+  public boolean fetching() {
+    return fetching;
+  }
+
+  public boolean gone() {
+    return gone;
+  }
+
+  public Suspension suspension() {
+    return suspension;
+  }
+
+  public List<Segment> fetched() {
+    return fetched;
+  }
+
+  public boolean dirty() {
+    return dirty;
+  }
+
+  public int moves() {
+    return moves;
+  }
 }

@@ -31,10 +31,10 @@ public final class OpenCommit {
   private static final int ROW_BYTES = 128;
 
   /** The bytes of stored messages that the commit files as dead letters, or moves. */
-  public long copiedBytes;
+  private long copiedBytes;
 
   /** The number of messages that the commit appends. */
-  public int messagesAppended;
+  int messagesAppended;
 
   /** Tenants for which the commit responds to a lagging consumer. */
   public final Set<UUID> behind = new HashSet<>();
@@ -253,5 +253,13 @@ public final class OpenCommit {
     rows = new Commit();
     messagesAppended = 0;
     copiedBytes = 0;
+  }
+
+  public long copiedBytes() {
+    return copiedBytes;
+  }
+
+  public int messagesAppended() {
+    return messagesAppended;
   }
 }

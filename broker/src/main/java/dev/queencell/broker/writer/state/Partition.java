@@ -30,27 +30,27 @@ public final class Partition {
   public final long createdAtMicros;
 
   /** Oldest kept offset and next offset to give; the latter counts messages of the open commit. */
-  public long firstOffset;
+  long firstOffset;
 
-  public long nextOffset;
+  long nextOffset;
 
   /** Messages gathered for the commit that is being filled; null when there are none. */
-  public OpenSegment open;
+  private OpenSegment open;
 
-  public DedupWindow window;
-  public boolean windowLoading;
+  private DedupWindow window;
+  private boolean windowLoading;
 
   /** The partition is new and has no transaction key yet, so no window has to be read. */
-  public boolean keyless;
+  boolean keyless;
 
   /** The deduplication window has been read in this term. */
-  public boolean windowRead;
+  private boolean windowRead;
 
   /** The number of commands that keep the deduplication window in memory. */
-  public int windowPins;
+  private int windowPins;
 
   /** Rows of {@code dead_letters} that came from here; see {@link #addDeadLetters}. */
-  public long deadLetters;
+  private long deadLetters;
 
   boolean checkpointDue;
 
@@ -63,44 +63,44 @@ public final class Partition {
   byte idleReviews;
 
   /** The row from which the object was built, until it is paged in; else null. */
-  public PagedRows.Row pagedRow;
+  PagedRows.Row pagedRow;
 
   /** The object has left memory, or is a copy of stored rows that is only looked at. */
-  public boolean isPagedOut;
+  boolean isPagedOut;
 
   /** The open commit will write the partition's row. */
   boolean contentsChanged;
 
   /** Rows below {@link #firstOffset} may still be in the database. */
-  public boolean sweepDue;
+  private boolean sweepDue;
 
   /** Old segments stay because a group has not completed them. */
-  public boolean waitsForGroup;
+  private boolean waitsForGroup;
 
   /**
    * When a group last took or completed something, seconds since the epoch; 0 for unknown.
    * Retention sets a later time to postpone the partition's cleanup.
    */
-  public int usedAtSeconds;
+  private int usedAtSeconds;
 
   /** The stored segments, saturating at the largest integer, and their packed size. */
-  public int segmentCount;
+  int segmentCount;
 
-  public long retainedBytes;
+  long retainedBytes;
 
   /** A lower bound on the oldest kept message's time, and the time of the newest message. */
-  public long oldestAtMicros;
+  long oldestAtMicros;
 
-  public long newestAtMicros;
+  long newestAtMicros;
 
   /** No message falls due by its own delay after this time; 0 without such messages. */
-  public long lastDueMicros;
+  long lastDueMicros;
 
   /** The last due time that the partition's row is known to cover, in minutes since the epoch. */
   int storedDueMinutes;
 
   /** When retention next checks the partition, by the message clock; or null. */
-  public Alarms.Alarm<Partition> due;
+  private Alarms.Alarm<Partition> due;
 
   /** The partition's number and neighbours among the {@link FilledPartitions}; 0 outside. */
   long filledAs;
@@ -632,5 +632,83 @@ public final class Partition {
     boolean isFirst = !windowRead;
     windowRead = true;
     return isFirst;
+  }
+
+  // What other packages read.
+
+  public long firstOffset() {
+    return firstOffset;
+  }
+
+  public long nextOffset() {
+    return nextOffset;
+  }
+
+  public OpenSegment open() {
+    return open;
+  }
+
+  public DedupWindow window() {
+    return window;
+  }
+
+  public boolean windowLoading() {
+    return windowLoading;
+  }
+
+  public boolean keyless() {
+    return keyless;
+  }
+
+  public int windowPins() {
+    return windowPins;
+  }
+
+  public long deadLetters() {
+    return deadLetters;
+  }
+
+  public PagedRows.Row pagedRow() {
+    return pagedRow;
+  }
+
+  public boolean isPagedOut() {
+    return isPagedOut;
+  }
+
+  public boolean sweepDue() {
+    return sweepDue;
+  }
+
+  public boolean waitsForGroup() {
+    return waitsForGroup;
+  }
+
+  public int usedAtSeconds() {
+    return usedAtSeconds;
+  }
+
+  public int segmentCount() {
+    return segmentCount;
+  }
+
+  public long retainedBytes() {
+    return retainedBytes;
+  }
+
+  public long oldestAtMicros() {
+    return oldestAtMicros;
+  }
+
+  public long newestAtMicros() {
+    return newestAtMicros;
+  }
+
+  public long lastDueMicros() {
+    return lastDueMicros;
+  }
+
+  public Alarms.Alarm<Partition> due() {
+    return due;
   }
 }

@@ -43,37 +43,37 @@ public final class Queue {
   public final Map<String, Group> groups = new HashMap<>();
 
   /** The queue was popped before any push or configure, see {@link QueueDirectory#awaited}. */
-  public boolean awaited;
+  boolean awaited;
 
-  public long createdAtMicros;
-  public String namespace;
-  public String task;
-  public QueueOptions options;
+  long createdAtMicros;
+  String namespace;
+  String task;
+  QueueOptions options;
 
   public final FilledPartitions filled = new FilledPartitions();
   public final AwaitedPartitions<Group> awaitedPartitions = new AwaitedPartitions<>();
   public final QueueSize size = new QueueSize(this::pending);
   public final QueueCharge charge;
   public final IdlePartitions idle;
-  public PagedOut pagedOut;
+  PagedOut pagedOut;
 
   /** The value of {@link #isCrowded} when retention last scheduled the partitions. */
-  public boolean wasCrowded;
+  private boolean wasCrowded;
 
   private boolean isShortOfStorage;
 
   /** The serial number of the last discovery pop that the queue served. */
-  public long served;
+  private long served;
 
-  public RetentionPolicy retention;
+  private RetentionPolicy retention;
 
   /** The rings of table slots for new segments and keys; null for the never truncated slot. */
-  public Ring segmentRing;
+  private Ring segmentRing;
 
-  public Ring hashRing;
+  private Ring hashRing;
 
   /** The highest slots that rows of this queue may be in. */
-  public short slotMax;
+  short slotMax;
 
   short hashSlotMax;
 
@@ -81,10 +81,10 @@ public final class Queue {
   public final AtomicLong deadLetters = new AtomicLong();
 
   /** Stored bytes of its dead letters, see {@link QueueDirectory#addDeadLetterBytes}. */
-  public long deadLetterBytes;
+  long deadLetterBytes;
 
   /** Stored bytes of the copies in its partitions in memory, see {@code MessageTimeouts}. */
-  public long copyBytes;
+  long copyBytes;
 
   /** What happened since the last minute was written, see {@link QueueMinutes}; null: nothing. */
   QueueCounts minuteCounts;
@@ -271,5 +271,59 @@ public final class Queue {
   /** Whether the queue has had delayed jobs, and lets later messages overtake them. */
   public boolean defersJobs() {
     return options.delaysMessages() && QueueOptions.DELIVERY_SHARED.equals(options.delivery());
+  }
+
+  // What other packages read.
+
+  public boolean awaited() {
+    return awaited;
+  }
+
+  public long createdAtMicros() {
+    return createdAtMicros;
+  }
+
+  public String namespace() {
+    return namespace;
+  }
+
+  public String task() {
+    return task;
+  }
+
+  public QueueOptions options() {
+    return options;
+  }
+
+  public PagedOut pagedOut() {
+    return pagedOut;
+  }
+
+  public long served() {
+    return served;
+  }
+
+  public RetentionPolicy retention() {
+    return retention;
+  }
+
+  public Ring segmentRing() {
+    return segmentRing;
+  }
+
+  public Ring hashRing() {
+    return hashRing;
+  }
+
+  public short slotMax() {
+    return slotMax;
+  }
+
+  public long deadLetterBytes() {
+    return deadLetterBytes;
+  }
+
+  public long copyBytes() {
+    return copyBytes;
   }
 }

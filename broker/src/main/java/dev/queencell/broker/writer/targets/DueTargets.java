@@ -211,7 +211,7 @@ public final class DueTargets {
         watch.isPopped = false;
         setAlarm(key, dueMicros(queue), () -> ring(key));
         int places = TargetGroup.places(queue, now);
-        listed.add(new Due(key.tenant(), key.name(), queue.options.target(), places));
+        listed.add(new Due(key.tenant(), key.name(), queue.options().target(), places));
       }
     }
     // A poll that has just ended loses its listing, as a broken connection does.
@@ -251,7 +251,7 @@ public final class DueTargets {
   public long wakeMicros(Collection<Queue> leaving) {
     long micros = Long.MAX_VALUE;
     for (var queue : leaving) {
-      if (queue.options.target() != null) {
+      if (queue.options().target() != null) {
         long at = dueMicros(queue);
         // While a listing is unanswered, the messages that fall due meanwhile wait with it.
         boolean isListed = at != Long.MAX_VALUE && TargetGroup.hasReady(queue);
@@ -277,7 +277,7 @@ public final class DueTargets {
   public void loaded(UUID tenant) {
     unloaded(tenant, Long.MAX_VALUE);
     for (var queue : directory.queuesOf(tenant)) {
-      if (queue.options.target() != null) {
+      if (queue.options().target() != null) {
         marked.add(queue.key);
       }
     }

@@ -14,23 +14,23 @@ public final class TargetGroup {
 
   /** Whether a queue exists, and has this revision of a target. */
   public static boolean isCurrent(Queue queue, long revision) {
-    var target = queue == null ? null : queue.options.target();
+    var target = queue == null ? null : queue.options().target();
     return target != null && target.revision() == revision;
   }
 
   /** Whether a queue's target reads as this group. */
   public static boolean is(Group group) {
-    return group.queue.options.target() != null && group.isQueueMode();
+    return group.queue.options().target() != null && group.isQueueMode();
   }
 
   /** How many messages the deliverer may lease now. */
   public static int places(Queue queue, long nowMicros) {
-    return TargetRules.restUntilMicros(queue.options) > nowMicros ? 0 : placesAfterRest(queue);
+    return TargetRules.restUntilMicros(queue.options()) > nowMicros ? 0 : placesAfterRest(queue);
   }
 
   private static int placesAfterRest(Queue queue) {
     var group = of(queue);
-    return TargetRules.places(queue.options.target(), group == null ? 0 : group.leasedMessages);
+    return TargetRules.places(queue.options().target(), group == null ? 0 : group.leasedMessages());
   }
 
   /** Null after the group's deletion, until the next pop. */
@@ -43,9 +43,9 @@ public final class TargetGroup {
    * {@code Long.MAX_VALUE} for never. Only a pop can tell for sure, so this errs on the early side.
    */
   static long dueMicros(Queue queue) {
-    long restUntil = TargetRules.restUntilMicros(queue.options);
+    long restUntil = TargetRules.restUntilMicros(queue.options());
     if (restUntil == Long.MAX_VALUE
-        || queue.options.paused().pops()
+        || queue.options().paused().pops()
         || placesAfterRest(queue) == 0) {
       return Long.MAX_VALUE;
     }
@@ -69,17 +69,17 @@ public final class TargetGroup {
   /** When the next delay, backoff, lease or rate limit ends; {@code Long.MAX_VALUE} for never. */
   static long nextAlarmMicros(Queue queue) {
     var group = of(queue);
-    if (group == null || queue.options.paused().pops()) {
+    if (group == null || queue.options().paused().pops()) {
       return Long.MAX_VALUE;
     }
     long micros =
-        queue.pagedOut.hasDeferred(group) ? PagedQueue.of(queue).dueMicros() : Long.MAX_VALUE;
+        queue.pagedOut().hasDeferred(group) ? PagedQueue.of(queue).dueMicros() : Long.MAX_VALUE;
     for (var cursor : group.cursors()) {
       micros = Math.min(micros, cursor.wakeMicros());
-      if (cursor.suspension != null) {
+      if (cursor.suspension() != null) {
         micros = Math.min(micros, cursor.blockedUntilMicros());
       }
     }
-    return Math.max(micros, TargetRules.restUntilMicros(queue.options));
+    return Math.max(micros, TargetRules.restUntilMicros(queue.options()));
   }
 }

@@ -23,11 +23,11 @@ public record TargetOutcomes(OpenCommit commit, QueueDirectory directory, DueTar
         || call.outcome() == TargetCall.Outcome.NONE) {
       return;
     }
-    var before = queue.options.target();
-    long now = queue.options.unshiftedMicros(commit.nowMicros());
+    var before = queue.options().target();
+    long now = queue.options().unshiftedMicros(commit.nowMicros());
     var after = TargetRules.after(before, call, isFirstAttempt, error, now);
     if (!after.equals(before)) {
-      directory.note(queue, OptionsJson.withTarget(queue.options, after));
+      directory.note(queue, OptionsJson.withTarget(queue.options(), after));
     }
     due.advanced(queue);
   }

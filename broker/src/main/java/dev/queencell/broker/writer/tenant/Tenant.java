@@ -56,43 +56,43 @@ public final class Tenant {
   public final UUID id;
 
   /** When the loaded tenant last had a request. */
-  public long usedMicros;
+  long usedMicros;
 
   /** The tenant was loaded in the background, and no request has come since. */
-  public boolean isUnasked;
+  boolean isUnasked;
 
   /** Idleness alone does not unload the tenant before this time. */
-  public long staysUntilMicros;
+  long staysUntilMicros;
 
   /** Before this time the tenant has something due, and is unloaded only for a waiting request. */
-  public long dueUntilMicros;
+  private long dueUntilMicros;
 
   /** While the tenant is not loaded: the first backlog sample that its load must fill in. */
-  public int firstMissedSample;
+  private int firstMissedSample;
 
   /** Backlog samples with lower numbers may lack the tenant's queues. */
-  public int firstShownSample;
+  private int firstShownSample;
 
   /** Since when requests wait for the tenant's load. */
-  public long wantedMicros;
+  private long wantedMicros;
 
   /** When the tenant's last load ended. */
-  public long loadedMicros;
+  private long loadedMicros;
 
   /** The free heap that the next load waits for, after one that found too little; else 0. */
-  public long neededBytes;
+  private long neededBytes;
 
   /** Cancels the alarm for a load in the background; null without one. */
-  public Runnable cancelWake;
+  private Runnable cancelWake;
 
   /** Completes when a caller that serves other tenants too may stop waiting; or null. */
-  public CompletableFuture<Void> quickLoad;
+  private CompletableFuture<Void> quickLoad;
 
   /** A load with this tenant has failed, so it shares none with other tenants. */
-  public boolean loadsAlone;
+  private boolean loadsAlone;
 
   /** Null unless the last load has failed or lacked memory. */
-  public volatile Refusal refusal;
+  private volatile Refusal refusal;
 
   volatile Move move = Move.NONE;
   volatile TenantTotals sums = TenantTotals.NONE;
@@ -247,5 +247,51 @@ public final class Tenant {
         && !wasFull
         && namedLimits == null
         && storedLimits.equals(TenantLimits.UNKNOWN);
+  }
+
+  // What other packages read.
+
+  public long usedMicros() {
+    return usedMicros;
+  }
+
+  public boolean isUnasked() {
+    return isUnasked;
+  }
+
+  public long staysUntilMicros() {
+    return staysUntilMicros;
+  }
+
+  public long dueUntilMicros() {
+    return dueUntilMicros;
+  }
+
+  public int firstMissedSample() {
+    return firstMissedSample;
+  }
+
+  public int firstShownSample() {
+    return firstShownSample;
+  }
+
+  public long wantedMicros() {
+    return wantedMicros;
+  }
+
+  public long loadedMicros() {
+    return loadedMicros;
+  }
+
+  public long neededBytes() {
+    return neededBytes;
+  }
+
+  public boolean loadsAlone() {
+    return loadsAlone;
+  }
+
+  public Refusal refusal() {
+    return refusal;
   }
 }
