@@ -129,10 +129,13 @@ class PopsByNameTest extends PagingFixture {
     simulation.pass(Duration.ofSeconds(1));
     popByName("second", "bob");
     simulation.pass(Duration.ofSeconds(1));
-
     queue.pushTo("ann", 0, "1");
+    popByName("first", "ann");
+    skip(Duration.ofMinutes(1));
 
-    assertEquals(List.of("1"), popByName("second", "ann"));
+    queue.pushTo("ann", 0, "2");
+
+    assertEquals(List.of("2"), popByName("second", "ann"));
   }
 
   @ParameterizedTest
@@ -141,7 +144,6 @@ class PopsByNameTest extends PagingFixture {
     simulation.restartPagingOutAtOnce(pages);
     limit(2, 1 << 30);
     queue.configure(SHORT_RETENTION);
-    drain("audit");
     List.of("ann", "bob", "cat", "dan").forEach(device -> popByName("phones", device));
     skip(Duration.ofDays(20));
     List.of("ann", "bob", "cat").forEach(device -> popByName("phones", device));
@@ -181,8 +183,7 @@ class PopsByNameTest extends PagingFixture {
       mostBytes = Math.max(mostBytes, queue.view().retainedBytes());
     }
 
-    assertEquals(isAudited, mostBytes > quotaBytes / 3, mostBytes + " bytes");
-    assertTrue(mostBytes < quotaBytes * 0.55, mostBytes + " bytes");
+    assertTrue(mostBytes > quotaBytes / 3 && mostBytes < quotaBytes * 0.55, mostBytes + " bytes");
   }
 
   @Test

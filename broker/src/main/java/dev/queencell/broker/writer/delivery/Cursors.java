@@ -403,7 +403,11 @@ public record Cursors(
       return;
     }
     if (partition.nextOffset() == 0) {
-      write(add(group, partition, -1));
+      // A start in the future leaves the place open, since the group skips what comes before.
+      if (request.from() == null
+          || micros(request.from(), commit.timeline()) <= commit.nowMicros()) {
+        write(add(group, partition, -1));
+      }
       return;
     }
     Instant from = request.from();

@@ -218,7 +218,7 @@ public record Walks(
   }
 
   private boolean isSpared(Partition partition) {
-    return retention.cleanupMicros(partition.queue, partition.isSharedByName())
+    return retention.cleanupMicros(partition.queue, partition.isReadByName())
         > retention.cleanupMicros(partition.queue, false);
   }
 

@@ -205,7 +205,7 @@ public final class TenantLoader {
     // In a crowded queue, watching the first partition lets retention delete the empty ones.
     if (directory.isThere(partition)) {
       boolean isSaved = rows.saved.containsKey(partition.queue.id);
-      if (!isSaved && partition.isSharedByName()) {
+      if (!isSaved && partition.isReadByName()) {
         // No row has the time of its last pop.
         partition.usedAt(clock.now());
       }

@@ -185,21 +185,21 @@ public final class RetentionSchedule {
   /** When an empty partition is removed, unless it is used again. */
   public long removalMicros(Partition partition) {
     return commit.timeline().ageFrom(partition.usedMicros())
-        + cleanupMicros(partition.queue, partition.isSharedByName());
+        + cleanupMicros(partition.queue, partition.isReadByName());
   }
 
   /**
    * How long an empty partition stays after its last use. A crowded queue shortens that time, since
-   * its partitions count as storage. It spares one that is {@linkplain Partition#isSharedByName
-   * shared by name} while the tenant has storage to spare.
+   * its partitions count as storage. It spares one that is {@linkplain Partition#isReadByName read
+   * by name} while the tenant has storage to spare.
    */
-  public long cleanupMicros(Queue queue, boolean isSharedByName) {
+  public long cleanupMicros(Queue queue, boolean isReadByName) {
     var options = queue.options();
     // The transaction keys go with their partition.
     int seconds = Math.max(options.emptyPartitionSeconds(), options.dedupWindowSeconds());
     long usual = options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
     long crowded = Math.max(CROWDED_SECONDS_MIN, options.dedupWindowSeconds()) * MICROS;
-    boolean isSpared = isSharedByName && !queue.isShortOfStorage();
+    boolean isSpared = isReadByName && !queue.isShortOfStorage();
     return queue.isCrowded() && !isSpared ? Math.min(usual, crowded) : usual;
   }
 

@@ -365,14 +365,13 @@ public final class Group {
   }
 
   /**
-   * Whether the group only pops partitions by name, and is older than this one's first message. Its
-   * first pop there gets all stored messages.
+   * Whether the group only pops partitions by name, and is older than this one or its stored
+   * messages. Its first pop there gets them all.
    */
   public boolean predates(Partition partition) {
     // A pop of another group may have created the partition long before its first message.
-    boolean hasFirst = partition.firstOffset == 0 && partition.segmentCount > 0;
-    return !isRegistered()
-        && createdAtMicros < (hasFirst ? partition.oldestAtMicros : partition.createdAtMicros);
+    long oldestMicros = partition.segmentCount == 0 ? 0 : partition.oldestAtMicros;
+    return !isRegistered() && createdAtMicros < Math.max(partition.createdAtMicros, oldestMicros);
   }
 
   /** Whether a load has to resume the seeding, so that retention keeps what the group wants. */

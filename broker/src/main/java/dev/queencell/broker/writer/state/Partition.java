@@ -293,16 +293,12 @@ public final class Partition {
     return readers;
   }
 
-  /**
-   * Whether a group pops the partition by name, beside another reader. Only that group's cursor
-   * then makes retention wait for it.
-   */
-  public boolean isSharedByName() {
-    return (cursors.length > 1 || isUnread())
-        && Stream.of(cursors).anyMatch(cursor -> !cursor.group.subscribes());
+  /** Whether a group pops the partition by name. Only its cursor makes retention wait for it. */
+  public boolean isReadByName() {
+    return Stream.of(cursors).anyMatch(cursor -> !cursor.group.subscribes());
   }
 
-  /** Postpones the partition's cleanup. */
+  /** Sets the time from which the partition's cleanup counts. */
   public void usedAt(long micros) {
     usedAtSeconds = (int) Math.min(Integer.MAX_VALUE, micros / 1_000_000);
   }
