@@ -218,6 +218,8 @@ class FamiliesIT extends EdgeFixture {
     var letters = done(get(tenant, "/api/v1/dlq?queue=orders")).get("messages");
     var cycle = "{'query_id':%s,'partition_id':%s,".formatted(query, partition);
     done(batch("timers", YEARLY));
+    done(push(tenant, ONE));
+    var lease = done(get(tenant, "/api/v1/pop/queue/orders")).get("leaseId");
     override("{'max_retained_bytes':1}");
     Await.until("the storage is full", () -> pushTo("orders", "p").status() == 403);
 
@@ -238,6 +240,10 @@ class FamiliesIT extends EdgeFixture {
       assertRefused(403, "storage_quota_exceeded", refused);
     }
     done(post("/streams/v1/cycle", cycle + "'state_ops':[{'type':'upsert','key':'k','value':1}]}"));
+    var ack = "'ack':{'leaseId':%s,'status':'completed'},".formatted(lease);
+    var result =
+        done(post("/streams/v1/cycle", cycle + ack + "'push_items':[{'queue':'f','data':1}]}"));
+    assertEquals(true, result.path("success").booleanValue(), result.toString());
   }
 
   @ParameterizedTest

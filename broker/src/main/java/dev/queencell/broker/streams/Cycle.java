@@ -76,6 +76,11 @@ final class Cycle implements TransactionParticipant {
   }
 
   @Override
+  public boolean completesLeased() {
+    return body.ack() != null && body.ack().completed() && body.ack().count() > 0;
+  }
+
+  @Override
   public List<EntryKey> keys() {
     return Stream.concat(Stream.of(queryKey), body.changes().stream().map(CycleBody.Change::key))
         .toList();

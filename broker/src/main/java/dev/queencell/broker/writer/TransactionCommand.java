@@ -198,12 +198,17 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
       return false;
     }
     if (quota.refuses(tenant, caps)
-        && operations.stream().anyMatch(TransactionCommand::completes)
+        && (hasCompletingParticipant()
+            || operations.stream().anyMatch(TransactionCommand::completes))
         && quota.marginAdmits(tenant, caps, bytes)) {
       return true;
     }
     quota.require(tenant, caps);
     return false;
+  }
+
+  private boolean hasCompletingParticipant() {
+    return participants.stream().anyMatch(TransactionParticipant::completesLeased);
   }
 
   private static boolean completes(Operation operation) {
@@ -212,7 +217,8 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
 
   /** The margin is for workers: a transaction that completes no leased message is refused. */
   private void useMargin(StorageQuota quota) {
-    if (batches.keySet().stream().noneMatch(AckBatch::completesLeased)) {
+    if (!hasCompletingParticipant()
+        && batches.keySet().stream().noneMatch(AckBatch::completesLeased)) {
       quota.require(tenant, caps);
     }
     quota.copied(tenant, bytes);

@@ -68,6 +68,11 @@ public interface TransactionParticipant {
     return grows();
   }
 
+  /** Whether the participant completes a leased message, or else undoes the transaction. */
+  default boolean completesLeased() {
+    return false;
+  }
+
   /** Where the participant's messages go, now or later, to check the plan's limits. */
   default List<Destination> destinations() {
     return List.of();
