@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A target that keeps being unreachable is <em>slowed</em>: it gets one call at a time, and
  * rests after each for a tenth of the outage so far. So an outage uses up few retries, whatever the
- * backlog. Once it is reachable, each call that ends allows one more, which doubles the concurrency
- * with each round.
+ * backlog. Once it is no longer slowed, each call that ends allows one more, which doubles the
+ * concurrency with each round.
  *
  * <p>A refused connection or a 429 is no message's fault, so a few of them slow the target. A
  * gateway also responds with 502 when one message crashes the handler behind it. Such responses
@@ -136,10 +136,18 @@ public final class TargetRules {
       Outage before, Outcome outcome, boolean isFirstAttempt, long now) {
     return switch (outcome) {
       case COMPLETED, CONSENTED, FAILED -> null;
-      case NONE, TIMEOUT, GONE -> before;
+      case NONE, GONE -> before;
+      case TIMEOUT -> withoutRefusals(before);
       case UNSENT, NO_CONSENT, BUSY, UNREADABLE -> longer(before, 1, 0, now);
-      case GATEWAY -> longer(before, 0, isFirstAttempt ? 1 : 0, now);
+      case GATEWAY -> longer(withoutRefusals(before), 0, isFirstAttempt ? 1 : 0, now);
     };
+  }
+
+  /** The endpoint takes calls again, so what fails from now on may be the messages' fault. */
+  private static Outage withoutRefusals(Outage before) {
+    return before == null
+        ? null
+        : new Outage(before.sinceMicros(), before.calls(), 0, before.messages());
   }
 
   private static Outage longer(Outage before, int refusals, int messages, long now) {
@@ -183,10 +191,7 @@ public final class TargetRules {
     if (isSlowed(outage)) {
       return 1;
     }
-    if (outage != null || before == 0) {
-      return before;
-    }
-    return before + 1 < target.settings().concurrency() ? before + 1 : 0;
+    return before > 0 && before + 1 < target.settings().concurrency() ? before + 1 : 0;
   }
 
   /** An error replaces one of its kind only once a second, since each change writes a row. */

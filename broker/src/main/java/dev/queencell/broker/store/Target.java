@@ -49,7 +49,8 @@ public record Target(Settings settings, long revision, boolean consented, Health
   /**
    * The calls in a row that have found a target unreachable.
    *
-   * @param refusals those of them that no message can have caused
+   * @param refusals those of them that no message can have caused, since the endpoint last took a
+   *     call
    * @param messages those that were a message's first attempt, and ended at a gateway
    */
   public record Outage(long sinceMicros, int calls, int refusals, int messages) {}

@@ -80,6 +80,19 @@ class TargetsTest {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"GATEWAY", "TIMEOUT"})
+  void messagesThatAlwaysFailDoNotProlongAnOutage(Outcome failure) {
+    simulation.skipInvariants();
+    deliverer.setTarget(10);
+    push(100, "poison");
+    assertEquals(10, deliverer.deliver(_ -> Outcome.UNSENT));
+    simulation.pass(SECOND);
+    assertEquals(100, deliverer.deliver(_ -> failure));
+    push(10, "healthy");
+    assertEquals(10, deliverer.pop().size());
+  }
+
   @Test
   void anUnreachableTargetGetsOneCallAtATimeAndThenDoublesBack() {
     deliverer.setTarget(8);
