@@ -10,6 +10,7 @@ import dev.queencell.broker.groups.Groups;
 import dev.queencell.broker.groups.Stall;
 import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.rule.TargetRules.State;
+import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -134,6 +135,22 @@ class TargetsTest {
     assertEquals(0, deliverer.deliver(2, HOUR, _ -> Outcome.COMPLETED));
     deliverer.setTarget(1);
     assertEquals(1, deliverer.deliver(_ -> Outcome.COMPLETED));
+  }
+
+  @Test
+  void aResetRestoresTheRetriesOfATarget() {
+    deliverer.setTarget(1);
+    queue.configure("'retryLimit':2,'retryDelay':100");
+    assertEquals(List.of(2, 100, 3_600_000), retries());
+    simulation.engine().configure(queue.tenant(), queue.name(), null, null, Json.object(), true);
+    assertEquals(List.of(12, 5_000, 3_600_000), retries());
+    queue.configure("'retryLimit':null");
+    assertEquals(List.of(12, 5_000, 3_600_000), retries());
+  }
+
+  private List<Integer> retries() {
+    var options = queue.view().options();
+    return List.of(options.retryLimit(), options.retryDelay(), options.retryDelayMax());
   }
 
   @Test

@@ -62,7 +62,7 @@ public record TargetAdmin(
     if (target.equals(before.target())) {
       return new Changed(view(queue).orElseThrow(), false);
     }
-    var options = OptionsJson.withTarget(before.target() == null ? fitted(before) : before, target);
+    var options = fitted(OptionsJson.withTarget(before, target));
     if (queue == null) {
       queue = queues.create(tenant, sent.queue(), "", "", options);
     } else {
@@ -107,18 +107,11 @@ public record TargetAdmin(
     return new HttpProblem(409, why, "target_unsupported");
   }
 
-  /** The options of a queue that gets its first target; what the tenant has set stays. */
+  /** The options of a queue with a target; what the tenant has set stays. */
   private static QueueOptions fitted(QueueOptions options) {
     var changes = Json.object();
     if (options.leasesSpans()) {
       changes.put("delivery", QueueOptions.DELIVERY_SHARED);
-    }
-    if (!options.retryLimitAsked()) {
-      changes.put("retryLimit", TargetRules.RETRY_LIMIT);
-    }
-    if (!TargetRules.hasBackoff(options)) {
-      changes.put("retryDelay", TargetRules.RETRY_DELAY_MS);
-      changes.put("retryDelayMax", TargetRules.RETRY_DELAY_MS_MAX);
     }
     try {
       return OptionsJson.apply(options, changes, false);
