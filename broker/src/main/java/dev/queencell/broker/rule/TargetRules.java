@@ -95,6 +95,22 @@ public final class TargetRules {
     return unshifted == 0 ? 0 : options.shiftedMicros(unshifted);
   }
 
+  /**
+   * The broker time until which a message waits that has found its target busy; 0 if the target
+   * does not rest. An endpoint may refuse some messages for ever. So the wait outlasts the rest,
+   * and grows with the outage, lest a few of them take turns at its one call.
+   */
+  public static long yieldUntilMicros(QueueOptions options, long nowMicros) {
+    long restUntil = restUntilMicros(options);
+    if (restUntil <= nowMicros || restUntil == Long.MAX_VALUE) {
+      return 0;
+    }
+    var outage = options.target().health().outage();
+    long outageMicros =
+        outage == null ? 0 : nowMicros - options.shiftedMicros(outage.sinceMicros());
+    return restUntil + Math.min(BUSY_REST_MICROS + outageMicros, REST_MICROS_MAX);
+  }
+
   /** How many more calls a target may get, once its rest is over, beside the leased messages. */
   public static int places(Target target, int leased) {
     int window = target.health().window();

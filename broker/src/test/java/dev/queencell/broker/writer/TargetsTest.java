@@ -123,6 +123,27 @@ class TargetsTest {
     assertEquals(1, parked.getNow(List.of()).size());
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void messagesThatAlwaysFindTheTargetBusyStarveNoOtherAndUseNoRetry(int refused) {
+    deliverer.setTarget(1);
+    queue.configure("'partitionConcurrency':1");
+    push(refused, "refused");
+    push(5, "healthy");
+    deliverer.deliver(
+        30,
+        Duration.ofSeconds(5),
+        message -> message.payload().text().equals("refused") ? Outcome.BUSY : Outcome.COMPLETED);
+    simulation.kill();
+    simulation.pass(HOUR);
+    for (int i = 0; i < refused; i++) {
+      var message = deliverer.pop().getFirst();
+      assertEquals(1, message.deliveries());
+      deliverer.end(message, Outcome.COMPLETED);
+    }
+    assertEquals(0, queue.view().pending());
+  }
+
   @Test
   void aTargetIsStoppedAfterThreeUnreachableDaysAndKeepsItsMessages() {
     simulation.skipInvariants();

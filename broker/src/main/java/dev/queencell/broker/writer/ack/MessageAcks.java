@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.ack;
 
+import dev.queencell.api.targets.TargetCall;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
@@ -417,7 +418,7 @@ final class MessageAcks implements Acks {
           if (status(index) == AckStatus.COMPLETED) {
             cursor.close(message);
           } else if (fate(message) == AckStatus.GIVE_BACK) {
-            cursor.giveBack(message);
+            giveBack(message, batch.items.get(index).call());
           } else if (verdicts[index] == Verdict.DONE) {
             fail(message, batch.items.get(index));
           }
@@ -430,6 +431,22 @@ final class MessageAcks implements Acks {
       outcomes[i] = AckBatch.outcome(verdicts[i], released, filed[i]);
     }
     return outcomes;
+  }
+
+  /** A message that a busy target has refused lets the others of its partition go first. */
+  private void giveBack(OpenMessage message, TargetCall call) {
+    boolean yields =
+        call != null
+            && call.outcome() == TargetCall.Outcome.BUSY
+            && message.state() == State.LEASED
+            && !cursor.keepsOrder()
+            && cursor.pending() > 1;
+    cursor.giveBack(message);
+    long dueMicros =
+        yields ? TargetRules.yieldUntilMicros(cursor.options(), commit.nowMicros()) : 0;
+    if (dueMicros != 0) {
+      cursor.place(message, State.WAITING, null, dueMicros);
+    }
   }
 
   private void fail(OpenMessage message, AckItem item) {
