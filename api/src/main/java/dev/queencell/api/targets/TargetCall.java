@@ -31,7 +31,7 @@ public record TargetCall(long revision, Outcome outcome, int restSeconds) {
     BUSY,
     /** 410. */
     GONE,
-    /** 502, 503 or 504. */
+    /** 502, 503 or 504, or the connection has ended without a response. */
     GATEWAY,
     /** The message was sent, and no response came in time. */
     TIMEOUT,

@@ -67,8 +67,11 @@ public final class Endpoints implements AutoCloseable {
   /** Nothing of the request was sent. */
   public record Unsent(String reason) implements Result {}
 
-  /** The endpoint may have got the request, and has not responded. */
+  /** The endpoint may have got the request, and has not responded in time. */
   public record Unanswered(String reason) implements Result {}
+
+  /** The connection has ended early, as that of a TCP balancer does when its server is down. */
+  public record Dropped(String reason) implements Result {}
 
   /** The endpoint has responded. */
   public static final class Response implements Result {
@@ -168,10 +171,9 @@ public final class Endpoints implements AutoCloseable {
       return connection.exchange(message);
     } catch (IOException | HttpException | RuntimeException e) {
       // The parser's own text would quote what the server has sent.
-      return new Unanswered(
-          deadline.hasPassed()
-              ? "no response within the time limit"
-              : "the connection ended without a valid HTTP response");
+      return deadline.hasPassed()
+          ? new Unanswered("no response within the time limit")
+          : new Dropped("the connection ended without a valid HTTP response");
     }
   }
 

@@ -58,6 +58,7 @@ record Verdict(Outcome outcome, Fate fate, int restSeconds, int retryDelayMs, St
     return switch (result) {
       case Endpoints.Unsent(var reason) -> new Verdict(Outcome.UNSENT, Fate.GIVEN_BACK, reason);
       case Endpoints.Unanswered(var reason) -> new Verdict(Outcome.TIMEOUT, Fate.FAILED, reason);
+      case Endpoints.Dropped(var reason) -> new Verdict(Outcome.GATEWAY, Fate.FAILED, reason);
       case Endpoints.Response response when Status.isSuccess(response.status()) ->
           new Verdict(Outcome.COMPLETED, Fate.COMPLETED, null);
       case Endpoints.Response response -> ofRefusal(response, describe(response, target), now);
@@ -70,6 +71,8 @@ record Verdict(Outcome outcome, Fate fate, int restSeconds, int retryDelayMs, St
       case Endpoints.Unsent(var reason) -> new Verdict(Outcome.UNSENT, Fate.GIVEN_BACK, reason);
       case Endpoints.Unanswered(var reason) ->
           new Verdict(Outcome.NO_CONSENT, Fate.GIVEN_BACK, "the challenge got " + reason);
+      case Endpoints.Dropped(var reason) ->
+          new Verdict(Outcome.NO_CONSENT, Fate.GIVEN_BACK, "the challenge failed: " + reason);
       case Endpoints.Response response -> {
         if (Status.isSuccess(response.status())
             && nonce.equals(response.header(SignedCall.CHALLENGE))) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.proxy.egress.EgressPolicy.Mode;
+import dev.queencell.proxy.egress.Endpoints.Dropped;
 import dev.queencell.proxy.egress.Endpoints.Response;
 import dev.queencell.proxy.egress.Endpoints.Result;
 import dev.queencell.proxy.egress.Endpoints.Unanswered;
@@ -179,7 +180,7 @@ class EndpointsTest {
           }
         });
     assertEquals(
-        new Unanswered("the connection ended without a valid HTTP response"),
+        new Dropped("the connection ended without a valid HTTP response"),
         post("a", url("http"), LONG_MS));
   }
 

@@ -1,0 +1,55 @@
+package dev.queencell.proxy.targets;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.api.targets.DueTarget;
+import dev.queencell.api.targets.TargetCall.Outcome;
+import dev.queencell.proxy.egress.EgressPolicy;
+import dev.queencell.proxy.egress.Endpoints;
+import dev.queencell.proxy.egress.TestEndpoint;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class VerdictTest {
+  private final TestEndpoint endpoint = new TestEndpoint(null);
+  private final Endpoints endpoints =
+      new Endpoints(new EgressPolicy(EgressPolicy.Mode.TRUSTED, null, null), 8);
+  private final DueTarget target =
+      new DueTarget(
+          new UUID(0, 1),
+          "q",
+          1,
+          1,
+          endpoint.url("/?code=ab%2Fcd+ef%3D%3D"),
+          List.of("whsec_" + "A/".repeat(16)),
+          Map.of("Authorization", "Bearer 100%/mine"),
+          60,
+          true);
+
+  @AfterEach
+  void close() throws IOException {
+    endpoints.close();
+    endpoint.close();
+  }
+
+  private Verdict call() {
+    var url = URI.create(target.url());
+    var result =
+        endpoints.post(new Endpoints.Request("a", url, Map.of(), Endpoints.Body.NONE, 60_000));
+    return Verdict.of(result, target, Instant.EPOCH);
+  }
+
+  @Test
+  void aConnectionThatEndsWithoutAResponseCountsAsABadGateway() {
+    endpoint.handle((_, out) -> out.close());
+    var verdict = call();
+    assertEquals(Outcome.GATEWAY, verdict.outcome());
+    assertEquals(Verdict.Fate.FAILED, verdict.fate());
+  }
+}
