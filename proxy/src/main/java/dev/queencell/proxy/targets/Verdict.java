@@ -8,11 +8,14 @@ import dev.queencell.platform.Json;
 import dev.queencell.platform.Numbers;
 import dev.queencell.proxy.egress.Endpoints;
 import java.net.URI;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.hc.client5.http.utils.DateUtils;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -143,17 +146,27 @@ record Verdict(Outcome outcome, Fate fate, int restSeconds, int retryDelayMs, St
     return "HTTP " + response.status() + (text.isEmpty() ? "" : ": " + text);
   }
 
+  /** The secrets as a page may spell them, the longest first. JSON may escape a slash. */
   private static List<String> secrets(DueTarget target) {
-    var wholes = new ArrayList<>(target.secrets());
-    wholes.addAll(target.headers().values());
-    var query = URI.create(target.url()).getRawQuery();
-    if (query != null) {
-      wholes.add(query);
+    var query = Stream.ofNullable(URI.create(target.url()).getRawQuery());
+    return Stream.of(target.secrets().stream(), target.headers().values().stream(), query)
+        .flatMap(wholes -> wholes)
+        .flatMap(whole -> Stream.concat(Stream.of(whole), SEPARATORS.splitAsStream(whole)))
+        .flatMap(raw -> Stream.of(raw, decoded(raw), decoded(raw.replace("+", "%2B"))))
+        .filter(secret -> secret.length() >= SECRET_CHARS_MIN)
+        .flatMap(secret -> Stream.of(secret, secret.replace("/", "\\/")))
+        .distinct()
+        .sorted(Comparator.comparingInt(String::length).reversed())
+        .toList();
+  }
+
+  private static String decoded(String raw) {
+    try {
+      return URLDecoder.decode(raw, StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException e) {
+      // A header need not be percent-encoded.
+      return raw;
     }
-    var all = new ArrayList<>(wholes);
-    wholes.forEach(whole -> SEPARATORS.splitAsStream(whole).forEach(all::add));
-    all.removeIf(part -> part.length() < SECRET_CHARS_MIN);
-    return all;
   }
 
   TargetCall call(DueTarget target) {

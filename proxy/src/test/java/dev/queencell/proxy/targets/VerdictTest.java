@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class VerdictTest {
   private final TestEndpoint endpoint = new TestEndpoint(null);
@@ -51,5 +53,13 @@ class VerdictTest {
     var verdict = call();
     assertEquals(Outcome.GATEWAY, verdict.outcome());
     assertEquals(Verdict.Fate.FAILED, verdict.fate());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"ab%2Fcd+ef%3D%3D", "ab/cd+ef==", "ab/cd ef==", "ab\\/cd ef==", "100%\\/mine"})
+  void anEchoedSecretIsHiddenAlsoWhenItIsDecodedOrEscaped(String echo) {
+    endpoint.handle((_, out) -> out.write(TestEndpoint.response(401, "not " + echo)));
+    assertEquals("HTTP 401: not [hidden]", call().error());
   }
 }
