@@ -142,6 +142,11 @@ public final class BodyMemory {
     return budget.use();
   }
 
+  /** The size of a body for which a tenant would not have to wait now. */
+  public synchronized long availableBytes(String tenant) {
+    return overflowUsedBytes == 0 ? Long.MAX_VALUE : Math.max(0, budget.available(tenant));
+  }
+
   public long freeBytes() {
     return budget.free();
   }

@@ -62,6 +62,11 @@ public final class TargetRequests {
     return edge.cell.of(cluster).mayPark();
   }
 
+  /** The size of a pop's response for which the cluster has memory now. */
+  public long availableBytes(ClusterView cluster) {
+    return memory.availableBytes(cluster.id());
+  }
+
   /** An empty reservation for the response of a pop. */
   public BodyMemory.Share share(ClusterView cluster) {
     return memory.share(cluster.id());

@@ -5,23 +5,45 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The one deadline of a call. When it passes, a timer closes the call's socket, which ends any read
- * or write, however slowly the endpoint drips. Thread-safe.
+ * The deadline of a call. When it passes, a timer closes the call's socket, which ends any read or
+ * write, however slowly the endpoint drips. It may be earlier until the request is sent, since the
+ * payload takes memory so long. Thread-safe.
  */
 final class CallDeadline implements AutoCloseable {
-  private final long endNs;
-  private final Future<?> alarm;
+  private final ScheduledExecutorService timer;
+  private final long callEndNs;
 
   // Guarded by the monitor.
+  private long endNs;
+  private Future<?> alarm;
   private Connection guarded;
   private boolean hasPassed;
 
-  CallDeadline(ScheduledExecutorService timer, long timeoutMs) {
-    endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
-    alarm = timer.schedule(this::pass, timeoutMs, TimeUnit.MILLISECONDS);
+  CallDeadline(ScheduledExecutorService timer, long timeoutMs, long sendMsMax) {
+    long nowNs = System.nanoTime();
+    this.timer = timer;
+    callEndNs = nowNs + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+    endAt(nowNs + TimeUnit.MILLISECONDS.toNanos(Math.min(timeoutMs, sendMsMax)));
   }
 
-  long leftNs() {
+  private synchronized void endAt(long ns) {
+    endNs = ns;
+    alarm = timer.schedule(this::pass, leftNs(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Leaves the rest of the call's time for the response. */
+  synchronized void sent() {
+    if (isForSending() && !timer.isShutdown() && alarm.cancel(false)) {
+      endAt(callEndNs);
+    }
+  }
+
+  /** Whether this is still the earlier deadline, that for sending. */
+  synchronized boolean isForSending() {
+    return endNs != callEndNs;
+  }
+
+  synchronized long leftNs() {
     return endNs - System.nanoTime();
   }
 

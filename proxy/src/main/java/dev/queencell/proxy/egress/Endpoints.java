@@ -26,7 +26,7 @@ import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
 /**
  * POSTs to tenants' endpoints. A call connects to the very address that it has checked, follows no
  * redirect, keeps no cookie and is never repeated. One deadline covers the lookup, the connection,
- * sending and reading.
+ * sending and reading; all but the reading may take at most 30 s of it.
  *
  * <p>Thread-safe; call it on virtual threads. The caller bounds the number of calls.
  */
@@ -102,6 +102,9 @@ public final class Endpoints implements AutoCloseable {
   /** After this time the host's next address is tried. */
   private static final int CONNECT_MS_MAX = 10_000;
 
+  /** A payload takes shared memory until it is sent. */
+  private static final long SEND_MS_MAX = 30_000;
+
   private static final int ADDRESSES_MAX = 8;
   private static final long SWEEP_SECONDS = 5;
 
@@ -110,6 +113,7 @@ public final class Endpoints implements AutoCloseable {
   private final SSLSocketFactory tls;
   private final Lookups lookups;
   private final IdleConnections idle;
+  private final long sendMsMax;
   private final HandshakeTurns handshakes = new HandshakeTurns();
   private final LongAdder opened = new LongAdder();
   private final ScheduledThreadPoolExecutor timer =
@@ -120,14 +124,16 @@ public final class Endpoints implements AutoCloseable {
    * @throws IllegalStateException when the operator's certificates can't be read
    */
   public Endpoints(EgressPolicy policy, int idleMax) {
-    this(policy, idleMax, InetAddress::getAllByName, policy::allows);
+    this(policy, idleMax, InetAddress::getAllByName, policy::allows, SEND_MS_MAX);
   }
 
   Endpoints(
       EgressPolicy policy,
       int idleMax,
       Lookups.Resolver resolver,
-      Predicate<InetAddress> isAllowed) {
+      Predicate<InetAddress> isAllowed,
+      long sendMsMax) {
+    this.sendMsMax = sendMsMax;
     this.policy = policy;
     this.isAllowed = isAllowed;
     this.tls = TrustRoots.sockets(policy.rootsFile());
@@ -144,13 +150,13 @@ public final class Endpoints implements AutoCloseable {
     var origin = Origin.of(request.url);
     Connection connection;
     Result result;
-    try (var deadline = new CallDeadline(timer, request.timeoutMs)) {
+    try (var deadline = new CallDeadline(timer, request.timeoutMs, sendMsMax)) {
       try {
         connection = connection(request, origin, deadline);
       } catch (IOException | HttpException | InterruptedException e) {
         return new Unsent(whyUnsent(e, origin, deadline));
       }
-      result = exchange(connection, message(request, origin), deadline);
+      result = exchange(connection, message(request, origin, deadline), deadline);
     }
     if (connection.isReusable()) {
       idle.keep(request.tenant, origin, connection);
@@ -171,9 +177,13 @@ public final class Endpoints implements AutoCloseable {
       return connection.exchange(message);
     } catch (IOException | HttpException | RuntimeException e) {
       // The parser's own text would quote what the server has sent.
-      return deadline.hasPassed()
-          ? new Unanswered("no response within the time limit")
-          : new Dropped("the connection ended without a valid HTTP response");
+      if (!deadline.hasPassed()) {
+        return new Dropped("the connection ended without a valid HTTP response");
+      }
+      return new Unanswered(
+          deadline.isForSending()
+              ? "the endpoint did not read the request in time"
+              : "no response within the time limit");
     }
   }
 
@@ -250,7 +260,7 @@ public final class Endpoints implements AutoCloseable {
     }
   }
 
-  private ClassicHttpRequest message(Request request, Origin origin) {
+  private ClassicHttpRequest message(Request request, Origin origin, CallDeadline deadline) {
     var url = request.url;
     var path = url.getRawPath().isEmpty() ? "/" : url.getRawPath();
     var target = url.getRawQuery() == null ? path : path + "?" + url.getRawQuery();
@@ -268,6 +278,7 @@ public final class Endpoints implements AutoCloseable {
             out -> {
               request.body.writeTo(out);
               request.body.sent();
+              deadline.sent();
             }));
     return message;
   }
@@ -277,7 +288,7 @@ public final class Endpoints implements AutoCloseable {
       return failure.getMessage();
     }
     if (deadline.hasPassed() && !(failure instanceof SocketTimeoutException)) {
-      return "no connection to " + origin.authority() + " within the time limit";
+      return "no connection to " + origin.authority() + " in time";
     }
     Throwable cause = failure;
     while (cause.getCause() != null) {

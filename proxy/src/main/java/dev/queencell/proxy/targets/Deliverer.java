@@ -156,7 +156,8 @@ public final class Deliverer implements AutoCloseable {
 
   private String query(ClusterView cluster, Places.Turn turn) {
     long payloadBytes = Math.max(1, cluster.limits().get(PlanLimit.MAX_PAYLOAD_BYTES));
-    int batch = Math.clamp(POP_BYTES_MAX / payloadBytes, 1, turn.places());
+    long bytesMax = Math.min(POP_BYTES_MAX, broker.availableBytes(cluster));
+    int batch = Math.clamp(bytesMax / payloadBytes, 1, turn.places());
     int leaseSeconds = turn.target().timeoutSeconds() + LEASE_MARGIN_SECONDS;
     var query = "batch=" + batch + "&partitions=" + batch + "&leaseSeconds=" + leaseSeconds;
     boolean waits = turn.mayWait() && broker.mayWait(cluster);

@@ -44,6 +44,19 @@ class BodyMemoryTest {
   }
 
   @Test
+  void aBodyOfTheAvailableSizeNeedsNoWaitBesideOneThatHoldsTheOverflow() throws Exception {
+    var small = new BodyMemory(BYTES, () -> 0, 0);
+    assertEquals(Long.MAX_VALUE, small.availableBytes("b"));
+    try (var hanging = small.share("a");
+        var other = small.share("b")) {
+      small.read(new ByteArrayInputStream(bytes(2_000_000)), 2_000_000, 0, hanging);
+      var body = bytes(Math.toIntExact(small.availableBytes("b")));
+      assertTrue(body.length > BYTES / 4);
+      assertArrayEquals(body, small.read(new ByteArrayInputStream(body), body.length, 0, other));
+    }
+  }
+
+  @Test
   void aBodyThatIsPassedOnCountsForItsNewTenant() {
     long modest = BYTES / 10;
     try (var large = memory.share("large");

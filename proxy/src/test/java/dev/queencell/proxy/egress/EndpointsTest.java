@@ -12,8 +12,11 @@ import dev.queencell.proxy.egress.Endpoints.Response;
 import dev.queencell.proxy.egress.Endpoints.Result;
 import dev.queencell.proxy.egress.Endpoints.Unanswered;
 import dev.queencell.proxy.egress.Endpoints.Unsent;
+import dev.queencell.testsupport.Await;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -38,6 +42,7 @@ class EndpointsTest {
   private static TestEndpoint.Identity identity;
 
   private final TestEndpoint endpoint = new TestEndpoint(identity);
+  private long sendMsMax = LONG_MS;
   private Endpoints endpoints;
 
   @BeforeAll
@@ -57,7 +62,11 @@ class EndpointsTest {
 
   private void start(Lookups.Resolver resolver, Predicate<InetAddress> rule) {
     var policy = new EgressPolicy(Mode.TRUSTED, null, identity.certificate());
-    endpoints = new Endpoints(policy, 8, resolver, rule);
+    start(policy, resolver, rule);
+  }
+
+  private void start(EgressPolicy policy, Lookups.Resolver resolver, Predicate<InetAddress> rule) {
+    endpoints = new Endpoints(policy, 8, resolver, rule, sendMsMax);
   }
 
   private String url(String scheme) {
@@ -120,8 +129,7 @@ class EndpointsTest {
     assertTrue(byAddress.startsWith("TLS has failed with 127.0.0.1"), byAddress);
 
     endpoints.close();
-    endpoints =
-        new Endpoints(new EgressPolicy(Mode.TRUSTED, null, null), 8, TO_LOOPBACK, _ -> true);
+    start(new EgressPolicy(Mode.TRUSTED, null, null), TO_LOOPBACK, _ -> true);
     var untrusted = unsent(url("https"));
     assertTrue(untrusted.contains("unable to find valid certification path"), untrusted);
   }
@@ -129,7 +137,7 @@ class EndpointsTest {
   @Test
   void theModePublicCallsNoOtherSchemeOrPort() {
     var policy = new EgressPolicy(Mode.PUBLIC, null, identity.certificate());
-    endpoints = new Endpoints(policy, 8, TO_LOOPBACK, _ -> true);
+    start(policy, TO_LOOPBACK, _ -> true);
     assertEquals("this cell calls only https URLs, on port 443", unsent(url("http")));
     assertEquals("this cell calls only https URLs, on port 443", unsent(url("https")));
   }
@@ -138,7 +146,7 @@ class EndpointsTest {
   void anEgressProxyGetsTheNameAndOwnsTheAddressCheck() {
     var policy =
         new EgressPolicy(Mode.TRUSTED, URI.create(endpoint.url("")), identity.certificate());
-    endpoints = new Endpoints(policy, 8, _ -> new InetAddress[0], _ -> false);
+    start(policy, _ -> new InetAddress[0], _ -> false);
     responded("a", url("https"));
     assertEquals(List.of("CONNECT localhost:" + endpoint.port() + " HTTP/1.1"), endpoint.tunnels());
     responded("a", url("http"));
@@ -167,6 +175,48 @@ class EndpointsTest {
         });
     assertEquals(
         new Unanswered("no response within the time limit"), post("a", url("https"), SHORT_MS));
+  }
+
+  @Test
+  void anEndpointThatDoesNotReadHoldsAPayloadOnlyForTheTimeOfSending() throws IOException {
+    sendMsMax = SHORT_MS;
+    start();
+    var huge =
+        new Endpoints.Body() {
+          @Override
+          public int length() {
+            return Integer.MAX_VALUE;
+          }
+
+          @Override
+          public void writeTo(OutputStream out) throws IOException {
+            while (true) {
+              out.write(new byte[16_384]);
+            }
+          }
+        };
+    try (var deaf = new ServerSocket(0, 50, LOOPBACK)) {
+      var address = "://127.0.0.1:" + deaf.getLocalPort();
+      assertInstanceOf(Unsent.class, post("a", "https" + address, 15 * LONG_MS));
+      var request =
+          new Endpoints.Request("a", URI.create("http" + address), Map.of(), huge, 15 * LONG_MS);
+      awaitUnanswered(
+          "the endpoint did not read the request in time", () -> endpoints.post(request));
+    }
+  }
+
+  @Test
+  void aResponseMayTakeLongerThanTheTimeOfSending() {
+    sendMsMax = SHORT_MS;
+    start();
+    endpoint.handle((_, _) -> {});
+    awaitUnanswered(
+        "no response within the time limit", () -> post("a", url("http"), 2 * SHORT_MS));
+  }
+
+  /** Repeats a call, since a busy machine may need all its time to connect. */
+  private static void awaitUnanswered(String reason, Supplier<Result> call) {
+    Await.until(reason, () -> call.get().equals(new Unanswered(reason)));
   }
 
   @ParameterizedTest

@@ -11,7 +11,7 @@ class HandshakeTurnsTest {
   void handshakesThatHaveUsedUpTheShareHoldBackTheNext() throws SocketTimeoutException {
     var turns = new HandshakeTurns();
     try (var timer = Executors.newSingleThreadScheduledExecutor();
-        var deadline = new CallDeadline(timer, 50)) {
+        var deadline = new CallDeadline(timer, 50, 50)) {
       turns.await("a", deadline);
       for (int i = 0; i < 100_000; i++) {
         turns.ended(Long.MAX_VALUE);
