@@ -64,6 +64,9 @@ public final class Endpoints implements AutoCloseable {
   /** How a call has ended. No text has the URL's path or query. */
   public sealed interface Result {}
 
+  /** The endpoint was not tried, because too many new connections wait in this cell. */
+  public record Congested() implements Result {}
+
   /** Nothing of the request was sent. */
   public record Unsent(String reason) implements Result {}
 
@@ -114,7 +117,7 @@ public final class Endpoints implements AutoCloseable {
   private final Lookups lookups;
   private final IdleConnections idle;
   private final long sendMsMax;
-  private final HandshakeTurns handshakes = new HandshakeTurns();
+  private final HandshakeTurns handshakes;
   private final LongAdder opened = new LongAdder();
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("egress").factory());
@@ -124,7 +127,13 @@ public final class Endpoints implements AutoCloseable {
    * @throws IllegalStateException when the operator's certificates can't be read
    */
   public Endpoints(EgressPolicy policy, int idleMax) {
-    this(policy, idleMax, InetAddress::getAllByName, policy::allows, SEND_MS_MAX);
+    this(
+        policy,
+        idleMax,
+        InetAddress::getAllByName,
+        policy::allows,
+        new HandshakeTurns(),
+        SEND_MS_MAX);
   }
 
   Endpoints(
@@ -132,7 +141,9 @@ public final class Endpoints implements AutoCloseable {
       int idleMax,
       Lookups.Resolver resolver,
       Predicate<InetAddress> isAllowed,
+      HandshakeTurns handshakes,
       long sendMsMax) {
+    this.handshakes = handshakes;
     this.sendMsMax = sendMsMax;
     this.policy = policy;
     this.isAllowed = isAllowed;
@@ -153,6 +164,8 @@ public final class Endpoints implements AutoCloseable {
     try (var deadline = new CallDeadline(timer, request.timeoutMs, sendMsMax)) {
       try {
         connection = connection(request, origin, deadline);
+      } catch (HandshakeTurns.NoTurnException e) {
+        return new Congested();
       } catch (IOException | HttpException | InterruptedException e) {
         return new Unsent(whyUnsent(e, origin, deadline));
       }

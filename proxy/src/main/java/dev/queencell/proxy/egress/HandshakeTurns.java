@@ -19,6 +19,11 @@ final class HandshakeTurns {
   /** A virtual thread has no CPU clock, and the wall clock also runs in a pause of the process. */
   private static final long CHARGE_NS_MAX = 40_000_000;
 
+  /** The deadline has passed before the call's turn. */
+  static final class NoTurnException extends SocketTimeoutException {
+    private static final long serialVersionUID = 1;
+  }
+
   private record Waiter(String tenant, Thread thread) {}
 
   // Guarded by the monitor.
@@ -30,7 +35,7 @@ final class HandshakeTurns {
   private long nextAtNs = System.nanoTime();
 
   /** Returns when the tenant may begin a handshake. */
-  void await(String tenant, CallDeadline deadline) throws SocketTimeoutException {
+  void await(String tenant, CallDeadline deadline) throws NoTurnException {
     var waiter = new Waiter(tenant, Thread.currentThread());
     synchronized (this) {
       (first.waits(tenant) || further.waits(tenant) ? further : first).add(waiter);
@@ -38,7 +43,7 @@ final class HandshakeTurns {
     try {
       for (long waitNs = tryBegin(waiter); waitNs > 0; waitNs = tryBegin(waiter)) {
         if (deadline.hasPassed() || waiter.thread.isInterrupted()) {
-          throw new SocketTimeoutException("too many new connections wait in this cell");
+          throw new NoTurnException();
         }
         LockSupport.parkNanos(Math.min(waitNs, deadline.leftNs()));
       }

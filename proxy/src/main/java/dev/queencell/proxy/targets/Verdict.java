@@ -39,6 +39,8 @@ record Verdict(Outcome outcome, Fate fate, int restSeconds, int retryDelayMs, St
   static final Verdict UNDECRYPTABLE =
       new Verdict(Outcome.NONE, Fate.FAILED, "the cell has no key that decrypts this message");
 
+  private static final Verdict NOT_CALLED = new Verdict(Outcome.NONE, Fate.GIVEN_BACK, null);
+
   private static final int GONE = 410;
   private static final int TOO_MANY_REQUESTS = 429;
   private static final int BAD_GATEWAY = 502;
@@ -59,6 +61,7 @@ record Verdict(Outcome outcome, Fate fate, int restSeconds, int retryDelayMs, St
 
   static Verdict of(Endpoints.Result result, DueTarget target, Instant now) {
     return switch (result) {
+      case Endpoints.Congested() -> NOT_CALLED;
       case Endpoints.Unsent(var reason) -> new Verdict(Outcome.UNSENT, Fate.GIVEN_BACK, reason);
       case Endpoints.Unanswered(var reason) -> new Verdict(Outcome.TIMEOUT, Fate.FAILED, reason);
       case Endpoints.Dropped(var reason) -> new Verdict(Outcome.GATEWAY, Fate.FAILED, reason);
@@ -71,6 +74,7 @@ record Verdict(Outcome outcome, Fate fate, int restSeconds, int retryDelayMs, St
   /** Quotes no response: a URL that has not consented may be a third party's. */
   static Verdict ofChallenge(Endpoints.Result result, String nonce, Instant now) {
     return switch (result) {
+      case Endpoints.Congested() -> NOT_CALLED;
       case Endpoints.Unsent(var reason) -> new Verdict(Outcome.UNSENT, Fate.GIVEN_BACK, reason);
       case Endpoints.Unanswered(var reason) ->
           new Verdict(Outcome.NO_CONSENT, Fate.GIVEN_BACK, "the challenge got " + reason);

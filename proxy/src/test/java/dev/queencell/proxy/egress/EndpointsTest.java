@@ -42,6 +42,7 @@ class EndpointsTest {
   private static TestEndpoint.Identity identity;
 
   private final TestEndpoint endpoint = new TestEndpoint(identity);
+  private final HandshakeTurns handshakes = new HandshakeTurns();
   private long sendMsMax = LONG_MS;
   private Endpoints endpoints;
 
@@ -66,7 +67,7 @@ class EndpointsTest {
   }
 
   private void start(EgressPolicy policy, Lookups.Resolver resolver, Predicate<InetAddress> rule) {
-    endpoints = new Endpoints(policy, 8, resolver, rule, sendMsMax);
+    endpoints = new Endpoints(policy, 8, resolver, rule, handshakes, sendMsMax);
   }
 
   private String url(String scheme) {
@@ -151,6 +152,17 @@ class EndpointsTest {
     assertEquals(List.of("CONNECT localhost:" + endpoint.port() + " HTTP/1.1"), endpoint.tunnels());
     responded("a", url("http"));
     assertEquals("POST " + url("http") + " HTTP/1.1", endpoint.calls().getLast().line());
+  }
+
+  @Test
+  void aCallThatGetsNoTurnForItsHandshakeDoesNotBlameTheEndpoint() {
+    start();
+    for (int i = 0; i < 100_000; i++) {
+      handshakes.ended(Long.MAX_VALUE);
+    }
+    var url = endpoint.url("/").replace("http", "https");
+    assertEquals(new Endpoints.Congested(), post("a", url, SHORT_MS));
+    assertEquals(0, endpoint.connections());
   }
 
   @Test

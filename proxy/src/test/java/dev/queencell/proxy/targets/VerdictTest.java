@@ -62,4 +62,11 @@ class VerdictTest {
     endpoint.handle((_, out) -> out.write(TestEndpoint.response(401, "not " + echo)));
     assertEquals("HTTP 401: not [hidden]", call().error());
   }
+
+  @Test
+  void theCellsCongestionCountsAgainstNeitherTheJobNorTheTarget() {
+    var verdict = Verdict.of(new Endpoints.Congested(), target, Instant.EPOCH);
+    assertEquals(Outcome.NONE, verdict.outcome());
+    assertEquals(Verdict.Fate.GIVEN_BACK, verdict.fate());
+  }
 }
