@@ -65,7 +65,7 @@ class AnalyticsIT {
     var got = who.popPath("pop/queue/n.t.q/partition/p?batch=2");
     who.ackBatch(got.subList(1, 2), "completed");
     who.ack("never", got.getFirst().partitionId(), "", "completed");
-    who.popPath("pop/queue/n.t.q/partition/none");
+    who.popPath("pop/queue/n.t.q/partition/p");
   }
 
   @Test
