@@ -51,6 +51,7 @@ class TargetsIT {
   private static ApiFixture api;
 
   private ApiClient ann;
+  private ApiClient neighbour;
 
   @BeforeAll
   static void startWithAKey() {
@@ -76,8 +77,9 @@ class TargetsIT {
   }
 
   @BeforeEach
-  void newTenant() {
+  void newTenants() {
     ann = api.asNewTenant();
+    neighbour = api.asNewTenant();
   }
 
   @AfterEach
@@ -164,7 +166,7 @@ class TargetsIT {
     }
     var plain = "SELECT count(*) FROM queen.queues WHERE options::text ~ 'hush|whsec'";
     assertEquals(0, DATABASE.number(plain));
-    var neighbour = api.asNewTenant();
+
     assertRefused(404, "target_not_found", neighbour.get(path("q")));
     assertFalse(neighbour.delete(path("q")).json().get("deleted").booleanValue());
     assertEquals(404, neighbour.get(DueTarget.PATH).status());

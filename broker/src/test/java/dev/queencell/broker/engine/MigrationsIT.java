@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
+import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;
@@ -153,6 +154,10 @@ class MigrationsIT {
       // The neighbour goes on where it was, and is checked at the end.
       now.neighbour = cell.neighbour.at(() -> now.engine);
       assertSame(now);
+      assertEquals(
+          Integer.parseInt(version) < 76,
+          now.engine.queue(TENANT, KEPT, null).orElseThrow().options().upgradedAtMicros() > 0,
+          "a queue whose groups pop by name gets a grace period");
       // Version 72 stores due times; its migration assumes a year for earlier rows.
       var leastDelay = Integer.parseInt(version) < 72 ? "1 day" : "1 minute";
       assertEquals(
@@ -176,7 +181,7 @@ class MigrationsIT {
       for (var queue : List.of(KEPT, AGED, "dead")) {
         var before = cell.engine.queue(tenant, queue, null).orElseThrow();
         var after = now.engine.queue(tenant, queue, null).orElseThrow();
-        assertEquals(before.options(), after.options(), queue);
+        assertEquals(before.options(), OptionsJson.upgraded(after.options(), 0), queue);
         assertEquals(before.createdAt(), after.createdAt(), queue);
         assertEquals(before.retained(), after.retained(), queue);
         assertEquals(before.segments(), after.segments(), queue);

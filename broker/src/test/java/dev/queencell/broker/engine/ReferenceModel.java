@@ -67,8 +67,8 @@ final class ReferenceModel {
 
   /** The messages that a pop of this partition must deliver. */
   List<String> pop(String group, String partition, int batch, boolean autoAck) {
-    var stored = partitions.get(partition);
-    if (stored == null || !cursor(group, partition).lease.isEmpty()) {
+    var stored = partitions.computeIfAbsent(partition, _ -> new Partition());
+    if (!cursor(group, partition).lease.isEmpty()) {
       return List.of();
     }
     if (cursor(group, partition).backoffUntilMs > nowMs) {
