@@ -399,6 +399,8 @@ class RetentionIT {
 
   @Test
   void anEmptyPartitionThatNobodyUsesGoesUnlessItHasDeadLetters() throws Exception {
+    // Without a subscription, the group would keep its partitions beyond a crash.
+    cell.pop("unused", 1);
     cell.push("unused", "p", "1");
     cell.push("unused", "poisoned", "2");
     cell.push("unused", "full", "3");
