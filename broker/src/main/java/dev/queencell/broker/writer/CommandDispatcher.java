@@ -88,7 +88,7 @@ final class CommandDispatcher implements WriterCommand.Processor {
   private void lacksMemory(Command command, EngineUnavailableException why) throws SQLException {
     if (command.lackMemoryAt(parts.eviction.steps())) {
       held.add(command);
-      parts.later.accept(() -> processHeld(command));
+      parts.commit.later(() -> processHeld(command));
       return;
     }
     parts.counters.memoryRefusals.increment();
@@ -134,7 +134,7 @@ final class CommandDispatcher implements WriterCommand.Processor {
       case HandleCommand byHandles -> byHandles.process(parts.directory, parts.history);
       case Unrestricted any -> any.process(parts);
       case PopRepeat repeat ->
-          repeat.process(parts.commit, parts.leases, parts.reader, parts.responses);
+          repeat.process(parts.commit, parts.leases, parts.reader, parts.shares.responses);
       case SqsMoveCommand move -> move.process(parts.appends, parts.directory, parts.growth);
       case ReplayCommand replay ->
           replay.process(

@@ -4,6 +4,8 @@ import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.writer.inbox.Command;
+import dev.queencell.broker.writer.inbox.CommitPace;
+import dev.queencell.broker.writer.state.EngineCounters;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +49,13 @@ final class JournalStage implements AutoCloseable {
    *
    * @param cpuNanos of the thread that wrote it
    */
-  record Written(Closed commit, long startNanos, long endNanos, long cpuNanos) {}
+  record Written(Closed commit, long startNanos, long endNanos, long cpuNanos) {
+    void reportTo(CommitPace pace, EngineCounters counters) {
+      pace.committed(startNanos, endNanos, cpuNanos, commit.responses().size(), commit.messages());
+      counters.committed(endNanos - startNanos, commit.messages());
+      counters.commands.committed(commit.responses());
+    }
+  }
 
   private record Sent(Closed commit, FutureTask<Written> writing, boolean overlaps) {}
 

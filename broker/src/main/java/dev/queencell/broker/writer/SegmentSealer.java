@@ -4,8 +4,16 @@ import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.intake.AppendWatch;
+import dev.queencell.broker.writer.intake.Overload;
 import dev.queencell.broker.writer.intake.SegmentPacker;
+import dev.queencell.broker.writer.pop.PopDiscovery;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.retention.TableSlots;
+import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.TailCache;
 import java.util.Arrays;
 
 /**
@@ -13,30 +21,52 @@ import java.util.Arrays;
  * segment), and notifies the cache, retention, consumer groups and waiting readers of them.
  */
 final class SegmentSealer implements AutoCloseable {
-  private final WriterParts parts;
+  private final OpenCommit commit;
+  private final TableSlots slots;
+  private final TailCache cache;
+  private final RetentionSchedule retention;
+  private final Overload overload;
+  private final Cursors cursors;
+  private final PopDiscovery discovery;
+  private final AppendWatch appendWatch;
 
   private final SegmentPacker packer =
       new SegmentPacker(Runtime.getRuntime().availableProcessors());
 
-  SegmentSealer(WriterParts parts) {
-    this.parts = parts;
+  SegmentSealer(
+      OpenCommit commit,
+      TableSlots slots,
+      TailCache cache,
+      RetentionSchedule retention,
+      Overload overload,
+      Cursors cursors,
+      PopDiscovery discovery,
+      AppendWatch appendWatch) {
+    this.commit = commit;
+    this.slots = slots;
+    this.cache = cache;
+    this.retention = retention;
+    this.overload = overload;
+    this.cursors = cursors;
+    this.discovery = discovery;
+    this.appendWatch = appendWatch;
   }
 
   void seal() {
-    for (var partition : parts.commit.created) {
+    for (var partition : commit.created) {
       if (partition.open() == null) {
         // A pop has created it, or its messages were refused, so no segment will schedule its
         // cleanup.
-        parts.retention.leave(partition);
+        retention.leave(partition);
       }
     }
-    parts.commit.created.clear();
-    var opened = parts.commit.opened;
+    commit.created.clear();
+    var opened = commit.opened;
     if (opened.isEmpty()) {
       return;
     }
     var segments = new Segment[opened.size()];
-    Arrays.setAll(segments, i -> opened.get(i).open().seal(parts.commit.nowMicros()));
+    Arrays.setAll(segments, i -> opened.get(i).open().seal(commit.nowMicros()));
     var packed = packer.pack(segments);
     for (int i = 0; i < segments.length; i++) {
       addSealed(opened.get(i), segments[i], packed[i]);
@@ -47,32 +77,32 @@ final class SegmentSealer implements AutoCloseable {
   private void addSealed(Partition partition, Segment segment, SegmentCodec.Packed packed) {
     var open = partition.closeSegment();
     long createdAt = segment.createdAtMicros();
-    var rows = parts.commit.rows();
+    var rows = commit.rows();
     var row =
         new SegmentRow(
             partition.id,
             segment.base(),
             segment.count(),
             packed.codec(),
-            parts.slots.slot(partition.queue.segmentRing()),
+            slots.slot(partition.queue.segmentRing()),
             createdAt,
             packed.bytes());
     rows.segment(row);
-    parts.commit.countRow(partition.queue.key.tenant(), packed.bytes().length);
+    commit.countRow(partition.queue.key.tenant(), packed.bytes().length);
     var keys = open.keyBytes();
     if (keys != null) {
-      short slot = parts.slots.slot(partition.queue.hashRing());
+      short slot = slots.slot(partition.queue.hashRing());
       rows.hashes.add(new HashRow(partition.id, segment.base(), slot, createdAt, keys));
-      parts.commit.countRow(partition.queue.key.tenant(), keys.length);
+      commit.countRow(partition.queue.key.tenant(), keys.length);
     }
-    parts.cache.add(partition, segment);
+    cache.add(partition, segment);
     partition.sealed(createdAt, packed.bytes().length);
-    parts.commit.checkpointDue(partition);
-    parts.retention.watch(partition);
-    parts.overload.appended(partition.queue, segment);
-    parts.cursors.appended(partition, segment.base() == 0);
-    parts.discovery.mark(partition.queue);
-    parts.appendWatch.appended(partition);
+    commit.checkpointDue(partition);
+    retention.watch(partition);
+    overload.appended(partition.queue, segment);
+    cursors.appended(partition, segment.base() == 0);
+    discovery.mark(partition.queue);
+    appendWatch.appended(partition);
   }
 
   @Override

@@ -164,7 +164,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
       var batch = each.next();
       step = prepareAcks(parts.acks, batch);
       if (step == Step.READY && batch.acks().deadLetterBytes() > 0) {
-        step = holdDeadLetter(parts.responses, batch, letterBytes);
+        step = holdDeadLetter(parts.shares.responses, batch, letterBytes);
         letterBytes += batch.acks().deadLetterBytes();
       }
     }

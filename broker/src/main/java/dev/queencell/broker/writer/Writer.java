@@ -56,7 +56,7 @@ final class Writer {
     try {
       if (stopping) {
         stopInOrder();
-      } else if (parts.committer.rollsForward()) {
+      } else if (parts.checkpoints.rollsForward()) {
         parts.committer.writeRolledForward();
         goesOn = true;
       } else {
@@ -102,7 +102,7 @@ final class Writer {
 
   /** How long the writer has nothing to do, unless a command arrives; between two steps. */
   long idleNanos() {
-    return !parts.committer.rollsForward()
+    return !parts.checkpoints.rollsForward()
             && parts.dispatcher.nextRepeated(tenant -> !parts.residency.isAwaited(tenant)) == null
             && parts.inbox.isEmpty()
             && !parts.stage.isWritten()
@@ -114,7 +114,7 @@ final class Writer {
     long now = parts.clock.nanoTime();
     return parts.residency.hasNews() || parts.pager.isDue() || parts.dueTargets.hasNews()
         ? 0
-        : parts.clock.untilAlarmNanos(now, parts.committer.untilCheckpointNanos(now));
+        : parts.clock.untilAlarmNanos(now, parts.checkpoints.untilDueNanos(now));
   }
 
   /**

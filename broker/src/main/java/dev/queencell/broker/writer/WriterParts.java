@@ -10,7 +10,6 @@ import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.HeapPlan.Part;
 import dev.queencell.broker.share.Shares;
-import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.writer.ack.AckByCount;
@@ -139,8 +138,10 @@ public final class WriterParts {
   final Lookups lookups;
   final Pager pager;
   final TenantUnloader unloader;
-  final SegmentSealer sealer = new SegmentSealer(this);
-  public final Committer committer = new Committer(this);
+  final SegmentSealer sealer;
+  final Checkpoints checkpoints;
+  final MemoryGauges gauges;
+  public final Committer committer;
   final CommandDispatcher dispatcher = new CommandDispatcher(this);
   public final Removals removals = new Removals(this);
 
@@ -156,11 +157,8 @@ public final class WriterParts {
   final PopMatch match;
   final Acknowledgements acks;
   final AckByCount streamAcks;
-  final TenantShares responses;
 
   final EngineCounters counters;
-  final Consumer<Runnable> responding;
-  final Consumer<Runnable> later;
 
   WriterParts(
       Term term,
@@ -177,13 +175,10 @@ public final class WriterParts {
     accounting = newAccounting();
     disk = term.disk;
     loadStepRows = host.loadStepRows();
-    responses = shares.responses;
-    responding = config.responding();
-    later = term::later;
     clock = new WriterClock(term.clock, time);
     pace = new CommitPace(config.pace(), clock.nanoTime());
     inbox = new Inbox(term.clock, counters.commands, this::beginTurn);
-    stage = new JournalStage(journal, host, inbox::commitEnded, committer::committed);
+    stage = newStage(host);
     cursorWrites = new CursorWrites(tenants, host.loggedCursorsMin(), counters.cursorFaults);
     commit = newCommit(term, host);
     encryption = new Encryption(config.cipher());
@@ -206,8 +201,7 @@ public final class WriterParts {
     var errors = new RecentErrors(commit, history);
     ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
     leases = new Leases(clock, accounting, reader, history, deadLetters, ended);
-    LongSupplier openBytes = () -> shares.heap.openMessageBytes(accounting.openMessageBytes());
-    budget = new OpenBudget(clock, commit, disk::refuses, directory, openBytes);
+    budget = newOpenBudget();
     var timeouts = new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
     cursors = new Cursors(commit, reader, budget, leases, timeouts);
     parked = newParkedPops();
@@ -228,8 +222,11 @@ public final class WriterParts {
     pager = newPager();
     unloader = newUnloader();
     residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
-    boolean atOnce = host.unloadsAtOnce() || term.isScratch();
-    eviction = new Eviction(clock, commit, tenants, accounting, unloader, residency, atOnce);
+    eviction = newEviction(term, host);
+    sealer = newSealer();
+    checkpoints = new Checkpoints(clock, commit, cursorWrites, disk, retention);
+    gauges = new MemoryGauges(cache, directory, accounting, entries, shares);
+    committer = newCommitter(config.responding());
   }
 
   private MemoryAccounting newAccounting() {
@@ -266,7 +263,7 @@ public final class WriterParts {
         history,
         errors,
         deadLetters,
-        responses,
+        shares.responses,
         targetOutcomes);
   }
 
@@ -326,13 +323,14 @@ public final class WriterParts {
 
   private ParkedPops newParkedPops() {
     return new ParkedPops(
-        clock, commit, reader, directory, discovery, responses, history, counters);
+        clock, commit, reader, directory, discovery, shares.responses, history, counters);
   }
 
   private PopMatch newMatch(Set<GroupPops> touched, MessageTimeouts timeouts, int holdMs) {
     var offers = new Offers(cursors, reader, leases, budget, timeouts);
     var server =
-        new PopServer(commit, reader, offers, parked, responses, history, counters, overload);
+        new PopServer(
+            commit, reader, offers, parked, shares.responses, history, counters, overload);
     var byName = new PopsByName(commit, directory, growth, appends.quota(), disk, cursors);
     return new PopMatch(
         touched, holdMs, clock, directory, growth, cursors, byName, discovery, parked, server);
@@ -349,7 +347,8 @@ public final class WriterParts {
 
   private Overload newOverload(Term term, EngineConfig config) {
     var load = new CellLoad(config.host().newCpuGauge(), counters.commands);
-    return new Overload(term.clock, clock, shares.pushHolds, load, responding, config.pace());
+    return new Overload(
+        term.clock, clock, shares.pushHolds, load, config.responding(), config.pace());
   }
 
   private Pager newPager() {
@@ -405,6 +404,33 @@ public final class WriterParts {
         dueTargets);
   }
 
+  private JournalStage newStage(Host host) {
+    return new JournalStage(
+        journal, host, inbox::commitEnded, written -> written.reportTo(pace, counters));
+  }
+
+  private OpenBudget newOpenBudget() {
+    LongSupplier openBytes = () -> shares.heap.openMessageBytes(accounting.openMessageBytes());
+    return new OpenBudget(clock, commit, disk::refuses, directory, openBytes);
+  }
+
+  private Eviction newEviction(Term term, Host host) {
+    boolean atOnce = host.unloadsAtOnce() || term.isScratch();
+    return new Eviction(clock, commit, tenants, accounting, unloader, residency, atOnce);
+  }
+
+  private SegmentSealer newSealer() {
+    return new SegmentSealer(
+        commit, slots, cache, retention, overload, cursors, discovery, appendWatch);
+  }
+
+  private Committer newCommitter(Consumer<Runnable> responding) {
+    var between =
+        new BetweenCommits(
+            clock, commit, stage, gauges, dedup.budget, entries, reader, queues, inbox);
+    return new Committer(clock, commit, directory, sealer, checkpoints, stage, between, responding);
+  }
+
   private boolean beginTurn(UUID tenant) {
     shares.pace.active(tenant);
     return residency.request(tenant);
@@ -413,7 +439,7 @@ public final class WriterParts {
   /** Reads what a term needs of all tenants, before the writer starts; loads no queue. */
   void load(Snapshot snapshot) throws SQLException {
     residency.begin(snapshot);
-    committer.load(snapshot);
+    checkpoints.load(snapshot);
     cursorWrites.load(snapshot);
 
     entries.load(snapshot);

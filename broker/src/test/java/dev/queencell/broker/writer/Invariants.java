@@ -91,7 +91,7 @@ final class Invariants {
 
   /** A load reads no log, so only the row of a cursor in memory may lag. */
   private void checkCursorsOfAbsent(MemoryStorage storage) throws SQLException {
-    if (writer.committer.rollsForward() || loggedCursors.isEmpty()) {
+    if (writer.checkpoints.rollsForward() || loggedCursors.isEmpty()) {
       return;
     }
     var durable = storage.queues();
@@ -413,11 +413,11 @@ final class Invariants {
         partitions == storedPartitions.size(),
         "a partition is in memory unless it is paged out",
         partitions);
-    require(partitions == writer.committer.partitionCount, "partitions add up", partitions);
+    require(partitions == writer.gauges.partitionCount, "partitions add up", partitions);
     require(
-        writer.committer.cacheBytes >= 0 && writer.inbox.bytes() >= 0,
+        writer.gauges.cacheBytes >= 0 && writer.inbox.bytes() >= 0,
         "no budget is overpaid",
-        writer.committer.cacheBytes);
+        writer.gauges.cacheBytes);
     require(
         !writer.inbox.isEmpty() || writer.inbox.bytes() == 0, "an empty inbox holds no bytes", "");
   }
