@@ -143,7 +143,7 @@ public final class WriterParts {
   final MemoryGauges gauges;
   public final Committer committer;
   final CommandDispatcher dispatcher = new CommandDispatcher(this);
-  public final Removals removals = new Removals(this);
+  public final Removals removals;
 
   final Shares shares;
   final Disk disk;
@@ -227,6 +227,7 @@ public final class WriterParts {
     checkpoints = new Checkpoints(clock, commit, cursorWrites, disk, retention);
     gauges = new MemoryGauges(cache, directory, accounting, entries, shares);
     committer = newCommitter(config.responding());
+    removals = newRemovals();
   }
 
   private MemoryAccounting newAccounting() {
@@ -429,6 +430,21 @@ public final class WriterParts {
         new BetweenCommits(
             clock, commit, stage, gauges, dedup.budget, entries, reader, queues, inbox);
     return new Committer(clock, commit, directory, sealer, checkpoints, stage, between, responding);
+  }
+
+  private Removals newRemovals() {
+    return new Removals(
+        commit,
+        committer,
+        directory,
+        queues,
+        tenants,
+        residency,
+        unloader,
+        leases,
+        parked,
+        history,
+        appendWatch);
   }
 
   private boolean beginTurn(UUID tenant) {
