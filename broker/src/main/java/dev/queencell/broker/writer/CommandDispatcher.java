@@ -2,76 +2,71 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.OptionRefusedException;
-import dev.queencell.broker.writer.ack.AckCommand;
-import dev.queencell.broker.writer.admin.DeferredSweep;
+import dev.queencell.broker.writer.dedup.DedupWindows;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.intake.PushCommand;
-import dev.queencell.broker.writer.intake.ReplayCommand;
+import dev.queencell.broker.writer.paging.Lookups;
 import dev.queencell.broker.writer.pop.PopCommand;
-import dev.queencell.broker.writer.sqs.HandleCommand;
-import dev.queencell.broker.writer.sqs.PopRepeat;
-import dev.queencell.broker.writer.sqs.SqsMoveCommand;
-import dev.queencell.broker.writer.sqs.SqsSendCommand;
+import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.tenant.Tenant;
+import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.HttpProblem;
 import java.sql.SQLException;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
-import java.util.UUID;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
- * Routes each command to the handler that decides it, and keeps the commands that wait for a
- * database read, for free memory, or for a retry. Used by the writer thread.
+ * Takes each command from its {@link Admission} to its handler, and resumes it after it has waited
+ * for a database read or for free memory. Used by the writer thread.
  */
 final class CommandDispatcher implements WriterCommand.Processor {
-  /** A command that may use any of the writer's components. */
-  interface Unrestricted {
-    void process(WriterParts parts) throws SQLException;
+  /** Decides a command, with the parts of the writer that its kind uses. */
+  interface Handler {
+    void handle(Command command) throws SQLException;
   }
 
-  private final WriterParts parts;
+  private final OpenCommit commit;
+  private final Tenants tenants;
+  private final Admission admission;
+  private final WaitingCommands waiting;
+  private final Lookups lookups;
+  private final DedupWindows dedup;
+  private final Handler handler;
 
-  private final ArrayDeque<Command> repeated = new ArrayDeque<>();
-
-  /** The commands that wait for a read or for memory; the end of the term refuses them. */
-  private final Set<Command> held = new LinkedHashSet<>();
-
-  CommandDispatcher(WriterParts parts) {
-    this.parts = parts;
+  CommandDispatcher(
+      OpenCommit commit,
+      Tenants tenants,
+      Admission admission,
+      WaitingCommands waiting,
+      Lookups lookups,
+      DedupWindows dedup,
+      Handler handler) {
+    this.commit = commit;
+    this.tenants = tenants;
+    this.admission = admission;
+    this.waiting = waiting;
+    this.lookups = lookups;
+    this.dedup = dedup;
+    this.handler = handler;
   }
 
   void process(Command command) throws SQLException {
-    var refusal = parts.tenants.moveRefusal(command.tenant);
-    refusal = refusal == null ? parts.residency.refusal(command.tenant) : refusal;
-    if (refusal != null && refusal.isForLoad() && !refusal.isForFailedLoad()) {
-      parts.counters.loadRefusals.increment();
-    }
-    if (refusal != null || command.lacksCapacity(parts.disk)) {
-      parts.dedup.release(command);
-      command.refuse(refusal != null ? refusal : EngineUnavailableException.diskFull());
+    var refusal = admission.refusal(command);
+    if (refusal != null) {
+      dedup.release(command);
+      command.refuse(refusal);
       return;
     }
-    if (parts.lookups.holds(command, this::resume)) {
-      held.add(command);
+    if (lookups.holds(command, this::resume)) {
+      waiting.hold(command);
       return;
     }
     try {
-      if (command instanceof PopCommand pop) {
-        if (pop.request.leaseId() != null) {
-          parts.leases.releaseRepeated(pop.request);
-        }
-        parts.match.arrive(pop);
+      if (command instanceof PopCommand) {
+        handler.handle(command);
       } else {
         decide((WriterCommand<?>) command);
       }
-      if (parts.tenants.state(command.tenant) == Tenant.State.LOADED) {
-        parts.tenants.storeLimits(command.tenant, parts.commit.rows());
+      if (tenants.state(command.tenant) == Tenant.State.LOADED) {
+        tenants.storeLimits(command.tenant, commit.rows());
       }
     } catch (EngineUnavailableException e) {
       if (!e.isForMemory()) {
@@ -86,16 +81,13 @@ final class CommandDispatcher implements WriterCommand.Processor {
    * are unloaded. The command is refused once no further tenant can be unloaded.
    */
   private void lacksMemory(Command command, EngineUnavailableException why) throws SQLException {
-    if (command.lackMemoryAt(parts.eviction.steps())) {
-      held.add(command);
-      parts.commit.later(() -> processHeld(command));
-      return;
-    }
-    parts.counters.memoryRefusals.increment();
-    if (command.settleForLess()) {
+    if (admission.mayWaitForMemory(command)) {
+      waiting.hold(command);
+      commit.later(() -> processHeld(command));
+    } else if (command.settleForLess()) {
       process(command);
     } else {
-      parts.dedup.release(command);
+      dedup.release(command);
       command.refuse(why);
     }
   }
@@ -103,116 +95,50 @@ final class CommandDispatcher implements WriterCommand.Processor {
   private void decide(WriterCommand<?> command) throws SQLException {
     command.begin(this);
     try {
-      dispatch(command);
+      handler.handle(command);
     } catch (OptionRefusedException | HttpProblem e) {
       if (e instanceof HttpProblem problem && !problem.isLimited()) {
         throw e;
       }
       // These refusals have changed nothing, so only this request fails and the term goes on.
-      parts.dedup.release(command);
+      dedup.release(command);
       command.future.completeExceptionally(e);
       return;
     }
     if (command.isWaiting()) {
-      held.add(command);
-    }
-  }
-
-  /** Calls a command's handler with the parts that it uses. */
-  private void dispatch(WriterCommand<?> command) throws SQLException {
-    switch (command) {
-      case PushCommand push ->
-          push.process(parts.capCheck, parts.appends, parts.directory, parts.growth, parts.reader);
-      case AckCommand ack -> ack.process(parts.acks, parts.directory.formerIds);
-      case SqsSendCommand send ->
-          send.process(
-              parts.appends,
-              parts.directory,
-              parts.growth,
-              parts.entries,
-              parts.commit.nowMicros());
-      case HandleCommand byHandles -> byHandles.process(parts.directory, parts.history);
-      case Unrestricted any -> any.process(parts);
-      case PopRepeat repeat ->
-          repeat.process(parts.commit, parts.leases, parts.reader, parts.shares.responses);
-      case SqsMoveCommand move -> move.process(parts.appends, parts.directory, parts.growth);
-      case ReplayCommand replay ->
-          replay.process(
-              parts.capCheck, parts.appends, parts.directory, parts.growth, parts.commit);
-      case DeferredSweep sweep -> sweep.process(parts.directory, parts.cursors);
-      default ->
-          throw new IllegalArgumentException("no handler for the command " + command.getClass());
+      waiting.hold(command);
     }
   }
 
   @Override
   public void finished(WriterCommand<?> command) {
-    if (!held.isEmpty()) {
-      held.remove(command);
-    }
-    parts.dedup.release(command);
-    parts.commit.respond(command);
+    waiting.release(command);
+    dedup.release(command);
+    commit.respond(command);
   }
 
   @Override
   public void abandon(WriterCommand<?> command) {
-    held.remove(command);
-    parts.dedup.release(command);
+    waiting.release(command);
+    dedup.release(command);
   }
 
   @Override
   public void resume(Command command) {
-    if (command instanceof WriterTask<?> task && task.flushes) {
-      held.remove(command);
-      repeated.add(command);
+    if (command instanceof WriterCommand<?> task && task.flushes()) {
+      waiting.release(command);
+      waiting.repeat(command);
     } else {
       processHeld(command);
     }
   }
 
   private void processHeld(Command command) {
-    held.remove(command);
+    waiting.release(command);
     try {
       process(command);
     } catch (SQLException e) {
       throw new IllegalStateException("a command flushed the commit after it had waited", e);
     }
-  }
-
-  /** Queues an earlier term's command for a commit of its own; call before the thread starts. */
-  void repeat(Command command) {
-    repeated.add(command);
-  }
-
-  /** The first command to retry whose tenant passes a test; null for none. */
-  Command nextRepeated(Predicate<UUID> isServed) {
-    return repeated.isEmpty()
-        ? null
-        : repeated.stream()
-            .filter(command -> isServed.test(command.tenant))
-            .findFirst()
-            .orElse(null);
-  }
-
-  boolean isWaitedFor(UUID tenant) {
-    return parts.discovery.hasWaiting(tenant) || waitingOf(tenant).findAny().isPresent();
-  }
-
-  Stream<Command> waitingOf(UUID tenant) {
-    return Stream.concat(held.stream(), repeated.stream())
-        .filter(command -> command.tenant.equals(tenant));
-  }
-
-  /** Takes the first command to retry whose tenant need not be loaded first; null for none. */
-  Command takeRepeated() {
-    var command = nextRepeated(parts.residency::request);
-    repeated.remove(command);
-    return command;
-  }
-
-  List<Command> waiting() {
-    var waiting = new ArrayList<>(repeated);
-    waiting.addAll(held);
-    return waiting;
   }
 }

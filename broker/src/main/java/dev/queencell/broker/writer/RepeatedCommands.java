@@ -48,7 +48,7 @@ final class RepeatedCommands {
 
   /** Gives the commands to a new term, before the writer's thread is started. */
   synchronized void handOver(Term term) {
-    repeated.forEach(term.parts.dispatcher::repeat);
+    repeated.forEach(term.parts.waiting::repeat);
     waiting.forEach(term::post);
     repeated.clear();
     waiting.clear();

@@ -24,7 +24,6 @@ import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.broker.writer.CommandDispatcher.Unrestricted;
 import dev.queencell.broker.writer.ack.AckBatch;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.ack.Acknowledgements;
@@ -56,7 +55,7 @@ import java.util.stream.Stream;
  * after each database read that it needs. It then applies participants, pushes and
  * acknowledgements, in that order, in one commit.
  */
-public final class TransactionCommand extends WriterCommand<Outcome> implements Unrestricted {
+public final class TransactionCommand extends WriterCommand<Outcome> {
   /** Of an id in a refusal's text; the index of the operation says the rest. */
   private static final int ID_CHARS_MAX = 100;
 
@@ -140,8 +139,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
             || participants.stream().anyMatch(TransactionParticipant::grows));
   }
 
-  @Override
-  public void process(WriterParts parts) {
+  void process(WriterParts parts) {
     if (repeats != null && pushes().anyMatch(item -> repeats.isSuperseded(tenant, item))) {
       refuse(Attempts.superseded());
       abandon();

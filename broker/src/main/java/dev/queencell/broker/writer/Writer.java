@@ -89,7 +89,7 @@ final class Writer {
     if (parts.stage.isWritten()) {
       parts.stage.await();
     }
-    var again = parts.dispatcher.takeRepeated();
+    var again = parts.waiting.takeRepeated(parts.residency::request);
     if (again != null) {
       gathered.add(again);
     } else if (waits && parts.stage.pending() == null) {
@@ -103,7 +103,7 @@ final class Writer {
   /** How long the writer has nothing to do, unless a command arrives; between two steps. */
   long idleNanos() {
     return !parts.checkpoints.rollsForward()
-            && parts.dispatcher.nextRepeated(tenant -> !parts.residency.isAwaited(tenant)) == null
+            && parts.waiting.nextRepeated(tenant -> !parts.residency.isAwaited(tenant)) == null
             && parts.inbox.isEmpty()
             && !parts.stage.isWritten()
         ? untilAlarmNanos()
@@ -194,7 +194,7 @@ final class Writer {
     parts.residency.close();
     parts.dueTargets.close();
     parts.shares.pushHolds.freeAll();
-    var waiting = parts.dispatcher.waiting();
+    var waiting = parts.waiting.all();
     for (var pop : parts.parkedPops()) {
       parts.parked.leave(pop);
       waiting.add(pop);

@@ -13,10 +13,12 @@ import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.writer.ack.AckByCount;
+import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.ack.Acknowledgements;
 import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.admin.BacklogRanking;
 import dev.queencell.broker.writer.admin.BacklogSamples;
+import dev.queencell.broker.writer.admin.DeferredSweep;
 import dev.queencell.broker.writer.admin.GroupAdmin;
 import dev.queencell.broker.writer.admin.GroupStates;
 import dev.queencell.broker.writer.admin.Inventories;
@@ -33,6 +35,7 @@ import dev.queencell.broker.writer.delivery.Requeue;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.entries.EntryCache;
 import dev.queencell.broker.writer.entries.TimerDestinations;
+import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.CommitPace;
 import dev.queencell.broker.writer.inbox.Inbox;
 import dev.queencell.broker.writer.intake.AppendWatch;
@@ -40,6 +43,8 @@ import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.intake.CapCheck;
 import dev.queencell.broker.writer.intake.CellLoad;
 import dev.queencell.broker.writer.intake.Overload;
+import dev.queencell.broker.writer.intake.PushCommand;
+import dev.queencell.broker.writer.intake.ReplayCommand;
 import dev.queencell.broker.writer.paging.Lookups;
 import dev.queencell.broker.writer.paging.PageIn;
 import dev.queencell.broker.writer.paging.PageOut;
@@ -61,7 +66,11 @@ import dev.queencell.broker.writer.residency.TenantRows;
 import dev.queencell.broker.writer.residency.TenantUnloader;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.retention.TableSlots;
+import dev.queencell.broker.writer.sqs.HandleCommand;
+import dev.queencell.broker.writer.sqs.PopRepeat;
+import dev.queencell.broker.writer.sqs.SqsMoveCommand;
 import dev.queencell.broker.writer.sqs.SqsQueues;
+import dev.queencell.broker.writer.sqs.SqsSendCommand;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.CursorWrites;
 import dev.queencell.broker.writer.state.Encryption;
@@ -142,7 +151,8 @@ public final class WriterParts {
   final Checkpoints checkpoints;
   final MemoryGauges gauges;
   public final Committer committer;
-  final CommandDispatcher dispatcher = new CommandDispatcher(this);
+  final CommandDispatcher dispatcher;
+  final WaitingCommands waiting = new WaitingCommands();
   public final Removals removals;
 
   final Shares shares;
@@ -190,7 +200,6 @@ public final class WriterParts {
     growth = new GrowthLimits(directory, tenants, accounting);
     cache = newCache(config.tailCacheBytes());
     reader = newReader(term, storage, config, counters);
-
     dedup = new DedupWindows(commit, reader, shares.budget(Part.DEDUP, config.dedupBytes()));
     entries = newEntries(term.epoch, time, config);
     inventories = new Inventories(directory, tenants, entries);
@@ -228,6 +237,7 @@ public final class WriterParts {
     gauges = new MemoryGauges(cache, directory, accounting, entries, shares);
     committer = newCommitter(config.responding());
     removals = newRemovals();
+    dispatcher = newDispatcher();
   }
 
   private MemoryAccounting newAccounting() {
@@ -356,15 +366,7 @@ public final class WriterParts {
     var pageOut = new PageOut(commit, directory, retention, dedup.budget, cache);
     var walks = new Walks(commit, reader, directory, cursors, retention, newPageIn());
     return new Pager(
-        clock,
-        commit,
-        directory,
-        tenants,
-        retention,
-        pageOut,
-        lookups,
-        walks,
-        dispatcher::waitingOf);
+        clock, commit, directory, tenants, retention, pageOut, lookups, walks, waiting::of);
   }
 
   private TailCache newCache(long bytes) {
@@ -385,7 +387,7 @@ public final class WriterParts {
         retention,
         backlogs,
         dueTargets,
-        dispatcher::isWaitedFor);
+        tenant -> discovery.hasWaiting(tenant) || waiting.of(tenant).findAny().isPresent());
   }
 
   /** Loads have their own readers, so they neither delay cold reads nor count as such. */
@@ -445,6 +447,36 @@ public final class WriterParts {
         parked,
         history,
         appendWatch);
+  }
+
+  private CommandDispatcher newDispatcher() {
+    var admission = new Admission(tenants, residency, eviction, disk, counters);
+    return new CommandDispatcher(commit, tenants, admission, waiting, lookups, dedup, this::handle);
+  }
+
+  /** Calls a command's handler with the parts that it uses. */
+  private void handle(Command command) throws SQLException {
+    switch (command) {
+      case PushCommand push -> push.process(capCheck, appends, directory, growth, reader);
+      case PopCommand pop -> {
+        if (pop.request.leaseId() != null) {
+          leases.releaseRepeated(pop.request);
+        }
+        match.arrive(pop);
+      }
+      case AckCommand ack -> ack.process(acks, directory.formerIds);
+      case SqsSendCommand send ->
+          send.process(appends, directory, growth, entries, commit.nowMicros());
+      case HandleCommand byHandles -> byHandles.process(directory, history);
+      case WriterTask<?> task -> task.process(this);
+      case TransactionCommand transaction -> transaction.process(this);
+      case PopRepeat repeat -> repeat.process(commit, leases, reader, shares.responses);
+      case SqsMoveCommand move -> move.process(appends, directory, growth);
+      case ReplayCommand replay -> replay.process(capCheck, appends, directory, growth, commit);
+      case DeferredSweep sweep -> sweep.process(directory, cursors);
+      default ->
+          throw new IllegalArgumentException("no handler for the command " + command.getClass());
+    }
   }
 
   private boolean beginTurn(UUID tenant) {

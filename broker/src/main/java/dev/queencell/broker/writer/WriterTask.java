@@ -3,7 +3,6 @@ package dev.queencell.broker.writer;
 import static dev.queencell.broker.share.Payer.BROKER_ITSELF;
 
 import dev.queencell.broker.engine.CommandKind;
-import dev.queencell.broker.writer.CommandDispatcher.Unrestricted;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import java.sql.SQLException;
@@ -14,7 +13,7 @@ import java.util.function.Consumer;
  * A command that runs any function on the writer thread, and returns the function's value once its
  * changes are durable.
  */
-public final class WriterTask<T> extends WriterCommand<T> implements Unrestricted {
+public final class WriterTask<T> extends WriterCommand<T> {
   /** A function that runs once on the writer thread, with access to the writer's components. */
   public interface Body<T> {
     T run(WriterParts writer) throws SQLException;
@@ -28,8 +27,7 @@ public final class WriterTask<T> extends WriterCommand<T> implements Unrestricte
   private final Steps<T> steps;
   private Consumer<PartitionNames> partitions = _ -> {};
 
-  /** The task commits what was decided before it, so it can't run at the end of a read. */
-  boolean flushes;
+  private boolean flushes;
 
   public static <T> WriterTask<T> of(UUID tenant, Body<T> body) {
     return new WriterTask<T>(tenant, (writer, command) -> command.finish(body.run(writer)));
@@ -51,12 +49,16 @@ public final class WriterTask<T> extends WriterCommand<T> implements Unrestricte
   }
 
   @Override
+  public boolean flushes() {
+    return flushes;
+  }
+
+  @Override
   public void namePartitions(PartitionNames names) {
     partitions.accept(names);
   }
 
-  @Override
-  public void process(WriterParts writer) throws SQLException {
+  void process(WriterParts writer) throws SQLException {
     steps.run(writer, this);
   }
 

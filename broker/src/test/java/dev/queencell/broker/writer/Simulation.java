@@ -279,7 +279,7 @@ public final class Simulation implements AutoCloseable {
     if (!held && !stepping) {
       settle();
       // A seek's backfill may pause, and its caller blocks, so nobody else can move the clock.
-      while (seeks && !term.parts.dispatcher.waiting().isEmpty()) {
+      while (seeks && !term.parts.waiting.all().isEmpty()) {
         clock.advance(term.writer.idleNanos());
         settle();
       }

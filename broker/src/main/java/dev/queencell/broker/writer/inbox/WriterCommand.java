@@ -92,4 +92,9 @@ public abstract class WriterCommand<T> extends Command {
       super.fail();
     }
   }
+
+  /** Whether it commits what was decided before it, and so can't run at the end of a read. */
+  public boolean flushes() {
+    return false;
+  }
 }
