@@ -11,10 +11,17 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.ack.AckByCount;
+import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
+import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GrowthLimits;
+import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -29,36 +36,59 @@ public final class ParticipantContext {
   /** A group without a lease counts as idle so long after its last pop or acknowledgement. */
   private static final long IDLE_MICROS = 300_000_000;
 
-  private final WriterParts parts;
+  private final OpenCommit commit;
+  private final QueueDirectory directory;
+  private final Tenants tenants;
+  private final GrowthLimits growth;
+  private final Encryption encryption;
+  private final Entries entries;
+  private final Appends appends;
+  private final AckByCount streamAcks;
   private final WriterCommand<?> command;
   private final UUID tenant;
 
   /** The memory that the transaction's participants and pushes have required so far. */
   private long requiredBytes;
 
-  ParticipantContext(WriterParts parts, WriterCommand<?> command) {
+  ParticipantContext(
+      OpenCommit commit,
+      QueueDirectory directory,
+      Tenants tenants,
+      GrowthLimits growth,
+      Encryption encryption,
+      Entries entries,
+      Appends appends,
+      AckByCount streamAcks,
+      WriterCommand<?> command) {
+    this.commit = commit;
+    this.directory = directory;
+    this.tenants = tenants;
+    this.growth = growth;
+    this.encryption = encryption;
+    this.entries = entries;
+    this.appends = appends;
+    this.streamAcks = streamAcks;
     this.command = command;
     this.tenant = command.tenant;
-    this.parts = parts;
   }
 
   /** The time of the transaction's commit, in broker time. */
   public long nowMicros() {
-    return parts.commit.nowMicros();
+    return commit.nowMicros();
   }
 
   /** The same by the wall clock. */
   public long wallMicros() {
-    return parts.commit.wallMicros();
+    return commit.wallMicros();
   }
 
   /** How broker time relates to the wall clock. */
   public Timeline timeline() {
-    return parts.commit.timeline();
+    return commit.timeline();
   }
 
   public UUID mintId() {
-    return parts.commit.mint();
+    return commit.mint();
   }
 
   /**
@@ -66,55 +96,55 @@ public final class ParticipantContext {
    * entry of the key-value state comes with its value.
    */
   public Entry entry(EntryKey key) {
-    return parts.entries.get(key);
+    return entries.get(key);
   }
 
   /** Whether an entry that was read outside the writer is unchanged since. */
   public boolean isCurrent(Entry read) {
-    return parts.entries.isCurrent(read);
+    return entries.isCurrent(read);
   }
 
   public long entryCount(EntryKey.Kind kind) {
-    return parts.entries.sum(tenant, kind).entries();
+    return entries.sum(tenant, kind).entries();
   }
 
   /** Creates or replaces an entry. */
   public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
     if (key.kind() == EntryKey.Kind.TIMER) {
       // Stores the default for the queue that the timer may make.
-      var _ = parts.directory.defaultRetentionSeconds(tenant);
+      var _ = directory.defaultRetentionSeconds(tenant);
     }
-    return parts.entries.put(key, dueAtMicros, attributes, value);
+    return entries.put(key, dueAtMicros, attributes, value);
   }
 
   /** Gives an entry of the key-value state another expiry, and keeps its version. */
   public Entry prolong(Entry before, long dueAtMicros) {
-    return parts.entries.prolong(before, dueAtMicros);
+    return entries.prolong(before, dueAtMicros);
   }
 
   /** Removes the entry of a key, if it has one. */
   public void remove(EntryKey key) {
-    parts.entries.remove(key);
+    entries.remove(key);
   }
 
   /** A value that belongs to no queue, as it is stored: encrypted if there is a general key. */
   public byte[] stored(Slice value) {
-    return parts.encryption.storedWithoutQueue(value);
+    return encryption.storedWithoutQueue(value);
   }
 
   /** A value of an encrypted queue, as it is stored: encrypted whenever this broker has a key. */
   public byte[] sealed(Slice value) {
-    return parts.encryption.sealedIfPossible(value);
+    return encryption.sealedIfPossible(value);
   }
 
   /** A stored value as its client sent it. */
   public Slice opened(Slice stored) {
-    return parts.encryption.opened(stored);
+    return encryption.opened(stored);
   }
 
   /** The name of a partition's queue; null when the tenant has no such partition. */
   public String queueOf(PartitionId id) {
-    var partition = parts.directory.find(tenant, id);
+    var partition = directory.find(tenant, id);
     return partition == null ? null : partition.queue.key.name();
   }
 
@@ -131,34 +161,34 @@ public final class ParticipantContext {
 
   /** Whether the offsets of an acknowledgement's lease are known; if not, they are read first. */
   public boolean isReady(StreamAck ack) {
-    return parts.streamAcks.isReady(ack, command);
+    return streamAcks.isReady(ack, command);
   }
 
   /** Why an acknowledgement is rejected, as a message for the client; null when it is valid. */
   public String refusal(StreamAck ack) {
-    return parts.streamAcks.refusal(tenant, ack);
+    return streamAcks.refusal(tenant, ack);
   }
 
   /** Applies an acknowledgement that has no refusal. */
   public StreamAck.Done acknowledge(StreamAck ack) {
-    return parts.streamAcks.apply(tenant, ack);
+    return streamAcks.apply(tenant, ack);
   }
 
   /** Whether all deduplication keys are in memory; if not, the transaction waits for a read. */
   public boolean areKnown(List<PushItem> items) {
     var keys = items.stream().map(Appends::key).toArray(TransactionKey[]::new);
-    return parts.appends.originals(command, items, keys) != null;
+    return appends.originals(command, items, keys) != null;
   }
 
   /** The offset of the message that has the item's transaction id; negative when there is none. */
   public long originalOffset(PushItem item) {
-    return parts.appends.originalOffset(tenant, item);
+    return appends.originalOffset(tenant, item);
   }
 
   /** Why a queue takes no message; null when it does. */
   public String refusal(String queueName) {
     var queue = queue(queueName);
-    return queue == null ? null : parts.appends.refusal(queue);
+    return queue == null ? null : appends.refusal(queue);
   }
 
   /** Whether pushes to a queue are paused; messages that were accepted earlier still enter. */
@@ -173,17 +203,17 @@ public final class ParticipantContext {
 
   /** Whether a queue that exists has reached its {@code maxSize}. */
   public boolean isFull(String queueName) {
-    return parts.appends.isFull(queue(queueName));
+    return appends.isFull(queue(queueName));
   }
 
   /** Whether the disk is too full for more of the tenant's data. */
   public boolean isDiskFull() {
-    return parts.appends.isDiskFull(tenant);
+    return appends.isDiskFull(tenant);
   }
 
   /** Whether the tenant has used up its storage quota. */
   public boolean isStorageFull() {
-    return parts.appends.quota().isFull(tenant);
+    return appends.quota().isFull(tenant);
   }
 
   /**
@@ -192,20 +222,20 @@ public final class ParticipantContext {
    */
   public void requireCapacity(List<String> queueNames, List<PushItem> items) {
     for (var name : queueNames) {
-      requiredBytes += parts.growth.bytesToMake(tenant, name);
+      requiredBytes += growth.bytesToMake(tenant, name);
     }
-    requiredBytes += parts.growth.bytesToAppend(tenant, items);
-    parts.growth.requireCapacity(tenant, requiredBytes);
+    requiredBytes += growth.bytesToAppend(tenant, items);
+    growth.requireCapacity(tenant, requiredBytes);
   }
 
   /** Whether an item's partition exists, or fits into the memory budget. */
   public boolean hasCapacityFor(PushItem item) {
-    return parts.growth.admits(tenant, item);
+    return growth.admits(tenant, item);
   }
 
   /** Whether a tenant moves or has moved to another cell; background tasks skip its entries. */
   public boolean isMoving(UUID other) {
-    return parts.tenants.moveRefusal(other) != null;
+    return tenants.moveRefusal(other) != null;
   }
 
   /**
@@ -233,7 +263,7 @@ public final class ParticipantContext {
       }
     }
     if (isCompleted) {
-      long sinceMicros = Math.max(appendedAtMicros, parts.commit.nowMicros() - IDLE_MICROS);
+      long sinceMicros = Math.max(appendedAtMicros, commit.nowMicros() - IDLE_MICROS);
       awaited.removeIf(group -> !group.isActive(partition, sinceMicros));
     }
     return awaited.isEmpty() && (isCompleted || !isStored)
@@ -243,38 +273,38 @@ public final class ParticipantContext {
 
   /** Creates a queue as a push would, unless it exists. */
   public void createQueue(String queueName) {
-    parts.directory.queue(tenant, queueName);
+    directory.queue(tenant, queueName);
   }
 
   /** Creates a queue with {@code encryptionEnabled}, unless it exists. */
   public void createEncrypted(String queueName) {
-    parts.directory.queueForEncrypted(tenant, queueName);
+    directory.queueForEncrypted(tenant, queueName);
   }
 
   /** See {@link Appends#keptEncrypted}. */
   public PushItem keptEncrypted(PushItem opened) {
-    return parts.appends.keptEncrypted(tenant, opened);
+    return appends.keptEncrypted(tenant, opened);
   }
 
   /** Appends a message, also a duplicate; returns its offset. */
   public long append(PushItem item) {
-    var partition = parts.directory.partition(tenant, item, null);
+    var partition = directory.partition(tenant, item, null);
     long offset = partition.nextOffset();
     boolean newKey = item.transactionId() != null && originalOffset(item) < 0;
-    parts.appends.append(partition, item.id(), item, null, newKey ? Appends.key(item) : null);
-    parts.appends.count(partition.queue, 1);
+    appends.append(partition, item.id(), item, null, newKey ? Appends.key(item) : null);
+    appends.count(partition.queue, 1);
     return offset;
   }
 
   /** Files a timer's message, which never had an offset, as a dead letter of its queue. */
   public void deadLetter(PushItem item, String cause, int failures) {
-    var partition = parts.directory.partition(tenant, item, null);
+    var partition = directory.partition(tenant, item, null);
 
-    var payload = parts.encryption.moved(item.payload(), partition.queue.options());
-    parts.directory.file(
+    var payload = encryption.moved(item.payload(), partition.queue.options());
+    directory.file(
         partition,
         new DeadLetterRow(
-            parts.commit.mint(),
+            commit.mint(),
             partition.queue.id,
             partition.id,
             DeadLetterCommands.TIMER_GROUP,
@@ -284,14 +314,14 @@ public final class ParticipantContext {
             payload.toBytes(),
             cause,
             failures,
-            parts.commit.nowMicros(),
+            commit.nowMicros(),
             null,
             item.producer() == null ? null : item.producer().toBytes(),
-            parts.encryption.movedHeaders(item.headers(), partition.queue.options())));
+            encryption.movedHeaders(item.headers(), partition.queue.options())));
   }
 
   /** A queue of the tenant, or null. */
   Queue queue(String name) {
-    return parts.directory.find(tenant, name);
+    return directory.find(tenant, name);
   }
 }

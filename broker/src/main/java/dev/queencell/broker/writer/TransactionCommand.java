@@ -27,6 +27,7 @@ import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.ack.AckBatch;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.ack.Acknowledgements;
+import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
@@ -35,6 +36,7 @@ import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.intake.PushCommand.Attempts;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.QueueMinutes;
 import dev.queencell.broker.writer.state.StorageQuota;
 import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
@@ -139,30 +141,35 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
             || participants.stream().anyMatch(TransactionParticipant::grows));
   }
 
-  void process(WriterParts parts) {
+  void process(
+      ParticipantContext context,
+      Entries entries,
+      CapCheck capCheck,
+      Appends appends,
+      Acknowledgements acks,
+      TenantShares responses,
+      QueueDirectory directory,
+      QueueMinutes history) {
     if (repeats != null && pushes().anyMatch(item -> repeats.isSuperseded(tenant, item))) {
       refuse(Attempts.superseded());
       abandon();
       return;
     }
-    if (!parts.entries.knows(entryKeys, this)) {
+    if (!entries.knows(entryKeys, this)) {
       return;
     }
-    var context = new ParticipantContext(parts, this);
-    boolean needsMargin = requireStorage(context, parts.appends.quota());
+    boolean needsMargin = requireStorage(context, appends.quota());
     var step =
-        parts.capCheck.admit(this, caps, destinations)
-            ? prepareParticipants(context)
-            : Step.READING;
+        capCheck.admit(this, caps, destinations) ? prepareParticipants(context) : Step.READING;
     if (step == Step.READY) {
-      step = preparePushes(context, parts.appends);
+      step = preparePushes(context, appends);
     }
     long letterBytes = 0;
     for (var each = batches.keySet().iterator(); step == Step.READY && each.hasNext(); ) {
       var batch = each.next();
-      step = prepareAcks(parts.acks, batch);
+      step = prepareAcks(acks, batch);
       if (step == Step.READY && batch.acks().deadLetterBytes() > 0) {
-        step = holdDeadLetter(parts.shares.responses, batch, letterBytes);
+        step = holdDeadLetter(responses, batch, letterBytes);
         letterBytes += batch.acks().deadLetterBytes();
       }
     }
@@ -170,14 +177,14 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       finish(refusal);
     } else if (step == Step.READY) {
       if (needsMargin) {
-        useMargin(parts.appends.quota());
+        useMargin(appends.quota());
       }
       participants.forEach(participant -> participant.apply(context));
       var results = new Result[items.length];
       Set<Queue> touched = new HashSet<>();
-      applyPushes(parts.appends, parts.directory, results, touched);
-      applyAcks(parts.acks, results, touched);
-      touched.forEach(queue -> parts.history.add(queue, QueueCount.TRANSACTIONS, 1));
+      applyPushes(appends, directory, results, touched);
+      applyAcks(acks, results, touched);
+      touched.forEach(queue -> history.add(queue, QueueCount.TRANSACTIONS, 1));
       finish(Outcome.done(List.of(results)));
     }
   }

@@ -469,7 +469,16 @@ public final class WriterParts {
           send.process(appends, directory, growth, entries, commit.nowMicros());
       case HandleCommand byHandles -> byHandles.process(directory, history);
       case WriterTask<?> task -> task.process(this);
-      case TransactionCommand transaction -> transaction.process(this);
+      case TransactionCommand transaction ->
+          transaction.process(
+              newContext(transaction),
+              entries,
+              capCheck,
+              appends,
+              acks,
+              shares.responses,
+              directory,
+              history);
       case PopRepeat repeat -> repeat.process(commit, leases, reader, shares.responses);
       case SqsMoveCommand move -> move.process(appends, directory, growth);
       case ReplayCommand replay -> replay.process(capCheck, appends, directory, growth, commit);
@@ -477,6 +486,11 @@ public final class WriterParts {
       default ->
           throw new IllegalArgumentException("no handler for the command " + command.getClass());
     }
+  }
+
+  private ParticipantContext newContext(TransactionCommand command) {
+    return new ParticipantContext(
+        commit, directory, tenants, growth, encryption, entries, appends, streamAcks, command);
   }
 
   private boolean beginTurn(UUID tenant) {
