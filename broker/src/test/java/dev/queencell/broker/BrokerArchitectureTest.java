@@ -269,6 +269,15 @@ class BrokerArchitectureTest {
     assertEquals(List.of(), reaches.toList());
   }
 
+  /** A component that kept all parts would hide which of them it uses. */
+  @Test
+  void onlyTheTermAndItsLoopKeepAllPartsOfTheWriter() {
+    var keepers =
+        CLASSES.get(ROOT + ".writer.WriterParts").getFieldsWithTypeOfSelf().stream()
+            .map(field -> field.getOwner().getSimpleName());
+    assertEquals(Set.of("Term", "Writer"), keepers.collect(Collectors.toSet()));
+  }
+
   @Test
   void theWriterAndItsRulesTakeTimeOnlyFromTheInjectedClock() {
     var readers = new TreeSet<String>();

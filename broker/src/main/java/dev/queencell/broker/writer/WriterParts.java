@@ -101,9 +101,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Creates and wires all components of the writer, anew for each {@link Term}. Commands reach the
- * components through these fields, on the writer thread. Only this package and {@code calls} use
- * this class; the components' packages do not depend on it.
+ * Creates and wires all components of the writer, anew for each {@link Term}. A component gets the
+ * parts that it uses through its constructor, and a command gets them from {@link #handle}. The
+ * fields are for the {@link Writer}'s loop, {@link WriterTask}s, and the classes that run or call a
+ * term; no component depends on this class.
  */
 public final class WriterParts {
 
