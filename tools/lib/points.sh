@@ -14,6 +14,9 @@ QUIET_PAUSE_S=15
 
 # Set by a script whose cell must enforce limits, and by one that ends with a report.
 NEEDS_ENFORCING='' WRITES_REPORT=''
+# Set by a script whose series is interrupted at this time, in seconds since the epoch.
+SERIES_DEADLINE=''
+DEADLINE_SIGNAL_PAUSE_S=3
 
 point_usage() {
   cat <<END
@@ -82,11 +85,25 @@ finish_series() {
   trap '' INT TERM HUP
   set +e
   say ''
+  if ((status == 130)) && is_past_deadline; then
+    say 'the time is up'
+    status=0
+  fi
   measure_jar "$SERIES_KIND" show --out "$OUT" || shown=$?
   say "points, $SERIES_KIND.json and $SERIES_KIND.csv: $OUT"
   if [[ -n $WRITES_REPORT ]] && ((shown == 0)); then write_report; else QUEENCELL_HOME=${LIVE_HOME:-$QUEENCELL_HOME} report_for_console; fi
   if ((status == 0)); then status=$shown; fi
   end_points "$status"
+}
+
+is_past_deadline() { [[ -n $SERIES_DEADLINE ]] && ((EPOCHSECONDS >= SERIES_DEADLINE)); }
+
+# watch_deadline: signals the script again and again, since only the third signal kills a loader that hangs.
+watch_deadline() {
+  while is_alive $$; do
+    if is_past_deadline; then send_signal TERM $$; fi
+    sleep "$DEADLINE_SIGNAL_PAUSE_S"
+  done
 }
 
 write_report() {
@@ -131,6 +148,7 @@ run_series() {
   begin_points "$2"
   begin
   trap finish_series EXIT
+  if [[ -n $SERIES_DEADLINE ]]; then watch_deadline &>/dev/null & fi
   provide_cell
   provision_all
   start_conductor "$SERIES_KIND" conduct --out "$OUT"
@@ -278,18 +296,27 @@ provision() {
 # part of the steady window, warms both. A warm-up by another loader would leave the measuring one cold,
 # whose first seconds would be the point's highest percentiles.
 point() {
-  local run_id=$1 rate=$2 rate_option=-rate why
+  local run_id=$1 rate=$2 rate_option=-rate
   shift 2
   if [[ $(last_option mode '' "$@") == cm ]]; then rate_option=-rate-events; fi
-  set -- "$@" "$rate_option" "$rate"
+  empty_broker
+  measure_with_ramp "$run_id" "$@" "$rate_option" "$rate"
+}
+
+empty_broker() {
+  local why
   # A tenant may have signed up since the series began.
   why=$(QUEENCELL_PG='' why_live "$POINT_HOME") || why="the tenants of the cell in $POINT_HOME can't be read"
   stop_if_interrupted
   if [[ -n $why ]]; then die_of_live_cell "$why"; fi
   child_or_die "$QUEENCELL_ROOT/reset-cell-db.sh" --home "$POINT_HOME"
   stop_if_interrupted
+}
+
+# measure_with_ramp RUN-ID LOADER-OPTION…
+measure_with_ramp() {
   if ((OPT_WARMUP > 0)); then set -- "$@" -ramp-sec "$OPT_WARMUP"; fi
-  measure "$run_id" "$@" -duration "$((OPT_WARMUP + OPT_SECONDS))" -drain "$OPT_DRAIN"
+  measure "$@" -duration "$((OPT_WARMUP + OPT_SECONDS))" -drain "$OPT_DRAIN"
 }
 
 # measure RUN-ID LOADER-OPTION…: one point. What never began because others used the machine is begun
