@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,7 +33,8 @@ import picocli.CommandLine.Parameters;
  * tools/capacity.sh}, which finds how many tenants fit in a queue installation. Two runs that
  * measure a tenant's resource use ({@link TenantCosts}) come first, while the services' heaps are
  * still small, and then a {@link TenantLadder} (runs with rising numbers of tenants) for each
- * target (proxy or broker).
+ * target (proxy or broker). A quick test has only the ladders, and begins no step that its deadline
+ * would cut.
  */
 @Command(name = "capacity", description = "Plans a ladder over tenants, and reports how many fit.")
 public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
@@ -45,8 +47,18 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
   private static final Pattern CONNECTIONS_MAX =
       Pattern.compile("queencell_proxy_connections_max ([0-9]+)");
 
+  /** What a quick step takes beside its load and two ramps, mostly to start and end JVMs. */
+  private static final long STEP_OVERHEAD_SECONDS = 15;
+
+  private final InstantSource clock;
+
   public CapacityCommand() {
+    this(InstantSource.system());
+  }
+
+  CapacityCommand(InstantSource clock) {
     super(SeriesFolder.Kind.CAPACITY, CapacityPlan.class);
+    this.clock = clock;
   }
 
   @Command(name = "begin", description = "Writes the plan; refuses another one with --resume.")
@@ -68,6 +80,7 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
       @Option(names = "--drain", required = true) int drainSeconds,
       @Option(names = "--warmup", required = true) int warmupSeconds,
       @Option(names = "--resume") boolean resume,
+      @Option(names = "--quick") boolean quick,
       @Parameters(description = "The loader's options, after --.") List<String> loaderOptions)
       throws IOException {
     begin(
@@ -86,7 +99,8 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
                 loaderOptions == null ? List.of() : loaderOptions,
                 seconds,
                 drainSeconds,
-                warmupSeconds));
+                warmupSeconds,
+                quick));
   }
 
   private static List<Integer> counts(
@@ -111,6 +125,7 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
       @Option(names = "--disk", description = "The disk's GiB, instead.") Double diskGib,
       @Option(names = "--cell-mem", defaultValue = "0") double cellMemoryGib,
       @Option(names = "--connections-max") Long given,
+      @Option(names = "--deadline") Long deadlineEpochSeconds,
       @Option(names = "--proxy-admin-url", description = "Tells --connections-max.")
           String proxyAdminUrl)
       throws IOException, InterruptedException {
@@ -128,7 +143,13 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     long reservedBytes = reservedBytes(sizeBytes, cellMemoryGib);
     try {
       var setting =
-          CapacitySetting.of(plan, JsonFile.read(plans), freeBytes, reservedBytes, connectionsMax);
+          CapacitySetting.of(
+              plan,
+              JsonFile.read(plans),
+              freeBytes,
+              reservedBytes,
+              connectionsMax,
+              deadlineEpochSeconds);
       JsonFile.write(out.resolve(SETTING_FILE), setting);
       print(
           "an active tenant sends %s/s, one at its limit %s/s%n"
@@ -160,12 +181,17 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
   @Override
   Optional<Planned> next(SeriesFolder folder, CapacityPlan plan) throws IOException {
     var setting = setting(folder);
+    long stepSeconds = 2L * plan.warmupSeconds() + plan.seconds() + STEP_OVERHEAD_SECONDS;
+    if (setting.deadlineEpochSeconds() != null
+        && clock.instant().getEpochSecond() + stepSeconds > setting.deadlineEpochSeconds()) {
+      return Optional.empty();
+    }
     var first = plan.targets().getFirst();
     var forCosts =
         List.of(
             planned(ALONE, first, new Mix.Counts(0, 0, 1, 0), setting),
             planned(IDLE, first, new Mix.Counts(0, idleTenants(plan), 1, 0), setting));
-    var next = missing(folder, forCosts);
+    var next = missing(folder, plan.quick() ? List.of() : forCosts);
     for (var ladder : ladders(folder, plan)) {
       var target = ladder.target();
       next =
@@ -178,7 +204,19 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
                               planned(
                                   target + "-" + count, target, plan.mix().of(count), setting)));
     }
-    return next;
+    return plan.quick() && next.isPresent()
+        ? Optional.of(onCleanQueues(next.get(), folder, plan))
+        : next;
+  }
+
+  /** A failed step can leave a backlog and leases, so the steps after it use another queue. */
+  private static Planned onCleanQueues(Planned step, SeriesFolder folder, CapacityPlan plan)
+      throws IOException {
+    long failures =
+        folder.points().stream()
+            .filter(point -> !TenantLadder.Step.of(0, point, plan).passes())
+            .count();
+    return new Planned(step.what() + " -queue orders-" + failures, step.name());
   }
 
   /** The arguments for the script: how many tenants must exist, and then the loader's options. */
@@ -230,8 +268,8 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     var costs = costs(folder, plan, ladders.getFirst());
     if (costs.isPresent()) {
       print("\n" + CapacityText.render(CapacityText.costs(costs.get())) + "\n");
-      CapacityText.advice(costs.get()).forEach(line -> print(line + "\n"));
     }
+    advice(plan, ladders, costs).forEach(line -> print(line + "\n"));
     return ladders.getFirst().fit().isPresent();
   }
 
@@ -255,12 +293,19 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     findings.putPOJO("steps", steps).putPOJO("stepTable", CapacityText.steps(ladders));
     var costs = costs(folder, plan, ladders.getFirst());
     findings.putPOJO("costTable", costs.map(CapacityText::costs).orElse(null));
-    findings.putPOJO("advice", costs.map(CapacityText::advice).orElse(List.of()));
+    findings.putPOJO("advice", advice(plan, ladders, costs));
     findings.put("capacity", costs.map(CapacityText::capacity).orElse(null));
     var head = row("", new TenantLadder.Step(0, Point.of("", Json.object()), "")).keySet();
     var csv = new StringBuilder(Csv.line(List.copyOf(head)));
     steps.forEach(row -> csv.append(Csv.line(new ArrayList<>(row.values()))));
     folder.write(plan, findings, csv);
+  }
+
+  private static List<String> advice(
+      CapacityPlan plan, List<TenantLadder> ladders, Optional<TenantCosts> costs) {
+    return plan.quick()
+        ? CapacityText.caveats(plan, ladders)
+        : costs.map(CapacityText::advice).orElse(List.of());
   }
 
   private static Map<String, Object> row(String target, TenantLadder.Step step) {
@@ -308,12 +353,16 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     var ladders = new ArrayList<TenantLadder>();
     for (var target : plan.targets()) {
       var steps = new ArrayList<TenantLadder.Step>();
+      var repeated = new TreeSet<Integer>();
       for (int count : measuredCounts(folder.path(), target)) {
+        if (folder.timesMeasured(target + "-" + count) > 1) {
+          repeated.add(count);
+        }
         folder
             .point(target + "-" + count)
             .ifPresent(point -> steps.add(TenantLadder.Step.of(count, point, plan)));
       }
-      ladders.add(new TenantLadder(plan, target, steps));
+      ladders.add(new TenantLadder(plan, target, steps, repeated));
     }
     return ladders;
   }

@@ -11,6 +11,7 @@ import java.util.List;
  * @param tenantCounts the steps, ascending
  * @param tenantRate messages a second of an active tenant; null to derive it from the tenants' plan
  * @param price the installation's price for a month; null when none was given
+ * @param quick whether the steps share one warm broker, whose stored data then tells no costs
  */
 record CapacityPlan(
     String tenantPlan,
@@ -24,4 +25,5 @@ record CapacityPlan(
     List<String> loaderOptions,
     int seconds,
     int drainSeconds,
-    int warmupSeconds) {}
+    int warmupSeconds,
+    boolean quick) {}

@@ -7,7 +7,7 @@ import java.util.Optional;
  * The result of a capacity test through the proxy or at the broker: how many tenants a queue
  * installation can host for a year, and the first limit that they hit.
  *
- * @param costs empty until a step has passed
+ * @param costs empty until a step has passed, and in a quick test, which forecasts no year
  */
 record CapacityResult(TenantLadder ladder, Optional<TenantCosts> costs) {
   /** Empty when no step has passed. */
@@ -31,16 +31,40 @@ record CapacityResult(TenantLadder ladder, Optional<TenantCosts> costs) {
     }
     int tenants = tenants().orElseThrow();
     boolean isFinal = ladder.next().isEmpty() || boundByDisk().isPresent();
-    return "%,d tenants of the plan %s fit for a year %s%s, %,d of them sending, at a p99 of %s%s ms, %s."
+    return "%,d tenants of the plan %s fit %s%s, %,d of them sending, at a p99 of %s%s ms, %s."
         .formatted(
             tenants,
             ladder.plan().tenantPlan(),
-            way,
+            ladder.plan().quick() ? way + tls() : "for a year " + way,
             isFinal ? "" : " so far",
             tenants == 0 ? 0 : ladder.plan().mix().of(tenants).producing(),
             boundByDisk().isPresent() ? "at most " : "",
             Numbers.rounded(Metric.P99.of(ladder.fit().get().point()), 0),
             why());
+  }
+
+  /** The gap between the steps that enclose the result; empty when no step has passed. */
+  Optional<String> precision() {
+    return ladder
+        .fit()
+        .map(
+            fit ->
+                "Precision at the %s: %,d fit, %s."
+                    .formatted(ladder.target(), fit.tenants(), gapAbove(fit.tenants())));
+  }
+
+  private String gapAbove(int low) {
+    if (ladder.limit().isEmpty()) {
+      return "and no higher step failed: this is only a lower bound";
+    }
+    int high = ladder.limit().get().tenants();
+    var tries = ladder.repeated().contains(high) ? "twice" : "once";
+    return "%,d don't (failed %s): within %d%%"
+        .formatted(high, tries, Math.ceilDiv(100 * (high - low), low));
+  }
+
+  private String tls() {
+    return ladder.fit().orElseThrow().point().text("tls").isEmpty() ? " without TLS" : " with TLS";
   }
 
   private Optional<TenantCosts> boundByDisk() {

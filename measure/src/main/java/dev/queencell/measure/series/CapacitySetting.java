@@ -14,6 +14,7 @@ import tools.jackson.databind.JsonNode;
  * @param reservedDiskBytes the free disk space that is reserved for WAL, and to stay above the
  *     level at which the broker starts to reject new data
  * @param connectionsMax how many connections the proxy accepts
+ * @param deadlineEpochSeconds when the script interrupts the test
  */
 record CapacitySetting(
     double activePerSec,
@@ -22,7 +23,8 @@ record CapacitySetting(
     Long retainedBytesMax,
     Long freeDiskBytes,
     Long reservedDiskBytes,
-    Long connectionsMax) {
+    Long connectionsMax,
+    Long deadlineEpochSeconds) {
   /** A single message takes a push, a pop and an acknowledgement. */
   private static final double REQUESTS_PER_MESSAGE = 3;
 
@@ -45,7 +47,8 @@ record CapacitySetting(
       JsonNode plans,
       Long freeDiskBytes,
       long reservedDiskBytes,
-      Long connectionsMax) {
+      Long connectionsMax,
+      Long deadlineEpochSeconds) {
     var limits = find(plan.tenantPlan(), plans);
     double carried =
         Math.min(
@@ -68,7 +71,8 @@ record CapacitySetting(
         bound(limits.path("max_retained_bytes")),
         freeDiskBytes,
         reservedDiskBytes,
-        connectionsMax);
+        connectionsMax,
+        deadlineEpochSeconds);
   }
 
   /** Messages a second of all tenants of a point. */

@@ -6,6 +6,7 @@ import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Formats the tables and the advice of a capacity test (how many tenants fit in a queue
@@ -123,6 +124,24 @@ final class CapacityText {
     lines.add(
         "Register the cell with 20%% headroom: tools/tenant.sh cell NAME URL --capacity %d"
             .formatted(capacity(costs)));
+    return lines;
+  }
+
+  /** The precision of a quick test, and what its short steps can't tell. */
+  static List<String> caveats(CapacityPlan plan, List<TenantLadder> ladders) {
+    var lines = new ArrayList<String>();
+    for (var ladder : ladders) {
+      new CapacityResult(ladder, Optional.empty()).precision().ifPresent(lines::add);
+    }
+    if (ladders.stream().anyMatch(ladder -> ladder.next().isPresent())) {
+      lines.add("The search ended early; --resume continues it.");
+    }
+    lines.add(
+        "A pass is one run on a warm cell: tenants whose queues exist connect within %d s, and send for %d s more."
+            .formatted(plan.warmupSeconds(), plan.seconds()));
+    lines.add(
+        "It can miss rare stalls (checkpoints, vacuum, retention), and says nothing about the disk.");
+    lines.add("On a noisy machine, another search can end outside of this gap.");
     return lines;
   }
 

@@ -49,6 +49,15 @@ record SeriesFolder(Path path, Kind kind) {
     return Optional.empty();
   }
 
+  /** How often the point of that name was measured to its end. */
+  int timesMeasured(String name) throws IOException {
+    int times = 0;
+    for (int number = 1; number <= TRIES_MAX; number++) {
+      times += Point.whole(path, runId(name, number)).isPresent() ? 1 : 0;
+    }
+    return times;
+  }
+
   /** All points that were measured to their end. */
   List<Point> points() throws IOException {
     var points = new ArrayList<Point>();
@@ -124,7 +133,9 @@ record SeriesFolder(Path path, Kind kind) {
     for (var wanted : Json.mapper().valueToTree(plan).properties()) {
       // As text: a whole number that was read is of another type than one that is to be written.
       var had = before.path(wanted.getKey()).toString();
-      if (!had.equals(wanted.getValue().toString())) {
+      // The plan of an earlier release lacks the newer flags.
+      boolean isUnusedFlag = had.isEmpty() && wanted.getValue().toString().equals("false");
+      if (!isUnusedFlag && !had.equals(wanted.getValue().toString())) {
         throw new IllegalArgumentException(
             "the %s in %s can't be resumed with other options: its %s is %s, not %s"
                 .formatted(kind.word(), path, wanted.getKey(), had, wanted.getValue()));

@@ -5,6 +5,7 @@ import dev.queencell.measure.point.Point;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -14,13 +15,18 @@ import java.util.stream.IntStream;
  * halved until one passes, but not below 10. The next step follows from the plan and the measured
  * steps alone, so an interrupted search resumes where it ended.
  *
+ * <p>A quick search accepts a wider gap, and then repeats the step that limits it, since one stall
+ * or a busy compiler fails a short step. If the repeat passes, the search continues above it.
+ *
  * @param steps ascending by their tenants
+ * @param repeated the numbers of tenants that were measured more than once; the last run counts
  */
-record TenantLadder(CapacityPlan plan, String target, List<Step> steps) {
+record TenantLadder(CapacityPlan plan, String target, List<Step> steps, Set<Integer> repeated) {
   static final String CPU_CAP = "the CPU cap";
 
   private static final int TENANTS_MIN = 10;
   private static final double NARROW_ENOUGH = 1.04;
+  private static final double NARROW_ENOUGH_QUICK = 1.12;
   private static final double MUCH_THROTTLED = 0.2;
   private static final double CAP_USED = 0.9;
 
@@ -100,6 +106,15 @@ record TenantLadder(CapacityPlan plan, String target, List<Step> steps) {
 
   /** The number of tenants to be measured next; nothing when the ladder is done. */
   Optional<Integer> next() {
+    return untried()
+        .or(
+            () ->
+                limit()
+                    .map(Step::tenants)
+                    .filter(count -> plan.quick() && !repeated.contains(count)));
+  }
+
+  private Optional<Integer> untried() {
     if (limit().isEmpty()) {
       int reached = fit().map(Step::tenants).orElse(0);
       return plan.tenantCounts().stream().filter(count -> count > reached).findFirst();
@@ -110,7 +125,8 @@ record TenantLadder(CapacityPlan plan, String target, List<Step> steps) {
     }
     int low = fit().get().tenants();
     int between = (int) Math.round(Rates.between(low, high));
-    boolean narrow = high < low * NARROW_ENOUGH || between == low || between == high;
+    double enough = plan.quick() ? NARROW_ENOUGH_QUICK : NARROW_ENOUGH;
+    boolean narrow = high < low * enough || between == low || between == high;
     return narrow || refinements() >= plan.refine() ? Optional.empty() : Optional.of(between);
   }
 

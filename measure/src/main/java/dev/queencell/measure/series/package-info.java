@@ -20,7 +20,8 @@
  *       and {@code answers} with {@code target}, the {@code tenants} that fit for a year, {@code
  *       limitedBy} and {@code text}. {@code stepTable}, {@code costTable} and {@code advice} are as
  *       printed. {@code capacity-setting.json} has the tenants' rates, and the limits of plan, disk
- *       and proxy.
+ *       and proxy. With {@code plan.quick}, {@code tenants} ignores the disk, {@code advice} states
+ *       the precision, and {@code capacity} and {@code costTable} are null.
  *   <li>{@code compare.json} has {@code results}, one for each rate: the valid {@code rounds},
  *       {@code discardedRounds}, {@code quotaRounds} (those discarded for a quota), the run ids in
  *       {@code points}, and {@code metrics}. A metric has {@code a}, {@code b} and {@code

@@ -37,6 +37,7 @@ class CapacityCommandTest {
 
   @TempDir private Path folder;
   private List<String> disk = List.of("--disk=500");
+  private Instant now = Instant.EPOCH;
 
   @Test
   void theLadderEndsInOneSentenceAndWhatATenantCosts() throws IOException {
@@ -138,6 +139,65 @@ class CapacityCommandTest {
   }
 
   @Test
+  void aQuickSearchRepeatsItsLimitAndStatesItsPrecision() throws IOException {
+    beginQuick();
+    quickSteps(
+        "1000 passes", "2000 fails", "1400 fails", "1200 fails", "1100 passes", "1200_2 fails");
+    assertEquals("", run("next"));
+    var shown = run("show");
+    assertTrue(
+        shown.contains("1,100 tenants of the plan free fit through the proxy with TLS,"), shown);
+    assertTrue(shown.contains("1,100 fit, 1,200 don't (failed twice): within 10%."), shown);
+    assertFalse(shown.contains("ended early"), shown);
+    var html = new Page("t", Instant.EPOCH, Measured.read(List.of(folder))).html();
+    assertTrue(html.contains("within 10%"));
+  }
+
+  @Test
+  void aQuickSearchContinuesAboveAFailureThatDoesNotRepeatAndAvoidsItsQueues() throws IOException {
+    beginQuick();
+    assertTrue(run("next").endsWith(" -queue orders-0 proxy-1000\n"));
+    quickSteps(
+        "1000 fails", "500 passes", "710 passes", "840 passes", "920 passes", "1000_2 passes");
+    assertTrue(run("next").endsWith(" -queue orders-1 proxy-2000\n"));
+    assertTrue(run("show").contains("1,000 fit, and no higher step failed"));
+  }
+
+  @Test
+  void aQuickSearchBeginsNoStepThatItsDeadlineWouldCut() throws IOException {
+    beginQuick();
+    quickSteps("1000 passes", "2000 fails");
+    now = Instant.ofEpochSecond(775);
+    assertTrue(run("next").endsWith(" proxy-1400\n"));
+    now = now.plusSeconds(1);
+    assertEquals("", run("next"));
+    var shown = run("show");
+    assertTrue(shown.contains("2,000 don't (failed once): within 100%"), shown);
+    assertTrue(shown.contains("ended early"), shown);
+  }
+
+  @Test
+  void aPlanThatLacksTheFlagQuickIsResumed() throws IOException {
+    begin("--plan=free");
+    var document = JsonFile.read(folder.resolve("capacity.json"));
+    document.withObject("plan").remove("quick");
+    JsonFile.write(folder.resolve("capacity.json"), document);
+    assertTrue(begin("--plan=free", "--resume").startsWith("an active tenant sends"));
+  }
+
+  private void beginQuick() throws IOException {
+    begin("--plan=free", "--quick", "--refine=10", "--mix=active=100");
+    run("setting", "--plans=" + folder.resolve("plans.txt"), "--deadline=800");
+  }
+
+  private void quickSteps(String... steps) throws IOException {
+    for (var step : steps) {
+      var summary = step.endsWith("passes") ? Points.passing(10) : Points.late(400, 900);
+      measure("proxy-" + step.substring(0, step.indexOf(' ')), summary.put("tls", "Conscrypt"));
+    }
+  }
+
+  @Test
   void aMixSharesOutEveryTenant() {
     assertEquals(new Mix.Counts(0, 900, 90, 10), Mix.parse(Mix.DEFAULT).of(1000));
     assertEquals(
@@ -191,7 +251,7 @@ class CapacityCommandTest {
     var all = new ArrayList<>(List.of(command, "--out=" + folder));
     all.addAll(List.of(options));
     var writer = new PrintWriter(said, true);
-    new CommandLine(new CapacityCommand())
+    new CommandLine(new CapacityCommand(() -> now))
         .setOut(writer)
         .setErr(writer)
         .execute(all.toArray(String[]::new));
