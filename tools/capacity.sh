@@ -8,6 +8,13 @@ source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 SECONDS_DEFAULT=30 DRAIN_DEFAULT=15 WARMUP_DEFAULT=16
 # One message a request, and a consumer that waits as long as the published clients do. -stagger applies with -crowd=false.
 TENANT_LOAD=(-mode cloud -shared-queue -partitions 2 -push-batch 1 -consumers-per-tenant 1 -pop-batch 10 -pop-wait -pop-timeout 30000 -stagger -crowd)
+QUICK_MINUTES=15 QUICK_SECONDS=20
+# The end of the time limit is kept for the report, and for stopping or restoring the cell.
+QUICK_ENDING_S=90
+# An overloaded step waits up to three of these for its last pushes.
+QUICK_TIMEOUT_MS=10000
+# At half a message a second, the last tenant to arrive reaches both of its partitions.
+FIRST_PUSHES_S=4
 
 usage() {
   cat <<END
@@ -27,6 +34,15 @@ watermark. The price is divided in proportion to CPU. The loader needs a file de
 tenant, and another for each that sends. With -- -crowd=false the tenants share one connection pool, and
 latencies exclude the ramp.
 
+--quick ends within $QUICK_MINUTES minutes, and prints the number and its precision, without costs or disk. It empties
+and warms the broker only once, creates each step's queues in an unmeasured run, narrows the gap to 12%,
+and repeats the lowest failed step. When the time is up, it reports the gap so far. A build of the jars
+counts, but is not interrupted.
+
+  --quick             search with a time limit; the defaults become --seconds $QUICK_SECONDS --refine 10
+  --minutes N         the time limit of --quick                         (default $QUICK_MINUTES)
+  --tls-cert FILE --tls-key FILE
+                      TLS for a new cell; an existing cell is measured with the TLS that it has
   --plan CODE         the tenants' plan, which sets their rates         (default free)
   --p99-ms MS         the limit for the p99 latency                     (default 250)
   --price AMOUNT      the cell's monthly price
@@ -45,15 +61,16 @@ latencies exclude the ramp.
 
 $(point_usage)
 
-Exit codes: 0 finished and at least one step passed, 1 error, 2 wrong command line, 3 no step passed,
+Exit codes: 0 finished or out of time, and a step passed, 1 error, 2 wrong command line, 3 no step passed,
 130 interrupted (finished points and the table are kept).
 
 Example: tools/capacity.sh --cell-cpus 1 --cell-mem 4 --plan free --p99-ms 250 --price 6
+         tools/capacity.sh --quick --mix active=100
 END
 }
 
 begin() {
-  begin_series --plan "$OPT_PLAN" --targets "$TARGETS" --drain "$OPT_DRAIN" --warmup "$OPT_WARMUP" "${PLAN_OPTIONS[@]}" -- "${AFTER[@]}"
+  begin_series --plan "$OPT_PLAN" --targets "$TARGETS" --drain "$OPT_DRAIN" --warmup "$OPT_WARMUP" ${OPT_QUICK:+--quick} "${PLAN_OPTIONS[@]}" -- "${AFTER[@]}"
 }
 
 # Each step makes the tenants that it lacks, so before the first step only the plan is read.
@@ -62,6 +79,7 @@ provision_all() { step "read the plan $OPT_PLAN" read_setting; }
 read_setting() {
   local -a bounds=(--proxy-admin-url "http://127.0.0.1:$QUEENCELL_PORT_PROXY_ADMIN" --cell-mem "$QUEENCELL_PLANNED_MEM")
   add_given bounds disk
+  if [[ -n $SERIES_DEADLINE ]]; then bounds+=(--deadline "$SERIES_DEADLINE"); fi
   "$QUEENCELL_ROOT/tools/tenant.sh" --home "$POINT_HOME" --json plans >"$WORK/plans.json" || die "the cell's plans can't be read"
   if [[ $QUEENCELL_PG_MODE != external ]]; then bounds+=(--disk-of "$POINT_HOME/pg"); fi
   STEP_NOTE=$(measure_jar capacity setting --out "$OUT" --plans "$WORK/plans.json" "${bounds[@]}" 2>"$WORK/error") ||
@@ -70,16 +88,69 @@ read_setting() {
 
 # measure_next TENANTS LOADER-OPTION… RUN-ID
 measure_next() {
+  local -a load=("${TENANT_LOAD[@]}" -tenants-file "$POINT_HOME/$TENANTS_FILE" "${AFTER[@]}" "${@:2:$#-2}")
   if (($1 > PROVISIONED)); then
     step "create $1 tenants" provision "$1" -plan "$OPT_PLAN" -prefix "cap-$OPT_PLAN-" -file "$POINT_HOME/$TENANTS_FILE"
     PROVISIONED=$1
     stop_if_interrupted
   fi
-  step "${!#}" measure_point "${!#}" 1 "${TENANT_LOAD[@]}" -tenants-file "$POINT_HOME/$TENANTS_FILE" "${AFTER[@]}" "${@:2:$#-2}"
+  if [[ -z $OPT_QUICK ]]; then
+    step "${!#}" measure_point "${!#}" 1 "${load[@]}"
+    return 0
+  fi
+  if ! $WARMED; then
+    step 'empty the broker' empty_broker
+    step 'warm up under load' rehearse "$((2 * OPT_SECONDS))" "${load[@]}" -queue warm-up
+    WARMED=true
+  fi
+  step "first pushes of $1 tenants" rehearse "$FIRST_PUSHES_S" "${load[@]}"
+  step "${!#}" measure_warm "${!#}" "${load[@]}"
 }
 
-series_options ladder 'plan= p99-ms= price= disk= target= mix= tenant-rate= tenants= from= to= factor= step= refine= --' "$@"
+# rehearse SECONDS LOADER-OPTION…: a step's load, unmeasured. Half the rate leaves CPU for compilers and new
+# queues. A failure ends nothing, since the step may be one that overloads the cell.
+rehearse() {
+  local rate
+  rate=$(awk -v rate="$(last_option per-tenant-rate 1 "$@")" 'BEGIN {printf "%f", rate / 2}')
+  child "$QUEENCELL_ROOT/loader.sh" --home "$POINT_HOME" "${@:2}" -per-tenant-rate "$rate" \
+    -ramp-sec "$OPT_WARMUP" -duration "$((OPT_WARMUP + $1))" -drain "$OPT_DRAIN" -out "$WORK"
+  stop_if_interrupted
+  if ((STATUS != 0)); then STEP_NOTE="the loader ended with status $STATUS"; fi
+}
+
+# measure_warm RUN-ID LOADER-OPTION…
+measure_warm() {
+  measure_with_ramp "$@"
+  note_point "$1"
+}
+
+take_quick_options() {
+  if [[ -z $OPT_QUICK ]]; then
+    if [[ -n $OPT_MINUTES ]]; then wrong_use '--minutes needs --quick'; fi
+    return 0
+  fi
+  if [[ -n $OPT_PRICE$OPT_DISK ]]; then wrong_use "--quick measures no costs, so it can't be combined with --price or --disk"; fi
+  refuse_loader_options queue
+  : "${OPT_SECONDS:=$QUICK_SECONDS}" "${OPT_REFINE:=10}" "${OPT_MINUTES:=$QUICK_MINUTES}"
+  check_whole --minutes "$OPT_MINUTES" 2 1440
+  SERIES_DEADLINE=$((EPOCHSECONDS + OPT_MINUTES * 60 - QUICK_ENDING_S))
+  TENANT_LOAD+=(-timeout "$QUICK_TIMEOUT_MS")
+}
+
+# A home remembers its certificate, so a measurement must not give an existing cell another one.
+take_tls_options() {
+  if [[ -z $OPT_TLS_CERT || -z $OPT_TLS_KEY ]]; then wrong_use '--tls-cert and --tls-key need each other'; fi
+  resolve_home "$OPT_HOME"
+  if [[ -e $QUEENCELL_HOME/cell.env ]]; then
+    wrong_use "--tls-cert is for a new cell, and $QUEENCELL_HOME has one; omit it, or name another --home"
+  fi
+  add_given UP_OPTIONS tls-cert tls-key
+}
+
+SERIES_DEFAULTS=take_quick_options
+series_options ladder 'quick minutes= tls-cert= tls-key= plan= p99-ms= price= disk= target= mix= tenant-rate= tenants= from= to= factor= step= refine= --' "$@"
 refuse_loader_options 'mode|tenants|tenants-file|active-tenants|active-fraction|busy-tenants|busy-rate'
+if [[ -n $OPT_TLS_CERT$OPT_TLS_KEY ]]; then take_tls_options; fi
 : "${OPT_PLAN:=free}"
 if [[ ! $OPT_PLAN =~ ^[a-z0-9][a-z0-9-]{0,34}$ ]]; then wrong_use "--plan is '$OPT_PLAN'; it takes the code of a plan, see tools/tenant.sh plans"; fi
 case ${OPT_TARGET:=proxy} in
@@ -97,5 +168,5 @@ PLAN_OPTIONS=()
 add_given PLAN_OPTIONS from to factor step p99-ms price tenant-rate
 for ((one = 0; one < ${#PLAN_OPTIONS[@]}; one += 2)); do check_decimal "${PLAN_OPTIONS[@]:one:2}"; done
 add_given PLAN_OPTIONS tenants refine mix
-TENANTS_FILE=tenants-capacity-$OPT_PLAN.json PROVISIONED=0 NEEDS_ENFORCING=1 WRITES_REPORT=1
+TENANTS_FILE=tenants-capacity-$OPT_PLAN.json PROVISIONED=0 WARMED=false NEEDS_ENFORCING=1 WRITES_REPORT=1
 run_series capacity capacity
