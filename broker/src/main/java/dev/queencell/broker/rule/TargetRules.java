@@ -111,6 +111,18 @@ public final class TargetRules {
     return restUntil + Math.min(BUSY_REST_MICROS + outageMicros, REST_MICROS_MAX);
   }
 
+  /**
+   * Whether a target's next call should try a new message before the redeliveries. Half of the
+   * calls of a target that keeps being busy do, since its rests grow until some refused message is
+   * always due. They are drawn at random, because partitions take turns too.
+   */
+  public static boolean triesNewMessage(Health health) {
+    return isSlowed(health.outage())
+        && health.lastError() != null
+        && health.lastError().kind().equals(Outcome.BUSY.word())
+        && new SplittableRandom(health.outage().calls()).nextBoolean();
+  }
+
   /** How many more calls a target may get, once its rest is over, beside the leased messages. */
   public static int places(Target target, int leased) {
     int window = target.health().window();

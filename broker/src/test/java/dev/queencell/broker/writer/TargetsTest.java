@@ -145,6 +145,21 @@ class TargetsTest {
   }
 
   @Test
+  void manyMessagesThatAlwaysFindTheTargetBusyDoNotTakeAllItsCalls() {
+    simulation.skipInvariants();
+    deliverer.setTarget(10);
+    push(12, "refused");
+    push(3, "healthy");
+
+    deliverer.deliver(
+        120,
+        Duration.ofSeconds(11),
+        message -> message.payload().text().equals("refused") ? Outcome.BUSY : Outcome.COMPLETED);
+
+    assertEquals(12, queue.view().pending());
+  }
+
+  @Test
   void aTargetIsStoppedAfterThreeUnreachableDaysAndKeepsItsMessages() {
     simulation.skipInvariants();
     deliverer.setTarget(1);

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.pop;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
@@ -103,6 +104,10 @@ public final class MessageOffer implements PopClaims.Offer {
       // The deliverer makes a pop's calls at the same time.
       left = Math.min(left, 1);
     }
+    if (left > 0 && takesNewOnly()) {
+      finish(addNew());
+      return;
+    }
     if (left == 0
         || loadsRedeliveries()
         || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
@@ -127,11 +132,25 @@ public final class MessageOffer implements PopClaims.Offer {
     if (end == End.EXHAUSTED && !cursor.starved() && cursor.offloaded().dueDeferredCount() > 0) {
       end = loadDeferred();
     }
-    // Pinned pops get here while the partition is not ready; two would alternate reads for ever.
-    boolean newOnesWait = cursor.starved() || cursor.headDueMicros() != 0;
-    if (end == End.EXHAUSTED && cursor.admitsNew() && !newOnesWait) {
-      end = addNew();
-    }
+    finish(end == End.EXHAUSTED && mayTakeNew() ? addNew() : end);
+  }
+
+  /** Pinned pops ask while the partition is not ready; two would alternate reads for ever. */
+  private boolean mayTakeNew() {
+    return cursor.admitsNew() && !cursor.starved() && cursor.headDueMicros() == 0;
+  }
+
+  private boolean takesNewOnly() {
+    var target = claims.pop.request.terms().isForTarget() ? cursor.options().target() : null;
+    return target != null
+        && TargetRules.triesNewMessage(target.health())
+        && !cursor.keepsOrder()
+        && next < cursor.partition.nextOffset()
+        && mayTakeNew()
+        && available() > 0;
+  }
+
+  private void finish(End end) {
     if (end == End.READING) {
       cursor.settle();
     } else if (pieces.isEmpty()) {
