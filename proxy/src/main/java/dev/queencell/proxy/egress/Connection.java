@@ -77,11 +77,11 @@ final class Connection implements AutoCloseable {
     var parameters = tls.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
     tls.setSSLParameters(parameters);
-    long beganNs = System.nanoTime() - plain.readingNs();
-    try {
+    try (var computing = turns.compute()) {
+      plain.reportWaitsTo(computing);
       tls.startHandshake();
     } finally {
-      turns.ended(System.nanoTime() - plain.readingNs() - beganNs);
+      plain.reportWaitsTo(MeteredSocket.Waits.IGNORED);
     }
     speakOver(tls);
   }

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -118,6 +119,7 @@ public final class Endpoints implements AutoCloseable {
   private final IdleConnections idle;
   private final long sendMsMax;
   private final HandshakeTurns handshakes;
+  private final Map<String, Integer> callsOfTenant = new ConcurrentHashMap<>();
   private final LongAdder opened = new LongAdder();
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("egress").factory());
@@ -161,6 +163,7 @@ public final class Endpoints implements AutoCloseable {
     var origin = Origin.of(request.url);
     Connection connection;
     Result result;
+    callsOfTenant.merge(request.tenant, 1, Integer::sum);
     try (var deadline = new CallDeadline(timer, request.timeoutMs, sendMsMax)) {
       try {
         connection = connection(request, origin, deadline);
@@ -170,6 +173,8 @@ public final class Endpoints implements AutoCloseable {
         return new Unsent(whyUnsent(e, origin, deadline));
       }
       result = exchange(connection, message(request, origin, deadline), deadline);
+    } finally {
+      callsOfTenant.compute(request.tenant, (_, calls) -> calls == 1 ? null : calls - 1);
     }
     if (connection.isReusable()) {
       idle.keep(request.tenant, origin, connection);
@@ -213,7 +218,8 @@ public final class Endpoints implements AutoCloseable {
     }
     var addresses = addresses(request.tenant, origin, deadline);
     if (origin.isSecure()) {
-      handshakes.await(request.tenant, deadline);
+      handshakes.await(
+          request.tenant, () -> callsOfTenant.getOrDefault(request.tenant, 0), deadline.leftNs());
     }
     var connection = connectToAny(addresses, deadline);
     try {

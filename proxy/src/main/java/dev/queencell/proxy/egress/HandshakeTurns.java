@@ -3,93 +3,150 @@ package dev.queencell.proxy.egress;
 import dev.queencell.http.tls.HandshakeShare;
 import dev.queencell.platform.share.FairQueue;
 import java.net.SocketTimeoutException;
-import java.util.concurrent.locks.LockSupport;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Paces new TLS connections to the CPU time of a {@link HandshakeShare}. Tenants take turns, and
- * every second turn goes to one that had no other handshake waiting. So endpoints that close every
- * connection hardly delay a tenant that needs just one.
+ * every second turn goes to the one with the fewest calls in flight. So endpoints that hang, or
+ * that close every connection, hardly delay a tenant that needs just one.
+ *
+ * <p>A turn is charged in advance, with the average cost of recent handshakes. Charged at their
+ * ends, a burst would leave a debt of seconds, for which every tenant would wait.
  *
  * <p>Thread-safe.
  */
 final class HandshakeTurns {
-  /** Charged when a handshake begins; what it takes beyond that is charged at its end. */
-  private static final long ADVANCE_NS = 4_000_000;
+  /** About what a handshake costs before the JIT has compiled it. */
+  private static final long FIRST_COST_NS = 15_000_000;
 
   /** A virtual thread has no CPU clock, and the wall clock also runs in a pause of the process. */
-  private static final long CHARGE_NS_MAX = 40_000_000;
+  private static final long COST_NS_MAX = 40_000_000;
+
+  private static final int AVERAGED_HANDSHAKES = 16;
 
   /** The deadline has passed before the call's turn. */
   static final class NoTurnException extends SocketTimeoutException {
     private static final long serialVersionUID = 1;
   }
 
-  private record Waiter(String tenant, Thread thread) {}
+  /**
+   * A call that needs a new connection.
+   *
+   * @param calls the number of its tenant's calls in flight
+   */
+  record Waiter(String tenant, IntSupplier calls, Runnable onTurn) {}
+
+  /**
+   * The computing of one handshake, between its reads and writes. Nothing preempts a virtual
+   * thread, so only one handshake computes at a time, and it first lets the threads run that are
+   * ready.
+   */
+  final class Computing implements MeteredSocket.Waits, AutoCloseable {
+    private long busyNs;
+
+    private Computing() {
+      waitEnded();
+    }
+
+    @Override
+    public void waitBegins() {
+      busyNs += nanoTime.getAsLong();
+      cpu.release();
+    }
+
+    @Override
+    @SuppressWarnings("ThreadPriorityCheck") // A virtual thread that yields frees its carrier.
+    public void waitEnded() {
+      cpu.acquireUninterruptibly();
+      Thread.yield();
+      busyNs -= nanoTime.getAsLong();
+    }
+
+    @Override
+    public void close() {
+      waitBegins();
+      synchronized (HandshakeTurns.this) {
+        costNs += (Math.min(busyNs, COST_NS_MAX) - costNs) / AVERAGED_HANDSHAKES;
+      }
+    }
+  }
+
+  private final LongSupplier nanoTime;
+  private final ObjLongConsumer<Runnable> afterNs;
+  private final Semaphore cpu = new Semaphore(1, true);
 
   // Guarded by the monitor.
-  private final FairQueue<String, Waiter> first = new FairQueue<>(Waiter::tenant);
-  private final FairQueue<String, Waiter> further = new FairQueue<>(Waiter::tenant);
-  private final HandshakeShare share =
-      new HandshakeShare(Runtime.getRuntime().availableProcessors(), System.nanoTime());
-  private boolean wasFirst;
-  private long nextAtNs = System.nanoTime();
+  private final FairQueue<String, Waiter> waiting = new FairQueue<>(Waiter::tenant);
+  private final HandshakeShare share;
+  private long costNs = FIRST_COST_NS;
+  private boolean isPaused;
+  private boolean wasLightest;
+
+  HandshakeTurns() {
+    this(
+        Runtime.getRuntime().availableProcessors(),
+        System::nanoTime,
+        (task, ns) -> CompletableFuture.delayedExecutor(ns, TimeUnit.NANOSECONDS).execute(task));
+  }
+
+  HandshakeTurns(int cpus, LongSupplier nanoTime, ObjLongConsumer<Runnable> afterNs) {
+    this.nanoTime = nanoTime;
+    this.afterNs = afterNs;
+    this.share = new HandshakeShare(cpus, nanoTime.getAsLong());
+  }
 
   /** Returns when the tenant may begin a handshake. */
-  void await(String tenant, CallDeadline deadline) throws NoTurnException {
-    var waiter = new Waiter(tenant, Thread.currentThread());
-    synchronized (this) {
-      (first.waits(tenant) || further.waits(tenant) ? further : first).add(waiter);
-    }
-    try {
-      for (long waitNs = tryBegin(waiter); waitNs > 0; waitNs = tryBegin(waiter)) {
-        if (deadline.hasPassed() || waiter.thread.isInterrupted()) {
-          throw new NoTurnException();
-        }
-        LockSupport.parkNanos(Math.min(waitNs, deadline.leftNs()));
+  void await(String tenant, IntSupplier calls, long timeoutNs)
+      throws NoTurnException, InterruptedException {
+    var turn = new CountDownLatch(1);
+    var waiter = new Waiter(tenant, calls, turn::countDown);
+    add(waiter);
+    if (!turn.await(timeoutNs, TimeUnit.NANOSECONDS)) {
+      synchronized (this) {
+        waiting.remove(waiter);
       }
-    } finally {
-      leave(waiter);
+      throw new NoTurnException();
     }
   }
 
-  /** Charges a handshake that has ended, for its time without the waits for the server. */
-  synchronized void ended(long busyNs) {
-    if (busyNs > ADVANCE_NS) {
-      charge(Math.min(busyNs, CHARGE_NS_MAX) - ADVANCE_NS);
+  synchronized void add(Waiter waiter) {
+    waiting.add(waiter);
+    if (!isPaused) {
+      grant();
     }
   }
 
-  private void charge(long ns) {
-    long nowNs = System.nanoTime();
-    nextAtNs = nowNs + share.charge(ns, nowNs);
+  /** Begins the computing of a handshake that has had its turn. */
+  Computing compute() {
+    return new Computing();
   }
 
-  private FairQueue<String, Waiter> inTurn() {
-    return further.isEmpty() || (!wasFirst && !first.isEmpty()) ? first : further;
+  private synchronized void grant() {
+    long pauseNs = 0;
+    while (pauseNs == 0 && !waiting.isEmpty()) {
+      next().onTurn.run();
+      pauseNs = share.charge(costNs, nanoTime.getAsLong());
+    }
+    isPaused = pauseNs > 0;
+    if (isPaused) {
+      afterNs.accept(this::grant, pauseNs);
+    }
   }
 
-  /** Takes the turn and returns 0, or returns how long to wait before the next try. */
-  private synchronized long tryBegin(Waiter waiter) {
-    var queue = inTurn();
-    if (!waiter.equals(queue.peek())) {
-      return Long.MAX_VALUE;
-    }
-    long waitNs = nextAtNs - System.nanoTime();
-    if (waitNs > 0) {
-      return waitNs;
-    }
-    queue.poll(_ -> true);
-    wasFirst = queue.equals(first);
-    charge(ADVANCE_NS);
-    return 0;
-  }
-
-  private synchronized void leave(Waiter waiter) {
-    first.remove(waiter);
-    further.remove(waiter);
-    var next = inTurn().peek();
-    if (next != null) {
-      LockSupport.unpark(next.thread);
-    }
+  private Waiter next() {
+    wasLightest = !wasLightest;
+    var next =
+        wasLightest
+            ? Collections.min(waiting.heads(), Comparator.comparingInt(one -> one.calls.getAsInt()))
+            : waiting.peek();
+    return waiting.poll(next::equals);
   }
 }

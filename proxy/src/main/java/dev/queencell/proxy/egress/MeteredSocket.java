@@ -1,6 +1,7 @@
 package dev.queencell.proxy.egress;
 
 import java.io.FilterInputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -13,9 +14,18 @@ import java.nio.channels.SocketChannel;
  * bound ends endless headers, interim responses, chunks and TLS records alike. Not thread-safe.
  */
 final class MeteredSocket extends Socket {
+  /** Is told of each read and write, since both may wait for the endpoint. */
+  interface Waits {
+    Waits IGNORED = new Waits() {};
+
+    default void waitBegins() {}
+
+    default void waitEnded() {}
+  }
+
   private final Socket socket;
   private int leftBytes;
-  private long readingNs;
+  private Waits waits = Waits.IGNORED;
 
   MeteredSocket(SocketChannel channel) {
     socket = channel.socket();
@@ -26,9 +36,8 @@ final class MeteredSocket extends Socket {
     leftBytes = bytes;
   }
 
-  /** The time that all reads have taken, most of it in waits. */
-  long readingNs() {
-    return readingNs;
+  void reportWaitsTo(Waits next) {
+    waits = next;
   }
 
   @Override
@@ -45,13 +54,13 @@ final class MeteredSocket extends Socket {
         if (leftBytes <= 0) {
           throw new IOException("the endpoint sends too much");
         }
-        long beganNs = System.nanoTime();
+        waits.waitBegins();
         try {
           int read = in.read(into, offset, Math.min(length, leftBytes));
           leftBytes -= Math.max(0, read);
           return read;
         } finally {
-          readingNs += System.nanoTime() - beganNs;
+          waits.waitEnded();
         }
       }
     };
@@ -59,7 +68,17 @@ final class MeteredSocket extends Socket {
 
   @Override
   public OutputStream getOutputStream() throws IOException {
-    return socket.getOutputStream();
+    return new FilterOutputStream(socket.getOutputStream()) {
+      @Override
+      public void write(byte[] bytes, int offset, int length) throws IOException {
+        waits.waitBegins();
+        try {
+          out.write(bytes, offset, length);
+        } finally {
+          waits.waitEnded();
+        }
+      }
+    };
   }
 
   @Override

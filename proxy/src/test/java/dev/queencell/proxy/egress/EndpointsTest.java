@@ -42,7 +42,7 @@ class EndpointsTest {
   private static TestEndpoint.Identity identity;
 
   private final TestEndpoint endpoint = new TestEndpoint(identity);
-  private final HandshakeTurns handshakes = new HandshakeTurns();
+  private HandshakeTurns handshakes = new HandshakeTurns();
   private long sendMsMax = LONG_MS;
   private Endpoints endpoints;
 
@@ -156,9 +156,10 @@ class EndpointsTest {
 
   @Test
   void aCallThatGetsNoTurnForItsHandshakeDoesNotBlameTheEndpoint() {
+    handshakes = new HandshakeTurns(1, () -> 0, (_, _) -> {});
     start();
-    for (int i = 0; i < 100_000; i++) {
-      handshakes.ended(Long.MAX_VALUE);
+    for (int i = 0; i < 100; i++) {
+      handshakes.add(new HandshakeTurns.Waiter("b", () -> 1, () -> {}));
     }
     var url = endpoint.url("/").replace("http", "https");
     assertEquals(new Endpoints.Congested(), post("a", url, SHORT_MS));
