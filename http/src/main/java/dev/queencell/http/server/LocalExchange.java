@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
@@ -27,6 +28,10 @@ public final class LocalExchange extends ConnectionExchange implements AutoClose
   private final byte[] body;
   private final HttpFields.Mutable response = HttpFields.build();
   private final Disconnect disconnect = new Disconnect();
+
+  /** Wakes the caller. A monitor would wake a virtual thread only by way of a third thread. */
+  private final Semaphore news = new Semaphore(0);
+
   private int status;
 
   // Guarded by the monitor, which also publishes the status and the fields with the first chunk.
@@ -44,7 +49,7 @@ public final class LocalExchange extends ConnectionExchange implements AutoClose
    *
    * @throws IOException when the handler has abandoned the request
    */
-  public synchronized int awaitStatus() throws IOException {
+  public int awaitStatus() throws IOException {
     awaitChunk();
     return status;
   }
@@ -66,13 +71,12 @@ public final class LocalExchange extends ConnectionExchange implements AutoClose
 
       @Override
       public int read(byte[] into, int offset, int length) throws IOException {
-        return take(into, offset, length);
+        return take(awaitChunk(), into, offset, length);
       }
     };
   }
 
-  private synchronized int take(byte[] into, int offset, int length) throws IOException {
-    var chunk = awaitChunk();
+  private synchronized int take(Chunk chunk, byte[] into, int offset, int length) {
     int count = Math.min(length, chunk.bytes.remaining());
     chunk.bytes.get(into, offset, count);
     if (chunk.isLast) {
@@ -85,15 +89,21 @@ public final class LocalExchange extends ConnectionExchange implements AutoClose
     return count;
   }
 
-  private synchronized Chunk awaitChunk() throws IOException {
+  private Chunk awaitChunk() throws IOException {
     try {
-      while (unread == null && !isBroken) {
-        wait();
+      var chunk = unread();
+      while (chunk == null) {
+        news.acquire();
+        chunk = unread();
       }
+      return chunk;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException();
     }
+  }
+
+  private synchronized Chunk unread() throws IOException {
     if (isBroken) {
       throw new IOException("the request has ended without a whole response");
     }
@@ -116,14 +126,15 @@ public final class LocalExchange extends ConnectionExchange implements AutoClose
   }
 
   @Override
-  public synchronized void write(
-      ByteBuffer chunk, boolean last, Runnable onWritten, Runnable onFailed) {
-    if (isBroken) {
-      execute(onFailed);
-    } else {
+  public void write(ByteBuffer chunk, boolean last, Runnable onWritten, Runnable onFailed) {
+    synchronized (this) {
+      if (isBroken) {
+        execute(onFailed);
+        return;
+      }
       unread = new Chunk(chunk == null ? ByteBuffer.allocate(0) : chunk, last, onWritten, onFailed);
-      notifyAll();
     }
+    news.release();
   }
 
   @Override
@@ -135,7 +146,7 @@ public final class LocalExchange extends ConnectionExchange implements AutoClose
   @Override
   public synchronized void abandon() {
     isBroken = true;
-    notifyAll();
+    news.release();
   }
 
   @Override
