@@ -17,6 +17,7 @@ import dev.queencell.proxy.heap.ProxyHeapPlan;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Sends the pops and acknowledgements of the deliverer, which calls tenants' targets. They pass
@@ -28,6 +29,7 @@ import java.nio.charset.StandardCharsets;
 public final class TargetRequests {
   private static final String POP_PATH = "/api/v1/pop/queue/";
   private static final Route POP = RouteTable.row("GET", POP_PATH + "{queue}");
+  private static final Route ACK_AND_POP = RouteTable.row("POST", POP.path());
   private static final Route ACK = RouteTable.row("POST", "/api/v1/ack");
   private static final Route REPORT = RouteTable.row("POST", TargetCall.REPORT_PATH);
 
@@ -75,21 +77,34 @@ public final class TargetRequests {
   /**
    * Pops from a queue.
    *
+   * @param acknowledgement is sent with the pop, and confirmed unless this throws; null for none
    * @param share is charged with the response
-   * @return the response's JSON; null without messages
+   * @return the response's JSON; null if it has no content
    * @throws IOException when the pop was refused, or its response is lost; nothing stays leased
    */
   public byte[] pop(
-      ClusterView cluster, String queue, String query, TargetCall call, BodyMemory.Share share)
+      ClusterView cluster,
+      String queue,
+      String query,
+      TargetCall call,
+      ObjectNode acknowledgement,
+      BodyMemory.Share share)
       throws IOException {
     var path = POP_PATH + URLEncoder.encode(queue, StandardCharsets.UTF_8).replace("+", "%20");
-    try (var http = server.local("GET", path, query, ProxyExchange.NO_BODY)) {
-      if (send(http, POP, new TargetWire(cluster, call), ProxyExchange.NO_BODY)
-          == Status.NO_CONTENT) {
+    var route = acknowledgement == null ? POP : ACK_AND_POP;
+    var body = acknowledgement == null ? ProxyExchange.NO_BODY : batchOf(acknowledgement);
+    try (var http = server.local(route.method(), path, query, body)) {
+      if (send(http, route, new TargetWire(cluster, call), body) == Status.NO_CONTENT) {
         return null;
       }
       return memory.read(http.responseBody(), http.responseBytes(), RESPONSE_BYTES_MAX, share);
     }
+  }
+
+  private static byte[] batchOf(ObjectNode acknowledgement) {
+    var batch = Json.object();
+    batch.putArray("acknowledgments").add(acknowledgement);
+    return Json.bytes(batch);
   }
 
   /**
@@ -97,8 +112,9 @@ public final class TargetRequests {
    *
    * @throws IOException when the broker has not confirmed it
    */
-  public void acknowledge(ClusterView cluster, TargetCall call, byte[] json) throws IOException {
-    post(ACK, cluster, call, json);
+  public void acknowledge(ClusterView cluster, TargetCall call, ObjectNode json)
+      throws IOException {
+    post(ACK, cluster, call, Json.bytes(json));
   }
 
   /**

@@ -20,12 +20,13 @@ import java.util.List;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The consumer of all queues that have a target. The broker lists a target that is due ({@link
  * Listings}); the target gets places for its calls ({@link Places}); a pop fills them; and each
- * message is POSTed and then acknowledged with the {@link Verdict}. Each pop and each call has a
- * virtual thread.
+ * message is POSTed and then acknowledged with the {@link Verdict}. A virtual thread stays with a
+ * place for as long as it is refilled.
  *
  * <p>Whatever goes wrong here, a lease expires or a listing is repeated. So a failure is only
  * logged, and a proxy may be killed at any time.
@@ -108,7 +109,7 @@ public final class Deliverer implements AutoCloseable {
     } finally {
       turn.popped(jobs.size());
     }
-    jobs.forEach(job -> start(() -> deliver(cluster, turn, job)));
+    jobs.forEach(job -> start(() -> work(cluster, turn, job)));
   }
 
   /** Pops, unless the target has yet to consent or its tenant is at its rate. */
@@ -124,12 +125,20 @@ public final class Deliverer implements AutoCloseable {
       Interrupts.sleep(Math.min(pauseMs, PAUSE_MS_MAX));
       return List.of();
     }
+    return pop(cluster, turn, TargetCall.pop(target.revision()), null);
+  }
+
+  /**
+   * @param acknowledgement null for none
+   */
+  private List<Job> pop(
+      ClusterView cluster, Places.Turn turn, TargetCall call, ObjectNode acknowledgement)
+      throws IOException {
     var query = query(cluster, turn);
     var share = broker.share(cluster);
     List<Job> jobs = List.of();
     try {
-      var json =
-          broker.pop(cluster, target.queue(), query, TargetCall.pop(target.revision()), share);
+      var json = broker.pop(cluster, turn.target().queue(), query, call, acknowledgement, share);
       jobs = json == null ? jobs : Popped.jobs(json, share::close);
       return jobs;
     } finally {
@@ -164,17 +173,55 @@ public final class Deliverer implements AutoCloseable {
     return waits ? query + "&wait=true&timeout=" + LINGER_MS : query;
   }
 
-  private void deliver(ClusterView cluster, Places.Turn turn, Job job) {
+  /** Delivers a job, and then each one that refills its place. */
+  private void work(ClusterView popper, Places.Turn turn, Job first) {
+    for (var job = first; job != null; ) {
+      job = deliver(edge.directory.newest(popper), turn, job);
+    }
+  }
+
+  /** Returns the next job of the place, or frees the place and returns null. */
+  private Job deliver(ClusterView cluster, Places.Turn turn, Job job) {
     var target = turn.target();
+    Places.Turn refill = null;
+    List<Job> next = List.of();
     try {
       var verdict = call(target, job);
       count(cluster, target, verdict.outcome());
-      broker.acknowledge(cluster, verdict.call(target), verdict.acknowledgement(job));
+      if (verdict.outcome() == Outcome.COMPLETED && broker.pauseMs(cluster) == 0) {
+        refill = turn.refill();
+      }
+      next = acknowledge(cluster, refill, verdict.call(target), verdict.acknowledgement(job));
     } catch (IOException e) {
       LOG.debug("can't acknowledge a call of {}: {}", target, e.toString());
     } finally {
-      turn.callEnded();
+      if (refill == null) {
+        turn.callEnded();
+      } else {
+        refill.popped(next.size());
+      }
     }
+    return next.isEmpty() ? null : next.getFirst();
+  }
+
+  /**
+   * Acknowledges with the pop of a refill, and returns its job. A pop that fails has not confirmed
+   * the acknowledgement, which is then sent alone.
+   *
+   * @param refill null for none
+   */
+  private List<Job> acknowledge(
+      ClusterView cluster, Places.Turn refill, TargetCall call, ObjectNode acknowledgement)
+      throws IOException {
+    if (refill != null) {
+      try {
+        return pop(cluster, refill, call, acknowledgement);
+      } catch (IOException | HttpProblem e) {
+        LOG.debug("can't pop for {}: {}", refill.target(), e.toString());
+      }
+    }
+    broker.acknowledge(cluster, call, acknowledgement);
+    return List.of();
   }
 
   private Verdict call(DueTarget target, Job job) {

@@ -17,15 +17,21 @@ import java.util.function.ToLongFunction;
  * tenant has at most its plan's places, and no more than stay free for the others. Tenants take
  * turns, and so do the queues of one tenant.
  *
- * <p>A target has one pop at a time. After a pop that brought messages it pops again, and may wait
- * for a moment, which spares a busy target the way through the listing. After an empty pop it is
- * forgotten until it is listed again.
+ * <p>A target pops for new places with one pop at a time. After a pop that brought messages it pops
+ * again, and may wait for a moment, which spares a busy target the way through the listing. After
+ * an empty pop it is forgotten until it is listed again.
+ *
+ * <p>While nobody else needs the place of a completed call, a <em>refill</em> pops one message for
+ * it. That pop carries the call's acknowledgement, so a busy target costs one request for each job.
  *
  * <p>Thread-safe.
  */
 final class Places {
   /** So many due targets are remembered for each place. The broker lists the others again. */
   private static final int TARGETS_PER_PLACE = 4;
+
+  /** The most refills of one target that wait for a message. */
+  private static final int WAITING_REFILLS_MAX = 3;
 
   private record Key(UUID tenant, String queue) {}
 
@@ -43,6 +49,7 @@ final class Places {
     DueTarget target;
     Phase phase = Phase.CALLING;
     int calls;
+    int refills;
 
     /** How many calls the broker allowed at the last listing. */
     int callsMax;
@@ -58,20 +65,29 @@ final class Places {
     Lane(Key key) {
       this.key = key;
     }
+
+    int room() {
+      return callsMax - calls - refills;
+    }
   }
 
-  /** The right to one pop. {@link #popped} ends it, and {@link #callEnded} each of its calls. */
+  /**
+   * The right to one pop. {@link #popped} ends it, and {@link #callEnded} or {@link #refill} each
+   * of its calls.
+   */
   final class Turn {
     private final Lane lane;
     private final DueTarget target;
     private final boolean mayWait;
+    private final boolean isRefill;
     private int places;
 
-    private Turn(Lane lane, int places, boolean mayWait) {
+    private Turn(Lane lane, int places, boolean mayWait, boolean isRefill) {
       this.lane = lane;
       this.target = lane.target;
       this.places = places;
       this.mayWait = mayWait;
+      this.isRefill = isRefill;
     }
 
     DueTarget target() {
@@ -119,8 +135,26 @@ final class Places {
         lane.calls += messages;
         lane.lastCount = messages;
         lane.wasFull = messages == places;
-        lane.phase = Phase.CALLING;
+        if (isRefill) {
+          lane.refills--;
+        } else {
+          lane.phase = Phase.CALLING;
+        }
         advance(lane);
+      }
+    }
+
+    /** Passes a call's place on to a pop; null if the place must be freed by {@link #callEnded}. */
+    Turn refill() {
+      synchronized (Places.this) {
+        long available = available(target.tenant());
+        boolean isCurrent = lane.target.revision() == target.revision();
+        if (isClosed || !isCurrent || available < 0 || isContended(target.tenant())) {
+          return null;
+        }
+        lane.calls--;
+        lane.refills++;
+        return new Turn(lane, 1, available > 0 && lane.refills <= WAITING_REFILLS_MAX, true);
       }
     }
 
@@ -161,7 +195,7 @@ final class Places {
     var lane = lanes.computeIfAbsent(key, Lane::new);
     boolean isNews = lane.phase == Phase.CALLING && lane.lastCount == 0;
     lane.target = target;
-    lane.callsMax = lane.calls + target.places();
+    lane.callsMax = lane.calls + lane.refills + target.places();
     lane.isListed = true;
     advance(lane);
     return isNews;
@@ -175,7 +209,8 @@ final class Places {
 
   private void advance(Lane lane) {
     if (lane.phase == Phase.CALLING) {
-      if ((lane.isListed || lane.lastCount > 0) && lane.calls < lane.callsMax && !isClosed) {
+      boolean wantsPop = lane.isListed || (lane.lastCount > 0 && lane.refills == 0);
+      if (wantsPop && lane.room() > 0 && !isClosed) {
         lane.phase = Phase.QUEUED;
         queued.add(lane);
       } else {
@@ -186,7 +221,7 @@ final class Places {
   }
 
   private void forgetIfIdle(Lane lane) {
-    if (lane.calls == 0) {
+    if (lane.calls + lane.refills == 0) {
       lanes.remove(lane.key);
     }
   }
@@ -211,24 +246,25 @@ final class Places {
     return Math.min(ofCell, placesOfPlan.applyAsLong(tenant) - budget.held(tenant));
   }
 
+  /** Whether a target of the tenant waits for a place, or another tenant's soon may. */
+  private boolean isContended(UUID tenant) {
+    return queued.waits(tenant) || budget.free() <= budget.capacity() / 2;
+  }
+
   private void serve(Lane lane) {
     var tenant = lane.key.tenant;
     long available = available(tenant);
-    int room = lane.callsMax - lane.calls;
+    int room = lane.room();
     // Doubling finds the batch of a backlog, and a quiet target keeps few places from the others.
     int places =
         (int) Math.min(available, lane.isListed ? room : Math.min(room, 2 * lane.lastCount));
-    boolean mayWait =
-        !lane.isListed
-            && places < available
-            && !queued.waits(tenant)
-            && budget.free() > budget.capacity() / 2;
+    boolean mayWait = !lane.isListed && places < available && !isContended(tenant);
     boolean isWorthIt = places > 0 && (lane.isListed || lane.wasFull || mayWait);
     lane.isListed = false;
     if (isWorthIt) {
       lane.phase = Phase.POPPING;
       budget.take(tenant, places);
-      begin.accept(new Turn(lane, places, mayWait));
+      begin.accept(new Turn(lane, places, mayWait, false));
     } else {
       lane.phase = Phase.CALLING;
       lane.lastCount = 0;

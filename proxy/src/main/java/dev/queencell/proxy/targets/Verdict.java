@@ -177,8 +177,7 @@ record Verdict(Outcome outcome, Fate fate, int restSeconds, int retryDelayMs, St
     return new TargetCall(target.revision(), outcome, restSeconds);
   }
 
-  /** The body of the acknowledgement. */
-  byte[] acknowledgement(Job job) {
+  ObjectNode acknowledgement(Job job) {
     ObjectNode json = job.identify(Json.object());
     switch (fate) {
       case COMPLETED -> json.put("status", "completed");
@@ -189,6 +188,6 @@ record Verdict(Outcome outcome, Fate fate, int restSeconds, int retryDelayMs, St
     if (retryDelayMs >= 0) {
       json.put("retryDelay", retryDelayMs);
     }
-    return Json.bytes(error == null ? json : json.put("error", error));
+    return error == null ? json : json.put("error", error);
   }
 }

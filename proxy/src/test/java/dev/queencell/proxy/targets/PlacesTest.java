@@ -2,6 +2,7 @@ package dev.queencell.proxy.targets;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.targets.DueTarget;
@@ -69,6 +70,66 @@ class PlacesTest {
     listed.callEnded();
     assertTrue(turns.isEmpty());
     assertEquals(0, places.use().used());
+  }
+
+  @Test
+  void aWaitingRefillTakesTheNextMessageInPlaceOfAnotherPop() {
+    list(1, "q", 10);
+    var first = turns.remove();
+    first.popped(1);
+    var refill = first.refill();
+    assertTrue(refill.mayWait());
+    assertEquals(1, refill.places());
+
+    var second = turns.remove();
+    second.popped(1);
+    assertTrue(turns.isEmpty());
+
+    refill.popped(1);
+    turns.remove().popped(0);
+    first.callEnded();
+    second.refill().popped(0);
+    assertTrue(turns.isEmpty());
+    assertEquals(0, places.use().used());
+  }
+
+  @Test
+  void onlyAFewRefillsWaitAndNoneWithItsTenantsLastPlace() {
+    list(1, "q", 10);
+    var turn = filled();
+    assertFalse(turn.refill().mayWait());
+
+    turn.callEnded();
+    assertTrue(turn.refill().mayWait());
+    assertTrue(turn.refill().mayWait());
+    assertFalse(turn.refill().mayWait());
+  }
+
+  @Test
+  void aPlaceIsNotRefilledWhileAnotherQueueOrTenantMayNeedIt() {
+    list(1, "first", 10);
+    var turn = filled();
+    list(1, "second", 10);
+    assertNull(turn.refill());
+
+    ofPlan = Long.MAX_VALUE;
+    list(2, "q", 1);
+    var other = turns.removeLast();
+    other.popped(1);
+    list(3, "q", 20);
+    assertNull(other.refill());
+  }
+
+  @Test
+  void aPlaceIsNotRefilledAboveALoweredLimitOrForAReplacedTarget() {
+    list(1, "q", 10);
+    var turn = filled();
+    ofPlan = 9;
+    assertNull(turn.refill());
+
+    ofPlan = 10;
+    places.listed(new DueTarget(new UUID(0, 1), "q", 2, 0, "", List.of(), Map.of(), 1, false));
+    assertNull(turn.refill());
   }
 
   @Test
