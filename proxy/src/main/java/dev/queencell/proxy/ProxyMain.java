@@ -168,7 +168,9 @@ public final class ProxyMain implements AutoCloseable {
     int waitingClients = accepted.size();
     tenants = opened(new EdgeApi(socket, accepted, tls, edge, new SqsFront(edge), knowsTenants));
     if (policy.targets().isOn()) {
-      opened(new Deliverer(edge, tenants.targetRequests(), owners, config.replicas()));
+      opened(
+          new Deliverer(
+              edge, policy.targets(), tenants.targetRequests(), owners, config.replicas()));
     }
     // Last, so that its health response also means that the tenants' port serves.
     startAdminAndWarmUp(config, metrics, tls, edge.enforcement, waitingClients);

@@ -13,12 +13,14 @@ import dev.queencell.proxy.directory.UsedKeys;
 import dev.queencell.proxy.edge.Edge;
 import dev.queencell.proxy.edge.EdgeApi;
 import dev.queencell.proxy.edge.Enforcement;
+import dev.queencell.proxy.egress.EgressPolicy;
 import dev.queencell.proxy.inventory.BrokerInventory;
 import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.meter.Meter;
 import dev.queencell.proxy.meter.UsageSink;
 import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.sqs.SqsFront;
+import dev.queencell.proxy.targets.Deliverer;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.proxy.upstream.Owners;
 import java.net.URI;
@@ -82,18 +84,30 @@ record ProxyWarmUp(ProxyConfig config) implements WarmUp.Workload {
                 new Enforcement(true),
                 metrics);
         try (var api =
-            new EdgeApi(
-                Listener.bind(SampleTraffic.HOST, 0),
-                new ArrayDeque<>(),
-                tls,
-                edge,
-                new SqsFront(edge),
-                () -> true)) {
+                new EdgeApi(
+                    Listener.bind(SampleTraffic.HOST, 0),
+                    new ArrayDeque<>(),
+                    tls,
+                    edge,
+                    new SqsFront(edge),
+                    () -> true);
+            var _ = deliverer(edge, api, owners)) {
 
           int rounds = Math.max(ROUNDS_MIN, config.warmUpMs() / LIMIT_MS_PER_ROUND);
           return new SampleTraffic(client, api.port(), sample).run(rounds, goesOn);
         }
       }
     }
+  }
+
+  /** Starts calls of the sample cell's own endpoint; null in a cell without targets. */
+  private Deliverer deliverer(Edge edge, EdgeApi api, Owners owners) {
+    if (!config.policy().targets().isOn()) {
+      return null;
+    }
+    // The deliverer serves only the clusters that are cached.
+    var _ = edge.directory.clusterById(SampleCell.ID, true);
+    var onLoopback = new EgressPolicy(EgressPolicy.Mode.TRUSTED, null, null);
+    return new Deliverer(edge, onLoopback, api.targetRequests(), owners, 1);
   }
 }

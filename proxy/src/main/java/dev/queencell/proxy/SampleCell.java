@@ -2,6 +2,7 @@ package dev.queencell.proxy;
 
 import dev.queencell.api.sqs.AccessKeyId;
 import dev.queencell.api.sqs.SqsHeaders;
+import dev.queencell.api.targets.DueTarget;
 import dev.queencell.api.warmup.SampleTraffic;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
@@ -18,30 +19,35 @@ import java.util.HexFormat;
 import java.util.UUID;
 
 /**
- * A stub of a broker and of the tenant-state service, with fixed responses, as the backend of the
- * proxy's JIT warm-up ({@link ProxyWarmUp}).
+ * A stub of a broker, of the tenant-state service and of a target's endpoint, with fixed responses,
+ * as the backend of the proxy's JIT warm-up ({@link ProxyWarmUp}).
  */
 final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Credentials {
   private static final String KEY_PREFIX = "qk_sample";
   private static final String FIRST_HASH = sha256(KEY_PREFIX + 0);
-  private static final String ID = idOf(FIRST_HASH);
+  static final String ID = idOf(FIRST_HASH);
   private static final DateTimeFormatter SIGNING_TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
 
   private static final String CLUSTER =
       """
       {"id":"ID","slug":"SLUG","broker_tenant_uuid":"ID","status":"active",
-       "features":{"kv":true,"sqs":true},
+       "features":{"kv":true,"sqs":true,"targets":true},
        "limits":{"max_req_per_sec":100000,"req_burst":100000,"max_msgs_per_sec":1000000,
         "msgs_burst":1000000,"max_queues":100,"max_partitions_per_queue":100,"max_parked_pops":100,
         "max_payload_bytes":65536,"max_batch_items":1000,"max_retained_bytes":1000000000,
-        "max_bytes_per_sec":1000000000},
+        "max_bytes_per_sec":1000000000,"max_target_calls":16},
        "cell":{"slug":"sample","base_url":"http://HOST"}}\
       """;
   private static final String KEY =
       """
       {"id":"ID","cluster_id":"ID","scopes":["produce","consume","read","admin"],
        "sqs_secret":"sample","hash":"HASH"}\
+      """;
+  private static final String DUE =
+      """
+      {"targets":[{"tenant":"ID","queue":"sample","revision":1,"places":10,"consented":true,
+       "url":"http://HOST/jobs","secrets":["whsec_c2FtcGxl"],"headers":{},"timeoutSeconds":120}]}\
       """;
   private static final String QUEUED =
       """
@@ -68,6 +74,7 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
     // The proxy then looks up one name at a time.
     routes.post("/api/edge/directory", ctx -> ctx.status(404).result("{}"));
 
+    routes.get(DueTarget.PATH, ctx -> ctx.result(json(DUE.replace("HOST", ctx.host()))));
     routes.get("/api/v1/resources/*", ctx -> ctx.result("{}"));
     routes.post("/*", ctx -> ctx.result("{}"));
   }
@@ -139,7 +146,7 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
     if (exchange.path().equals("/api/v1/push")) {
       exchange.responseCount(MessageCount.stored(1, 0));
       send(exchange, 201, queued);
-    } else if (exchange.path().equals("/api/v1/ack/batch")) {
+    } else if (exchange.path().startsWith("/api/v1/ack") || exchange.path().equals("/jobs")) {
       send(exchange, 200, acknowledged);
     } else if (exchange.path().equals("/api/v1/transaction")
         || exchange.path().startsWith("/api/v1/kv/")) {
@@ -154,7 +161,10 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
     } else {
       exchange.responseHeader("Cache-Control", "no-store");
       exchange.responseCount(MessageCount.delivered(new int[] {0}, 1));
-      send(exchange, 200, exchange.query().contains("batch=1&") ? single : batch);
+      send(
+          exchange,
+          200,
+          exchange.query().contains("batch=" + SampleTraffic.BATCH + "&") ? batch : single);
     }
     return true;
   }

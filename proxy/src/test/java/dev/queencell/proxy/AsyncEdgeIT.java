@@ -85,7 +85,10 @@ class AsyncEdgeIT extends EdgeFixture {
 
   @Test
   void theWarmUpNeedsNoTenantStateAndReachesNoBroker() throws Exception {
-    var settings = bench.environment(Map.of("QUEENCELL_STATE_URL", "http://127.0.0.1:1"));
+    var settings =
+        bench.environment(
+            Map.of(
+                "QUEENCELL_STATE_URL", "http://127.0.0.1:1", "QUEENCELL_PROXY_TARGETS", "trusted"));
     var asked = new AtomicInteger();
 
     int rounds =

@@ -10,6 +10,7 @@ import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.edge.Edge;
 import dev.queencell.proxy.edge.TargetRequests;
+import dev.queencell.proxy.egress.EgressPolicy;
 import dev.queencell.proxy.egress.Endpoints;
 import dev.queencell.proxy.heap.ProxyHeapPlan;
 import dev.queencell.proxy.upstream.Owners;
@@ -51,6 +52,7 @@ public final class Deliverer implements AutoCloseable {
 
   private final InstantSource clock = InstantSource.system();
   private final Edge edge;
+  private final EgressPolicy policy;
   private final TargetRequests broker;
   private final int replicas;
   private final Tenants tenants;
@@ -66,13 +68,15 @@ public final class Deliverer implements AutoCloseable {
    * @param replicas the number of proxies, which divide a plan's calls among them
    * @throws IllegalStateException when the operator's certificates can't be read
    */
-  public Deliverer(Edge edge, TargetRequests broker, Owners owners, int replicas) {
+  public Deliverer(
+      Edge edge, EgressPolicy policy, TargetRequests broker, Owners owners, int replicas) {
     int callsMax = ProxyHeapPlan.OWN.targetCallsMax();
     this.edge = edge;
+    this.policy = policy;
     this.broker = broker;
     this.replicas = replicas;
     tenants = new Tenants(edge.directory);
-    endpoints = new Endpoints(edge.policy.targets(), callsMax);
+    endpoints = new Endpoints(policy, callsMax);
     consent = new Consent(endpoints, clock);
     counts = new CallCounts(edge.metrics);
     places = new Places(callsMax, this::placesOf, turn -> start(() -> take(turn)));
@@ -86,7 +90,7 @@ public final class Deliverer implements AutoCloseable {
   private long placesOf(UUID tenant) {
     var cluster = tenants.cluster(tenant).filter(TargetRequests::allows);
     long limit = cluster.map(one -> one.limits().get(PlanLimit.MAX_TARGET_CALLS)).orElse(0L);
-    boolean isEnforced = edge.enforcement.isOn() || edge.policy.targets().isPublic();
+    boolean isEnforced = edge.enforcement.isOn() || policy.isPublic();
     boolean applies = cluster.isEmpty() || (isEnforced && limit != ClusterLimits.UNLIMITED);
     return applies ? Math.ceilDiv(limit, replicas) : Long.MAX_VALUE;
   }
@@ -115,7 +119,7 @@ public final class Deliverer implements AutoCloseable {
   /** Pops, unless the target has yet to consent or its tenant is at its rate. */
   private List<Job> jobs(ClusterView cluster, Places.Turn turn) throws IOException {
     var target = turn.target();
-    if (edge.policy.targets().isPublic() && !target.consented()) {
+    if (policy.isPublic() && !target.consented()) {
       challenge(cluster, turn);
       return List.of();
     }
