@@ -1,12 +1,16 @@
 package dev.queencell.api.grant;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import java.util.Collections;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -18,6 +22,16 @@ class GrantsTest {
 
   private static String refusal(String list) {
     return assertThrows(IllegalArgumentException.class, () -> read(list)).getMessage();
+  }
+
+  private static void assertDenied(String lacking, Executable call) {
+    var problem = assertThrows(HttpProblem.class, call);
+    assertEquals("scope_denied", problem.code());
+    assertEquals("this API key has no grant to " + lacking, problem.getMessage());
+  }
+
+  private static void push(Grants grants, String queue, String... partitions) {
+    grants.requireProduce(List.of(partitions), _ -> queue, partition -> partition);
   }
 
   @ParameterizedTest
@@ -55,6 +69,7 @@ class GrantsTest {
           {'kv':'n','ops':['read'],'group':'g'}          | grants[0] has an unknown field
           {'queue':'','ops':['produce']}                 | grants[0].queue takes
           {'queue':'a*b','ops':['produce']}              | grants[0].queue takes
+          {'queue':'*ab','ops':['produce']}              | grants[0].queue takes
           {'queue':'q','group':null,'ops':['consume']}   | grants[0].group takes
           {'kv':'n','key':'{sub}/*','ops':['read']}      | grants[0].key has {sub}
           {'queue':'a\\tb','ops':['produce']}            | grants[0].queue contains
@@ -74,6 +89,7 @@ class GrantsTest {
         refusal(Collections.nCopies(65, grant).toString()));
     var large = "[{'queue':'%s','ops':['produce']}]".formatted("é".repeat(2033));
     assertEquals("grants is 4098 bytes of JSON; at most 4096", refusal(large));
+    assertEquals(4096, Json.bytes(read(large.replaceFirst("é", "")).json()).length);
   }
 
   @Test
@@ -87,5 +103,80 @@ class GrantsTest {
 
     assertTrue(grants.encode().matches("[\\w-]+"));
     assertEquals(grants.json(), Grants.decode(grants.encode()).json());
+  }
+
+  @Test
+  void eachMessageOfAPushNeedsAGrantForItsPartition() {
+    var grants =
+        read(
+            """
+            [{'queue':'q','partition':'a','ops':['produce']},
+             {'queue':'q','partition':'b','ops':['produce']},{'queue':'q','ops':['consume']}]\
+            """);
+
+    push(grants, "q", "a", "a", "b", "a");
+    assertDenied("produce on queue 'q', partition 'c'", () -> push(grants, "q", "a", "c"));
+    assertDenied("produce on queue 'r', partition 'a'", () -> push(grants, "r", "a"));
+  }
+
+  @Test
+  void aConsumerNeedsOneGrantThatFitsBothPartitionAndGroup() {
+    var grants =
+        read(
+            """
+            [{'queue':'q','partition':'a*','group':'g','ops':['consume']},
+             {'queue':'q','group':'h','ops':['consume']}]\
+            """);
+
+    grants.requireConsumer();
+    grants.requireConsume("q", "a", "g");
+    grants.requireConsume("q", null, "h");
+    assertFalse(grants.mayConsume("q", "b", "g"));
+    assertDenied(
+        "consume on queue 'q', all partitions, group 'g'",
+        () -> grants.requireConsume("q", null, "g"));
+  }
+
+  @Test
+  void aWholeQueueNeedsAGrantThatNothingNarrows() {
+    var grants =
+        read(
+            """
+            [{'queue':'in','ops':['produce']},{'queue':'out','ops':['consume']},
+             {'queue':'part','group':'g','ops':['consume']}]\
+            """);
+
+    grants.requireWholeQueue("in", true, false);
+    grants.requireWholeQueue("out", false, true);
+    assertDenied(
+        "consume on queue 'in', all partitions and groups",
+        () -> grants.requireWholeQueue("in", false, true));
+    assertDenied(
+        "produce on queue 'out', all partitions and groups",
+        () -> grants.requireWholeQueue("out", true, false));
+    assertDenied(
+        "produce or consume on queue 'part', all partitions and groups",
+        () -> grants.requireWholeQueue("part", true, true));
+  }
+
+  @Test
+  void timersPairsAndMessagesOfOneNameAreGrantedApart() {
+    var grants = read("[{'timers':'n','ops':['write']},{'kv':'n','key':'k','ops':['read']}]");
+
+    grants.requireTimer("n", "k", true);
+    grants.requirePair("n", "k", false);
+    assertTrue(grants.mayReadPair("n", "k"));
+    assertFalse(grants.mayReadPair("n", "other"));
+    assertDenied("read on timers 'n', key 'k'", () -> grants.requireTimer("n", "k", false));
+    assertDenied("write on kv 'n', key 'k'", () -> grants.requirePair("n", "k", true));
+    assertDenied("produce or consume on queue 'n'", () -> grants.requireQueue("n"));
+    assertDenied("consume on any queue", grants::requireConsumer);
+  }
+
+  @Test
+  void aKeyWithScopesHasAllNames() {
+    push(Grants.ALL, "q", "a");
+    assertTrue(Grants.ALL.mayConsume("q", null, "g"));
+    assertTrue(Grants.ALL.mayReadPair("n", "k"));
   }
 }
