@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.header.InternalHeader;
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
@@ -110,7 +111,10 @@ class MeteringIT {
     assertEquals(200, send("GET", "/api/v1/pop/queue/q", null).status());
     bench.broker.respondWith((ctx, seen) -> ctx.res().setStatus(204));
     assertEquals(204, send("GET", "/api/v1/pop/queue/q", null).status());
-    assertMetered("delivery", 2, 3);
+    bench.broker.respondWith(
+        (ctx, _) -> ctx.header(PlanHeaders.LIMITED, "max_open_messages").status(204));
+    assertEquals(204, send("GET", "/api/v1/pop/queue/q", null).status());
+    assertMetered("delivery", 3, 3);
     respond(200, "{\"result\":\"moved\"}");
     assertEquals(200, send("POST", "/api/v1/dlq/7/replay", "{}").status());
     assertEquals(200, send("DELETE", "/api/v1/resources/queues/q", null).status());
@@ -127,6 +131,7 @@ class MeteringIT {
     assertMeteredBytes("push", "/api/v1/push");
     assertMeteredBytes("txn", "/api/v1/transaction");
     assertMeteredBytes("delivery", "/api/v1/pop/queue/q");
+    assertEquals(1, bench.refusals(tenant, "open_messages"));
   }
 
   @Test

@@ -118,6 +118,16 @@ class PlanLimitIT extends EdgeFixture {
     assertEquals(201, statusOfPush(tenant, "{\"items\":[]}"), "no messages are always free");
   }
 
+  @Test
+  void theBytesOfAResponseCountAgainstTheByteRate() {
+    var tenant = state.tenant("bench");
+    state.overrides(tenant, "{\"max_bytes_per_sec\": 100}");
+    broker.respondWith((ctx, _) -> RecordingBroker.json(ctx, 200, "{}" + " ".repeat(50_000)));
+
+    assertEquals(200, get(tenant, "/api/v1/pop/queue/q").status());
+    assertRefused(429, "rate_limited", get(tenant, "/api/v1/pop/queue/q"));
+  }
+
   private int statusOfPush(TenantState.Tenant tenant, String body) {
     broker.respondWith((ctx, seen) -> RecordingBroker.json(ctx, 201, "[]"));
     return push(tenant, body).status();
