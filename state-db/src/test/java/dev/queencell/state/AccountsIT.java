@@ -1,11 +1,20 @@
 package dev.queencell.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
+import dev.queencell.state.control.TransactionRunner;
+import dev.queencell.state.session.SessionTokens;
+import dev.queencell.state.session.Sessions;
+import dev.queencell.state.session.SigningKey;
 import dev.queencell.testsupport.ApiResponse;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests creating, changing and removing user accounts. */
@@ -32,7 +41,14 @@ class AccountsIT extends FrontFixture {
     assertEquals(401, login("ann@acme.test", "password of ann").status());
 
     var third = "{\"email\": \"ann@acme.test\", \"password\": \"a third password\"}";
-    assertEquals("true", state.client().put("/api/cp/users/password", third).text("changed"));
+    state.withLedger(
+        transactions -> {
+          var sessions = sessions(transactions);
+          var underWay = sessions.person(Optional.of(fresh), "not signed in");
+          assertEquals("true", state.client().put("/api/cp/users/password", third).text("changed"));
+          var refusal = assertThrows(HttpProblem.class, () -> sessions.account(underWay));
+          assertEquals(401, refusal.status(), "also amid a request");
+        });
     assertEquals("false", state.client().put("/api/cp/users/password", third).text("changed"));
     assertEquals(401, verify(fresh, acme, null).status());
     assertEquals(200, login("ann@acme.test", "a third password").status());
@@ -105,9 +121,19 @@ class AccountsIT extends FrontFixture {
     var leave = Json.object().put("password", "password of vic");
     var close = leave.deepCopy().put("close_tenant", "acme").toString();
     assertEquals(403, front("POST", "/auth/leave", close, "Authorization", viewer).status());
+    for (var foreignOrUnknown : List.of("other", "nowhere")) {
+      var body = close.replace("acme", foreignOrUnknown);
+      assertEquals(400, front("POST", "/auth/leave", body, "Authorization", viewer).status());
+    }
     assertEquals(
         200, front("POST", "/auth/leave", leave.toString(), "Authorization", viewer).status());
     assertEquals(401, login("vic@acme.test", "password of vic").status());
+  }
+
+  private static Sessions sessions(TransactionRunner transactions) {
+    var tokens = new SessionTokens(SigningKey.ofSecret(SECRET), Optional.empty());
+    var rules = new Sessions.Rules(Optional.of(tokens), Duration.ofHours(1), false);
+    return new Sessions(transactions, rules, InstantSource.system());
   }
 
   private ApiResponse signUp(String email, String code) throws Exception {

@@ -126,6 +126,7 @@ class DeletionIT {
     failures.set(Integer.MAX_VALUE);
     Await.until("a failure is kept", () -> client.delete(path).body().hasNonNull("last_error"));
     assertEquals("deleting", client.put(path + "/status", "{\"status\": \"active\"}").code());
+    assertEquals("deleting", client.post("/api/cp/keys", issue(id)).code());
     assertEquals(
         200, client.put("/api/cp/tenants/acme/status", "{\"status\": \"grace\"}").status());
     var feed = state.feedStart();

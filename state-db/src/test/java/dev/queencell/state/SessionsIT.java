@@ -77,6 +77,9 @@ class SessionsIT extends FrontFixture {
     assertEquals(401, verify(token, acme, null).status());
     assertEquals(List.of("session"), state.changesAfter(feed));
     assertEquals(
+        1,
+        state.count("SELECT count(*) FROM queen_proxy.operations WHERE action = 'session_ended'"));
+    assertEquals(
         401, front("POST", "/auth/logout", "", "Cookie", "queen_session=" + token).status());
     state.restart();
     assertEquals(401, verify(token, acme, null).status(), "also after a restart");
@@ -98,6 +101,10 @@ class SessionsIT extends FrontFixture {
             "{\"email\": \"vic@acme.test\", \"role\": \"producer\"}");
     assertEquals("producer", verify(token, acme, null).text("role"));
     assertEquals("producer", verify(token, other, "acme").text("role"));
+    assertEquals(
+        1,
+        state.count(
+            "SELECT count(*) FROM queen_proxy.operations WHERE meta->>'former_role' = 'viewer'"));
   }
 
   @Test

@@ -56,6 +56,15 @@ class TeamsIT extends FrontFixture {
     vic.use(link, "password of vic");
     assertEquals(409, ann.invite("acme", VIC, "viewer").status(), "would demote an admin");
     assertEquals(200, remove(ann, ANN).status());
+    ann.use(
+        plane("POST", "/clusters/other/members/invitations", "email", ANN, "role", "viewer")
+            .text("link"),
+        "password of ann");
+    assertEquals(Map.of("other", "viewer"), ann.roles());
+    assertEquals(
+        409,
+        vic.call("POST", MEMBERS, "acme", "email", ANN, "role", "admin").status(),
+        "a role in another tenant is no consent");
 
     plane("POST", "/users", "tenant_slug", "acme", "email", BOB);
     assertEquals(

@@ -19,12 +19,16 @@ class VerifiedAddressesIT extends FrontFixture {
 
   @Test
   void anAddressThatAnAdminHasTakenGainsNothingAndDoesNotBlockItsOwner() throws Exception {
+    assertEquals(404, setOperator(BOB, true));
     var impostor = take(signedIn("ann@acme.test").invite("acme", BOB, "viewer"));
     assertEquals(409, setOperator(BOB, true));
     assertEquals(
         409,
         plane("POST", "/provision", "tenant_slug", "acme", "cluster_slug", "two", "email", BOB)
             .status());
+    plane("POST", "/clusters", "tenant_slug", "acme", "slug", "two");
+    assertEquals(
+        409, plane("PUT", "/clusters/two/members", "email", BOB, "role", "viewer").status());
     admin("own", BOB);
     assertEquals(Map.of("own", "admin"), signedIn(BOB).roles());
     assertEquals(Map.of("acme", "viewer"), impostor.roles());
@@ -49,6 +53,10 @@ class VerifiedAddressesIT extends FrontFixture {
     var removal = plane("DELETE", "/users", "email", "ann@acme.test").body();
     assertEquals(List.of("ann@acme.test", BOB), removal.findValuesAsString("created_by"));
     assertEquals(2, removal.get("revoked_passwords").size());
+    assertEquals(
+        2,
+        state.count(
+            "SELECT count(*) FROM queen_proxy.operations WHERE action = 'password_revoked'"));
     assertEquals(Map.of(), bob.roles());
     assertEquals(Map.of(), vic.roles());
     assertEquals(401, login(BOB, "password of bob").status());
