@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpServer;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
@@ -13,6 +14,8 @@ import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.RunsAlone;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -20,10 +23,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -60,8 +67,9 @@ class MoveIT {
 
   @BeforeAll
   static void start() throws IOException {
-    cell =
-        new CellProcesses(folder, CellProcesses.SHARED_HOST, Map.of("QUEEN_PROXY_JWT_SECRET", KEY));
+    var proxySettings = new HashMap<>(CellProcesses.SHARED_HOST);
+    proxySettings.put("QUEENCELL_PROXY_TARGETS", "trusted");
+    cell = new CellProcesses(folder, proxySettings, Map.of("QUEEN_PROXY_JWT_SECRET", KEY));
     for (var name : PORTS.keySet()) {
       sql("postgres", "CREATE DATABASE \"" + name + '"');
       cell.tenantCommand("cell %s http://127.0.0.1:%d".formatted(name, PORTS.get(name)));
@@ -195,6 +203,61 @@ class MoveIT {
     }
     assertTrue(record.get("errors").isEmpty(), output);
     assertEquals(0, queuesAt("postgres", cluster) + queuesAt("right", cluster));
+  }
+
+  @Test
+  @Breadth
+  void aTargetGetsEachJobOnceAndInOrderThroughMoves() throws IOException {
+    var called = new CopyOnWriteArrayList<String>();
+    var endpoint = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    endpoint.createContext(
+        "/",
+        call -> {
+          try (call) {
+            called.add(JsonMapper.shared().readTree(call.getRequestBody()).asString());
+            call.sendResponseHeaders(204, -1);
+          }
+        });
+    endpoint.start();
+    var tenant = cell.newTenant("called", "left");
+    var pushed = new ArrayList<String>();
+    var hasMoved = new AtomicBoolean();
+    try {
+      tenant.postOk("configure", "{'queue':'jobs','options':{'delivery':'ordered'}}");
+      var target =
+          Map.of(
+              "url",
+              "http://127.0.0.1:" + endpoint.getAddress().getPort(),
+              "secrets",
+              List.of("whsec_" + KEY));
+      tenant
+          .send(
+              "PUT",
+              "/api/v1/resources/queues/jobs/target",
+              JsonMapper.shared().writeValueAsString(target))
+          .ok();
+      var pushing =
+          CompletableFuture.runAsync(
+              () -> {
+                while (!hasMoved.get()) {
+                  pushed.add("job" + pushed.size());
+                  tenant.push("jobs", "p", pushed.getLast());
+                }
+              });
+      for (var to : List.of("right", "left", "right")) {
+        int before = called.size();
+        Await.until("the target is called", () -> called.size() > before + MESSAGES_BETWEEN_MOVES);
+        move("called", to);
+      }
+      hasMoved.set(true);
+      pushing.join();
+
+      Await.until("the last job has come", () -> called.contains(pushed.getLast()));
+      assertEquals(pushed, called);
+    } finally {
+      hasMoved.set(true);
+      endpoint.stop(0);
+    }
   }
 
   @Test
