@@ -25,6 +25,8 @@ import java.util.function.LongSupplier;
  *   <li>A small request passes at once, unless its tenant has several of its kind in flight.
  *   <li>Any other waits until it fits the window. Its size is that of its body, plus for a read
  *       that of the last response. A tenant that is alone gets a far larger window.
+ *   <li>While light tenants call, large requests count double. Commits are then short, and the cell
+ *       stays just below its CPU cap, at which it would stand still for part of each period.
  *   <li>The tenant that has recently transferred the fewest bytes goes next, however many
  *       connections it has. A {@code FairQueue} would put a light tenant behind a whole round of
  *       large bodies.
@@ -48,6 +50,11 @@ final class Window {
 
   /** The maximum size of one place, which leaves capacity for smaller requests beside it. */
   private static final long PLACE_BYTES_MAX = 1024 * 1024;
+
+  /**
+   * A light tenant's rare large request goes before a crowd that has just arrived with no bytes.
+   */
+  private static final int LIGHT_DISCOUNT = 8;
 
   private static final int LONE_FACTOR = 16;
   private static final int CALLS_MAX = 1024;
@@ -159,7 +166,8 @@ final class Window {
         lane = accounts.lane(tenant, kind, now);
         step = next;
         sizeBytes = Math.max(REQUEST_BYTES, bodyBytes + lane.responseBytes);
-        boolean hasPlace = weight(this) <= formerBytes || (turns.isEmpty() && fits(this, now));
+        boolean hasPlace =
+            weight(sizeBytes, now) <= formerBytes || (turns.isEmpty() && fits(this, now));
         boolean enters = mayCall(this) && (hasPlace || passes(this));
         if (enters) {
           start(this, now);
@@ -197,8 +205,9 @@ final class Window {
     void uploaded() {
       synchronized (Window.this) {
         if (step == Step.TRANSFER) {
-          hold(this, weight(this));
-          untilNs = now() + Step.CALL.holdNs(sizeBytes);
+          long now = now();
+          hold(this, weight(sizeBytes, now));
+          untilNs = now + Step.CALL.holdNs(sizeBytes);
         }
       }
     }
@@ -209,7 +218,7 @@ final class Window {
         long now = now();
         step = null;
         release(this);
-        hold(this, Math.min(responseBytes, PLACE_BYTES_MAX));
+        hold(this, weight(responseBytes, now));
         untilNs = now + Step.TRANSFER.holdNs(responseBytes);
         admitAfter(lane, now);
       }
@@ -280,26 +289,30 @@ final class Window {
   }
 
   private boolean fits(Place place, long now) {
-    return heldBytes + weight(place) <= capacityBytes(now);
+    return heldBytes + weight(place.sizeBytes, now) <= capacityBytes(now);
   }
 
   private long capacityBytes(long now) {
     return accounts.isShared(now) ? capacityBytes : LONE_FACTOR * capacityBytes;
   }
 
-  private static long weight(Place place) {
-    return Math.min(place.sizeBytes, PLACE_BYTES_MAX);
+  private long weight(long bytes, long now) {
+    boolean countsDouble = bytes > SMALL_BYTES && accounts.hasLight(now);
+    return Math.min(countsDouble ? 2 * bytes : bytes, PLACE_BYTES_MAX);
   }
 
   private void start(Place place, long now) {
     place.isCalling = place.step == Step.CALL;
     calls.take(place.lane, place.isCalling ? 1 : 0);
     if (!passes(place)) {
-      hold(place, weight(place));
+      hold(place, weight(place.sizeBytes, now));
       place.untilNs = now + place.step.holdNs(place.sizeBytes);
     } else if (place.isCalling) {
       place.hasPassed = true;
       place.lane.passedBytes += place.sizeBytes;
+      if (place.kind == Kind.PUSH) {
+        accounts.pushedSmall(place.lane.account, now);
+      }
     }
     charge(place, place.lane.account, place.sizeBytes, now);
   }
@@ -347,7 +360,8 @@ final class Window {
     if (next != null) {
       long seconds = TimeUnit.NANOSECONDS.toSeconds(now - next.waiter.sinceNs);
       long unchargedBytes = Math.max(0, next.sizeBytes - next.chargedBytes);
-      account.rank = account.movedBytes + WindowAccounts.halved(unchargedBytes, seconds);
+      long bytes = account.movedBytes + WindowAccounts.halved(unchargedBytes, seconds);
+      account.rank = account.isLight(now) ? bytes / LIGHT_DISCOUNT : bytes;
       account.sequence = ++sequence;
       turns.add(account);
     }

@@ -33,6 +33,13 @@ final class WindowAccounts<R> {
   /** One empty response says little about the next, so a large one fades by this factor. */
   private static final int RESPONSE_FADE = 4;
 
+  /**
+   * A tenant is light for this time after a small push, while its recent bytes stay below these.
+   */
+  private static final long LIGHT_NS = 2 * SECOND_NS;
+
+  private static final long LIGHT_BYTES = 1024 * 1024;
+
   /** The kinds of request, from highest to lowest priority among one tenant's waiting requests. */
   enum Kind {
     SETTLE,
@@ -52,6 +59,7 @@ final class WindowAccounts<R> {
    */
   static final class Account<R> {
     long movedBytes;
+
     long rank;
 
     /** Orders accounts of equal rank; 0 while no request waits. */
@@ -60,14 +68,20 @@ final class WindowAccounts<R> {
     private final String tenant;
     private final Map<Kind, Lane<R>> lanes = new EnumMap<>(Kind.class);
     private long seenNs;
+    private long lightUntilNs;
 
     // The counts of the current period.
     private long requests;
     private long bytes;
     private long waitedNs;
 
-    private Account(String tenant) {
+    private Account(String tenant, long nowNs) {
       this.tenant = tenant;
+      this.lightUntilNs = nowNs;
+    }
+
+    boolean isLight(long nowNs) {
+      return nowNs - lightUntilNs < 0 && movedBytes < LIGHT_BYTES;
     }
 
     /** The request that gets the tenant's next turn, among those that are ready; null for none. */
@@ -153,6 +167,7 @@ final class WindowAccounts<R> {
   private List<Load> loads = List.of();
   private long halvedNs;
   private long periodStartNs;
+  private long anyLightUntilNs;
 
   /** The tenant of the last request, and the last request of any other. */
   private Account<R> last;
@@ -162,12 +177,17 @@ final class WindowAccounts<R> {
   WindowAccounts(long nowNs) {
     halvedNs = nowNs;
     periodStartNs = nowNs;
+    anyLightUntilNs = nowNs;
     otherSeenNs = nowNs - PERIOD_NS;
   }
 
   /** Notes a request of a tenant, and returns its lane. */
   Lane<R> lane(String tenant, Kind kind, long nowNs) {
-    var account = accounts.computeIfAbsent(tenant, Account::new);
+    var account = accounts.get(tenant);
+    if (account == null) {
+      account = new Account<>(tenant, nowNs);
+      accounts.put(tenant, account);
+    }
     account.seenNs = nowNs;
     if (!account.equals(last) && !tenant.startsWith(UNVERIFIED)) {
       otherSeenNs = last == null ? otherSeenNs : last.seenNs;
@@ -179,6 +199,19 @@ final class WindowAccounts<R> {
       account.lanes.put(kind, lane);
     }
     return lane;
+  }
+
+  /** Notes a push that was small enough to bypass the window. */
+  void pushedSmall(Account<R> account, long nowNs) {
+    account.lightUntilNs = nowNs + LIGHT_NS;
+    if (account.isLight(nowNs)) {
+      anyLightUntilNs = account.lightUntilNs;
+    }
+  }
+
+  /** Whether a light tenant has pushed lately. */
+  boolean hasLight(long nowNs) {
+    return nowNs - anyLightUntilNs < 0;
   }
 
   /** Whether more than one tenant has called lately. */

@@ -127,6 +127,34 @@ class WindowTest {
   }
 
   @Test
+  void aLightTenantsLargeBodyGoesBeforeACrowdThatHasJustArrived() {
+    push("light", 400 * KIB).end(0);
+    push("light", 1).end(0);
+    var holder = push("holder", 2 * MIB);
+    IntStream.range(0, 160).forEach(n -> push("busy" + n % 20, 300 * KIB));
+    var light = push("light", 300 * KIB);
+
+    holder.end(0);
+
+    assertTrue(light.hasEntered);
+  }
+
+  @Test
+  void halfAsManyLargeBodiesAreInFlightWhileALightTenantPushes() {
+    IntStream.range(0, 20).forEach(n -> push("busy" + n, 200 * KIB));
+    assertEquals(3, running.size());
+    while (!running.isEmpty()) {
+      running.element().end(0);
+    }
+
+    passMs(3_000);
+    push("heavy", MIB).end(0);
+    push("heavy", 1).end(0);
+    IntStream.range(0, 20).forEach(n -> push("busy" + n, 200 * KIB));
+    assertEquals(6, running.size());
+  }
+
+  @Test
   void aHugeBodyGetsItsTurnAmongManySmallerOnes() {
     IntStream.range(0, 400).forEach(n -> push("busy" + n % 100, 100 * KIB));
     push("huge", 60 * MIB);
