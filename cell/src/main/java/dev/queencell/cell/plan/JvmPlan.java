@@ -155,6 +155,13 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         "-XX:+UseCompactObjectHeaders",
         "",
         "8 bytes less per object; millions of partitions are millions of objects");
+    if (!name.equals("state")) {
+      add(
+          flags,
+          "-XX:+UseTransparentHugePages",
+          "",
+          "fewer misses of the address cache (TLB), which are costly in a virtual machine");
+    }
     add(
         flags,
         "-XX:+ExitOnOutOfMemoryError",
@@ -168,13 +175,18 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
    * Each young collection of a proxy copies all waiting pops, so it should come seldom. A broker's
    * young generation is fixed: the serial collector would leave the old one too small for a full
    * ledger, and G1 would keep the young one small, and load a single CPU with frequent collections.
+   * The heap starts with room beside it, or G1 would mark the old generation after every second
+   * collection.
    */
   private void addGenerations(List<Setting> flags) {
     boolean needsYoung = name.equals("proxy") && isSerial();
+    boolean hasFixedYoung = name.equals("broker") && (isSerial() || processors <= 1);
     add(
         flags,
         "-Xms",
-        mib(Math.min(heapBytes, Math.max(heapBytes / (needsYoung ? 2 : 4), 32 * MIB))),
+        mib(
+            Math.min(
+                heapBytes, Math.max(heapBytes / (needsYoung || hasFixedYoung ? 2 : 4), 32 * MIB))),
         "starts small, so that an idle cell stays small, and needs no growing at once");
     if (needsYoung) {
       add(
@@ -182,7 +194,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
           "-XX:NewSize=",
           mib(heapBytes / 4),
           "most long polls end before a garbage collection");
-    } else if (name.equals("broker") && (isSerial() || processors <= 1)) {
+    } else if (hasFixedYoung) {
       long youngBytes = Math.min(heapBytes / 6, FIXED_YOUNG_BYTES_MAX);
       add(
           flags,
