@@ -137,8 +137,12 @@ public final class TenantShares {
   public Optional<Share> await(UUID tenant, long bytesMin, long bytesMax, long waitMsMax) {
     var waiter = new CapacityRequest(new Share(tenant), bytesMin, bytesMax, new CountDownLatch(1));
     synchronized (this) {
-      waiting.add(waiter);
-      grant();
+      if (waiting.isEmpty() && fits(waiter)) {
+        grant(waiter);
+      } else {
+        waiting.add(waiter);
+        grant();
+      }
       if (waitMsMax == 0 || waiter.granted.getCount() == 0) {
         return leave(waiter);
       }
@@ -159,11 +163,15 @@ public final class TenantShares {
   /** Gives shares to the waiting requests that fit. */
   private void grant() {
     for (var next = pollWaiter(); next != null; next = pollWaiter()) {
-      next.share.bytes =
-          Math.clamp(budget.available(next.tenant()) / PARTS, next.bytesMin, next.bytesMax);
-      budget.take(next.tenant(), next.share.bytes);
-      next.granted.countDown();
+      grant(next);
     }
+  }
+
+  private void grant(CapacityRequest next) {
+    next.share.bytes =
+        Math.clamp(budget.available(next.tenant()) / PARTS, next.bytesMin, next.bytesMax);
+    budget.take(next.tenant(), next.share.bytes);
+    next.granted.countDown();
   }
 
   /** Tenants that hold nothing come first; while one of them waits, no other tenant gets more. */
@@ -172,11 +180,12 @@ public final class TenantShares {
       return null;
     }
     boolean newcomerWaits = waiting.heads().stream().anyMatch(this::isNewcomer);
-    return waiting.poll(
-        waiter ->
-            (!newcomerWaits || isNewcomer(waiter))
-                // A request for the whole budget must still fit when the budget has shrunk.
-                && budget.allows(waiter.tenant(), Math.min(waiter.bytesMin, budget.capacity())));
+    return waiting.poll(waiter -> (!newcomerWaits || isNewcomer(waiter)) && fits(waiter));
+  }
+
+  /** A request for the whole budget must still fit when the budget has shrunk. */
+  private boolean fits(CapacityRequest waiter) {
+    return budget.allows(waiter.tenant(), Math.min(waiter.bytesMin, budget.capacity()));
   }
 
   private boolean isNewcomer(CapacityRequest waiter) {
