@@ -81,7 +81,7 @@ final class HandshakeTurns {
 
   private final LongSupplier nanoTime;
   private final ObjLongConsumer<Runnable> afterNs;
-  private final Semaphore cpu = new Semaphore(1, true);
+  private final Semaphore cpu = new Semaphore(1);
 
   // Guarded by the monitor.
   private final FairQueue<String, Waiter> waiting = new FairQueue<>(Waiter::tenant);
