@@ -39,14 +39,16 @@ class Endpoint:
     """Serves `/BEHAVIOUR/NAME`, and notes under the path when each payload has come."""
 
     def __init__(self, folder: Path) -> None:
-        self.certificate, key = folder / "endpoint.pem", folder / "endpoint.key"
+        self.certificate, self.key = folder / "endpoint.pem", folder / "endpoint.key"
         options = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=endpoint"
-        names = ("-addext", "subjectAltName=DNS:localhost")
-        if not key.exists():
-            run("openssl", *options.split(), *names, "-keyout", key, "-out", self.certificate)
+        names = ("-addext", "subjectAltName=DNS:localhost,IP:127.0.0.1")
+        if not self.key.exists():
+            run("openssl", *options.split(), *names, "-keyout", self.key, "-out", self.certificate)
+            # The proxy serves this throwaway certificate too, and may run as another user.
             self.certificate.chmod(0o644)
+            self.key.chmod(0o644)
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        self.tls.load_cert_chain(self.certificate, key)
+        self.tls.load_cert_chain(self.certificate, self.key)
         self.port = 0
         self.arrivals: dict[str, list[tuple[float, Any]]] = defaultdict(list)
 
@@ -73,6 +75,9 @@ class Endpoint:
                 await writer.drain()
                 await asyncio.sleep(0.5 if behaviour == "drip" else 0.001)
             raise EOFError
+        if behaviour == "closes":
+            writer.write(b"HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n")
+            raise EOFError
         await asyncio.sleep({"slow": 0.5, "brief": 0.02}.get(behaviour, 0))
         writer.write(NO_CONTENT)
 
@@ -80,12 +85,14 @@ class Endpoint:
 class Tenant:
     """Calls the proxy on kept connections, and repeats a request that was throttled or broke off."""
 
-    def __init__(self, port: int, key: str) -> None:
-        self.port, self.key = port, key
+    def __init__(self, port: int, key: str, tls: ssl.SSLContext) -> None:
+        self.port, self.key, self.tls = port, key, tls
         self.idle: list[tuple[asyncio.StreamReader, asyncio.StreamWriter]] = []
 
     async def once(self, method: str, path: str, body: bytes) -> tuple[int, bytes]:
-        reader, writer = self.idle.pop() if self.idle else await asyncio.open_connection("127.0.0.1", self.port)
+        if not self.idle:
+            self.idle.append(await asyncio.open_connection("127.0.0.1", self.port, ssl=self.tls))
+        reader, writer = self.idle.pop()
         head = f"{method} /api/v1/{path} HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer {self.key}\r\n"
         writer.write(f"{head}Content-Length: {len(body)}\r\n\r\n".encode() + body)
         words, text = await read_message(reader)
@@ -118,6 +125,7 @@ class Tenant:
 class Rig:
     def __init__(self, cell: Cell, endpoint: Endpoint) -> None:
         self.cell, self.endpoint = cell, endpoint
+        self.tls = ssl.create_default_context(cafile=endpoint.certificate)
         token = Path(cell.settings["QUEENCELL_ADMIN_TOKEN_FILE"]).read_text().strip()
         self.control = Client(cell.settings["QUEENCELL_STATE_URL"] + "/api/cp", {"x-queen-cp-token": token})
         self.control.call("plans/unpaced", {"like": "pro", **dict.fromkeys(RATES)}, "PUT")
@@ -127,7 +135,7 @@ class Rig:
         slugs = ["t" + uuid.uuid4().hex[:12] for _ in range(count)]
         terms = {"plan": plan, "cell": self.cell.settings["QUEENCELL_CELL_SLUG"], "key_name": "bench"}
         return [
-            Tenant(port, tenant["api_key"])
+            Tenant(port, tenant["api_key"], self.tls)
             for at in range(0, count, BATCH_TENANTS)
             for tenant in self.control.call(
                 "bootstrap/batch", {"tenant_slugs": slugs[at : at + BATCH_TENANTS], **terms}

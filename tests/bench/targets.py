@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Measures delivery to targets, in a cell of its own with 1 CPU, 4 GiB and limits enforced.
 
-The endpoint speaks HTTPS on loopback, and the proxy plain HTTP, so the worker that targets are compared with pays for
-no TLS. Needs a built checkout and openssl. Each part prints one line; all of them take about ten minutes.
+The endpoint and the proxy speak HTTPS on loopback. Needs a built checkout and openssl. Each part prints one line; all
+of them take about ten minutes.
 """
 
 import argparse
@@ -118,16 +118,20 @@ async def slow(rig: Rig, options: argparse.Namespace) -> str:
 
 
 async def neighbours(rig: Rig, options: argparse.Namespace) -> str:
-    light, *bad = rig.tenants("free", 21)
+    keeps, closes, *bad = rig.tenants("free", 22)
+
+    async def light(tenant: Tenant, path: str) -> str:
+        times = await paced(tenant, "jobs", await rig.target(tenant, "jobs", path), 4, 7 * options.seconds)
+        p99 = times[int(0.99 * len(times))]
+        return f"median {statistics.median(times):.0f} ms, p99 {p99:.0f} ms, longest {times[-1]:.0f} ms"
+
     for n, tenant in enumerate(bad):
         await rig.target(tenant, "jobs", f"/{('hang', 'drip', 'endless')[n % 3]}/{n}", timeoutSeconds=10)
         await tenant.push("jobs", ["x" * 1000] * 100)
-    arrivals = await rig.target(light, "jobs", "/ok/light")
-    times = await paced(light, "jobs", arrivals, 4, 3 * options.seconds)
+    kept, new = await asyncio.gather(light(keeps, "/ok/light"), light(closes, "/closes/light"))
     for tenant in bad:
         await tenant.call("DELETE", "resources/queues/jobs")
-    p99 = times[int(0.99 * len(times))]
-    return f"a light tenant beside 20 bad endpoints: median {statistics.median(times):.0f} ms, p99 {p99:.0f} ms"
+    return f"a light tenant beside 20 bad endpoints: {kept}; with a new connection for each call: {new}"
 
 
 async def crashes(rig: Rig, options: argparse.Namespace) -> str:
@@ -215,8 +219,9 @@ def main() -> None:
     with given or new_cell(CHECKOUT, options.port_base, memory_gib=4) as cell:
         endpoint = Endpoint(cell.home / "conf")
         (cell.home / "conf/proxy.local.env").write_text(f"QUEENCELL_PROXY_TARGETS_CA_FILE={endpoint.certificate}\n")
-        warm = [] if options.cold else ["--warm"]
-        run(CHECKOUT / "vm-cell.sh", "up", "--no-build", "--home", cell.home, "--targets", "trusted", *warm)
+        flags: list[str | Path] = ["--tls-cert", endpoint.certificate, "--tls-key", endpoint.key]
+        flags += [] if options.cold else ["--warm"]
+        run(CHECKOUT / "vm-cell.sh", "up", "--no-build", "--home", cell.home, "--targets", "trusted", *flags)
         asyncio.run(measure(cell, endpoint, options))
 
 
