@@ -14,8 +14,8 @@ import dev.queencell.platform.HttpProblem;
 import java.sql.SQLException;
 
 /**
- * Takes each command from its {@link Admission} to its handler, and resumes it after it has waited
- * for a database read or for free memory. Used by the writer thread.
+ * Takes each command from its {@link CommandAdmission} to its handler, and resumes it after it has
+ * waited for a database read or for free memory. Used by the writer thread.
  */
 final class CommandDispatcher implements WriterCommand.Processor {
   /** Decides a command, with the parts of the writer that its kind uses. */
@@ -25,7 +25,7 @@ final class CommandDispatcher implements WriterCommand.Processor {
 
   private final OpenCommit commit;
   private final Tenants tenants;
-  private final Admission admission;
+  private final CommandAdmission admission;
   private final WaitingCommands waiting;
   private final Lookups lookups;
   private final DedupWindows dedup;
@@ -34,7 +34,7 @@ final class CommandDispatcher implements WriterCommand.Processor {
   CommandDispatcher(
       OpenCommit commit,
       Tenants tenants,
-      Admission admission,
+      CommandAdmission admission,
       WaitingCommands waiting,
       Lookups lookups,
       DedupWindows dedup,

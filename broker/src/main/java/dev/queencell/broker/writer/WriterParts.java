@@ -451,7 +451,7 @@ public final class WriterParts {
   }
 
   private CommandDispatcher newDispatcher() {
-    var admission = new Admission(tenants, residency, eviction, disk, counters);
+    var admission = new CommandAdmission(tenants, residency, eviction, disk, counters);
     return new CommandDispatcher(commit, tenants, admission, waiting, lookups, dedup, this::handle);
   }
 

@@ -12,14 +12,14 @@ import dev.queencell.broker.writer.tenant.Tenants;
  * Decides whether a command is refused because its tenant moves or is not loaded, or because the
  * disk or the memory is full. Used by the writer thread.
  */
-final class Admission {
+final class CommandAdmission {
   private final Tenants tenants;
   private final Residency residency;
   private final Eviction eviction;
   private final Disk disk;
   private final EngineCounters counters;
 
-  Admission(
+  CommandAdmission(
       Tenants tenants, Residency residency, Eviction eviction, Disk disk, EngineCounters counters) {
     this.tenants = tenants;
     this.residency = residency;
