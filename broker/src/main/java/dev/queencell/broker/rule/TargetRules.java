@@ -111,16 +111,21 @@ public final class TargetRules {
     return restUntil + Math.min(BUSY_REST_MICROS + outageMicros, REST_MICROS_MAX);
   }
 
-  /**
-   * Whether a target's next call should try a new message before the redeliveries. Half of the
-   * calls of a target that keeps being busy do, since its rests grow until some refused message is
-   * always due. They are drawn at random, because partitions take turns too.
-   */
-  public static boolean triesNewMessage(Health health) {
+  /** Whether a target is slowed, and has last responded with 429 or its like. */
+  public static boolean keepsBeingBusy(Health health) {
     return isSlowed(health.outage())
         && health.lastError() != null
-        && health.lastError().kind().equals(Outcome.BUSY.word())
-        && new SplittableRandom(health.outage().calls()).nextBoolean();
+        && health.lastError().kind().equals(Outcome.BUSY.word());
+  }
+
+  /**
+   * Whether the next call of a target that keeps being busy should try a new message before the
+   * redeliveries. Half of them do, since its rests grow until some refused message is always due.
+   * The pattern is the Thue-Morse sequence: strict alternation would always skip one of two
+   * partitions.
+   */
+  public static boolean triesNewMessage(Outage outage) {
+    return Integer.bitCount(outage.calls()) % 2 == 0;
   }
 
   /** How many more calls a target may get, once its rest is over, beside the leased messages. */

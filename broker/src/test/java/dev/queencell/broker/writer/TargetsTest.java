@@ -144,19 +144,22 @@ class TargetsTest {
     assertEquals(0, queue.view().pending());
   }
 
-  @Test
-  void manyMessagesThatAlwaysFindTheTargetBusyDoNotTakeAllItsCalls() {
+  @ParameterizedTest
+  @ValueSource(ints = {20, 40})
+  void manyMessagesThatAlwaysFindTheTargetBusyDoNotTakeAllItsCalls(int outageMinutes) {
     simulation.skipInvariants();
     deliverer.setTarget(10);
-    push(12, "refused");
-    push(3, "healthy");
+    push(20, "refused");
+    deliverer.deliver(2 * outageMinutes, Duration.ofSeconds(30), _ -> Outcome.BUSY);
+    push(1, "healthy");
 
+    // About seven calls, since each rest is a tenth of the outage.
     deliverer.deliver(
-        120,
-        Duration.ofSeconds(11),
+        2 * outageMinutes,
+        Duration.ofSeconds(30),
         message -> message.payload().text().equals("refused") ? Outcome.BUSY : Outcome.COMPLETED);
 
-    assertEquals(12, queue.view().pending());
+    assertEquals(20, queue.view().pending());
   }
 
   @Test

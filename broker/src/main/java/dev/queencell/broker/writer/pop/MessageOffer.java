@@ -140,10 +140,14 @@ public final class MessageOffer implements PopClaims.Offer {
     return cursor.admitsNew() && !cursor.starved() && cursor.headDueMicros() == 0;
   }
 
-  private boolean takesNewOnly() {
+  private boolean isForBusyTarget() {
     var target = claims.pop.request.terms().isForTarget() ? cursor.options().target() : null;
-    return target != null
-        && TargetRules.triesNewMessage(target.health())
+    return target != null && TargetRules.keepsBeingBusy(target.health());
+  }
+
+  private boolean takesNewOnly() {
+    return isForBusyTarget()
+        && TargetRules.triesNewMessage(cursor.options().target().health().outage())
         && !cursor.keepsOrder()
         && next < cursor.partition.nextOffset()
         && mayTakeNew()
@@ -311,8 +315,10 @@ public final class MessageOffer implements PopClaims.Offer {
 
   /** Holds the cursor while some of its messages are loaded from their rows. */
   private void load(BiConsumer<Integer, Runnable> rows, int wanted, int available) {
+    // What a busy target leaves uncalled would be offloaded, and keep its new messages waiting.
     int ahead =
-        available - wanted > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES
+        !isForBusyTarget()
+                && available - wanted > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES
             ? LOAD_AHEAD_MESSAGES
             : 0;
     int messages =
