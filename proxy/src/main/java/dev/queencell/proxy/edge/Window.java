@@ -25,8 +25,9 @@ import java.util.function.LongSupplier;
  *   <li>A small request passes at once, unless its tenant has several of its kind in flight.
  *   <li>Any other waits until it fits the window. Its size is that of its body, plus for a read
  *       that of the last response. A tenant that is alone gets a far larger window.
- *   <li>While light tenants call, large requests count double. Commits are then short, and the cell
- *       stays just below its CPU cap, at which it would stand still for part of each period.
+ *   <li>While light tenants push, large requests count double, up to the largest place. Commits are
+ *       then shorter, and the cell less often reaches its CPU cap, which stops all its processes
+ *       for a moment.
  *   <li>The tenant that has recently transferred the fewest bytes goes next, however many
  *       connections it has. A {@code FairQueue} would put a light tenant behind a whole round of
  *       large bodies.
@@ -52,9 +53,12 @@ final class Window {
   private static final long PLACE_BYTES_MAX = 1024 * 1024;
 
   /**
-   * A light tenant's rare large request goes before a crowd that has just arrived with no bytes.
+   * Busy tenants that have just arrived have transferred less than a light one. So for the first
+   * moments of a congestion, a light tenant's bytes count only as this fraction.
    */
   private static final int LIGHT_DISCOUNT = 8;
+
+  private static final long DISCOUNT_NS = TimeUnit.SECONDS.toNanos(2);
 
   private static final int LONE_FACTOR = 16;
   private static final int CALLS_MAX = 1024;
@@ -109,6 +113,7 @@ final class Window {
 
   private long heldBytes;
   private int waiting;
+  private long congestedSinceNs;
   private long sequence;
   private boolean sweeping;
   private long deadlinesCheckedNs;
@@ -191,7 +196,9 @@ final class Window {
         waiter = new Waiter(now, entered, late);
         untilNs = now + TimeUnit.MILLISECONDS.toNanos(waitMs);
         lane.add(this, chargedBytes > 0, now);
-        waiting++;
+        if (waiting++ == 0) {
+          congestedSinceNs = now;
+        }
         rank(lane.account, now);
         if (sweeping) {
           admit(now);
@@ -361,7 +368,8 @@ final class Window {
       long seconds = TimeUnit.NANOSECONDS.toSeconds(now - next.waiter.sinceNs);
       long unchargedBytes = Math.max(0, next.sizeBytes - next.chargedBytes);
       long bytes = account.movedBytes + WindowAccounts.halved(unchargedBytes, seconds);
-      account.rank = account.isLight(now) ? bytes / LIGHT_DISCOUNT : bytes;
+      boolean isDiscounted = account.isLight(now) && now - congestedSinceNs < DISCOUNT_NS;
+      account.rank = isDiscounted ? bytes / LIGHT_DISCOUNT : bytes;
       account.sequence = ++sequence;
       turns.add(account);
     }

@@ -33,11 +33,10 @@ final class WindowAccounts<R> {
   /** One empty response says little about the next, so a large one fades by this factor. */
   private static final int RESPONSE_FADE = 4;
 
-  /**
-   * A tenant is light for this time after a small push, while its recent bytes stay below these.
-   */
+  /** A tenant is light for this time after a small push. */
   private static final long LIGHT_NS = 2 * SECOND_NS;
 
+  /** A tenant that has recently transferred this much is not light. */
   private static final long LIGHT_BYTES = 1024 * 1024;
 
   /** The kinds of request, from highest to lowest priority among one tenant's waiting requests. */

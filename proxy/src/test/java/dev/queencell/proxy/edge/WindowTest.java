@@ -140,6 +140,20 @@ class WindowTest {
   }
 
   @Test
+  void smallPushesBuyNoLargerShareOfAWindowThatStaysFull() {
+    IntStream.range(0, 100).forEach(_ -> push("busy", 2 * MIB));
+    IntStream.range(0, 6).forEach(_ -> passMs(500));
+    push("cunning", 1).end(0);
+    var cunning = push("cunning", 800 * KIB);
+    var modest = push("modest", 300 * KIB);
+
+    running.getLast().end(0);
+
+    assertTrue(modest.hasEntered);
+    assertFalse(cunning.hasEntered);
+  }
+
+  @Test
   void halfAsManyLargeBodiesAreInFlightWhileALightTenantPushes() {
     IntStream.range(0, 20).forEach(n -> push("busy" + n, 200 * KIB));
     assertEquals(3, running.size());
