@@ -23,9 +23,7 @@ public final class HandshakeShare {
     lasting = Throttle.ofCpus(LASTING_SHARE * cpus, LASTING_CREDIT_NANOS, nanoTime);
   }
 
-  /**
-   * Charges a step of a handshake that has just ended, and returns the wait before the next step.
-   */
+  /** Charges a handshake or one of its steps, and returns the wait before the next. */
   public long charge(long cpuNanos, long nanoTime) {
     peak.take(cpuNanos + OVERHEAD_NANOS, nanoTime);
     lasting.take(cpuNanos + OVERHEAD_NANOS, nanoTime);

@@ -32,6 +32,11 @@ final class Connection implements AutoCloseable {
 
   private static final int HANDSHAKE_BYTES_MAX = 64 * 1024;
 
+  /**
+   * An ordinary handshake takes about twenty. Thousands of tiny records would hold up the others.
+   */
+  private static final int HANDSHAKE_READS_MAX = 200;
+
   /** Small buffers, since hundreds of calls may hang. A small request is one write. */
   private static final Http1Config HTTP =
       Http1Config.custom()
@@ -72,7 +77,7 @@ final class Connection implements AutoCloseable {
 
   /** Begins TLS, and verifies that the certificate names the origin's host. */
   void secure(SSLSocketFactory sockets, Origin origin, HandshakeTurns turns) throws IOException {
-    plain.allow(HANDSHAKE_BYTES_MAX);
+    plain.allow(HANDSHAKE_BYTES_MAX, HANDSHAKE_READS_MAX);
     var tls = (SSLSocket) sockets.createSocket(plain, origin.host(), origin.port(), true);
     var parameters = tls.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
@@ -128,7 +133,7 @@ final class Connection implements AutoCloseable {
   }
 
   private ClassicHttpResponse receiveHead() throws IOException, HttpException {
-    plain.allow(RESPONSE_BYTES_MAX);
+    plain.allow(RESPONSE_BYTES_MAX, Integer.MAX_VALUE);
     var response = http.receiveResponseHeader();
     while (response != null && response.getCode() < HttpStatus.SC_OK) {
       response = http.receiveResponseHeader();

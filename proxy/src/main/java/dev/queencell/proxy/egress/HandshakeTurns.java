@@ -46,8 +46,8 @@ final class HandshakeTurns {
 
   /**
    * The computing of one handshake, between its reads and writes. Nothing preempts a virtual
-   * thread, so only one handshake computes at a time, and it first lets the threads run that are
-   * ready.
+   * thread, so handshakes compute on half of the CPUs at most, and each first lets the threads run
+   * that are ready.
    */
   final class Computing implements MeteredSocket.Waits, AutoCloseable {
     private long busyNs;
@@ -81,7 +81,7 @@ final class HandshakeTurns {
 
   private final LongSupplier nanoTime;
   private final ObjLongConsumer<Runnable> afterNs;
-  private final Semaphore cpu = new Semaphore(1);
+  private final Semaphore cpu;
 
   // Guarded by the monitor.
   private final FairQueue<String, Waiter> waiting = new FairQueue<>(Waiter::tenant);
@@ -100,6 +100,7 @@ final class HandshakeTurns {
   HandshakeTurns(int cpus, LongSupplier nanoTime, ObjLongConsumer<Runnable> afterNs) {
     this.nanoTime = nanoTime;
     this.afterNs = afterNs;
+    this.cpu = new Semaphore(Math.ceilDiv(cpus, 2));
     this.share = new HandshakeShare(cpus, nanoTime.getAsLong());
   }
 

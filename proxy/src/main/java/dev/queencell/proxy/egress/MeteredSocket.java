@@ -25,14 +25,16 @@ final class MeteredSocket extends Socket {
 
   private final Socket socket;
   private int leftBytes;
+  private int leftReads;
   private Waits waits = Waits.IGNORED;
 
   MeteredSocket(SocketChannel channel) {
     socket = channel.socket();
   }
 
-  /** Sets how many more bytes may be read. */
-  void allow(int bytes) {
+  /** Sets how many more bytes may be read, and in how many reads. */
+  void allow(int bytes, int reads) {
+    leftReads = reads;
     leftBytes = bytes;
   }
 
@@ -51,7 +53,7 @@ final class MeteredSocket extends Socket {
 
       @Override
       public int read(byte[] into, int offset, int length) throws IOException {
-        if (leftBytes <= 0) {
+        if (leftBytes <= 0 || leftReads-- <= 0) {
           throw new IOException("the endpoint sends too much");
         }
         waits.waitBegins();

@@ -19,6 +19,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -164,6 +165,22 @@ class EndpointsTest {
     var url = endpoint.url("/").replace("http", "https");
     assertEquals(new Endpoints.Congested(), post("a", url, SHORT_MS));
     assertEquals(0, endpoint.connections());
+  }
+
+  @Test
+  void aHandshakeOfTinyRecordsIsCutOff() throws IOException {
+    start();
+    try (var server = new ServerSocket(0, 50, LOOPBACK)) {
+      var url = "https://127.0.0.1:" + server.getLocalPort();
+      var reason = CompletableFuture.supplyAsync(() -> unsent(url));
+      try (var socket = server.accept()) {
+        // The start of a ServerHello of 16 KiB, and then records with one byte of it each.
+        socket
+            .getOutputStream()
+            .write(HexFormat.of().parseHex("160303000402004000" + "160303000100".repeat(1_000)));
+        assertTrue(reason.join().endsWith("the endpoint sends too much"), reason::join);
+      }
+    }
   }
 
   @Test
