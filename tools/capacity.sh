@@ -35,7 +35,7 @@ tenant, and another for each that sends. With -- -crowd=false the tenants share 
 latencies exclude the ramp.
 
 --quick ends within $QUICK_MINUTES minutes, and prints the number and its precision, without costs or disk. It empties
-and warms the broker only once, creates each step's queues in an unmeasured run, narrows the gap to 12%,
+and warms the broker only for the first point, creates each step's queues in an unmeasured run, narrows the gap to 12%,
 and repeats the lowest failed step. When the time is up, it reports the gap so far. A build of the jars
 counts, but is not interrupted.
 
@@ -132,7 +132,7 @@ take_quick_options() {
   if [[ -n $OPT_PRICE$OPT_DISK ]]; then wrong_use "--quick measures no costs, so it can't be combined with --price or --disk"; fi
   refuse_loader_options queue
   : "${OPT_SECONDS:=$QUICK_SECONDS}" "${OPT_REFINE:=10}" "${OPT_MINUTES:=$QUICK_MINUTES}"
-  check_whole --minutes "$OPT_MINUTES" 2 1440
+  check_whole --minutes "$OPT_MINUTES" 6 1440
   SERIES_DEADLINE=$((EPOCHSECONDS + OPT_MINUTES * 60 - QUICK_ENDING_S))
   TENANT_LOAD+=(-timeout "$QUICK_TIMEOUT_MS")
 }
@@ -141,10 +141,11 @@ take_quick_options() {
 take_tls_options() {
   if [[ -z $OPT_TLS_CERT || -z $OPT_TLS_KEY ]]; then wrong_use '--tls-cert and --tls-key need each other'; fi
   resolve_home "$OPT_HOME"
-  if [[ -e $QUEENCELL_HOME/cell.env ]]; then
-    wrong_use "--tls-cert is for a new cell, and $QUEENCELL_HOME has one; omit it, or name another --home"
+  if [[ ! -e $QUEENCELL_HOME/cell.env ]]; then
+    add_given UP_OPTIONS tls-cert tls-key
+  elif [[ ! $OPT_TLS_CERT -ef $(load_cell_env && printf '%s' "${QUEENCELL_TLS_CERT:-}") ]]; then
+    wrong_use "the cell in $QUEENCELL_HOME does not have this certificate; omit --tls-cert, or name another --home"
   fi
-  add_given UP_OPTIONS tls-cert tls-key
 }
 
 SERIES_DEFAULTS=take_quick_options

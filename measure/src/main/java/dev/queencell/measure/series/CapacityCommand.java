@@ -33,8 +33,8 @@ import picocli.CommandLine.Parameters;
  * tools/capacity.sh}, which finds how many tenants fit in a queue installation. Two runs that
  * measure a tenant's resource use ({@link TenantCosts}) come first, while the services' heaps are
  * still small, and then a {@link TenantLadder} (runs with rising numbers of tenants) for each
- * target (proxy or broker). A quick test has only the ladders, and begins no step that its deadline
- * would cut.
+ * target (proxy or broker). A quick test has only the ladders, and begins no step whose load alone
+ * would outlast its deadline.
  */
 @Command(name = "capacity", description = "Plans a ladder over tenants, and reports how many fit.")
 public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
