@@ -161,6 +161,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
           "-XX:+UseTransparentHugePages",
           "",
           "fewer misses of the address cache (TLB), which are costly in a virtual machine");
+      add(flags, "-Xlog:pagesize=", "off", "no warning where Linux has no huge pages");
     }
     add(
         flags,
@@ -187,7 +188,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         mib(
             Math.min(
                 heapBytes, Math.max(heapBytes / (needsYoung || hasFixedYoung ? 2 : 4), 32 * MIB))),
-        "starts small, so that an idle cell stays small, and needs no growing at once");
+        "below the ceiling, so that an idle cell stays small, but needs no growing at once");
     if (needsYoung) {
       add(
           flags,
