@@ -63,7 +63,7 @@ final class Checkpoints {
     return !rolledForward.isEmpty() || cursorWrites.isRestoring();
   }
 
-  /** Adds the next part of that to the open commit. */
+  /** Adds the next rolled-forward partitions to the open commit. */
   void addRolledForward() {
     for (int i = 0; i < CHECKPOINT_ROWS_MAX && !rolledForward.isEmpty(); i++) {
       var row = rolledForward.pollFirstEntry();

@@ -31,7 +31,10 @@ final class WaitingCommands {
     }
   }
 
-  /** Queues a command for a commit of its own; an earlier term's before the thread starts. */
+  /**
+   * Queues a command for a commit of its own. Commands of an earlier term are queued before the
+   * writer thread starts.
+   */
   void repeat(Command command) {
     repeated.add(command);
   }
