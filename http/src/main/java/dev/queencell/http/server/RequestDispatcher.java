@@ -174,6 +174,10 @@ final class RequestDispatcher extends Handler.Wrapper implements LinkServer.Hand
   @Override
   public void opened(LinkServer link) {
     links.add(link);
+    // A link may serve requests before it is reported here, and so miss the announcement.
+    if (stopping) {
+      link.announceShutdown();
+    }
   }
 
   @Override
