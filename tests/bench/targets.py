@@ -221,6 +221,8 @@ def main() -> None:
         (cell.home / "conf/proxy.local.env").write_text(f"QUEENCELL_PROXY_TARGETS_CA_FILE={endpoint.certificate}\n")
         flags: list[str | Path] = ["--tls-cert", endpoint.certificate, "--tls-key", endpoint.key]
         flags += [] if options.cold else ["--warm"]
+        # A running cell does not change its certificate.
+        run(CHECKOUT / "vm-cell.sh", "down", "--home", cell.home)
         run(CHECKOUT / "vm-cell.sh", "up", "--no-build", "--home", cell.home, "--targets", "trusted", *flags)
         asyncio.run(measure(cell, endpoint, options))
 
