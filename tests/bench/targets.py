@@ -151,13 +151,14 @@ async def crashes(rig: Rig, options: argparse.Namespace) -> str:
     return f"kill -9 of broker and proxy: none of {count} lost or reordered, {len(arrivals) - count} repeated"
 
 
-async def unload_all(rig: Rig, options: argparse.Namespace) -> None:
-    """A new broker has loaded nobody; it gets the time to warm up."""
-    await asyncio.to_thread(rig.cell.kill_broker)
-    await asyncio.sleep(4 * options.seconds)
+async def unload_at_once(rig: Rig) -> None:
+    """From now on the broker unloads a tenant as soon as it is idle, not after up to an hour."""
+    (rig.cell.home / "conf/broker.local.env").write_text("_JAVA_OPTIONS=-Dqueencell.unloadAtOnce=true\n")
+    await asyncio.to_thread(run, CHECKOUT / "vm-cell.sh", "up", "--no-build", "--home", rig.cell.home, "--warm")
 
 
 async def schedules(rig: Rig, options: argparse.Namespace) -> str:
+    await unload_at_once(rig)
     tenants = rig.tenants("free", options.tenants)
     due = (time.time() + 30 + 4 * options.seconds + options.tenants / 50) // 60 * 60 + 60
     schedule = {"op": "schedule", "queue": "jobs", "timerKey": "k", "payload": "MQ=="}
@@ -168,7 +169,6 @@ async def schedules(rig: Rig, options: argparse.Namespace) -> str:
         await tenant.call("POST", "timers", {"operations": [schedule | {"cron": cron}]})
 
     await for_each(tenants, prepare)
-    await unload_all(rig, options)
     if time.time() > due:
         raise BenchError("the tenants were not ready before their schedules fell due")
     await asyncio.sleep(due - time.time())
@@ -179,7 +179,7 @@ async def schedules(rig: Rig, options: argparse.Namespace) -> str:
 
 async def idle(rig: Rig, options: argparse.Namespace) -> str:
     async def share() -> float:
-        await unload_all(rig, options)
+        await asyncio.sleep(4 * options.seconds)
         before = cpu_seconds(rig.cell)
         await asyncio.sleep(2 * options.seconds)
         return (cpu_seconds(rig.cell) - before) / (2 * options.seconds)
@@ -188,6 +188,7 @@ async def idle(rig: Rig, options: argparse.Namespace) -> str:
         for n in range(QUEUES_OF_FREE):
             await rig.target(tenant, f"q{n}", "/ok/idle")
 
+    await unload_at_once(rig)
     tenants = rig.tenants("free", options.tenants)
     without = await share()
     await for_each(tenants, prepare)
