@@ -10,13 +10,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.standardwebhooks.Webhook;
 import com.standardwebhooks.exceptions.WebhookVerificationException;
+import dev.queencell.cell.queue.QueueMain;
 import dev.queencell.platform.Json;
 import dev.queencell.proxy.egress.TestEndpoint;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.URLDecoder;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -366,6 +370,22 @@ class TargetsIT extends EdgeFixture {
   }
 
   /** The endpoint is the egress proxy too, so nothing connects to port 443. */
+  @Test
+  void theScriptsTestWaitsForItsOutcomeAtTheRequestLimit(@TempDir Path folder) throws Exception {
+    restart(settings("trusted"));
+    setTarget("q", "");
+    state.overrides(tenant, "{\"max_req_per_sec\":1,\"req_burst\":2}");
+    var settings = settings("trusted");
+    settings.put("QUEEN_PROXY_SHARED_HOSTS", "localhost");
+    restart(settings);
+    var key = "--key-file=" + Files.writeString(folder.resolve("key"), tenant.key());
+    var url = "--url=http://localhost:" + proxy.port();
+    var printed = new StringWriter();
+    var out = new PrintWriter(printed, true);
+    assertEquals(0, QueueMain.run(out, out, url, key, "test-target", "q"), printed::toString);
+    assertEquals("script-test", awaitCalls(1).getFirst().header("queen-partition"));
+  }
+
   private void startPublic() {
     var settings = settings("public");
     settings.put("QUEENCELL_PROXY_TARGETS_EGRESS", endpoint.url(""));

@@ -25,10 +25,12 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   private static final String PAGE_ROWS = "1000";
   private static final String QUEUE_MODE_GROUP = "__QUEUE_MODE__";
   private static final String JOB_HEADINGS = "JOB STATE QUEUE TOTAL MOVED SKIPPED CAUSE NOTE";
-  private static final Duration JOB_POLL_INTERVAL = Duration.ofSeconds(1);
 
-  /** A job outlives a restart of the broker, so the wait for the job bears a silence this long. */
-  private static final Duration JOB_SILENCE_MAX = Duration.ofMinutes(2);
+  /** Leaves most of a small plan's request rate to the tenant's programs. */
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+  /** What is polled outlives a restart of the broker, so a poll is retried for this long. */
+  private static final Duration POLL_SILENCE_MAX = Duration.ofMinutes(2);
 
   void run() throws InterruptedException {
     switch (options.command) {
@@ -308,16 +310,17 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
         note(progress);
       }
       reported = progress;
-      response = poll("/api/v1/dlq/replay/" + encode(text(job, "job")));
+      response = poll("dlq/replay/" + encode(text(job, "job")));
     }
     return response;
   }
 
-  private Response poll(String path) throws InterruptedException {
-    long deadline = System.nanoTime() + JOB_SILENCE_MAX.multipliedBy(options.patience).toNanos();
+  /** Reads a route after a pause, and retries while the server throttles or is unavailable. */
+  Response poll(String route) throws InterruptedException {
+    long deadline = System.nanoTime() + POLL_SILENCE_MAX.multipliedBy(options.patience).toNanos();
     while (true) {
-      Thread.sleep(JOB_POLL_INTERVAL);
-      var response = api.get(path);
+      Thread.sleep(POLL_INTERVAL);
+      var response = api.get("/api/v1/" + route);
       boolean isTransient =
           response.status() == 0 || response.status() == 429 || response.status() >= 500;
       if (!isTransient || System.nanoTime() - deadline >= 0) {

@@ -25,7 +25,9 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
   private static final int NOT_FOUND = 404;
   private static final int SECRET_BYTES = 32;
   private static final int FILE_BYTES_MAX = 16_384;
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+  /** In a partition of its own, a test that fails blocks no job of an ordered queue. */
+  private static final String TEST_PARTITION = "script-test";
 
   /** How much longer than one call a test waits for its outcome. */
   private static final Duration TEST_MARGIN = Duration.ofSeconds(10);
@@ -133,7 +135,7 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
             .plusSeconds(before.path("timeoutSeconds").asInt());
     long start = System.nanoTime();
     while (!isCompleted(message)) {
-      var target = calls.call("GET", route(), "").json();
+      var target = calls.poll(route()).json();
       if (!target.path("lastError").equals(before.path("lastError"))) {
         calls.show(target.toString(), details(target));
         throw new IllegalStateException("a call has failed; the test message stays in the queue");
@@ -142,7 +144,6 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
         throw new IllegalStateException(
             "the test message is still waiting; 'groups' shows a pause or a backlog before it");
       }
-      Thread.sleep(POLL_INTERVAL);
     }
     calls.show("{\"completed\":true}", new Table("STATUS ID").row("completed", message));
   }
@@ -151,9 +152,9 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
   private String push() throws InterruptedException {
     var id = "test-" + UUID.randomUUID();
     var payload = new RawValue(options.payload.isEmpty() ? "{\"test\":true}" : options.payload);
+    var item = body("queue", options.name, "partition", TEST_PARTITION, "transactionId", id);
     var body = body();
-    body.putArray("items")
-        .add(body("queue", options.name, "transactionId", id).putRawValue("payload", payload));
+    body.putArray("items").add(item.putRawValue("payload", payload));
     var result = calls.post("push", body).json().path(0);
     if (result.hasNonNull("error")) {
       throw new IllegalStateException(result.path("error").asString());
@@ -163,7 +164,7 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
 
   private boolean isCompleted(String id) throws InterruptedException {
     var route = "messages?from=1970-01-01&queue=" + Api.encode(options.name);
-    var found = calls.call("GET", route + "&transactionId=" + id, "").json();
+    var found = calls.poll(route + "&transactionId=" + id).json();
     return found.at("/messages/0/status").asString("").equals("completed");
   }
 
