@@ -386,6 +386,25 @@ class TargetsIT extends EdgeFixture {
     assertEquals("script-test", awaitCalls(1).getFirst().header("queen-partition"));
   }
 
+  @Test
+  void aRefusedChallengeNamesItsLikelyCause() {
+    startPublic();
+    endpoint.handle(
+        (call, out) -> out.write(response(Integer.parseInt(call.header("x-status")), "")));
+    Map.of("401", "another secret", "404", "POST route", "307", "final URL")
+        .forEach(
+            (status, cause) -> {
+              done(
+                  put(
+                      status,
+                      "https://localhost/jobs",
+                      ",'headers':{'x-status':'" + status + "'}"));
+              pushNumbers(status, 1, 1);
+              var error = awaitError(status, "no_consent").at("/lastError/message").asString();
+              assertTrue(error.contains(status) && error.contains(cause), error);
+            });
+  }
+
   private void startPublic() {
     var settings = settings("public");
     settings.put("QUEENCELL_PROXY_TARGETS_EGRESS", endpoint.url(""));

@@ -71,7 +71,8 @@ final class Connection implements AutoCloseable {
     http.flush();
     int status = receiveHead().getCode();
     if (status >= HttpStatus.SC_REDIRECTION) {
-      throw new IOException("the cell's egress proxy has refused it with status " + status);
+      throw new IOException(
+          "the cell's egress proxy could not or would not connect: status " + status);
     }
   }
 

@@ -86,13 +86,23 @@ record Verdict(Outcome outcome, Fate fate, int restSeconds, int retryDelayMs, St
           yield new Verdict(Outcome.CONSENTED, Fate.GIVEN_BACK, null);
         }
         var error =
-            "the challenge got HTTP %d; it needs a 2xx that repeats the header %s"
-                .formatted(response.status(), SignedCall.CHALLENGE);
+            "the challenge got HTTP %d; %s"
+                .formatted(response.status(), likelyCause(response.status()));
         var refusal = ofRefusal(response, error, now);
         yield refusal.fate == Fate.GIVEN_BACK
             ? refusal
             : new Verdict(Outcome.NO_CONSENT, Fate.GIVEN_BACK, error);
       }
+    };
+  }
+
+  /** A new target's first call is its challenge, so that is where a mistake in its setup shows. */
+  private static String likelyCause(int status) {
+    return switch (status) {
+      case 401, 403 -> "the endpoint may have another secret, or require a login";
+      case 404, 405 -> "the URL may not be that of the receiver's POST route";
+      case 301, 302, 303, 307, 308 -> "redirects are not followed, so give the final URL";
+      default -> "it needs a 2xx that repeats the header " + SignedCall.CHALLENGE;
     };
   }
 
