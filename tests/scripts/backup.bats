@@ -189,6 +189,7 @@ is_restored() {
   run "$ROOT/tools/queue.sh" --url "$(setting QUEENCELL_PROXY_URL)" --cluster acme --key-file <(echo "$KEY") list
   exits 1
   has 'no response from https://127.0.0.2:'
+  has 'with --ca-file'
 }
 
 @test "a restore never replaces a cell, and a running cell keeps its addresses" {

@@ -300,13 +300,15 @@ class TargetsIT {
   }
 
   @Test
-  void aStopAndAConsentOutlastARestartAndAPutResumes() {
+  void aStopAndAConsentOutlastARestartAndAPutResumes() throws InterruptedException {
     putOk(WHOLE);
     ann.push("q", "p", "a");
     var target = listed();
     deliverer(target, Outcome.CONSENTED).postOk(TargetCall.REPORT_PATH, "{\"queue\":\"q\"}");
     var back = pop(target).getFirst().ack("retry").put("giveBack", true);
     deliverer(target, Outcome.GONE).ack(back.put("error", "410\ngone"));
+    var groups = script("groups", "q");
+    assertTrue(groups.matches("0 .* target_stopped .* 410 gone.*"), groups);
     restart(KEY);
     var stopped = ann.get(path("q"));
     assertEquals(List.of(), new OpenApi(api).problems("get", PATH, stopped));

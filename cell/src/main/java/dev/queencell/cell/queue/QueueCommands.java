@@ -2,6 +2,7 @@ package dev.queencell.cell.queue;
 
 import static dev.queencell.cell.api.Api.encode;
 import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.toMap;
 
 import dev.queencell.cell.api.Api;
 import dev.queencell.cell.api.Api.Response;
@@ -113,25 +114,44 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
         groups.add(group);
       }
     }
-    show(
-        groups.toString(),
-        "QUEUE GROUP BACKLOG AGE-S WAITING REASON PARTITION UNTIL OFFSET BY ERROR",
-        groups,
-        (table, group) ->
-            table.row(
-                group.path("queueName"),
-                group.path("name"),
-                group.path("totalLag"),
-                group.path("maxTimeLag"),
-                group.path("waitingConsumers"),
-                group.path("reason"),
-                group.at("/head/partition"),
-                text(group, "reason").equals("delayed")
-                    ? group.at("/head/dueAt")
-                    : either(group.at("/head/leaseExpiresAt"), group.at("/head/retryAt")),
-                group.at("/head/offset"),
-                client(either(group.path("pauser"), group.at("/head/holder"))),
-                group.at("/lastError/message")));
+    var table =
+        new Table("QUEUE GROUP BACKLOG AGE-S WAITING REASON PARTITION UNTIL OFFSET BY ERROR");
+    var targets =
+        groups.valueStream().anyMatch(QueueCommands::mayAwaitTarget)
+            ? troubledTargets()
+            : Map.<String, JsonNode>of();
+    for (var group : groups) {
+      var target = mayAwaitTarget(group) ? targets.get(text(group, "queueName")) : null;
+      table.row(
+          group.path("queueName"),
+          group.path("name"),
+          group.path("totalLag"),
+          group.path("maxTimeLag"),
+          group.path("waitingConsumers"),
+          target == null ? group.path("reason") : "target_" + text(target, "state"),
+          group.at("/head/partition"),
+          text(group, "reason").equals("delayed")
+              ? group.at("/head/dueAt")
+              : either(group.at("/head/leaseExpiresAt"), group.at("/head/retryAt")),
+          group.at("/head/offset"),
+          client(either(group.path("pauser"), group.at("/head/holder"))),
+          (target == null ? group : target).at("/lastError/message"));
+    }
+    show(groups.toString(), table);
+  }
+
+  private static boolean mayAwaitTarget(JsonNode group) {
+    return text(group, "name").equals(QUEUE_MODE_GROUP) && text(group, "alarm").equals("failing");
+  }
+
+  /** The failing and stopped targets by queue; none if the server refuses to list them. */
+  private Map<String, JsonNode> troubledTargets() throws InterruptedException {
+    return api.get("/api/v1/resources/targets")
+        .json()
+        .path("targets")
+        .valueStream()
+        .filter(target -> !text(target, "state").equals("healthy"))
+        .collect(toMap(target -> text(target, "queue"), target -> target));
   }
 
   private Response messagesAfter(String after) throws InterruptedException {
@@ -406,8 +426,9 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
 
   Response requireSuccess(Response response) {
     if (response.status() == 0) {
+      var hint = response.body().contains("PKIX") ? "; name its certificate with --ca-file" : "";
       throw new IllegalStateException(
-          "no response from %s: %s".formatted(api.url(), response.body()));
+          "no response from %s: %s%s".formatted(api.url(), response.body(), hint));
     }
     var json = response.json();
     if (response.isSuccess() && !json.isMissingNode()) {

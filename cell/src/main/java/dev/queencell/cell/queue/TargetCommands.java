@@ -44,13 +44,14 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
       return;
     }
     var response = calls.call("GET", "resources/targets", "");
-    var table = new Table("QUEUE URL STATE SINCE LAST-ERROR");
+    var table = new Table("QUEUE URL STATE SINCE FAILED-AT LAST-ERROR");
     for (var one : response.json().path("targets")) {
       table.row(
           one.path("queue"),
           one.path("url"),
           one.path("state"),
           one.path("since"),
+          one.at("/lastError/at"),
           one.at("/lastError/message"));
     }
     calls.show(response.body(), table);
@@ -194,7 +195,8 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
     var error = target.path("lastError");
     if (error.isObject()) {
       table.row("last error", error.path("at").asString() + " " + error.path("message").asString());
-      table.row("what to do", advice(error.path("kind").asString()));
+      boolean isHealthy = target.path("state").asString().equals("healthy");
+      table.row(isHealthy ? "if it recurs" : "what to do", advice(error.path("kind").asString()));
     }
     if (target.hasNonNull("stoppedBecause")) {
       table.row("stopped", whyStopped(target.path("stoppedBecause").asString()));
@@ -205,13 +207,16 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
   private static String advice(String kind) {
     return switch (kind) {
       case "unsent" -> "check the URL, its DNS name and certificate, and that the endpoint runs";
-      case "no_consent" -> "have the endpoint echo the header queen-challenge, as the libraries do";
+      case "no_consent" ->
+          "check the URL, and that it leads to a receiver with the target's secret";
       case "busy" -> "the endpoint asks for fewer calls; lower --concurrency, or raise its limit";
       case "gone" -> "give the new URL with set-target --to, or remove the target";
       case "gateway" -> "see the host's logs: the handler is down, crashes, or runs for too long";
       case "timeout" -> "make the handler faster, or raise --timeout";
       case "unreadable" -> "set the URL and the secret again";
-      default -> "see the endpoint's logs; a 401 mostly means that it has another secret";
+      default ->
+          "a 401 mostly means another secret, and a 404 or a redirect another URL;"
+              + " else see the endpoint's logs";
     };
   }
 
