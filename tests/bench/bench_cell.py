@@ -97,16 +97,17 @@ class Cell:
     def live_heap_mb(self) -> float:
         return int(run("jcmd", str(self.pid("broker")), "GC.class_histogram").split()[-1]) / 1e6
 
-    def cpu_seconds(self) -> float:
-        """Of the broker without its JIT compilers, and of PostgreSQL."""
-        broker, postgres = self.pid("broker"), self.pid("pg")
+    def cpu_seconds(self, *services: str) -> float:
+        """Of PostgreSQL, and of these services or else the broker, without their JIT compilers."""
+        jvms, postgres = [self.pid(service) for service in services or ["broker"]], self.pid("pg")
         ticks = 0
         for pid, _, fields in stats(Path("/proc")):
-            if pid in (broker, postgres) or int(fields[1]) == postgres:
+            if pid in (*jvms, postgres) or int(fields[1]) == postgres:
                 ticks += sum(map(int, fields[11:15]))
-        for _, name, fields in stats(Path(f"/proc/{broker}/task")):
-            if "Compiler" in name:
-                ticks -= sum(map(int, fields[11:13]))
+        for jvm in jvms:
+            for _, name, fields in stats(Path(f"/proc/{jvm}/task")):
+                if "Compiler" in name:
+                    ticks -= sum(map(int, fields[11:13]))
         return ticks / os.sysconf("SC_CLK_TCK")
 
 

@@ -2,7 +2,7 @@
 """Measures delivery to targets, in a cell of its own with 1 CPU, 4 GiB and limits enforced.
 
 The endpoint and the proxy speak HTTPS on loopback. Needs a built checkout and openssl. Each part prints one line; all
-of them take about ten minutes.
+of them take about twenty minutes.
 """
 
 import argparse
@@ -16,7 +16,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
-from bench_cell import BenchError, Cell, new_cell, run, stats
+from bench_cell import BenchError, Cell, new_cell, run
 from target_rig import Endpoint, Rig, Tenant, for_each, until
 
 CHECKOUT = Path(__file__).resolve().parents[2]
@@ -27,10 +27,7 @@ Arrivals = list[tuple[float, Any]]
 
 
 def cpu_seconds(cell: Cell) -> float:
-    """Of proxy, broker and PostgreSQL, without the JIT compilers."""
-    threads = stats(Path(f"/proc/{cell.pid('proxy')}/task"))
-    ticks = sum(int(fields[11]) + int(fields[12]) for _, name, fields in threads if "Compiler" not in name)
-    return cell.cpu_seconds() + ticks / os.sysconf("SC_CLK_TCK")
+    return cell.cpu_seconds("broker", "proxy")
 
 
 @contextlib.asynccontextmanager
@@ -178,22 +175,33 @@ async def schedules(rig: Rig, options: argparse.Namespace) -> str:
 
 
 async def idle(rig: Rig, options: argparse.Namespace) -> str:
+    queues = [f"q{n}" for n in range(QUEUES_OF_FREE)]
+
     async def share() -> float:
-        await asyncio.sleep(4 * options.seconds)
         before = cpu_seconds(rig.cell)
         await asyncio.sleep(2 * options.seconds)
         return (cpu_seconds(rig.cell) - before) / (2 * options.seconds)
 
-    async def prepare(tenant: Tenant) -> None:
-        for n in range(QUEUES_OF_FREE):
-            await rig.target(tenant, f"q{n}", "/ok/idle")
+    async def settled_share() -> str:
+        await asyncio.sleep(4 * options.seconds)
+        shares = [await share() for _ in range(ROUNDS)]
+        return f"{statistics.median(shares):.1%} ({min(shares):.1%} to {max(shares):.1%})"
+
+    async def add_queues(tenant: Tenant) -> None:
+        for queue in queues:
+            await tenant.call("POST", "configure", {"queue": queue, "options": {"delivery": "shared"}})
+
+    async def add_targets(tenant: Tenant) -> None:
+        for queue in queues:
+            await rig.target(tenant, queue, "/ok/idle")
 
     await unload_at_once(rig)
     tenants = rig.tenants("free", options.tenants)
-    without = await share()
-    await for_each(tenants, prepare)
-    figures = f"{await share():.1%} of a CPU, {without:.1%} without them"
-    return f"{len(tenants) * QUEUES_OF_FREE} idle targets: {figures}; {len(rig.endpoint.arrivals['/ok/idle'])} calls"
+    await for_each(tenants, add_queues)
+    without = await settled_share()
+    await for_each(tenants, add_targets)
+    figures = f"{await settled_share()} of a CPU, {without} with their queues alone"
+    return f"{len(tenants) * len(queues)} idle targets: {figures}; {len(rig.endpoint.arrivals['/ok/idle'])} calls"
 
 
 PARTS = {part.__name__: part for part in (cpu, latency, slow, neighbours, crashes, schedules, idle)}
