@@ -168,8 +168,9 @@ async def schedules(rig: Rig, options: argparse.Namespace) -> str:
     await for_each(tenants, prepare)
     if time.time() > due:
         raise BenchError("the tenants were not ready before their schedules fell due")
-    await asyncio.sleep(due - time.time())
     arrivals = rig.endpoint.arrivals["/ok/schedules"]
+    arrivals.clear()
+    await asyncio.sleep(due - time.time())
     await until(lambda: len(arrivals) >= len(tenants))
     return f"{len(tenants)} unloaded tenants' schedules: all called {arrivals[-1][0] - due:.1f} s after they fell due"
 
