@@ -18,6 +18,7 @@ setup_file() {
 
 teardown_file() { own down --purge >/dev/null 2>&1 || true; }
 
+# bats test_tags=breadth
 @test "a soak has a row with every number of the cell, and finds no trend" {
   "$ROOT/loader.sh" --home "$OWN_HOME" -mode provision -tenants 2
   run "$ROOT/tools/soak.sh" --home "$OWN_HOME" --force --every 5 --warm-up 2 "$FOLDER/soak" s1 -- \
@@ -29,6 +30,7 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
   jq -e '.trends == []' "$FOLDER/soak/s1.soak.json"
 }
 
+# bats test_tags=breadth
 @test "a ladder of one step ends in a sentence, a table of costs and a report" {
   run "$ROOT/tools/capacity.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/capacity" --force --tenants 12 \
     --mix silent=25,idle=25,active=50 --seconds 2 --warmup 1 --drain 60 --p99-ms 60000 --price 6 --disk 500 3>&-
@@ -39,6 +41,15 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
   [[ $(jq '.tenants | length' "$FOLDER/capacity/proxy-12.json") == 9 ]]
   jq -e '.tls == "Conscrypt" and .latencyIncludesRamp and .rampMaxLatencyMs > 0' "$FOLDER/capacity/proxy-12.summary.json"
   grep -q 'data-figure="capacity-1"' "$FOLDER/capacity/report.html"
+}
+
+@test "a quick search says how many tenants fit, and nothing of their costs" {
+  run "$ROOT/tools/capacity.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/quick" --force --quick --tenants 4 \
+    --mix active=100 --seconds 2 --warmup 1 --drain 60 --p99-ms 60000 3>&-
+  exits 0
+  has '4 tenants of the plan free'
+  lacks 'for a year'
+  [[ $(jq '.tenants | length' "$FOLDER/quick/proxy-4.json") == 4 ]]
 }
 
 @test "a neighbour that is refused or reconnects leaves the quiet tenants without an error" {

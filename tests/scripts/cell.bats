@@ -346,6 +346,7 @@ begin_point() {
   echo "$point" >"$CELL_HOME/run/point.lock"
 }
 
+# bats test_tags=breadth
 @test "reset refuses while a measured point runs, unless forced; --with-proxy restarts the proxy too, and waits until both have warmed up" {
   proxy=$(pid_of proxy)
   begin_point
@@ -361,6 +362,7 @@ begin_point() {
   eventually 30 all_well
 }
 
+# bats test_tags=breadth
 @test "down and a changing up refuse while a measured point runs, unless forced" {
   begin_point
   run kit down

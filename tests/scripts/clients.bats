@@ -239,6 +239,7 @@ patterns_under_refusals() {
   pattern 'Order for each entity' | sed '/ack[( ].*first/p' | stops_with lease
 }
 
+# bats test_tags=breadth
 @test "a pattern stops at any other refusal, and completes no message whose work was refused" {
   ephemeral_enabled false
   in_every_language patterns_under_refusals

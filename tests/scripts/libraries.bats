@@ -180,6 +180,7 @@ tutorial_worker() {
 @test "a worker at the rate limit leaves requests for producers" { scenario spare_requests; }
 @test "a hung job fails at its time limit" { scenario time_limit; }
 @test "a worker goes on beside as many overdue handlers as its concurrency, and no more" { scenario overdue_handlers; }
+# bats test_tags=breadth
 @test "if none may be overdue, a handler that does not return keeps its place and its partition, and fails the health check" { scenario stuck_handlers ordered span; }
 @test "if none may be overdue, a handler that hangs after it has completed its job keeps its place" { scenario stuck_after_completing ordered span; }
 @test "a worker warns once when a job dies without a backoff" { scenario no_backoff; }

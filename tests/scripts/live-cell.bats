@@ -24,6 +24,7 @@ in_cell() { kit_shell "resolve_home '$CELL_HOME'; load_cell_env; adopt_cell; $1"
 why_live() { in_cell "${1:-:}"'; why_live "$QUEENCELL_HOME"'; }
 as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE_TMPDIR/key")" "$(setting QUEENCELL_PROXY_URL)/api/v1/$1" "${@:2}"; }
 
+# bats test_tags=breadth
 @test "of the queues without a tenant, the operator's make a cell live, and the loader's do not" {
   "$ROOT/loader.sh" --home "$CELL_HOME" -mode order -queue any-name -messages 1 -out "$BATS_TEST_TMPDIR"
   run why_live

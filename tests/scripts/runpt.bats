@@ -204,6 +204,7 @@ start_point() {
   eventually 120 test -s "$RECORD/p1.stdout"
 }
 
+# bats test_tags=breadth
 @test "one point at a time; what a killed one left is taken over" {
   loader <<<"echo runs; until [[ -e $BATS_TEST_TMPDIR/end ]]; do sleep 0.05; done"
   start_point

@@ -290,6 +290,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   has 'limited by verdict'
 }
 
+# bats test_tags=breadth
 @test "--resume keeps the points that are there; without it a ladder is not written over" {
   cell_up 1 4
   tool ceiling --rates 500,1000 --warmup 0

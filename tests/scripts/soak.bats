@@ -132,7 +132,6 @@ document() { tr -d ' \n' <"$RECORD/s1.soak.json"; }
   [[ $(ls -- "$RECORD") == s1-interval.csv ]]
 }
 
-# bats test_tags=breadth
 @test "a row for each check of the load and one at the end, and the loader's verdict and status" {
   loader <<'END'
 VERDICT=FAIL CODE=3
@@ -153,6 +152,7 @@ END
   [[ -e $RECORD/s1.summary.json && -e $RECORD/s1.stdout ]]
 }
 
+# bats test_tags=breadth
 @test "a process that is restarted again and again ends the run with 4" {
   loader <<'END'
 VERDICT=PASS CODE=0

@@ -17,6 +17,7 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.TestSize;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -44,7 +45,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Kills a broker process at six points of a commit, with every kind of operation in flight at each,
@@ -207,8 +208,14 @@ class CrashMatrixIT {
     }
   }
 
+  /** The gate has one point for each outcome. */
+  static List<Point> points() {
+    return TestSize.of(
+        List.of(Point.SENT_IN_PART, Point.SENT_AND_FENCED, Point.DURABLE), List.of(Point.values()));
+  }
+
   @ParameterizedTest
-  @EnumSource
+  @MethodSource("points")
   void everyOperationIsWholeOrNotAtAllAndNeverTwice(Point point) throws Exception {
     var crashed = CELLS.stream().flatMap(cell -> prepare(point, cell).stream()).toList();
     crash(point, crashed);

@@ -7,6 +7,7 @@ import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
@@ -205,6 +206,7 @@ class MeteringIT {
 
   @Test
   @Tag(TenantState.OWN_PROCESS)
+  @Breadth
   void theTotalIsExactThoughTheTenantStateAndTheProxyAreKilledBetween() throws Exception {
     var ledger = new Ledger();
     bench.broker.respondWith(ledger::respond);

@@ -15,6 +15,7 @@ import dev.queencell.proxy.IsolationCases.Line;
 import dev.queencell.proxy.IsolationCases.Things;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.TestSize;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -34,7 +35,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
@@ -196,7 +196,8 @@ class RouteBoundsIT {
       }
       if (!route.method().equals("GET")) {
         sendLargestBodies(door, route, lines.getLast());
-        if (route.bodyBytesMax() > door.bodyBytesMax) {
+        // Only the operator can send bodies beyond the proxy's limit, so the gate leaves them out.
+        if (route.bodyBytesMax() > door.bodyBytesMax && TestSize.of(false, true)) {
           sendLargestBodies(atBroker, route, lines.getLast());
         }
         refusesALargerBody(door, route, lines.getLast());
@@ -208,8 +209,14 @@ class RouteBoundsIT {
     }
   }
 
+  /** All actions share their parsers. */
+  static List<SqsAction> actions() {
+    return TestSize.of(
+        List.of(SqsAction.SEND_MESSAGE, SqsAction.SEND_MESSAGE_BATCH), List.of(SqsAction.values()));
+  }
+
   @ParameterizedTest
-  @EnumSource
+  @MethodSource("actions")
   void noServiceEndsUnderTheLargestBodiesOfAnSqsAction(SqsAction action) throws Exception {
     int available = SqsProtocol.BODY_BYTES_MAX - 100;
     var name = action.wireName();

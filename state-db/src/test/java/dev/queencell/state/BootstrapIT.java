@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.RunsAlone;
+import dev.queencell.testsupport.TestSize;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -47,7 +48,8 @@ class BootstrapIT extends ControlPlaneFixture {
     var body =
         "{\"tenant_slug\": \"acme\", \"admin_email\": \"ann@acme.test\", \"password\":"
             + " \"longenough\"}";
-    IntStream.range(0, 40).forEach(i -> calls.add(() -> client.post("/api/cp/bootstrap", body)));
+    IntStream.range(0, TestSize.of(10, 40))
+        .forEach(i -> calls.add(() -> client.post("/api/cp/bootstrap", body)));
     var responses = new ArrayList<StateClient.Response>();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (var future : threads.invokeAll(calls)) {

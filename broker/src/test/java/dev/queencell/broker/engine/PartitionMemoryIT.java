@@ -12,6 +12,7 @@ import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.broker.writer.calls.HistoryCalls;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.RunsAlone;
 import dev.queencell.testsupport.TestDatabase;
 import java.lang.management.ManagementFactory;
@@ -123,6 +124,7 @@ class PartitionMemoryIT {
   /** The worst case: each message is the only one of its partition, its lease and its caller. */
   @ParameterizedTest
   @ValueSource(strings = {"span", "shared"})
+  @Breadth
   void theLedgerCountsALoneMessageWhileItIsLeasedAndAfterwards(String delivery) throws Exception {
     // All messages are cached before the first weighing, so that no pop reads.
     try (var cell = new EngineFixture(DATABASE, 64 << 20)) {

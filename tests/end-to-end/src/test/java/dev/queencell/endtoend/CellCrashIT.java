@@ -30,6 +30,7 @@ import tools.jackson.databind.json.JsonMapper;
  * loader verifies that nothing is missing or at the wrong tenant, and that every duplicate is
  * explained.
  */
+@Breadth
 class CellCrashIT {
   /** The pushes of 40 s fit into the loader's 4,096 at once, so a long restart sheds none. */
   private static final int RATE = 100;
@@ -45,7 +46,6 @@ class CellCrashIT {
 
   @Test
   @RunsAlone
-  @Breadth
   void aRestartOfTheBrokerFailsNoRequestAndTheLatencyCountsTheWait() throws Exception {
     var awayMs = new AtomicLong();
     var record =
@@ -132,7 +132,6 @@ class CellCrashIT {
   }
 
   @Test
-  @Breadth
   void aPointSurvivesTheDeathOfTheProxy() throws Exception {
     judge(
         "proxy",
@@ -144,7 +143,6 @@ class CellCrashIT {
   }
 
   @Test
-  @Breadth
   void aPointSurvivesTheDeathOfPostgres() throws Exception {
     judge(
         "postgres",

@@ -9,6 +9,7 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,6 +98,7 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void tenThousandOfOneCauseComeOnceMoreThoughBrowserAndBrokerEnd() throws Exception {
     cluster.deadLetters("orders", MANY, "database is away");
     cluster.deadLetters("orders", 3, "address has no postcode");

@@ -9,6 +9,7 @@ import dev.queencell.measure.ReportMain;
 import dev.queencell.measure.summary.SummaryCommand;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -77,6 +78,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void everySwitchPausesAndResumesAtTheBroker() {
     open(OPERATOR, "cell");
     flip("pushes", "maintenance", "maintenanceMode");
@@ -146,6 +148,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aRestoredClusterNamesItsBackupAndIsDeletedWithoutItsTenant() {
     var made =
         cell.control("POST", "/bootstrap", Map.of("tenant_slug", "initech", "cell", "bench"));

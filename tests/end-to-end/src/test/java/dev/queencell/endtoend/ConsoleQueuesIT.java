@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.Breadth;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -157,6 +158,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void amongThousandsOfPartitionsThoseWithABacklogAreListedAndAnyOtherIsFoundByName() {
     cluster.push("orders", "consumed", 1);
     cluster.ack("billing", cluster.pop("orders", "billing"), "completed", null);

@@ -9,6 +9,7 @@ import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.ServerSetup;
 import com.microsoft.playwright.options.Cookie;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
 import jakarta.mail.MessagingException;
 import jakarta.mail.internet.MimeMessage;
@@ -79,6 +80,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void withoutMailOperatorAndAdminCopyTheLinks() throws Exception {
     openSignUp("code");
     var replaced = shown("sign-up-code");

@@ -4,6 +4,7 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.Breadth;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the web console's screens for key-values, timers, ephemeral queues and streams. */
 class ConsoleStateIT extends ConsoleFixture {
   @Test
+  @Breadth
   void theCommandOfEachEmptyScreenFillsIt() throws IOException, InterruptedException {
     var scopes = List.of("produce", "consume");
     var key =

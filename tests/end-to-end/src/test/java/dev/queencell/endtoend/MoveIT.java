@@ -451,6 +451,7 @@ class MoveIT {
   }
 
   @Test
+  @Breadth
   void deferredJobsOfPagedOutPartitionsComeAlong() throws IOException {
     int jobs = 1_300;
     var tenant = cell.newTenant("reminders", "left");
@@ -589,6 +590,7 @@ class MoveIT {
   }
 
   @Test
+  @Breadth
   void aClusterThatItsBrokerCannotLoadMovesAway() throws IOException {
     var tenant = cell.newTenant("absent", "left");
     tenant.push("absent", "p", "kept");
