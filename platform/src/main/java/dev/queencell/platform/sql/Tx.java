@@ -6,6 +6,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Types;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -19,8 +20,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Runs named statements on one connection and reads their rows. Every value goes in as a parameter;
- * a list goes in as an array of texts, which the statement casts. A statement that needs a value
- * twice numbers all its parameters: {@code ?1}, {@code ?2}. A row is read as a record whose
+ * a list goes in as an array of the type that the statement casts it to. A statement that needs a
+ * value twice numbers all its parameters: {@code ?1}, {@code ?2}. A row is read as a record whose
  * components are named like the columns ({@code tenantId} is {@code tenant_id}), as an {@link
  * ObjectNode} of all columns, or, where it has only one, as that column's value. A record's
  * component without a column, and NULL where it is a primitive, are mistakes that throw. Where rows
@@ -166,7 +167,13 @@ public class Tx {
     var prepared = connection.prepareStatement(sql);
     try {
       for (int i = 0; i < values.length; i++) {
-        prepared.setObject(i + 1, values[i] instanceof List<?> list ? texts(list) : values[i]);
+        if (values[i] instanceof List<?> list) {
+          // Untyped, so that it is parsed once. A generic plan that filters by a text[] would
+          // cast the whole array for each row.
+          prepared.setObject(i + 1, arrayLiteral(list), Types.OTHER);
+        } else {
+          prepared.setObject(i + 1, values[i]);
+        }
       }
       return prepared;
     } catch (SQLException e) {
@@ -175,9 +182,10 @@ public class Tx {
     }
   }
 
-  private Array texts(List<?> values) throws SQLException {
-    return connection.createArrayOf(
-        "text", values.stream().map(Object::toString).toArray(String[]::new));
+  private String arrayLiteral(List<?> values) throws SQLException {
+    return connection
+        .createArrayOf("text", values.stream().map(Object::toString).toArray(String[]::new))
+        .toString();
   }
 
   private static Map<String, Object> columns(ResultSet result) throws SQLException {
