@@ -369,7 +369,28 @@ class TargetsIT extends EdgeFixture {
     assertEquals("barred", awaitCalls(2).getLast().header("queen-queue"));
   }
 
-  /** The endpoint is the egress proxy too, so nothing connects to port 443. */
+  @Test
+  void aCallThatOutlastsTheFeatureStillCompletesItsMessage() {
+    restart(settings("trusted"));
+    endpoint.handle(
+        (_, out) -> {
+          released.join();
+          out.write(response(204, ""));
+        });
+    setTarget("q", ",'concurrency':1");
+    pushNumbers("q", 2, 1);
+    awaitCalls(1);
+    state.overrides(tenant, "{\"targets\":false}");
+    Await.until("the proxy has the override", () -> put("q", "no url", "").status() == 403);
+
+    released.complete(null);
+    Await.value(
+        "the first message is completed",
+        () -> read("resources/queues/q"),
+        queue -> queue.at("/totals/completed").asInt(0) == 1);
+    assertEquals(1, endpoint.calls().size());
+  }
+
   @Test
   void theScriptsTestWaitsForItsOutcomeAtTheRequestLimit(@TempDir Path folder) throws Exception {
     restart(settings("trusted"));
@@ -405,6 +426,7 @@ class TargetsIT extends EdgeFixture {
             });
   }
 
+  /** The endpoint is the egress proxy too, so nothing connects to port 443. */
   private void startPublic() {
     var settings = settings("public");
     settings.put("QUEENCELL_PROXY_TARGETS_EGRESS", endpoint.url(""));
