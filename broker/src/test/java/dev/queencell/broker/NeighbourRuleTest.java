@@ -24,6 +24,7 @@ class NeighbourRuleTest {
       Map.of(
           "HealthIT", "asks for the health of the whole broker, which no tenant has a part in",
           "HotStatementsIT", "explains statements on rows of partitions; nobody has them",
+          "ListParametersIT", "binds parameters, and reads no table",
           "OldSnapshotIT", "counts the blocks that the journal's statements read",
           "TableCompactionIT", "moves the rows of one table, whoever has them",
           "StaleStatisticsIT", "explains statements on empty tables",

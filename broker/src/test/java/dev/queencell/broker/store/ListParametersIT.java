@@ -17,21 +17,22 @@ class ListParametersIT {
 
   @Test
   void aListNeedsNoConversionWhileTheStatementRuns() throws SQLException {
-    assertEquals(List.of("bigint[]"), rows("type_of_the_parameter", List.of(1L, 2L)));
+    assertEquals(
+        List.of("bigint[]"), rows("list_parameters/type_of_the_parameter", List.of(1L, 2L)));
   }
 
   @Test
   void textsArriveUnchanged() throws SQLException {
     var texts = List.of("", "NULL", " a, b ", "{c}", "\"", "\\", "\\\",'", "é\n😀");
-    assertEquals(texts, rows("elements", texts));
-    assertEquals(List.of(), rows("elements", List.of()));
+    assertEquals(texts, rows("list_parameters/elements", texts));
+    assertEquals(List.of(), rows("list_parameters/elements", List.of()));
   }
 
   private static List<String> rows(String statement, List<?> list) throws SQLException {
     try (var connection = DATABASE.connect()) {
       connection.unwrap(PGConnection.class).setPrepareThreshold(1);
       return new Tx(connection, Statements.beside(ListParametersIT.class))
-          .list("list_parameters/" + statement, String.class, list);
+          .list(statement, String.class, list);
     }
   }
 }
