@@ -25,9 +25,9 @@ import java.util.function.LongSupplier;
  *   <li>A small request passes at once, unless its tenant has several of its kind in flight.
  *   <li>Any other waits until it fits the window. Its size is that of its body, plus for a read
  *       that of the last response. A tenant that is alone gets a far larger window.
- *   <li>While light tenants push, the requests in the window count double, and in a busy cell small
- *       ones count more. Commits are then shorter, and the cell less often reaches its CPU cap,
- *       which stops all its processes for a moment.
+ *   <li>While light tenants push, large requests count double, and in a busy cell small ones count
+ *       for more than their size too. Commits are then shorter, and the cell less often reaches its
+ *       CPU cap, which stops all its processes for a moment.
  *   <li>The tenant that has recently transferred the fewest bytes goes next, however many
  *       connections it has. A {@code FairQueue} would put a light tenant behind a whole round of
  *       large bodies.
@@ -315,8 +315,8 @@ final class InFlightWindow {
 
   private long weight(long bytes, long now) {
     long floorBytes = cpuLoad.isBusy(now) ? BESIDE_LIGHT_BYTES_MIN : 0;
-    long weight = accounts.hasLight(now) ? Math.max(2 * bytes, floorBytes) : bytes;
-    return Math.min(weight, PLACE_BYTES_MAX);
+    long besideLight = Math.max(bytes > SMALL_BYTES ? 2 * bytes : bytes, floorBytes);
+    return Math.min(accounts.hasLight(now) ? besideLight : bytes, PLACE_BYTES_MAX);
   }
 
   private void start(Place place, long now) {

@@ -185,7 +185,7 @@ class InFlightWindowTest {
   void manySmallBodiesMayWaitForADistantDatabase() {
     cpuTimeNs += 100_000_000;
     passMs(1_000);
-    IntStream.range(0, 160).forEach(_ -> assertTrue(push("busy", KIB).hasEntered));
+    IntStream.range(0, 320).forEach(_ -> assertTrue(push("busy", KIB).hasEntered));
   }
 
   @Test
