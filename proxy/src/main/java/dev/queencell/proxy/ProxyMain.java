@@ -144,9 +144,13 @@ public final class ProxyMain implements AutoCloseable {
                 config.meterFlushMs(),
                 config.batchRows(),
                 config.drainMs()));
+    var tls = config.tlsCert() == null ? null : opened(config.openTls());
     var edge =
         new Edge(
             policy,
+            tls == null
+                ? policy.connectionsMax()
+                : tls.openableConnections(policy.connectionsMax()),
             state,
             directory,
             usedKeys,
@@ -161,7 +165,6 @@ public final class ProxyMain implements AutoCloseable {
         opened(new Reconciler(state, directory, inventory, cell, config.reconcileMs()));
     follow(follower, edge, reconciler, snapshot, early);
     addInventoryGauges(metrics, reconciler);
-    var tls = config.tlsCert() == null ? null : opened(config.openTls());
     addAlertGauges(metrics, tls, directory, follower);
     BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
     var accepted = early.finish();

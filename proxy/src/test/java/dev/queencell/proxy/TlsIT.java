@@ -14,6 +14,7 @@ import dev.queencell.http.server.Listener;
 import dev.queencell.http.tls.Tls;
 import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.JavaProcess;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
@@ -94,9 +95,12 @@ class TlsIT extends EdgeFixture {
   }
 
   private SSLSocket connect(SSLContext context) throws IOException {
+    return connect(context, proxy.port());
+  }
+
+  private static SSLSocket connect(SSLContext context, int port) throws IOException {
     var socket =
-        (SSLSocket)
-            context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), proxy.port());
+        (SSLSocket) context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port);
     socket.setSoTimeout(60_000);
     return socket;
   }
@@ -285,6 +289,33 @@ class TlsIT extends EdgeFixture {
       socket.shutdownOutput();
       var responses = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       assertTrue(responses.contains("HTTP/1.1 201"), responses);
+    }
+  }
+
+  @Test
+  void aTenantsConnectionsLeaveFileDescriptorsForAnother() throws Exception {
+    int descriptors = 1_024;
+    var context = trusting(issue(EC), "TLSv1.3");
+    var launch =
+        JavaProcess.ofClass(ProxyMain.class.getName())
+            .under("prlimit", "--nofile=" + descriptors)
+            .env(bench.environment(settings(true)));
+    var held = new ArrayList<Socket>();
+    try (var process = launch.start()) {
+      int port = process.awaitReady().getPort();
+      tenant = state.tenant("bench");
+      while (held.size() < descriptors / 2) {
+        held.add(connect(context, port));
+        assertEquals(201, status(held.getLast(), "POST /api/v1/push", ONE));
+      }
+
+      tenant = state.tenant("free");
+      held.add(connect(context, port));
+      assertEquals(201, status(held.getLast(), "POST /api/v1/push", ONE));
+    } finally {
+      for (var socket : held) {
+        socket.close();
+      }
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.queencell.http.tls;
 
+import dev.queencell.platform.process.ServerHeapPlan;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -39,6 +40,9 @@ public final class Tls implements AutoCloseable {
 
   /** Automatic renewal usually starts with a third of the lifetime left. */
   private static final int WARNING_LIFETIME_PARTS = 4;
+
+  /** A connection's socket, and both ends of the pipe that Conscrypt opens for each engine. */
+  private static final int NATIVE_DESCRIPTORS = 3;
 
   private final Path certificate;
   private final Path key;
@@ -84,6 +88,19 @@ public final class Tls implements AutoCloseable {
   /** The library that serves new connections: BoringSSL or JDK. */
   public String library() {
     return engines.library();
+  }
+
+  /** Lowers a limit on connections, with a warning, if BoringSSL lacks file descriptors for it. */
+  public int openableConnections(int wanted) {
+    long openable = ServerHeapPlan.clientDescriptorsMax() / NATIVE_DESCRIPTORS;
+    if (engines.nativeBuffers == null || wanted <= openable) {
+      return wanted;
+    }
+    LOG.warn(
+        "the file descriptors allow only {} of {} TLS connections; raise ulimit -Hn for more",
+        openable,
+        wanted);
+    return (int) openable;
   }
 
   /** The connections whose handshake waits for its turn. */

@@ -44,10 +44,19 @@ public record ServerHeapPlan(long heapBytes) {
     return openable(fitting, EDGE_SPARE_DESCRIPTORS_MAX);
   }
 
+  /** The file descriptors that clients may take before a server can't open its own files. */
+  public static long clientDescriptorsMax() {
+    return freeDescriptors(SPARE_DESCRIPTORS_MAX);
+  }
+
   private static int openable(long fitting, int spareMax) {
+    return Math.clamp(
+        Math.min(fitting, freeDescriptors(spareMax)), CONNECTIONS_MIN, CONNECTIONS_MAX);
+  }
+
+  private static long freeDescriptors(int spareMax) {
     long descriptors = Descriptors.max();
-    long free = descriptors - Math.min(spareMax, descriptors / 8);
-    return Math.clamp(Math.min(fitting, free), CONNECTIONS_MIN, CONNECTIONS_MAX);
+    return descriptors - Math.min(spareMax, descriptors / 8);
   }
 
   /** The requests that may be under way over links, together with those over HTTP. */

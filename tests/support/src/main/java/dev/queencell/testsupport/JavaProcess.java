@@ -30,7 +30,7 @@ import java.util.regex.Pattern;
  * Thread-safe once started.
  */
 public final class JavaProcess implements AutoCloseable {
-  private static final Pattern READY = Pattern.compile("ready on (http://\\S+)");
+  private static final Pattern READY = Pattern.compile("ready on (https?://\\S+)");
   private static final Duration START_DEADLINE = Duration.ofMinutes(3);
   private static final Duration KILL_DEADLINE = Duration.ofSeconds(20);
 
