@@ -147,10 +147,7 @@ public final class ProxyMain implements AutoCloseable {
     var tls = config.tlsCert() == null ? null : opened(config.openTls());
     var edge =
         new Edge(
-            policy,
-            tls == null
-                ? policy.connectionsMax()
-                : tls.openableConnections(policy.connectionsMax()),
+            tls == null ? policy : policy.within(tls.openableConnections(policy.connectionsMax())),
             state,
             directory,
             usedKeys,

@@ -73,7 +73,6 @@ record ProxyWarmUp(ProxyConfig config) implements WarmUp.Workload {
         var edge =
             new Edge(
                 config.policy(),
-                config.policy().connectionsMax(),
                 state,
                 new Directory(state, config.known(), Ticker.systemTicker()),
                 usedKeys,

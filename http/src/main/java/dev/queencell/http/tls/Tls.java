@@ -92,7 +92,7 @@ public final class Tls implements AutoCloseable {
 
   /** Lowers a limit on connections, with a warning, if BoringSSL lacks file descriptors for it. */
   public int openableConnections(int wanted) {
-    long openable = ServerHeapPlan.clientDescriptorsMax() / NATIVE_DESCRIPTORS;
+    long openable = ServerHeapPlan.edgeDescriptors() / NATIVE_DESCRIPTORS;
     if (engines.nativeBuffers == null || wanted <= openable) {
       return wanted;
     }

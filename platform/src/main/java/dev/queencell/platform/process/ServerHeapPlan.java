@@ -44,9 +44,9 @@ public record ServerHeapPlan(long heapBytes) {
     return openable(fitting, EDGE_SPARE_DESCRIPTORS_MAX);
   }
 
-  /** The file descriptors that clients may take before a server can't open its own files. */
-  public static long clientDescriptorsMax() {
-    return freeDescriptors(SPARE_DESCRIPTORS_MAX);
+  /** The file descriptors that a proxy leaves to its clients' connections. */
+  public static long edgeDescriptors() {
+    return freeDescriptors(EDGE_SPARE_DESCRIPTORS_MAX);
   }
 
   private static int openable(long fitting, int spareMax) {

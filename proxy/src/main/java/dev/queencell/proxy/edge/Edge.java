@@ -63,14 +63,9 @@ public final class Edge implements ChangeFollower.Listener {
   final LongAdder directRequests = new LongAdder();
   final LongAdder lateAcknowledgements = new LongAdder();
 
-  /**
-   * The given parts must outlive the listener.
-   *
-   * @param connectionsMax the policy's limit, or fewer if file descriptors are short
-   */
+  /** The given parts must outlive the listener. */
   public Edge(
       EdgePolicy policy,
-      int connectionsMax,
       StateClient state,
       Directory directory,
       UsedKeys usedKeys,
@@ -95,7 +90,7 @@ public final class Edge implements ChangeFollower.Listener {
         new Allowance.Rules(
             policy.batchItemsMax(), policy.cellParkedMax(), enforcement::isOn, inventory, notes);
     gatekeeper = new Gatekeeper(directory, usedKeys, policy);
-    connections = new ConnectionShares(connectionsMax);
+    connections = new ConnectionShares(policy.connectionsMax());
     parkedPops = new ParkedPops(gatekeeper);
     // Half of the bodies may wait for a broker, so that those for other brokers are still read.
     outageQueue = new OutageQueue(owners, OWN.bodyBytes() / 2);
@@ -174,8 +169,7 @@ public final class Edge implements ChangeFollower.Listener {
   }
 
   private long overflowBytes() {
-    var heapUse = new BudgetUse(connections.open(), policy.connectionsMax());
-    return OWN.overflowBytes(heapUse, directory.clusters(), cell.clusters());
+    return OWN.overflowBytes(connections.use(), directory.clusters(), cell.clusters());
   }
 
   private void showLoad(String name, String description, ToDoubleFunction<Load> figure) {

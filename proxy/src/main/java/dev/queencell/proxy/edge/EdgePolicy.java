@@ -55,6 +55,34 @@ public record EdgePolicy(
   static final long RESPONSE_MS_MIN = 1_000;
 
   /**
+   * This policy for a proxy that can open only so many connections. Long polls may then take seven
+   * eighths of them, which leaves connections for the pushes that wake those polls.
+   */
+  public EdgePolicy within(int openableConnections) {
+    if (openableConnections >= connectionsMax) {
+      return this;
+    }
+    return new EdgePolicy(
+        enforce,
+        tenantHeader,
+        operatorEnabled,
+        sharedHosts,
+        defaultCluster,
+        bodyBytesMax,
+        batchItemsMax,
+        Math.min(cellParkedMax, openableConnections * 7L / 8),
+        openableConnections,
+        idleTimeoutMs,
+        hstsSeconds,
+        brokerTimeoutMs,
+        longPollMaxMs,
+        longPollMarginMs,
+        brokerWaitMs,
+        trustedProxies,
+        targets);
+  }
+
+  /**
    * The time from a request's arrival to its response, at most. A longer broker timeout or wait
    * raises it.
    */
