@@ -74,12 +74,10 @@ final class ResponseHead {
     closes = line.charAt(VERSION.length()) == '0';
   }
 
-  private void takeHeader(CharArrayBuffer line) throws ProtocolException {
+  private void takeHeader(CharArrayBuffer line) {
     if (isHeader(line, "content-length")) {
-      if (contentLength != null) {
-        throw new ProtocolException("the response has several Content-Length headers");
-      }
-      contentLength = value(line);
+      // Several values make no number, which matters only if the body's length depends on them.
+      contentLength = contentLength == null ? value(line) : contentLength + ", " + value(line);
     } else if (isHeader(line, "transfer-encoding")) {
       transferEncoding = value(line);
     } else if (isHeader(line, "connection")) {
@@ -93,7 +91,7 @@ final class ResponseHead {
     } else if (ratePolicy == null && isHeader(line, "ratelimit-policy")) {
       ratePolicy = value(line);
     } else if (isHeader(line, "ratelimit-enforced")) {
-      // The proxy sends this header only to say that it does not.
+      // The proxy sends this header only while it does not enforce the limit.
       isRateEnforced = false;
     }
   }
@@ -116,7 +114,7 @@ final class ResponseHead {
     return line.substringTrimmed(line.indexOf(':') + 1, line.length());
   }
 
-  /** The number in the first characters of a text; -1 if they are none. */
+  /** Parses the first characters of a text as a number; -1 if they are not one. */
   private static long number(String text, int length) {
     try {
       return Long.parseLong(text, 0, length, 10);

@@ -73,6 +73,7 @@ class ConnectionTest {
     "HTTP/1.1 200 OK|X-Folded: a| Content-Length: 9|Content-Length:| 3||[1], 1",
     "HTTP/1.1 200 OK|Content-Length: 9|Transfer-Encoding: Chunked||3|[1]|0||, 1",
     "HTTP/1.1 103 Early Hints||HTTP/1.1 200 OK|Content-Length: 3||[1], 1",
+    "HTTP/1.1 200 OK|Content-Length: 3|Content-Length: 3|Transfer-Encoding: chunked||3|[1]|0||, 1",
     "HTTP/1.1 200 OK|Connection: Close|Content-Length: 3||[1], 2",
     "HTTP/1.0 200 OK|Content-Length: 3||[1], 2",
     "HTTP/1.1 200 OK||[1], 2"
