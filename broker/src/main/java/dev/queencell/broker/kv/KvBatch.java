@@ -39,7 +39,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
 
   private final EntryStore store;
   private final List<KvOperation> operations;
-  private final KvRules.Verdict[] verdicts;
+  private final KvRules.KvVerdict[] verdicts;
 
   /** For each operation on a key: the live entry, then the written one; null for none. */
   private final Entry[] entries;
@@ -69,7 +69,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
     this.operations = operations.stream().map(new KvReader(tenant, inTransaction)::read).toList();
     this.operations.forEach(operation -> operation.requireGrant(grants));
     this.grants = grants;
-    this.verdicts = new KvRules.Verdict[operations.size()];
+    this.verdicts = new KvRules.KvVerdict[operations.size()];
     this.entries = new Entry[operations.size()];
     this.pages = new EntryPage[operations.size()];
     this.inTransaction = inTransaction;

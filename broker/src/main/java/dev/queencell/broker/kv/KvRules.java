@@ -18,7 +18,7 @@ import java.util.function.UnaryOperator;
  * function.
  */
 final class KvRules {
-  private static final Verdict HOLDS = new Verdict(null, null, 0);
+  private static final KvVerdict HOLDS = new KvVerdict(null, null, 0);
 
   /**
    * The result of evaluating one key-value operation.
@@ -26,9 +26,9 @@ final class KvRules {
    * @param reason why its condition failed; null when it applies
    * @param value to be written; null for none
    */
-  record Verdict(String reason, Slice value, long expiresAtMicros) {
-    private static Verdict lost(String reason) {
-      return new Verdict(reason, null, 0);
+  record KvVerdict(String reason, Slice value, long expiresAtMicros) {
+    private static KvVerdict lost(String reason) {
+      return new KvVerdict(reason, null, 0);
     }
   }
 
@@ -40,7 +40,7 @@ final class KvRules {
    * @param live null when the key is absent
    * @param open gives a stored value as its client sent it
    */
-  static Verdict decide(OnKey operation, Entry live, long nowMicros, UnaryOperator<Slice> open) {
+  static KvVerdict decide(OnKey operation, Entry live, long nowMicros, UnaryOperator<Slice> open) {
     return switch (operation) {
       case Get _ -> HOLDS;
       case Check check -> ifExpected(check.expect(), live, HOLDS);
@@ -48,10 +48,10 @@ final class KvRules {
           ifExpected(
               put.expect(),
               live,
-              new Verdict(null, put.value(), expiry(put.ttlMicros(), nowMicros)));
+              new KvVerdict(null, put.value(), expiry(put.ttlMicros(), nowMicros)));
       case Delete delete ->
           live == null && delete.expect() == null
-              ? Verdict.lost("absent")
+              ? KvVerdict.lost("absent")
               : ifExpected(delete.expect(), live, HOLDS);
       case Incr incr ->
           live == null
@@ -60,19 +60,19 @@ final class KvRules {
     };
   }
 
-  private static Verdict ifExpected(Long expect, Entry live, Verdict then) {
+  private static KvVerdict ifExpected(Long expect, Entry live, KvVerdict then) {
     if (expect == null || expect == (live == null ? 0 : live.version())) {
       return then;
     }
     if (live == null) {
-      return Verdict.lost("absent");
+      return KvVerdict.lost("absent");
     }
-    return Verdict.lost(expect == 0 ? "exists" : "version");
+    return KvVerdict.lost(expect == 0 ? "exists" : "version");
   }
 
-  private static Verdict add(Incr incr, BigDecimal current, long expiresAtMicros) {
+  private static KvVerdict add(Incr incr, BigDecimal current, long expiresAtMicros) {
     if (current == null) {
-      return Verdict.lost("type");
+      return KvVerdict.lost("type");
     }
     var sum = current.add(incr.delta());
     boolean within =
@@ -80,8 +80,8 @@ final class KvRules {
             && (incr.min() == null || sum.compareTo(incr.min()) >= 0)
             && (incr.max() == null || sum.compareTo(incr.max()) <= 0);
     return within
-        ? new Verdict(null, Slice.utf8(sum.stripTrailingZeros().toPlainString()), expiresAtMicros)
-        : Verdict.lost("limit");
+        ? new KvVerdict(null, Slice.utf8(sum.stripTrailingZeros().toPlainString()), expiresAtMicros)
+        : KvVerdict.lost("limit");
   }
 
   private static long expiry(Long ttlMicros, long nowMicros) {

@@ -8,7 +8,7 @@ import java.util.List;
  * cursor, its committed offset. The lowest offset with a status other than completed, the
  * <em>signal</em>, is decisive. Below it, the cursor advances to the highest completed offset,
  * which also completes the messages that the batch omits. The signal's message is retried or given
- * up on, and later ones are redelivered. Each acknowledgement gets a {@link Verdict}. A pure
+ * up on, and later ones are redelivered. Each acknowledgement gets a {@link AckVerdict}. A pure
  * function.
  */
 public final class AckRules {
@@ -56,31 +56,31 @@ public final class AckRules {
       AckStatus signal) {
 
     /** The outcome of one acknowledgement of the batch. */
-    public Verdict verdict(long offset, AckStatus status) {
+    public AckVerdict verdict(long offset, AckStatus status) {
       if (offset == UNKNOWN) {
-        return Verdict.UNKNOWN;
+        return AckVerdict.UNKNOWN;
       }
       if (offset == BEYOND_LEASE) {
-        return Verdict.BEYOND_LEASE;
+        return AckVerdict.BEYOND_LEASE;
       }
       if (offset == BELOW_CURSOR) {
-        return status == AckStatus.COMPLETED ? Verdict.DONE_BEFORE : Verdict.TOO_LATE;
+        return status == AckStatus.COMPLETED ? AckVerdict.DONE_BEFORE : AckVerdict.TOO_LATE;
       }
       return switch (status) {
-        case COMPLETED -> offset < signalAt ? Verdict.DONE : notHonoured(offset);
-        case DLQ -> offset == signalAt ? Verdict.DONE : Verdict.BEHIND_FAILURE;
+        case COMPLETED -> offset < signalAt ? AckVerdict.DONE : notHonoured(offset);
+        case DLQ -> offset == signalAt ? AckVerdict.DONE : AckVerdict.BEHIND_FAILURE;
         // A message after the first failure is redelivered, which is what this status asks for.
-        case GIVE_BACK, POSTPONE, RETRY, FAILED -> Verdict.DONE;
+        case GIVE_BACK, POSTPONE, RETRY, FAILED -> AckVerdict.DONE;
       };
     }
 
-    private Verdict notHonoured(long offset) {
-      return offset == signalAt ? Verdict.CONTRADICTED : Verdict.BEHIND_FAILURE;
+    private AckVerdict notHonoured(long offset) {
+      return offset == signalAt ? AckVerdict.CONTRADICTED : AckVerdict.BEHIND_FAILURE;
     }
   }
 
   /** The outcome of one acknowledgement: applied, or the reason why it was not. */
-  public enum Verdict {
+  public enum AckVerdict {
     DONE,
     /** Completes a message that is completed already. */
     DONE_BEFORE,

@@ -55,7 +55,7 @@ public final class RepeatedPushes implements PushCommand.Attempts {
 
   private record Line(ReentrantLock lock, ConcurrentLinkedQueue<Search> waiting) {}
 
-  private record Target(String queue, String partition) {}
+  private record Destination(String queue, String partition) {}
 
   private record Tail(SegmentReader.Source source, long end, long nowMicros, boolean isWhole) {
     Address last() {
@@ -131,49 +131,52 @@ public final class RepeatedPushes implements PushCommand.Attempts {
   }
 
   private static Void search(WriterCalls calls, UUID tenant, List<Search> batch) {
-    var tags = new HashMap<Target, Set<Long>>();
+    var tags = new HashMap<Destination, Set<Long>>();
     for (var search : batch) {
       for (var item : search.items) {
-        tags.computeIfAbsent(target(item), _ -> new HashSet<>()).add(item.tag().value());
+        tags.computeIfAbsent(destination(item), _ -> new HashSet<>()).add(item.tag().value());
       }
     }
     // The writer responds after its commit, so all that it has appended can be read.
     var tails =
         calls.onPartitions(
             tenant,
-            names -> tags.keySet().forEach(target -> names.add(target.queue, target.partition)),
+            names ->
+                tags.keySet()
+                    .forEach(destination -> names.add(destination.queue, destination.partition)),
             writer -> tails(writer.directory, writer.commit.nowMicros(), tenant, tags.keySet()));
     long deadlineNanos = WriterCalls.deadlineNanos(calls.clock);
     var found = new HashMap<Long, UUID>();
-    var unknown = new HashSet<Target>();
+    var unknown = new HashSet<Destination>();
     var newest =
         ReadAhead.of(calls::readSegments, tails.values().stream().map(Tail::last).toList());
     tails.forEach(
-        (target, tail) -> {
-          if (!scan(calls, newest, tail, tags.get(target), found, deadlineNanos)) {
-            unknown.add(target);
+        (destination, tail) -> {
+          if (!scan(calls, newest, tail, tags.get(destination), found, deadlineNanos)) {
+            unknown.add(destination);
           }
         });
     for (var search : batch) {
       if (search.items.stream()
           .noneMatch(
-              item -> unknown.contains(target(item)) && !found.containsKey(item.tag().value()))) {
+              item ->
+                  unknown.contains(destination(item)) && !found.containsKey(item.tag().value()))) {
         search.found = Optional.of(found);
       }
     }
     return null;
   }
 
-  private static Target target(PushItem item) {
-    return new Target(item.queue(), item.partition());
+  private static Destination destination(PushItem item) {
+    return new Destination(item.queue(), item.partition());
   }
 
   /** A partition that does not exist holds no earlier attempt, and is left out. */
-  private static Map<Target, Tail> tails(
-      QueueDirectory directory, long now, UUID tenant, Set<Target> targets) {
-    var tails = new HashMap<Target, Tail>();
-    for (var target : targets) {
-      var partition = directory.find(tenant, target.queue, target.partition);
+  private static Map<Destination, Tail> tails(
+      QueueDirectory directory, long now, UUID tenant, Set<Destination> destinations) {
+    var tails = new HashMap<Destination, Tail>();
+    for (var destination : destinations) {
+      var partition = directory.find(tenant, destination.queue, destination.partition);
       if (partition != null) {
         var queue = partition.queue;
         boolean isWhole =
@@ -181,7 +184,7 @@ public final class RepeatedPushes implements PushCommand.Attempts {
                 || (keepsLongEnough(queue.retention().allSeconds())
                     && keepsLongEnough(queue.options().completedRetentionSeconds()));
 
-        tails.put(target, new Tail(partition.source(), partition.nextOffset(), now, isWhole));
+        tails.put(destination, new Tail(partition.source(), partition.nextOffset(), now, isWhole));
       }
     }
     return tails;

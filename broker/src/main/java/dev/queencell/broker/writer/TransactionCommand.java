@@ -18,7 +18,7 @@ import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.engine.Transactions.Result;
-import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.rule.AckRules.AckVerdict;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Disk;
@@ -312,12 +312,13 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private Step prepareAcks(Acknowledgements acks, AckBatch batch) {
     var step = acks.prepare(batch, this);
     if (step == Step.REFUSED) {
-      var code = batch.refusal().equals(AckOutcome.LEASE_INVALID) ? code(Verdict.NOT_HELD) : null;
+      var code =
+          batch.refusal().equals(AckOutcome.LEASE_INVALID) ? code(AckVerdict.NOT_HELD) : null;
       refusal = rejected(batches.get(batch).getFirst(), batch.refusal(), code);
     }
     for (int i = 0; i < batch.items.size() && step == Step.READY; i++) {
       var verdict = batch.acks().verdict(i);
-      if (verdict != Verdict.DONE) {
+      if (verdict != AckVerdict.DONE) {
         return refuse(acks, batches.get(batch).get(i), why(verdict, batch.items.get(i)), verdict);
       }
     }
@@ -343,8 +344,8 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   /** Refuses the transaction. One with a new acknowledgement in any partition is no repetition. */
-  private Step refuse(Acknowledgements acks, int index, String error, Verdict verdict) {
-    boolean mayRepeat = verdict == Verdict.REPEATED || verdict == Verdict.DONE_BEFORE;
+  private Step refuse(Acknowledgements acks, int index, String error, AckVerdict verdict) {
+    boolean mayRepeat = verdict == AckVerdict.REPEATED || verdict == AckVerdict.DONE_BEFORE;
     boolean hasNew = false;
     for (var each = batches.keySet().iterator(); mayRepeat && !hasNew && each.hasNext(); ) {
       var batch = each.next();
@@ -355,13 +356,13 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       hasNew =
           step == Step.READY
               && IntStream.range(0, batch.items.size())
-                  .anyMatch(i -> batch.acks().verdict(i) == Verdict.DONE);
+                  .anyMatch(i -> batch.acks().verdict(i) == AckVerdict.DONE);
     }
     refusal = rejected(index, error, hasNew ? null : code(verdict));
     return Step.REFUSED;
   }
 
-  private static String code(Verdict verdict) {
+  private static String code(AckVerdict verdict) {
     return switch (verdict) {
       case REPEATED -> "already_committed";
       case DONE_BEFORE -> "maybe_committed";
@@ -370,7 +371,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     };
   }
 
-  private static String why(Verdict verdict, AckItem item) {
+  private static String why(AckVerdict verdict, AckItem item) {
     return switch (verdict) {
       case NOT_HELD -> AckOutcome.LEASE_INVALID;
       case NOT_FILED -> AckOutcome.DLQ_REJECTED;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.rule.AckRules.AckVerdict;
 import dev.queencell.broker.rule.AckRules.Before;
 import dev.queencell.broker.rule.AckRules.Decision;
-import dev.queencell.broker.rule.AckRules.Verdict;
 import java.util.Arrays;
 import java.util.List;
 import net.jqwik.api.ForAll;
@@ -128,16 +128,16 @@ class AckRulesTest {
   })
   void anAcknowledgementReportsWhatBecomesOfItsMessage(
       AckStatus status,
-      Verdict inFront,
-      Verdict atIt,
-      Verdict behind,
-      Verdict below,
-      Verdict nowhere,
-      Verdict beyond) {
+      AckVerdict inFront,
+      AckVerdict atIt,
+      AckVerdict behind,
+      AckVerdict below,
+      AckVerdict nowhere,
+      AckVerdict beyond) {
     for (var signal : List.of(AckStatus.RETRY, AckStatus.FAILED, AckStatus.DLQ)) {
       var decision = decide(BEFORE, 12, signal, 13, status);
       assertEquals(behind, decision.verdict(13, status));
-      assertEquals(Verdict.DONE, decision.verdict(12, signal));
+      assertEquals(AckVerdict.DONE, decision.verdict(12, signal));
       assertEquals(atIt, decide(BEFORE, 12, signal, 12, status).verdict(12, status));
       if (inFront != null) {
         assertEquals(inFront, decision.verdict(11, status));

@@ -228,7 +228,7 @@ class DeferredMessagesTest {
         .sweepDeferred(
             queue.tenant(),
             "q",
-            found -> DeferredSweep.targets(found, null, _ -> 9L, back),
+            found -> DeferredSweep.cursorsToSweep(found, null, _ -> 9L, back),
             back,
             Long.MAX_VALUE);
     assertEquals(10, queue.cursor().open().messages());

@@ -16,21 +16,21 @@ import java.util.SequencedMap;
  * <p>Thread-safe.
  */
 final class LoginThrottle {
-  private record Window(Instant began, int attempts) {}
+  private record AttemptWindow(Instant began, int attempts) {}
 
   static final int ATTEMPTS_MAX = 10;
   static final Duration WINDOW = Duration.ofSeconds(60);
 
   private static final int CLIENTS_MAX = 10_000;
 
-  private final SequencedMap<String, Window> windows = new LinkedHashMap<>();
+  private final SequencedMap<String, AttemptWindow> windows = new LinkedHashMap<>();
 
   /** Counts an attempt; returns whether it is allowed. */
   synchronized boolean admit(String address, Instant now) {
     var client = counted(address);
     var window = windows.get(client);
     if (window == null || !now.isBefore(window.began().plus(WINDOW))) {
-      windows.putLast(client, new Window(now, 1));
+      windows.putLast(client, new AttemptWindow(now, 1));
       if (windows.size() > CLIENTS_MAX) {
         windows.pollFirstEntry();
       }
@@ -39,7 +39,7 @@ final class LoginThrottle {
     if (window.attempts() >= ATTEMPTS_MAX) {
       return false;
     }
-    windows.put(client, new Window(window.began(), window.attempts() + 1));
+    windows.put(client, new AttemptWindow(window.began(), window.attempts() + 1));
     return true;
   }
 

@@ -6,7 +6,7 @@ import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.rule.AckRules.AckVerdict;
 import dev.queencell.broker.writer.delivery.Lease;
 import dev.queencell.broker.writer.state.GroupCursor;
 import java.util.Arrays;
@@ -119,7 +119,7 @@ public final class AckBatch {
     return Step.REFUSED;
   }
 
-  static AckOutcome outcome(Verdict verdict, boolean leaseReleased, boolean deadLettered) {
+  static AckOutcome outcome(AckVerdict verdict, boolean leaseReleased, boolean deadLettered) {
     return switch (verdict) {
       case DONE -> new AckOutcome(true, null, leaseReleased, deadLettered, false);
       case DONE_BEFORE, REPEATED -> new AckOutcome(true, null, leaseReleased, false, true);

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.engine.AckOutcome;
-import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.rule.AckRules.AckVerdict;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.delivery.Cursors;
@@ -92,7 +92,7 @@ public record Acknowledgements(
       var item = batch.items.get(i);
       // A repeated request finds its messages settled, so each call counts once.
       if (item.call() != null
-          && batch.acks.verdict(i) == Verdict.DONE
+          && batch.acks.verdict(i) == AckVerdict.DONE
           && batch.cursor instanceof MessageCursor cursor) {
         var message = cursor.open().at(item.offset());
         boolean isFirstAttempt = message == null || message.deliveries() == 1;

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.engine.AckOutcome;
-import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.rule.AckRules.AckVerdict;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 
 /** Decides and applies a batch of acknowledgements, for either range or per-message leases. */
@@ -11,7 +11,7 @@ public sealed interface Acks permits SpanAcks, MessageAcks {
   AckBatch.Step prepare(WriterCommand<?> waiter);
 
   /** What becomes of an item; after a {@link #prepare} that was ready, like the next three. */
-  Verdict verdict(int index);
+  AckVerdict verdict(int index);
 
   /** Whether an item's message is under a lease that has not expired. */
   boolean isLeased(int index);

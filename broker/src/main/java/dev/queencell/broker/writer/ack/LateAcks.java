@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.rule.AckRules.AckVerdict;
 import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
 import dev.queencell.broker.writer.delivery.EndedLeases;
 import dev.queencell.broker.writer.delivery.Lease;
@@ -61,16 +61,16 @@ final class LateAcks {
   }
 
   /** Judges one acknowledgement of a completed message; call it once for each. */
-  Verdict claim(TransactionKey key) {
+  AckVerdict claim(TransactionKey key) {
     if (!knows(key)) {
-      return Verdict.DONE_BEFORE;
+      return AckVerdict.DONE_BEFORE;
     }
     var message = unclaimed.get(key).poll();
     if (message == null) {
-      return Verdict.REPEATED;
+      return AckVerdict.REPEATED;
     }
     claimed.add(message);
-    return Verdict.DONE;
+    return AckVerdict.DONE;
   }
 
   /** Notes that the transaction commits. */

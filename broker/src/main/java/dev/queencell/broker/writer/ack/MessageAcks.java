@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules;
-import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.rule.AckRules.AckVerdict;
 import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Segment;
@@ -52,7 +52,7 @@ final class MessageAcks implements Acks {
   /** For each acknowledgement its open message, or null. */
   private final OpenMessage[] messages;
 
-  private final Verdict[] verdicts;
+  private final AckVerdict[] verdicts;
 
   /** For each message, the index of the first acknowledgement with the strongest status. */
   private final Map<OpenMessage, Integer> deciding = new LinkedHashMap<>();
@@ -98,7 +98,7 @@ final class MessageAcks implements Acks {
     this.batch = batch;
     this.leaseIds = new UUID[batch.items.size()];
     this.messages = new OpenMessage[batch.items.size()];
-    this.verdicts = new Verdict[batch.items.size()];
+    this.verdicts = new AckVerdict[batch.items.size()];
     for (int i = 0; i < leaseIds.length; i++) {
       var text = batch.items.get(i).leaseId();
       boolean same = i > 0 && Objects.equals(text, batch.items.get(i - 1).leaseId());
@@ -117,13 +117,13 @@ final class MessageAcks implements Acks {
     }
     for (int i = 0; i < messages.length; i++) {
       messages[i] = find(i, named, now);
-      verdicts[i] = messages[i] == null ? whyNot(i, lookup, now) : Verdict.DONE;
+      verdicts[i] = messages[i] == null ? whyNot(i, lookup, now) : AckVerdict.DONE;
       if (verdicts[i] == null) {
         return Step.SEARCH;
       }
       if (messages[i] != null && status(i) != AckStatus.COMPLETED && !cursor.mayHide(messages[i])) {
         messages[i] = null;
-        verdicts[i] = Verdict.NOT_HELD;
+        verdicts[i] = AckVerdict.NOT_HELD;
       }
       if (messages[i] != null) {
         deciding.merge(messages[i], i, (a, b) -> status(b).compareTo(status(a)) > 0 ? b : a);
@@ -144,10 +144,10 @@ final class MessageAcks implements Acks {
     }
     for (int i = 0; i < messages.length; i++) {
       if (messages[i] != null && lacksLetter(messages[i])) {
-        verdicts[i] = Verdict.NOT_FILED;
+        verdicts[i] = AckVerdict.NOT_FILED;
       } else if (messages[i] != null && status(i) == AckStatus.COMPLETED) {
         boolean wins = status(deciding.get(messages[i])) == AckStatus.COMPLETED;
-        verdicts[i] = wins ? Verdict.DONE : Verdict.CONTRADICTED;
+        verdicts[i] = wins ? AckVerdict.DONE : AckVerdict.CONTRADICTED;
       }
     }
     return Step.READY;
@@ -244,28 +244,28 @@ final class MessageAcks implements Acks {
   }
 
   /** Why an ack matches no open message; null when only a search in the segments can decide. */
-  private Verdict whyNot(int index, AckLookup lookup, long now) {
+  private AckVerdict whyNot(int index, AckLookup lookup, long now) {
     var key = batch.keys[index];
     long offset = batch.items.get(index).offset();
     var atOffset = offset < 0 ? cursor.open().withKey(key, -1) : cursor.open().at(offset);
     if (atOffset != null) {
       boolean unseen = leaseIds[index] == null && !atOffset.wasDelivered();
-      return atOffset.hasKey(key) && !unseen ? Verdict.NOT_HELD : Verdict.UNKNOWN;
+      return atOffset.hasKey(key) && !unseen ? AckVerdict.NOT_HELD : AckVerdict.UNKNOWN;
     }
     if (isOver(leaseIds[index], now)) {
-      return Verdict.NOT_HELD;
+      return AckVerdict.NOT_HELD;
     }
     if (offset < 0 && lookup == null) {
       return null;
     }
     long found = offset < 0 ? lookup.resolve(key, cursor.passed(), true) : offset;
     if (found >= 0 && cursor.offloaded().contains(found)) {
-      return Verdict.NOT_HELD;
+      return AckVerdict.NOT_HELD;
     }
     if (found == AckRules.BELOW_CURSOR || (found >= 0 && found <= cursor.passed())) {
-      return status(index) == AckStatus.COMPLETED ? Verdict.DONE_BEFORE : Verdict.TOO_LATE;
+      return status(index) == AckStatus.COMPLETED ? AckVerdict.DONE_BEFORE : AckVerdict.TOO_LATE;
     }
-    return found == AckRules.UNKNOWN ? Verdict.UNKNOWN : Verdict.BEYOND_LEASE;
+    return found == AckRules.UNKNOWN ? AckVerdict.UNKNOWN : AckVerdict.BEYOND_LEASE;
   }
 
   private AckRules.Decision decide(OpenMessage message) {
@@ -397,7 +397,7 @@ final class MessageAcks implements Acks {
   }
 
   @Override
-  public Verdict verdict(int index) {
+  public AckVerdict verdict(int index) {
     return verdicts[index];
   }
 
@@ -412,7 +412,7 @@ final class MessageAcks implements Acks {
     var filed = new boolean[messages.length];
     var heldBy = new UUID[messages.length];
     for (int i = 0; i < messages.length; i++) {
-      filed[i] = verdicts[i] == Verdict.DONE && becomesLetter(messages[i]);
+      filed[i] = verdicts[i] == AckVerdict.DONE && becomesLetter(messages[i]);
       heldBy[i] =
           messages[i] != null && messages[i].state() == State.LEASED ? messages[i].leaseId() : null;
     }
@@ -424,7 +424,7 @@ final class MessageAcks implements Acks {
             giveBack(message, batch.items.get(index));
           } else if (status(index) == AckStatus.POSTPONE) {
             cursor.postpone(message, batch.items.get(index).retryDelayMs());
-          } else if (verdicts[index] == Verdict.DONE) {
+          } else if (verdicts[index] == AckVerdict.DONE) {
             fail(message, batch.items.get(index));
           }
         });

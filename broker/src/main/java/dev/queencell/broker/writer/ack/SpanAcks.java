@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules;
-import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.rule.AckRules.AckVerdict;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
@@ -52,7 +52,7 @@ final class SpanAcks implements Acks {
   private LateAcks late;
 
   /** In a transaction: the verdict of each item that {@link #late} has judged. */
-  private Verdict[] lateVerdicts;
+  private AckVerdict[] lateVerdicts;
 
   SpanAcks(
       SpanCursor cursor,
@@ -199,9 +199,9 @@ final class SpanAcks implements Acks {
                 options.countsDeliveries()),
             offsets,
             statuses);
-    lateVerdicts = batch.inTransaction ? new Verdict[keys.length] : null;
+    lateVerdicts = batch.inTransaction ? new AckVerdict[keys.length] : null;
     for (int i = 0; batch.inTransaction && i < keys.length; i++) {
-      if (verdict(i) == Verdict.DONE_BEFORE && wasCompleted(keys[i])) {
+      if (verdict(i) == AckVerdict.DONE_BEFORE && wasCompleted(keys[i])) {
         lateVerdicts[i] = late.claim(keys[i]);
       }
     }
@@ -347,7 +347,7 @@ final class SpanAcks implements Acks {
   }
 
   @Override
-  public Verdict verdict(int index) {
+  public AckVerdict verdict(int index) {
     return lateVerdicts != null && lateVerdicts[index] != null
         ? lateVerdicts[index]
         : decision.verdict(offsets[index], statuses[index]);

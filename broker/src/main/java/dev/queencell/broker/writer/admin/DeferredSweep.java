@@ -32,14 +32,14 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   /** For so long after a step its group defers nothing, which would undo a cursor's move back. */
   private static final long REST_MICROS = 5 * MessageCursor.MICROS;
 
-  private final Target target;
+  private final SweptCursor subject;
   private final Seek seek;
   private final long below;
   private boolean hasSoughtRedeliveries;
   private Swept swept;
 
   /** A cursor to sweep, and the offset after which it will start once it has moved. */
-  public record Target(String group, PartitionId partitionId, long committed) {}
+  public record SweptCursor(String group, PartitionId partitionId, long committed) {}
 
   /**
    * The result of one step of a sweep.
@@ -49,9 +49,9 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
    */
   public record Swept(long below, long copies) {}
 
-  public DeferredSweep(UUID tenant, Target target, Seek seek, long below) {
+  public DeferredSweep(UUID tenant, SweptCursor subject, Seek seek, long below) {
     super(tenant, CommandKind.MAINT);
-    this.target = target;
+    this.subject = subject;
     this.seek = seek;
     this.below = below;
   }
@@ -65,11 +65,11 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
    *     the partition out
    * @param seek null after the move, when only offloaded redeliveries are left to sweep
    */
-  public static List<Target> targets(
+  public static List<SweptCursor> cursorsToSweep(
       Queue queue, String group, Function<Partition, Long> committed, Seek seek) {
-    var targets = new ArrayList<Target>();
+    var toSweep = new ArrayList<SweptCursor>();
     if (queue.copyBytes() == 0) {
-      return targets;
+      return toSweep;
     }
     boolean sweepsRedeliveries = seek == null || seek.isByTime();
     for (var partition : queue.partitions.values()) {
@@ -81,17 +81,17 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
             && ((seek != null && messages.offloaded().needsSweep(place, seek))
                 || (sweepsRedeliveries
                     && messages.offloaded().redeliveryFrom(0) < partition.firstOffset()))) {
-          targets.add(
-              new Target(cursor.group.name, new PartitionId(queue.id, partition.id), place));
+          toSweep.add(
+              new SweptCursor(cursor.group.name, new PartitionId(queue.id, partition.id), place));
         }
       }
     }
-    return targets;
+    return toSweep;
   }
 
   @Override
   public void namePartitions(PartitionNames names) {
-    names.add(target.partitionId);
+    names.add(subject.partitionId);
   }
 
   public void process(QueueDirectory directory, Cursors cursors) {
@@ -99,8 +99,8 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
       finish(swept);
       return;
     }
-    var partition = directory.find(tenant, target.partitionId);
-    if (partition == null || !(partition.cursor(target.group) instanceof MessageCursor cursor)) {
+    var partition = directory.find(tenant, subject.partitionId);
+    if (partition == null || !(partition.cursor(subject.group) instanceof MessageCursor cursor)) {
       finish(new Swept(0, 0));
     } else if (!hasSoughtRedeliveries
         && (below == Long.MAX_VALUE || below == 0)
@@ -118,7 +118,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   private void read(Cursors cursors, MessageCursor cursor) {
     var partition = cursor.partition;
     var deferred = cursor.deferred();
-    long place = Math.max(target.committed, partition.firstOffset() - 1);
+    long place = Math.max(subject.committed, partition.firstOffset() - 1);
     long end = deferred.countBelow(below);
     long first = seek.back() ? Math.min(end, deferred.countBelow(place + 1)) : 0;
     long from = Math.max(first, end - MessageTimeouts.COMMIT_MESSAGES_MAX);
@@ -137,7 +137,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
 
   private long sweep(Cursors cursors, MessageCursor cursor, List<OpenRow> rows) {
     long firstOffset = cursor.partition.firstOffset();
-    long place = Math.max(target.committed, firstOffset - 1);
+    long place = Math.max(subject.committed, firstOffset - 1);
     boolean skips = place >= cursor.nextWanted();
     long copies = 0;
     long repeatsFrom = Long.MAX_VALUE;

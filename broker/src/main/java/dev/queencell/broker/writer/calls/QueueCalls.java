@@ -97,11 +97,11 @@ public record QueueCalls(WriterCalls calls) {
     var names = begun.names;
     Function<Partition, Long> committed =
         one -> partition == null || partition.equals(one.name) ? one.nextOffset() - 1 : null;
-    Function<Queue, List<DeferredSweep.Target>> targets =
-        found -> DeferredSweep.targets(found, null, committed, Seek.TO_THE_END);
+    Function<Queue, List<DeferredSweep.SweptCursor>> toSweep =
+        found -> DeferredSweep.cursorsToSweep(found, null, committed, Seek.TO_THE_END);
     long deleted = begun.pagedOutMessages;
     deleted +=
-        new SeekCalls(calls).sweepDeferred(tenant, queue, targets, Seek.TO_THE_END, Long.MAX_VALUE);
+        new SeekCalls(calls).sweepDeferred(tenant, queue, toSweep, Seek.TO_THE_END, Long.MAX_VALUE);
     for (int from = 0; from < names.size(); ) {
       var some = names.subList(from, Math.min(names.size(), from + PARTITIONS_PER_COMMIT));
       var step = empty(tenant, queue, some);

@@ -124,13 +124,13 @@ public record SeekCalls(WriterCalls calls) {
     var tenant = key.tenant();
     Function<Partition, Long> committed =
         found -> starts.containsKey(found.id) ? starts.get(found.id) - 1 : null;
-    Function<Queue, List<DeferredSweep.Target>> targets =
+    Function<Queue, List<DeferredSweep.SweptCursor>> toSweep =
         queue ->
             Stream.concat(
-                    DeferredSweep.targets(queue, key.group(), committed, seek).stream(),
+                    DeferredSweep.cursorsToSweep(queue, key.group(), committed, seek).stream(),
                     pagedOutSince(queue, key.group(), starts, seek))
                 .toList();
-    var _ = sweepDeferred(tenant, key.queue(), targets, seek, Long.MAX_VALUE);
+    var _ = sweepDeferred(tenant, key.queue(), toSweep, seek, Long.MAX_VALUE);
     var all = List.copyOf(starts.entrySet());
     int moved = 0;
     // Some partitions at a time, so that others are served between.
@@ -156,15 +156,17 @@ public record SeekCalls(WriterCalls calls) {
     }
     if (seek.isByTime()) {
       // Messages that were offloaded since the first sweep have escaped both it and the move.
-      targets = queue -> DeferredSweep.targets(queue, key.group(), committed, null);
-      var _ = sweepDeferred(tenant, key.queue(), targets, seek, 0);
+      toSweep = queue -> DeferredSweep.cursorsToSweep(queue, key.group(), committed, null);
+      var _ = sweepDeferred(tenant, key.queue(), toSweep, seek, 0);
       backfill(key, seek.sinceMicros());
     }
     return moved;
   }
 
-  /** For a seek by time, the sweep targets in partitions that were paged out since its survey. */
-  private static Stream<DeferredSweep.Target> pagedOutSince(
+  /**
+   * For a seek by time, the cursors to sweep in partitions that were paged out since its survey.
+   */
+  private static Stream<DeferredSweep.SweptCursor> pagedOutSince(
       Queue queue, String group, Map<Long, Long> starts, Seek seek) {
     if (!seek.isByTime() || !queue.pagedOut().hasDeferred()) {
       return Stream.empty();
@@ -173,7 +175,8 @@ public record SeekCalls(WriterCalls calls) {
         .filter(id -> !queue.partitionsById.containsKey(id))
         .map(
             id ->
-                new DeferredSweep.Target(group, new PartitionId(queue.id, id), starts.get(id) - 1));
+                new DeferredSweep.SweptCursor(
+                    group, new PartitionId(queue.id, id), starts.get(id) - 1));
   }
 
   private void backfill(CursorKey key, long sinceMicros) {
@@ -193,20 +196,20 @@ public record SeekCalls(WriterCalls calls) {
   public long sweepDeferred(
       UUID tenant,
       String queue,
-      Function<Queue, List<DeferredSweep.Target>> targets,
+      Function<Queue, List<DeferredSweep.SweptCursor>> toSweep,
       Seek seek,
       long end) {
     var copies = new HashMap<Long, Long>();
-    for (var target : calls.onQueue(tenant, queue, targets).orElse(List.of())) {
+    for (var cursor : calls.onQueue(tenant, queue, toSweep).orElse(List.of())) {
       long ofCursor = 0;
       long below = end;
       do {
         long from = below;
-        var step = calls.run(tenant, () -> new DeferredSweep(tenant, target, seek, from));
+        var step = calls.run(tenant, () -> new DeferredSweep(tenant, cursor, seek, from));
         below = step.below();
         ofCursor += step.copies();
       } while (below > 0);
-      copies.merge(target.partitionId().partition(), ofCursor, Math::max);
+      copies.merge(cursor.partitionId().partition(), ofCursor, Math::max);
     }
     return copies.values().stream().mapToLong(Long::longValue).sum();
   }

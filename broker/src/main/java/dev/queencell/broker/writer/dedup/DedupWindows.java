@@ -43,17 +43,17 @@ public final class DedupWindows {
   private final ReadBatch<DedupRead, DedupWindow> shortReads;
   private final Map<Partition, List<PendingLookup>> waiting = new HashMap<>();
   private final Map<Command, Pins> pins = new HashMap<>();
-  private final Map<PartitionKey, Verdict> verdicts = new HashMap<>();
+  private final Map<PartitionKey, LookupResult> results = new HashMap<>();
 
   private record PendingLookup(Runnable then, List<TransactionKey> keys) {}
 
   /** The deduplication windows and lookup results that stay in memory for one command. */
-  private record Pins(Set<Partition> windows, Set<PartitionKey> verdicts) {}
+  private record Pins(Set<Partition> windows, Set<PartitionKey> results) {}
 
   private record PartitionKey(Partition partition, TransactionKey key) {}
 
   /** The lookup result for a deduplication key that commands wait for; appends keep it current. */
-  private static final class Verdict {
+  private static final class LookupResult {
     int commands;
     long knownSinceMicros = Long.MAX_VALUE;
     Seen newest;
@@ -92,8 +92,8 @@ public final class DedupWindows {
       return DedupWindow.UNREAD;
     }
     long offset = window.find(key, since(partition));
-    var verdict = offset == DedupWindow.UNREAD ? verdict(partition, key) : null;
-    return verdict == null ? offset : verdict.offset(since(partition));
+    var result = offset == DedupWindow.UNREAD ? resultOf(partition, key) : null;
+    return result == null ? offset : result.offset(since(partition));
   }
 
   /** Adds a key that {@link #find} has just called absent, or the key of a new partition. */
@@ -103,9 +103,9 @@ public final class DedupWindows {
     window.expire(since(partition));
     window.add(key, offset, createdAtMicros);
     budget.used(partition, bytesBefore);
-    var verdict = verdict(partition, key);
-    if (verdict != null) {
-      verdict.saw(new Seen(offset, createdAtMicros));
+    var result = resultOf(partition, key);
+    if (result != null) {
+      result.saw(new Seen(offset, createdAtMicros));
     }
   }
 
@@ -117,8 +117,8 @@ public final class DedupWindows {
     return partition.window();
   }
 
-  private Verdict verdict(Partition partition, TransactionKey key) {
-    return partition.windowPins() == 0 ? null : verdicts.get(new PartitionKey(partition, key));
+  private LookupResult resultOf(Partition partition, TransactionKey key) {
+    return partition.windowPins() == 0 ? null : results.get(new PartitionKey(partition, key));
   }
 
   /** Reads what deciding on some keys needs, and pins it until the command's {@link #release}. */
@@ -129,8 +129,8 @@ public final class DedupWindows {
     }
     for (var key : keys) {
       var asked = new PartitionKey(partition, key);
-      if (own.verdicts().add(asked)) {
-        verdicts.computeIfAbsent(asked, none -> new Verdict()).commands++;
+      if (own.results().add(asked)) {
+        results.computeIfAbsent(asked, none -> new LookupResult()).commands++;
       }
     }
     waiting
@@ -191,15 +191,15 @@ public final class DedupWindows {
     var window = partition.window();
     long since = since(partition);
     var read = new DedupRead(partition, since);
-    var asked = new HashMap<TransactionKey, Verdict>();
+    var asked = new HashMap<TransactionKey, LookupResult>();
     for (var lookup : waiting.get(partition)) {
-      lookup.keys().forEach(key -> asked.put(key, verdict(partition, key)));
+      lookup.keys().forEach(key -> asked.put(key, resultOf(partition, key)));
     }
     var forgotten = new HashSet<TransactionKey>();
     asked.forEach(
-        (key, verdict) -> {
-          verdict.saw(window.recent(key));
-          boolean open = verdict.offset(since) == DedupWindow.UNREAD;
+        (key, result) -> {
+          result.saw(window.recent(key));
+          boolean open = result.offset(since) == DedupWindow.UNREAD;
           if (open && window.mayHaveForgotten(key, since)) {
             forgotten.add(key);
           }
@@ -216,7 +216,7 @@ public final class DedupWindows {
         read,
         () -> {
           read.found.forEach((key, seen) -> asked.get(key).saw(seen));
-          asked.values().forEach(verdict -> verdict.knownSinceMicros = since);
+          asked.values().forEach(result -> result.knownSinceMicros = since);
           resume(partition);
         });
   }
@@ -249,13 +249,13 @@ public final class DedupWindows {
         });
   }
 
-  /** Unpins the windows and verdicts that were kept for a command. */
+  /** Unpins the windows and lookup results that were kept for a command. */
   public void release(Command command) {
     var own = pins.isEmpty() ? null : pins.remove(command);
     if (own != null) {
       own.windows().forEach(Partition::unpinWindow);
-      for (var asked : own.verdicts()) {
-        verdicts.compute(asked, (same, verdict) -> --verdict.commands == 0 ? null : verdict);
+      for (var asked : own.results()) {
+        results.compute(asked, (same, result) -> --result.commands == 0 ? null : result);
       }
     }
   }

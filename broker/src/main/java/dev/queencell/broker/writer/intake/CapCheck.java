@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries entries) {
   private static final int SAMPLE_PARTITIONS = 100;
 
-  private enum Verdict {
+  private enum CapVerdict {
     FITS,
     EXCEEDS,
     READING
@@ -55,27 +55,27 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
         newPartitions.computeIfAbsent(to.queue(), _ -> new HashSet<>()).add(to.partition());
       }
     }
-    var verdict = newQueues.isEmpty() ? Verdict.FITS : checkQueues(command, caps, newQueues);
+    var verdict = newQueues.isEmpty() ? CapVerdict.FITS : checkQueues(command, caps, newQueues);
     for (var each : newPartitions.entrySet()) {
-      if (verdict == Verdict.FITS) {
+      if (verdict == CapVerdict.FITS) {
         verdict = checkPartitions(command, caps, each.getKey(), each.getValue());
       }
     }
-    return verdict != Verdict.READING;
+    return verdict != CapVerdict.READING;
   }
 
-  private Verdict checkQueues(WriterCommand<?> command, QueueCaps caps, Set<String> added) {
+  private CapVerdict checkQueues(WriterCommand<?> command, QueueCaps caps, Set<String> added) {
     var queues = directory.queuesOf(command.tenant);
     var names = queues.stream().map(queue -> queue.key.name());
     var verdict = check(command, null, queues.size(), names, added, caps.queuesMax);
-    if (verdict == Verdict.EXCEEDS) {
+    if (verdict == CapVerdict.EXCEEDS) {
       caps.exceed(
           PlanLimit.MAX_QUEUES, "one more queue would exceed max_queues = " + caps.queuesMax);
     }
     return verdict;
   }
 
-  private Verdict checkPartitions(
+  private CapVerdict checkPartitions(
       WriterCommand<?> command, QueueCaps caps, String queueName, Set<String> added) {
     var queue = directory.find(command.tenant, queueName);
     int withWork = queue == null ? 0 : queue.idle.withWork();
@@ -87,7 +87,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
     var names = inMemory.filter(Partition::hasWork).map(one -> one.name);
     var verdict =
         check(command, queueName, withWork - pagedOut, names, added, Math.max(0, cap - pagedOut));
-    if (verdict == Verdict.EXCEEDS) {
+    if (verdict == CapVerdict.EXCEEDS) {
       caps.exceed(
           PlanLimit.MAX_PARTITIONS_PER_QUEUE,
           "one more partition of this queue would exceed max_partitions_per_queue = "
@@ -127,7 +127,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
    * @param queue whose partitions the names are; null for the names of queues
    * @param count the length of {@code counted}, which is evaluated only near the cap
    */
-  private Verdict check(
+  private CapVerdict check(
       WriterCommand<?> command,
       String queue,
       long count,
@@ -136,24 +136,24 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
       long cap) {
     long timers = entries.sum(command.tenant, EntryKey.Kind.TIMER).entries();
     if (count + timers + added.size() <= cap) {
-      return Verdict.FITS;
+      return CapVerdict.FITS;
     }
     if (timers == 0) {
-      return Verdict.EXCEEDS;
+      return CapVerdict.EXCEEDS;
     }
     var promised = entries.timerDestinations.of(command, queue);
     if (promised == null) {
-      return Verdict.READING;
+      return CapVerdict.READING;
     }
     long unpromised = added.stream().filter(promised::lacks).count();
     long free = cap - promised.size() - unpromised;
     if (count <= free || counted.filter(promised::lacks).limit(cap + 1).count() <= free) {
-      return Verdict.FITS;
+      return CapVerdict.FITS;
     }
     if (promised.refresh(command)) {
-      return Verdict.READING;
+      return CapVerdict.READING;
     }
-    return unpromised == 0 ? Verdict.FITS : Verdict.EXCEEDS;
+    return unpromised == 0 ? CapVerdict.FITS : CapVerdict.EXCEEDS;
   }
 
   /** Has destinations paged in, if a quota must distinguish new partitions from paged-out ones. */
