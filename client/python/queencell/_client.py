@@ -171,10 +171,10 @@ class Queen(_Client):
         When a lease is lost, `job.lease_lost` is set for every job of its pop. The handler should then raise, which
         uses up no retry. If it returns, the job is completed provided its lease is still valid.
 
-        A handler that outlasts its time limit is overdue. Beyond `max_overdue` of them, each keeps its place until it
-        ends; see `is_healthy`. For one more time limit, the worker starts no other job of its `span` or `ordered`
-        partition. Another worker can. A stop does not wait for such a handler. Without a limit, a job is logged after
-        five lease times.
+        A handler that outlasts its time limit is overdue. Up to `max_overdue` of them don't count towards
+        `concurrency`; each further one counts until it ends (see `is_healthy`). For one more time limit, the worker
+        starts no other job of its `span` or `ordered` partition. Another worker can. A stop does not wait for such a
+        handler. Without a limit, a job is logged after five lease times.
 
         During an outage, pops are retried indefinitely, and acknowledgements for `lease_seconds`, even at a stop. Jobs
         that are on the network when a stop closes the long poll wait for their lease to expire. The application's own

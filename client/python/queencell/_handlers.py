@@ -1,7 +1,7 @@
 """A worker's running handlers. Runs on the I/O loop.
 
 A handler can't be forced to end. One that outlasts its time limit is overdue: its job has failed, but it still
-holds the application's threads and connections. So only `max_overdue` of them give up their places.
+holds the application's threads and connections. So only `max_overdue` of them stop counting towards `concurrency`.
 """
 
 import asyncio

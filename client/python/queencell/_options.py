@@ -100,9 +100,9 @@ class WorkOptions(TypedDict, total=False):
     timeout_seconds: float | None
     """A job that runs longer fails: `job.lease_lost` is set, and an async handler is cancelled."""
     max_overdue: int
-    """How many handlers may run beyond their time limit before each costs a place; `concurrency` by default.
+    """How many timed-out handlers may go on running without counting towards `concurrency`.
 
-    With 0, such a handler also holds its `span` or `ordered` partition until it ends.
+    The default is `concurrency`. With 0, such a handler also holds its `span` or `ordered` partition until it ends.
     """
     stop_timeout_seconds: float | None
     """So long after a stop, running handlers are signalled in the same way, and their jobs are given back."""

@@ -102,11 +102,11 @@ export class Queen {
    * throw, which uses up no retry. If it returns, the job is completed provided its lease is still
    * valid.
    *
-   * A handler that outlasts its time limit is overdue. Beyond `maxOverdue` of them, each keeps its
-   * place until it ends; see {@link isHealthy}. For one more time limit, the worker starts no other
-   * job of its `span` or `ordered` partition. Another worker can. A stop does not wait for such a
-   * handler, but it can keep the process alive until `process.exit()`. Without a limit, a job is
-   * logged after five lease times.
+   * A handler that outlasts its time limit is overdue. Up to `maxOverdue` of them don't count
+   * towards `concurrency`; each further one counts until it ends (see {@link isHealthy}). For one
+   * more time limit, the worker starts no other job of its `span` or `ordered` partition. Another
+   * worker can. A stop does not wait for such a handler, but it can keep the process alive until
+   * `process.exit()`. Without a limit, a job is logged after five lease times.
    *
    * During an outage, pops are retried indefinitely, and acknowledgements for `leaseSeconds`, even
    * at a stop. Jobs that are on the network when a stop closes the long poll wait for their lease
@@ -287,8 +287,9 @@ export interface WorkOptions {
   /** A job that runs longer fails, and its `signal` aborts. */
   timeoutSeconds?: number;
   /**
-   * How many handlers may run beyond their time limit before each costs a place; `concurrency` by
-   * default. With 0, such a handler also holds its `span` or `ordered` partition until it ends.
+   * How many timed-out handlers may go on running without counting towards `concurrency`. The
+   * default is `concurrency`. With 0, such a handler also holds its `span` or `ordered` partition
+   * until it ends.
    */
   maxOverdue?: number;
   /** So long after a stop, the running jobs' signals abort, and the jobs are given back. */

@@ -1,8 +1,8 @@
 // A worker's running handlers.
 //
 // A handler can't be forced to end. One that outlasts its time limit is overdue: its job has
-// failed, but it still holds the application's connections. So only `maxOverdue` of them give up
-// their places.
+// failed, but it still holds the application's connections. So only `maxOverdue` of them stop
+// counting towards `concurrency`.
 /** @import { Delivery } from "./lease.js" */
 /** @import { Transport } from "./transport.js" */
 import { startTimer } from "./transport.js";

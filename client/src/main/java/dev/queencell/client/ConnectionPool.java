@@ -44,7 +44,7 @@ final class ConnectionPool {
   /** The pool that watches and closes this pool's connections: this pool itself, or its parent. */
   private final ConnectionPool owner;
 
-  private final Semaphore places;
+  private final Semaphore slots;
   private final LongAdder waits = new LongAdder();
   private final Set<Connection> open = new HashSet<>();
   private final ArrayDeque<Connection> idle = new ArrayDeque<>();
@@ -60,7 +60,7 @@ final class ConnectionPool {
     this.port = port;
     this.tls = tls;
     this.options = options;
-    places = new Semaphore(options.connectionsMax(), true);
+    slots = new Semaphore(options.connectionsMax(), true);
     owner = this;
   }
 
@@ -72,7 +72,7 @@ final class ConnectionPool {
     port = parent.port;
     tls = parent.tls;
     this.options = options;
-    places = new Semaphore(options.connectionsMax(), true);
+    slots = new Semaphore(options.connectionsMax(), true);
     owner = parent;
   }
 
@@ -86,7 +86,7 @@ final class ConnectionPool {
     if (timeoutMs < owner.timeoutMinMs) {
       owner.watchMoreOften(timeoutMs);
     }
-    awaitPlace(timeoutMs);
+    awaitSlot(timeoutMs);
     try {
       for (var kept = takeIdle(); kept != null; kept = takeIdle()) {
         if (kept.alive()) {
@@ -96,7 +96,7 @@ final class ConnectionPool {
       }
       return connect(Math.min(timeoutMs, options.responseTimeoutMs()));
     } catch (IOException | RuntimeException | Error e) {
-      places.release();
+      slots.release();
       throw e;
     }
   }
@@ -108,7 +108,7 @@ final class ConnectionPool {
     if (connection.timedOut()) {
       discardIdle();
     }
-    places.release();
+    slots.release();
   }
 
   /** A gateway that has dropped one connection has most likely dropped the older ones too. */
@@ -131,13 +131,13 @@ final class ConnectionPool {
     }
   }
 
-  private void awaitPlace(long timeoutMs) throws IOException {
+  private void awaitSlot(long timeoutMs) throws IOException {
     try {
-      if (places.tryAcquire(0, TimeUnit.MILLISECONDS)) {
+      if (slots.tryAcquire(0, TimeUnit.MILLISECONDS)) {
         return;
       }
       long waitStartNanos = System.nanoTime();
-      boolean found = places.tryAcquire(timeoutMs, TimeUnit.MILLISECONDS);
+      boolean found = slots.tryAcquire(timeoutMs, TimeUnit.MILLISECONDS);
       if (System.nanoTime() - waitStartNanos >= WAIT_MIN_NANOS) {
         waits.increment();
       }

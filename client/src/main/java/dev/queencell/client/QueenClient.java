@@ -499,8 +499,8 @@ public final class QueenClient implements Sender, JobStates {
    * The same with a bound on overdue handlers: those that ignore the interrupt at their time limit.
    * In a queue that keeps order, such a handler holds its partition for one more time limit.
    *
-   * @param maxOverdue how many may run beside the loop's threads; each further one takes a thread's
-   *     place. With 0 an overdue handler keeps its place and its partition until it ends
+   * @param maxOverdue how many may run beside the loop's threads; each further one counts as one of
+   *     those threads. With 0 an overdue handler keeps its thread and its partition until it ends
    */
   public Consumption consume(
       Consumption.Settings settings,

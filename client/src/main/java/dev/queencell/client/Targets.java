@@ -20,7 +20,7 @@ public final class Targets {
    * @param since when that state began
    * @param stoppedBecause {@code gone}, {@code unreachable} or {@code restored}
    * @param lastError stays after a recovery
-   * @param nextAttemptAt the end of a failing target's rest
+   * @param nextAttemptAt the end of a failing target's backoff
    */
   public record Status(
       String url,

@@ -49,8 +49,8 @@ public @interface QueenListener {
 
   /**
    * How many calls that ignore the interrupt of {@link #timeoutSeconds} may run beside the {@link
-   * #threads}; by default as many again. Each further one takes a thread's place. Such a call holds
-   * its partition for one more time limit, or with 0 until it ends.
+   * #threads}; by default as many again. Each further one counts as one of those threads. Such a
+   * call holds its partition for one more time limit, or with 0 until it ends.
    */
   String maxOverdue() default "";
 }
