@@ -23,7 +23,7 @@ final class TurnPace {
 
   private static final long WAIT_NANOS_PER_CONNECTION = 12_000;
 
-  /** A message waits for two turns. Larger batches than this interval's save no further CPU. */
+  /** A message waits for two turns. A longer wait would save no further CPU. */
   private static final long WAIT_NANOS_MAX = 4_000_000;
 
   /** A shorter wait costs more than it saves. */

@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
  * that, since they may only wait for a distant database. Not thread-safe.
  */
 final class CpuLoad {
-  /** The proxy takes about twice this share of a cell that small requests fill. */
+  /** When small requests fill a cell, the proxy uses about twice this share of its CPUs. */
   private static final double BUSY_SHARE = 0.2;
 
   /** Longer than a stall of the disk, during which a full cell uses no CPU. */
