@@ -188,8 +188,8 @@ public final class Partition {
 
   /** Drops the oldest segment, which ends before an offset. Its row stays until a sweep. */
   public void expireSegment(long end, long bytes) {
-    segmentCount--;
-    retainedBytes -= bytes;
+    segmentCount = Counts.add(segmentCount, -1, "segments of a partition");
+    retainedBytes = Counts.add(retainedBytes, -bytes, "retained bytes of a partition");
     startAt(end);
   }
 
