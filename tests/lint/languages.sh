@@ -75,10 +75,11 @@ check_javascript() {
     --types node --typeRoots "${PATH%%/.bin:*}/@types" '"$(quoted "${others[@]}")"
 }
 
-# vet FOLDER: go vet takes a whole package, so its findings in exempt files are dropped.
+# vet FOLDER: go vet takes a whole package, so its findings in exempt files are dropped. It compiles all dependencies
+# for their types, which takes a third less time without optimisation.
 vet() {
   local said line status=0
-  if said=$(cd -- "$1" && go vet . 2>&1); then return 0; fi
+  if said=$(cd -- "$1" && go vet -gcflags='all=-N -l -dwarf=false' . 2>&1); then return 0; fi
   while IFS= read -r line; do
     if [[ $line == @(#|go: downloading)* ]]; then continue; fi
     if [[ $line =~ ^(\./)?([^:]+\.go): ]] && grep -qxF -- "$1/${BASH_REMATCH[2]}" "$EXEMPT"; then continue; fi
