@@ -143,6 +143,7 @@ teardown() {
   [[ $(pid_of broker) == "$broker" ]]
 }
 
+# bats test_tags=breadth
 @test "the caps change while it runs, no process is restarted, and the kernel has the new ones" {
   if ! capped; then skip 'there is no cap here to change'; fi
   broker=$(pid_of broker) proxy=$(pid_of proxy)

@@ -100,6 +100,7 @@ families() {
 # tenant_key SLUG PLAN: makes a tenant, and prints its key.
 tenant_key() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" create "$1" --plan "$2" | sed -n 's/^key  *\(qk_.*\)/\1/p'; }
 
+# bats test_tags=breadth
 @test "state, locks, timers, ephemeral queues and streams of the published library work where they are granted" {
   local key proxy
   proxy=$(setting QUEENCELL_PROXY_URL)

@@ -357,6 +357,7 @@ END
   [[ $(points) == rate-1000_2 ]]
 }
 
+# bats test_tags=breadth
 @test "a comparison measures both sides in turn and says what the proxy costs" {
   cell_up 1 4
   tool compare --rates 500 --rounds 2 --warmup 0 --seconds 5 --drain 5

@@ -314,6 +314,7 @@ class DiskFullIT {
   }
 
   @Test
+  @Breadth
   void compactionBeginsBeforeTheFirstMarkAndCountsTheKeysThatOutliveTheirMessages() {
     large.postOk("configure", IN_RINGS);
     push(large, 10, 400_000);

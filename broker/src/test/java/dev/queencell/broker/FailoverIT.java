@@ -156,6 +156,7 @@ class FailoverIT {
   }
 
   @Test
+  @Breadth
   void anotherRolesSnapshotAndAnIdleSlotAgeInHealthAndMetrics() throws SQLException {
     sql(servers.first(), "SELECT pg_create_physical_replication_slot('forgotten', true)");
     try (var superuser = servers.first().dataSource(ServerPair.OWNER).getConnection();

@@ -10,6 +10,7 @@ import dev.queencell.broker.share.Shares;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -223,6 +224,7 @@ class SharesIT {
   }
 
   @Test
+  @Breadth
   void pagesThatAreLargerThanTheWholeBudgetAreFull() {
     var partition = buryAndTrace(42);
     var oldestFirst = IntStream.range(1, 41).mapToObj(Integer::toString).toList();

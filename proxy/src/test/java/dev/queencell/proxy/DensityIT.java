@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;
 import dev.queencell.testsupport.TestDatabase;
@@ -53,6 +54,7 @@ class DensityIT {
   }
 
   @Test
+  @Breadth
   void theCallsToTheTenantStateInAnIdleMinuteDoNotGrowWithTheTenants() throws Exception {
     provision("few", 3);
     proxy = bench.proxy(QUICK);

@@ -8,6 +8,7 @@ import dev.queencell.proxy.directory.Snapshot;
 import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a proxy that is killed, while its successor can't reach the tenant-state service. */
 @Tag(TenantState.OWN_PROCESS)
+@Breadth
 class KilledProxyIT {
   private static final String FILE = "directory.snapshot";
 

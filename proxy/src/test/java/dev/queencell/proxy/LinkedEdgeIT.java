@@ -13,6 +13,7 @@ import dev.queencell.http.server.Listener;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -208,6 +209,7 @@ class LinkedEdgeIT extends EdgeFixture {
   }
 
   @Test
+  @Breadth
   void aLargeResponseCrossesPieceByPieceWhileOthersAreServed() throws Exception {
     try (var socket = call("GET", POP + "large").open()) {
       var in = socket.getInputStream();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayList;
@@ -111,6 +112,7 @@ class SharedLimitIT {
   }
 
   @Test
+  @Breadth
   void afterAQuietTimeTheyExceedItByAtMostAReserveEach() throws Exception {
     int burst = 240;
     int perSecond = 400;

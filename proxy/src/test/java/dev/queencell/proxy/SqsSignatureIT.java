@@ -25,6 +25,7 @@ import dev.queencell.api.sqs.SqsAction;
 import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.proxy.SqsRequest.Pair;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
 import io.javalin.http.Context;
@@ -337,6 +338,7 @@ class SqsSignatureIT extends EdgeFixture {
   }
 
   @Test
+  @Breadth
   void aPairOutlivesARestartWithoutTheTenantStateAndEndsWithItsSecret(@TempDir Path spool)
       throws IOException {
     int port = Ports.free();

@@ -14,6 +14,7 @@ import dev.queencell.cell.queue.QueueMain;
 import dev.queencell.platform.Json;
 import dev.queencell.proxy.egress.TestEndpoint;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;
 import java.io.IOException;
@@ -393,6 +394,7 @@ class TargetsIT extends EdgeFixture {
   }
 
   @Test
+  @Breadth
   void aListingBringsBackAClusterThatTheCacheLacks() {
     restart(settings("trusted"));
     setTarget("q", "");
@@ -499,6 +501,7 @@ class TargetsIT extends EdgeFixture {
   }
 
   @Test
+  @Breadth
   void theScriptsTestWaitsForItsOutcomeAtTheRequestLimit(@TempDir Path folder) throws Exception {
     restart(settings("trusted"));
     setTarget("q", "");

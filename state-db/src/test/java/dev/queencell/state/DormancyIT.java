@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.state.purge.Dormancy;
+import dev.queencell.testsupport.Breadth;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -56,6 +57,7 @@ class DormancyIT extends FrontFixture {
   }
 
   @Test
+  @Breadth
   void otherTermsNeverBringTheDateForward() throws Exception {
     state.client().put("/api/cp/plans/free", "{\"max_idle_days\": 30}");
     pass(30);
@@ -73,6 +75,7 @@ class DormancyIT extends FrontFixture {
   }
 
   @Test
+  @Breadth
   void anOverrideThatWasWrittenBySqlCountsAsEverywhereElse() throws Exception {
     state.client().put("/api/cp/plans/free", TERMS);
     var update =

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +50,7 @@ class FailingMailIT {
   }
 
   @Test
+  @Breadth
   void aStrangersBadAddressesNeitherRaiseNorHideAFailureOfTheServer() {
     state.client().put("/api/cp/sign-up", "{\"mode\": \"open\"}");
     int attempts = 0;
@@ -101,6 +103,7 @@ class FailingMailIT {
   }
 
   @Test
+  @Breadth
   void onlyABadRecipientDropsAMailAtOnceAndOtherMailIsDroppedAfterADay() throws Exception {
     invite("RCPT", "550 5.1.1 no link#0123456789abcdef0123");
     assertEquals(

@@ -35,6 +35,7 @@ class BacklogRankingTest {
   }
 
   @Test
+  @Breadth
   void tenantsWhoLeftEarlierHideNoDeadConsumer() {
     crowd("free");
     cell.pass(MINUTE_MS);

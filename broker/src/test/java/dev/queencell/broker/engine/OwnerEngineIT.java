@@ -16,6 +16,7 @@ import dev.queencell.broker.journal.PostgresStorage;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.calls.HistoryCalls;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -167,6 +168,7 @@ class OwnerEngineIT {
   }
 
   @Test
+  @Breadth
   void whatAMessageCostsDoesNotGrowWithThoseWhoWaitForOthers() throws Exception {
     int queues = 500;
     int consumers = 500;

@@ -8,6 +8,7 @@ import dev.queencell.broker.journal.FaultyStorage.Fault;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.timers.SimulatedSchedules.Run;
 import dev.queencell.broker.writer.Simulation;
+import dev.queencell.testsupport.TestSize;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -16,9 +17,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Simulates recurring schedules through a daylight saving change, while commits fail, the broker
@@ -40,8 +42,12 @@ class ScheduleSimulationTest {
     }
   }
 
+  static LongStream seeds() {
+    return LongStream.rangeClosed(1, TestSize.of(1, 3));
+  }
+
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
+  @MethodSource("seeds")
   void whenSummerTimeBegins(long seed) {
     // On 30 March, 02:30 does not exist, and the gap ends at 01:00 UTC.
     var nightly = List.of("2031-03-29T01:30:00Z", "2031-03-30T01:00:00Z");
@@ -49,7 +55,7 @@ class ScheduleSimulationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {6, 7, 8})
+  @MethodSource("seeds")
   void whenSummerTimeEnds(long seed) {
     // On 26 October, 02:30 comes at 00:30 and at 01:30 UTC.
     var nightly = List.of("2031-10-25T00:30:00Z", "2031-10-26T00:30:00Z");

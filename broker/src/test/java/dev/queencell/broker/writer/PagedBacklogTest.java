@@ -16,6 +16,7 @@ import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.testsupport.Breadth;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -237,6 +238,7 @@ class PagedBacklogTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"span", "shared", "ordered"})
+  @Breadth
   void aShortenedDelayOutlastsARestartBesideALongBacklog(String delivery) {
     start(1, delivery, "'delayedProcessing':3600");
     assertEquals(List.of(), pop(1));

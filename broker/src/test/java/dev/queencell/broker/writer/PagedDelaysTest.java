@@ -16,6 +16,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.testsupport.Breadth;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -120,6 +121,7 @@ class PagedDelaysTest extends PagingFixture {
 
   @ParameterizedTest
   @ValueSource(strings = {"billing", "successor"})
+  @Breadth
   void thousandsOfSkippedJobsBlockNoMessageAndAreInheritedAlone(String group) {
     int orders = 7_000;
     simulation.skipInvariants();
@@ -234,6 +236,7 @@ class PagedDelaysTest extends PagingFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Breadth
   void aReplayOfMoreJobsThanMemoryHoldsBlocksNothingAndLeavesCapacityForPushes(boolean crashes) {
     skipMoreJobsThanMemoryHolds();
     simulation.seek(all("billing"), 0);
@@ -301,6 +304,7 @@ class PagedDelaysTest extends PagingFixture {
   }
 
   @Test
+  @Breadth
   void aSecondGroupDefersTheSameJobsAndThenNothingIsRead() {
     skipMoreJobsThanMemoryHolds();
     simulation.seek(all("billing"), 0);

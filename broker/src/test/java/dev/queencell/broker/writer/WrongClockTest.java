@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.RedriveHistory;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.testsupport.TestSize;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -143,7 +144,7 @@ class WrongClockTest {
   }
 
   static LongStream seeds() {
-    return LongStream.range(0, 40);
+    return LongStream.range(0, TestSize.of(10, 40));
   }
 
   /**

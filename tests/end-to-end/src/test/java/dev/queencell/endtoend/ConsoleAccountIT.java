@@ -8,6 +8,7 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.token.Sha256;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +61,7 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aSuspendedTenantSeesTheReasonAndRevokesAKey() {
     var id = cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).get("id").asString();
     var key =
@@ -219,6 +221,7 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aPlanWarnsADormantTenantWhichOperatorAndAdminSee() throws SQLException {
     open(OPERATOR, "tenants?tab=plans");
     press("New plan");

@@ -232,6 +232,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anOperatorMovesAClusterToAnotherCell() throws SQLException {
     try (var session = cell.processes.messages.dataSource("postgres").getConnection();
         var statement = session.createStatement()) {
@@ -252,6 +253,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anOperatorSwitchesTheLimitsOfAllProxies() {
     open(OPERATOR, "tenants?tab=plans");
     sees("Limits are enforced");

@@ -213,6 +213,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aGroupThatPopsByNameIsOfferedTheResetOfOnePartition() {
     List.of("eu", "eu", "asia").forEach(partition -> cluster.push("orders", partition, 1));
     cluster.get("/api/v1/pop/queue/orders/partition/eu?consumerGroup=eu");
@@ -226,6 +227,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anAdminIsLedToTheMessageThatHoldsAGroupUp() {
     cluster.configure("orders", Map.of("retryDelay", 3_600_000));
     cluster.push("orders", "eu", "harmless");

@@ -170,6 +170,7 @@ class ConsoleTargetsIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anOperatorSeesTheHostsOfAClusterAndTurnsItsTargetsOff() {
     setTarget();
     var other = cell.newCluster();

@@ -422,6 +422,7 @@ class MoveIT {
   }
 
   @Test
+  @Breadth
   void pagedOutPartitionsComeAlongInTheMiddleOfAReplay() throws IOException {
     var tenant = cell.newTenant("entities", "left");
     var items =
@@ -525,6 +526,7 @@ class MoveIT {
   }
 
   @Test
+  @Breadth
   void theSourceForgetsAClusterAndTakesItBackAsItHasBecome() throws IOException {
     var sums = "entries|entries_bytes|trace_bytes|ephemeral_queues";
     var before = gauges("left", sums);
