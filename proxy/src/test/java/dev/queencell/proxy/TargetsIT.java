@@ -394,7 +394,6 @@ class TargetsIT extends EdgeFixture {
   }
 
   @Test
-  @Breadth
   void aListingBringsBackAClusterThatTheCacheLacks() {
     restart(settings("trusted"));
     setTarget("q", "");

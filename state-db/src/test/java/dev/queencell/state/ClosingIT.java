@@ -8,7 +8,6 @@ import dev.queencell.platform.Json;
 import dev.queencell.state.purge.ClosedTenants;
 import dev.queencell.state.purge.Dormancy;
 import dev.queencell.testsupport.ApiResponse;
-import dev.queencell.testsupport.Breadth;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -68,7 +67,6 @@ class ClosingIT extends FrontFixture {
   }
 
   @Test
-  @Breadth
   void aDormantTenantIsReopenedByTheUseOfAKey() throws Exception {
     state.client().put("/api/cp/plans/free", "{\"max_idle_days\": 30, \"max_dormant_days\": 7}");
     assertEquals("active", statusAfter(30, false));

@@ -103,7 +103,6 @@ class FailingMailIT {
   }
 
   @Test
-  @Breadth
   void onlyABadRecipientDropsAMailAtOnceAndOtherMailIsDroppedAfterADay() throws Exception {
     invite("RCPT", "550 5.1.1 no link#0123456789abcdef0123");
     assertEquals(

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
 import dev.queencell.state.cli.TenantCommand;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
@@ -56,7 +55,6 @@ class TenantCommandIT {
   }
 
   @Test
-  @Breadth
   void theDefaultOperatorStaysDisabledAcrossStartsUntilItIsPromotedAgain() throws Exception {
     state.restartWith("QUEEN_PROXY_JWT_SECRET", FrontFixture.SECRET);
     var account =

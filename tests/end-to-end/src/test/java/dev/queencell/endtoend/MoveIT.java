@@ -422,7 +422,6 @@ class MoveIT {
   }
 
   @Test
-  @Breadth
   void pagedOutPartitionsComeAlongInTheMiddleOfAReplay() throws IOException {
     var tenant = cell.newTenant("entities", "left");
     var items =
