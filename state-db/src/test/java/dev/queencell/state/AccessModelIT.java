@@ -55,7 +55,7 @@ class AccessModelIT extends FrontFixture {
   private record Seat(String email, String cluster) {}
 
   private static final long SEED = TestSeed.get();
-  private static final int STEPS = Integer.getInteger("queencell.steps", TestSize.of(30, 160));
+  private static final int STEPS = Integer.getInteger("queencell.steps", TestSize.of(60, 160));
   private static final List<String> PEOPLE =
       List.of("ann@acme.test", "vic@acme.test", "eve@other.test", "bob@new.test", "kim@new.test");
   private static final List<String> CLUSTERS = List.of("acme", "acme-2", "other");
