@@ -107,7 +107,8 @@ record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, St
     }
     try {
       return http.execute(request.build(), Endpoint::read);
-    } catch (IOException e) {
+    } catch (IOException | IllegalStateException e) {
+      // A closed pool throws IllegalStateException, and a load's last calls may begin after that.
       return new Response(0, e.toString().getBytes(UTF_8), "");
     }
   }
