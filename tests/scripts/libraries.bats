@@ -128,12 +128,15 @@ tutorial_worker() {
   wait "$WORKER"
 }
 
+# On a fast machine, the examples use up the plan's burst of requests, and the library then logs a warning.
+without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
+
 @test "the examples of the libraries' page print what the page says" {
   blocks text <"$ROOT/docs/developers/libraries.md" >expected
   new_tenant
-  python manual.py 2>&1 | diff expected -
+  python manual.py 2>&1 | without_rate_warning | diff expected -
   new_tenant
-  timeout 300 node manual.mjs 2>&1 | diff expected -
+  timeout 300 node manual.mjs 2>&1 | without_rate_warning | diff expected -
 }
 
 @test "generated clients of both languages configure, push and pop" {
