@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.fail;
 import dev.queencell.broker.engine.Seeds;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.calls.SeekCalls;
-import dev.queencell.testsupport.Breadth;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -147,7 +146,6 @@ class PagedTotalsTest extends TotalsFixture {
   }
 
   @Test
-  @Breadth
   void totalsConvergeWhenChangesInterruptTheWalksOverDeferredJobs() {
     Seeds.run("JOB_TOTALS", HISTORIES, this::runHistoryWithJobs);
   }
