@@ -76,7 +76,7 @@ check_javascript() {
 }
 
 # vet FOLDER: go vet takes a whole package, so its findings in exempt files are dropped. It compiles all dependencies
-# for their types, which takes a third less time without optimisation.
+# for their types; -gcflags turns off optimisation and debug data, which saves a third of that time.
 vet() {
   local said line status=0
   if said=$(cd -- "$1" && go vet -gcflags='all=-N -l -dwarf=false' . 2>&1); then return 0; fi

@@ -108,7 +108,7 @@ record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, St
     try {
       return http.execute(request.build(), Endpoint::read);
     } catch (IOException | IllegalStateException e) {
-      // A closed pool throws IllegalStateException, and a load's last calls may begin after that.
+      // A load's last calls may begin after the pool has closed. They get IllegalStateException.
       return new Response(0, e.toString().getBytes(UTF_8), "");
     }
   }
