@@ -14,7 +14,7 @@ final class FixtureMetering implements Metering {
   @Override
   public Commands commands(CommandKind kind) {
     long n = 1L + List.of(CommandKind.values()).indexOf(kind);
-    return new Commands(n, 10 * n, n * 500_000_000L, 100 * n, 1_000 * n, 10_000 * n);
+    return new Commands(n, 10 * n, n * 500_000_000L, 100 * n, 1_000 * n, 10_000 * n, 0, 0);
   }
 
   @Override

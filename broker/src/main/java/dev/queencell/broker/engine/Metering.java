@@ -48,9 +48,19 @@ public interface Metering {
    * @param commits that carried at least one request of the kind
    * @param requests that these commits carried
    * @param messages of these requests
+   * @param savedCommits the further commits that a tenant who is alone in the cell would have
+   *     needed without its larger commits
+   * @param savedWaitNanos how much longer its requests would then have waited for the writer
    */
   record Commands(
-      long waiting, long admitted, long waitNanos, long commits, long requests, long messages) {}
+      long waiting,
+      long admitted,
+      long waitNanos,
+      long commits,
+      long requests,
+      long messages,
+      long savedCommits,
+      long savedWaitNanos) {}
 
   /**
    * The number of dead letters in a queue.

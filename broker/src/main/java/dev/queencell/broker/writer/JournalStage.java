@@ -53,7 +53,7 @@ final class JournalStage implements AutoCloseable {
     void reportTo(CommitPace pace, EngineCounters counters) {
       pace.committed(startNanos, endNanos, cpuNanos, commit.responses().size(), commit.messages());
       counters.committed(endNanos - startNanos, commit.messages());
-      counters.commands.committed(commit.responses());
+      counters.commands.committed(commit.responses(), endNanos);
     }
   }
 
@@ -69,6 +69,11 @@ final class JournalStage implements AutoCloseable {
     this.onWritten = onWritten;
     this.durable = durable;
     executor = host.newJournalExecutor().orElse(null);
+  }
+
+  /** Whether the host has a thread that writes commits beside the writer. */
+  boolean hasThread() {
+    return executor != null;
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.Journal;
@@ -190,8 +191,8 @@ public final class WriterParts {
     loadStepRows = host.loadStepRows();
     clock = new WriterClock(term.clock, time);
     pace = new CommitPace(config.pace(), clock.nanoTime());
-    inbox = new Inbox(term.clock, counters.commands, this::beginTurn);
     stage = newStage(host);
+    inbox = new Inbox(term.clock, counters.commands, this::beginTurn, stage.hasThread());
     cursorWrites = new CursorWrites(tenants, host.loggedCursorsMin(), counters.cursorFaults);
     commit = newCommit(term, host);
     encryption = new Encryption(config.cipher());
@@ -365,7 +366,8 @@ public final class WriterParts {
   }
 
   private Overload newOverload(Term term, EngineConfig config) {
-    var load = new CellLoad(config.host().newCpuGauge(), counters.commands);
+    var load =
+        new CellLoad(config.host().newCpuGauge(), () -> counters.commands.read(CommandKind.PUSH));
     return new Overload(
         term.clock, clock, shares.pushHolds, load, config.responding(), config.pace());
   }
@@ -417,7 +419,7 @@ public final class WriterParts {
 
   private JournalStage newStage(Host host) {
     return new JournalStage(
-        journal, host, inbox::commitEnded, written -> written.reportTo(pace, counters));
+        journal, host, () -> inbox.commitEnded(), written -> written.reportTo(pace, counters));
   }
 
   private OpenBudget newOpenBudget() {

@@ -31,10 +31,15 @@ public final class SkippingHost implements Host, Clock {
 
   /** Skips time, and returns once the engine's writer, if it runs, has rung the due alarms. */
   public void skip(Engine engine, Duration time) {
-    skippedNanos.addAndGet(time.toNanos());
+    skip(time);
     if (engine.role() == Engine.Role.OWNER) {
       engine.queues(new UUID(0, 0));
     }
+  }
+
+  /** Skips time without waiting for the writer, which may be blocked. */
+  public void skip(Duration time) {
+    skippedNanos.addAndGet(time.toNanos());
   }
 
   @Override

@@ -215,7 +215,7 @@ class WriterPartsTest {
 
   @Test
   void theWriterIsNotifiedOfABurstAtItsEndAndTakesAllOfIt() throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true, false);
     var taken = new ArrayList<Command>();
     var writer =
         Thread.ofPlatform()
@@ -240,7 +240,7 @@ class WriterPartsTest {
 
   @Test
   void aCommitTakesOneLargeBodyOfATenantAndTheWorkOfTheOthers() throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true, false);
     var heavy = UUID.randomUUID();
     inbox.put(new Item(heavy, "large", 2 << 20));
     inbox.put(new Item(heavy, "next large", 2 << 20));
@@ -255,7 +255,7 @@ class WriterPartsTest {
   @Test
   void aCommitTakesOneLargeBodyOfAllTenantsAndEverybodysSmallCommands()
       throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true, false);
     for (var name : List.of("a", "b", "c")) {
       var tenant = UUID.randomUUID();
       inbox.put(new Item(tenant, "large " + name, 2 << 20));
@@ -281,7 +281,7 @@ class WriterPartsTest {
   @Test
   void anAcknowledgementPassesAFloodOfItsTenantsPushesWhichKeepTheirOrder()
       throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true, false);
     var tenant = UUID.randomUUID();
     var item = new PushItem("q", "p", null, null, Slice.of(new byte[100_000]));
     var pushes = new ArrayList<Command>();
@@ -301,7 +301,7 @@ class WriterPartsTest {
 
   @Test
   void aFloodOfOneTenantDoesNotKeepAnotherWaiting() throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true, false);
     var flooding = UUID.randomUUID();
     for (int i = 0; i < 1_000; i++) {
       inbox.put(new Item(flooding, "flood" + i));

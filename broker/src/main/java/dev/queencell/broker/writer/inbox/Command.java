@@ -28,6 +28,12 @@ public abstract class Command {
   /** When the command entered the inbox. */
   long arrivedNanos;
 
+  /** When the writer took the command from the inbox. */
+  long admittedNanos;
+
+  /** The {@link CommitRounds rounds} of the batch in which the writer took the command. */
+  int batchRounds = 1;
+
   final CommandKind kind;
 
   /** The messages that the command stores, delivers or acknowledges, once it is decided. */

@@ -23,6 +23,8 @@ public final class CommandMeters {
     final LongAdder commits = new LongAdder();
     final LongAdder requests = new LongAdder();
     final LongAdder messages = new LongAdder();
+    final LongAdder savedCommits = new LongAdder();
+    final LongAdder savedWaitNanos = new LongAdder();
   }
 
   public CommandMeters() {
@@ -37,7 +39,9 @@ public final class CommandMeters {
   }
 
   /** Counts a command that the writer has taken from the inbox. */
-  void admitted(Command command, long nanoTime) {
+  void admitted(Command command, int batchRounds, long nanoTime) {
+    command.admittedNanos = nanoTime;
+    command.batchRounds = batchRounds;
     var counters = byKind.get(command.kind);
     counters.admitted.increment();
     counters.waitNanos.add(Math.max(0, nanoTime - command.arrivedNanos));
@@ -48,13 +52,23 @@ public final class CommandMeters {
     byKind.get(command.kind).refused.increment();
   }
 
-  public void committed(List<Command> commands) {
+  /**
+   * Counts a commit. Had a batch of several rounds been as many commits, a request would have spent
+   * only one round's part of its time in the commit, and the rest in the inbox.
+   */
+  public void committed(List<Command> commands, long nanoTime) {
     var kinds = EnumSet.noneOf(CommandKind.class);
     for (var command : commands) {
       var counters = byKind.get(command.kind);
       counters.requests.increment();
       counters.messages.add(command.messages);
-      kinds.add(command.kind);
+      boolean isFirstOfKind = kinds.add(command.kind);
+      int extraRounds = command.batchRounds - 1;
+      if (extraRounds > 0) {
+        counters.savedCommits.add(isFirstOfKind ? extraRounds : 0);
+        counters.savedWaitNanos.add(
+            (nanoTime - command.admittedNanos) * extraRounds / command.batchRounds);
+      }
     }
     kinds.forEach(kind -> byKind.get(kind).commits.increment());
   }
@@ -69,6 +83,8 @@ public final class CommandMeters {
         counters.waitNanos.sum(),
         counters.commits.sum(),
         counters.requests.sum(),
-        counters.messages.sum());
+        counters.messages.sum(),
+        counters.savedCommits.sum(),
+        counters.savedWaitNanos.sum());
   }
 }

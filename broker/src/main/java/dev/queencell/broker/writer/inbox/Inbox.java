@@ -22,9 +22,10 @@ import java.util.function.Predicate;
  * TenantCommands} orders the commands of one tenant. Thread-safe for many producers and one
  * consumer.
  *
- * <p>The round robin stops when the batch has about one large request body. The batch then takes
- * the small commands of every tenant too, so these wait for one commit, however many tenants send
- * large bodies. The commands of an unloaded tenant stay here, in order, until the tenant is loaded.
+ * <p>A <i>round</i> of turns ends when it has about one large request body, and a batch usually has
+ * one round ({@link CommitRounds}). The batch then takes the small commands of every tenant too, so
+ * these wait for one commit, however many tenants send large bodies. The commands of an unloaded
+ * tenant stay here, in order, until the tenant is loaded.
  *
  * <p>This is not a {@code FairQueue}, because a turn takes many commands, a tenant's commands may
  * overtake its pushes, and every request passes here. The HTTP server bounds its memory, by
@@ -36,8 +37,8 @@ public final class Inbox {
 
   private static final long TURN_BYTES = 256 * 1024;
 
-  /** Further bodies would save nothing by sharing the commit, and lengthen everybody's wait. */
-  private static final long TURNS_BYTES_MAX = 1024 * 1024;
+  /** Further bodies would save little by sharing the commit, and lengthen everybody's wait. */
+  private static final long ROUND_BYTES = 1024 * 1024;
 
   /** What each tenant may add to a commit that is full of other bodies. */
   private static final long SMALL_BYTES = 16 * 1024;
@@ -55,6 +56,7 @@ public final class Inbox {
 
   private final Clock clock;
   private final CommandMeters meters;
+  private final CommitRounds rounds;
 
   /** Tested before each turn: whether the writer can take the tenant's commands now. */
   private final Predicate<UUID> admits;
@@ -92,10 +94,15 @@ public final class Inbox {
     void close();
   }
 
-  public Inbox(Clock clock, CommandMeters meters, Predicate<UUID> admits) {
+  /**
+   * @param hasJournalThread whether another thread than the writer's can write a commit
+   */
+  public Inbox(
+      Clock clock, CommandMeters meters, Predicate<UUID> admits, boolean hasJournalThread) {
     this.clock = clock;
     this.admits = admits;
     this.meters = meters;
+    this.rounds = new CommitRounds(hasJournalThread, clock.nanoTime());
   }
 
   /** Appends a command to its tenant's queue; false once the inbox is closed. */
@@ -105,6 +112,7 @@ public final class Inbox {
         return false;
       }
       meters.arrived(command, clock.nanoTime());
+      rounds.arrived(command);
       if (!held.isEmpty() && held.containsKey(command.tenant)) {
         held.get(command.tenant).add(command);
         return true;
@@ -250,21 +258,35 @@ public final class Inbox {
       }
       waiting = false;
       woken = false;
-      long taken = 0;
-      while (!turns.isEmpty() && into.size() < commandsMax && taken < TURNS_BYTES_MAX) {
-        taken += takeTurn(into, commandsMax);
+      long now = clock.nanoTime();
+      long roundsBytesMax = rounds.allowed(now) * ROUND_BYTES;
+      long taken = takeRound(into, commandsMax);
+      int batchRounds = 1;
+      for (; canTakeTurn(into, commandsMax) && taken < roundsBytesMax; batchRounds++) {
+        taken += takeRound(into, commandsMax);
       }
       takeSmall(into, commandsMax, bytesMax);
-      long now = into.isEmpty() ? 0 : clock.nanoTime();
       for (var command : into) {
         commands = Counts.add(commands, -1, "commands in the inbox");
         bytes = Counts.add(bytes, -command.bytes, "bytes in the inbox");
-        meters.admitted(command, now);
+        meters.admitted(command, batchRounds, now);
       }
       urgent = commands > 0;
     } finally {
       lock.unlock();
     }
+  }
+
+  private boolean canTakeTurn(List<Command> into, int commandsMax) {
+    return !turns.isEmpty() && into.size() < commandsMax;
+  }
+
+  private long takeRound(List<Command> into, int commandsMax) {
+    long taken = 0;
+    while (canTakeTurn(into, commandsMax) && taken < ROUND_BYTES) {
+      taken += takeTurn(into, commandsMax);
+    }
+    return taken;
   }
 
   private long takeTurn(List<Command> into, int commandsMax) {

@@ -120,7 +120,7 @@ class CommitPaceTest {
     long hour = 3_600_000 * MS;
     var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0, 0), start);
     endless.committed(start, start + MS, MS, 1, 1);
-    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true, false);
     inbox.expedite(Set.of(TENANT), start + hour);
     inbox.put(command(TENANT, CommandKind.PUSH));
     inbox.put(command(UUID.randomUUID(), CommandKind.ACK));
