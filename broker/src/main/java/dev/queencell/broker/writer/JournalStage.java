@@ -51,7 +51,7 @@ final class JournalStage implements AutoCloseable {
    */
   record Written(Closed commit, long startNanos, long endNanos, long cpuNanos) {
     void reportTo(CommitPace pace, EngineCounters counters) {
-      pace.committed(startNanos, endNanos, cpuNanos, commit.responses().size(), commit.messages());
+      pace.committed(startNanos, endNanos, cpuNanos, commit.responses(), commit.messages());
       counters.committed(endNanos - startNanos, commit.messages());
       counters.commands.committed(commit.responses(), endNanos);
     }

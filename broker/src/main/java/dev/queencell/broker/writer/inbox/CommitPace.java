@@ -1,12 +1,18 @@
 package dev.queencell.broker.writer.inbox;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.platform.share.Throttle;
+import java.util.List;
 
 /**
  * Decides how long the writer thread waits before its next group commit. A commit costs far more
  * than a request in it, so under steady traffic the writer lets requests accumulate until commits
  * take no more than a share of the CPU.
+ *
+ * <p>Acknowledgements wait first. They then share the next push's commit, which about halves the
+ * commits and delays no delivery to a waiting consumer. Pushes and pops wait only if their own
+ * commits exceed the share.
  *
  * <p>The writer does not wait after an idle period, which earns credit for a run of commits. It
  * also stops waiting when no requests accumulate, since every client then waits for a response
@@ -15,6 +21,9 @@ import dev.queencell.platform.share.Throttle;
 public final class CommitPace {
   /** The longest idle time that is saved up for later commits. */
   private static final long CREDIT_NANOS = 50_000_000;
+
+  /** The same for pushes and pops, whose latency should not follow a CPU that is briefly slower. */
+  private static final long DELIVERY_CREDIT_NANOS = 1_000_000_000;
 
   /** So many futile waits in a row begin a break; random arrivals rarely cause as many. */
   private static final int FUTILE_WAITS_MAX = 8;
@@ -31,13 +40,18 @@ public final class CommitPace {
   private static final long BREAK_NANOS = 250_000_000;
   private static final int WELL_SHARED_REQUESTS = 8;
 
-  private final Throttle pace;
+  private final Throttle allCommits;
+
+  /** Is charged for every commit that carries more than acknowledgements. */
+  private final Throttle deliveryCommits;
+
   private final long waitNanosMax;
   private long breakEndNanos;
   private int futileWaits;
 
   public CommitPace(PaceConfig config, long nanoTime) {
-    this.pace = Throttle.ofCpus(config.cpus(), CREDIT_NANOS, nanoTime);
+    this.allCommits = Throttle.ofCpus(config.cpus(), CREDIT_NANOS, nanoTime);
+    this.deliveryCommits = Throttle.ofCpus(config.cpus(), DELIVERY_CREDIT_NANOS, nanoTime);
     this.waitNanosMax = config.waitMsMax() * 1_000_000L;
     this.breakEndNanos = nanoTime;
   }
@@ -50,19 +64,30 @@ public final class CommitPace {
    * @param threadCpuNanos of the thread that has written the commit
    */
   public void committed(
-      long startNanos, long endNanos, long threadCpuNanos, int requests, long messages) {
-    boolean wellShared = requests >= WELL_SHARED_REQUESTS && messages <= requests;
-    pace.take(Math.min(CPU_FACTOR * threadCpuNanos, endNanos - startNanos), startNanos);
-    pace.limitWait(wellShared ? waitNanosMax / 2 : waitNanosMax, endNanos);
+      long startNanos, long endNanos, long threadCpuNanos, List<Command> requests, long messages) {
+    long cpuNanos = Math.min(CPU_FACTOR * threadCpuNanos, endNanos - startNanos);
+    allCommits.take(cpuNanos, startNanos);
+    if (requests.stream().anyMatch(request -> request.kind != CommandKind.ACK)) {
+      deliveryCommits.take(cpuNanos, startNanos);
+    }
+    boolean wellShared = requests.size() >= WELL_SHARED_REQUESTS && messages <= requests.size();
+    long nextWaitNanosMax = wellShared ? waitNanosMax / 2 : waitNanosMax;
+    allCommits.limitWait(nextWaitNanosMax, endNanos);
+    deliveryCommits.limitWait(nextWaitNanosMax, endNanos);
   }
 
-  /** How long the next commit waits from now on. */
+  /** How long an acknowledgement waits from now on, unless a push commits earlier. */
   long waitNanos(long nanoTime) {
-    return nanoTime - breakEndNanos < 0 ? 0 : pace.waitNanos(nanoTime);
+    return nanoTime - breakEndNanos < 0 ? 0 : allCommits.waitNanos(nanoTime);
+  }
+
+  /** How long a push or a pop waits from now on; at most {@link #waitNanos}. */
+  long deliveryWaitNanos(long nanoTime) {
+    return nanoTime - breakEndNanos < 0 ? 0 : deliveryCommits.waitNanos(nanoTime);
   }
 
   /**
-   * Judges a wait that ran to its end: it was useful if more writes arrived in its second half.
+   * Judges a wait that was not cut short: it was useful if more writes arrived in its second half.
    * After several futile waits in a row, commits don't wait for a while.
    *
    * @param commands the number of commands in the inbox

@@ -77,7 +77,12 @@ public final class Inbox {
   private long bytes;
   private long lastWriteNanos;
   private boolean urgent;
-  private boolean pausing;
+  private boolean hasPush;
+  private boolean hasAck;
+
+  /** Tells whether the writer's pause is over; null while the writer does not pause. */
+  private BooleanSupplier endsPause;
+
   private boolean closed;
   private boolean waiting;
   private boolean woken;
@@ -145,7 +150,10 @@ public final class Inbox {
     }
     if (command.kind == CommandKind.MAINT) {
       urgent = true;
-    } else if (command.kind != CommandKind.PUSH) {
+    } else if (command.kind == CommandKind.PUSH) {
+      hasPush = true;
+    } else {
+      hasAck |= command.kind == CommandKind.ACK;
       var untilNanos = expedited.get(command.tenant);
       urgent |= untilNanos != null && command.arrivedNanos - untilNanos < 0;
     }
@@ -155,7 +163,7 @@ public final class Inbox {
     if (awaitedCommands > 0) {
       return hasAwaitedCommands();
     }
-    return waiting ? commands > 0 : pausing && mustCommitNow();
+    return waiting ? commands > 0 : endsPause != null && endsPause.getAsBoolean();
   }
 
   private boolean hasAwaitedCommands() {
@@ -180,22 +188,36 @@ public final class Inbox {
   /** Waits as long as the pace requires; urgent or enough commands end the wait early. */
   public void pause(CommitPace pace) throws InterruptedException {
     long start = clock.nanoTime();
-    long left = pace.waitNanos(start);
-    if (left == 0) {
+    long waitNanos = pace.waitNanos(start);
+    if (waitNanos == 0) {
       return;
     }
+    long deliveryWaitNanos = pace.deliveryWaitNanos(start);
     lock.lockInterruptibly();
     try {
-      pausing = true;
-      while (left > 0 && !mustCommitNow()) {
-        left = filled.awaitNanos(left);
-      }
-      pausing = false;
-      if (!mustCommitNow()) {
-        pace.waited(start, clock.nanoTime(), commands, lastWriteNanos);
+      pauseUntil(this::mustCommitNow, deliveryWaitNanos);
+      pauseUntil(() -> needsDelivery() || mustCommitNow(), waitNanos - deliveryWaitNanos);
+      long end = clock.nanoTime();
+      boolean cutShort = deliveryWaitNanos == 0 && end - start < waitNanos / 2;
+      if (!mustCommitNow() && !cutShort) {
+        pace.waited(start, end, commands, lastWriteNanos);
       }
     } finally {
+      endsPause = null;
       lock.unlock();
+    }
+  }
+
+  /** Pops stay behind an acknowledgement: they would usually only park, and force its commit. */
+  private boolean needsDelivery() {
+    return hasPush || (commands > 0 && !hasAck);
+  }
+
+  private void pauseUntil(BooleanSupplier isOver, long nanosMax) throws InterruptedException {
+    endsPause = isOver;
+    long left = nanosMax;
+    while (left > 0 && !isOver.getAsBoolean()) {
+      left = filled.awaitNanos(left);
     }
   }
 
@@ -272,6 +294,8 @@ public final class Inbox {
         meters.admitted(command, batchRounds, now);
       }
       urgent = commands > 0;
+      hasPush = false;
+      hasAck = false;
     } finally {
       lock.unlock();
     }

@@ -8,6 +8,8 @@ import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.broker.host.Host;
+import java.util.Collections;
+import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
@@ -22,6 +24,8 @@ class CommitPaceTest {
   private static final long MS = 1_000_000;
   private static final long COMMIT = MS / 4;
   private static final UUID TENANT = UUID.randomUUID();
+  private static final List<Command> PUSH = List.of(command(TENANT, CommandKind.PUSH));
+  private static final List<Command> ACK = List.of(command(TENANT, CommandKind.ACK));
 
   private CommitPace pace = new CommitPace(new PaceConfig(0.1, 4, 0, 0), 0);
   private long now;
@@ -30,7 +34,7 @@ class CommitPaceTest {
   private long waitedFor(int commits, long commitNanos, int commands) {
     long sum = 0;
     for (int i = 0; i < commits; i++) {
-      pace.committed(now, now + commitNanos, commitNanos, 1, 1);
+      pace.committed(now, now + commitNanos, commitNanos, PUSH, 1);
       now += commitNanos;
       long wait = pace.waitNanos(now);
       if (wait > 0) {
@@ -56,9 +60,29 @@ class CommitPaceTest {
   }
 
   @Test
+  void pushesBeyondTheShareWaitOnceTheirCreditIsUsedUp() {
+    int commits = 0;
+    for (; pace.deliveryWaitNanos(now) == 0; commits++) {
+      pace.committed(now, now + COMMIT, COMMIT, PUSH, 1);
+      now += COMMIT;
+    }
+    assertEquals(445, commits);
+  }
+
+  @Test
+  void pushesWithinTheShareDoNotWaitForTheCommitsOfAcknowledgements() {
+    for (int i = 0; i < 10_000; i++) {
+      pace.committed(now, now + COMMIT, COMMIT, i % 2 == 0 ? PUSH : ACK, 1);
+      assertEquals(0, pace.deliveryWaitNanos(now + COMMIT));
+      now += 6 * COMMIT;
+    }
+    assertTrue(pace.waitNanos(now) > 0);
+  }
+
+  @Test
   void commitsThatMostlyWaitForADistantDatabaseAreNotPaced() {
     for (int i = 0; i < 1_000; i++) {
-      pace.committed(now, now + 3 * MS, MS / 50, 1, 1);
+      pace.committed(now, now + 3 * MS, MS / 50, PUSH, 1);
       now += 3 * MS;
       assertEquals(0, pace.waitNanos(now));
     }
@@ -72,9 +96,10 @@ class CommitPaceTest {
 
   @Test
   void manySmallRequestsHalveTheLongestWaitAndBatchesDoNot() {
-    pace.committed(0, 100 * MS, 100 * MS, 20, 10);
+    var twenty = Collections.nCopies(20, PUSH.getFirst());
+    pace.committed(0, 100 * MS, 100 * MS, twenty, 10);
     assertEquals(2 * MS, pace.waitNanos(100 * MS));
-    pace.committed(200 * MS, 300 * MS, 100 * MS, 20, 1_000);
+    pace.committed(200 * MS, 300 * MS, 100 * MS, twenty, 1_000);
     assertEquals(4 * MS, pace.waitNanos(300 * MS));
   }
 
@@ -102,28 +127,54 @@ class CommitPaceTest {
 
   @Test
   void managementEndsAPause() throws Exception {
-    assertEndsAPause(CommandKind.MAINT, 1);
+    assertEndsAPause(PUSH, CommandKind.MAINT, 1);
   }
 
   @Test
   void aConsumerThatFallsBehindEndsAPause() throws Exception {
-    assertEndsAPause(CommandKind.ACK, 1);
+    assertEndsAPause(PUSH, CommandKind.ACK, 1);
   }
 
   @Test
   void aFullInboxEndsAPause() throws Exception {
-    assertEndsAPause(CommandKind.PUSH, 126);
+    assertEndsAPause(PUSH, CommandKind.PUSH, 126);
   }
 
-  private static void assertEndsAPause(CommandKind kind, int commands) throws Exception {
-    long start = System.nanoTime();
-    long hour = 3_600_000 * MS;
-    var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0, 0), start);
-    endless.committed(start, start + MS, MS, 1, 1);
+  @Test
+  void aPushEndsAPauseThatAcknowledgementsHaveCaused() throws Exception {
+    assertEndsAPause(ACK, CommandKind.PUSH, 1);
+  }
+
+  @Test
+  void aPopEndsAPauseInWhichNoAcknowledgementWaits() throws Exception {
     var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true, false);
-    inbox.expedite(Set.of(TENANT), start + hour);
-    inbox.put(command(TENANT, CommandKind.PUSH));
-    inbox.put(command(UUID.randomUUID(), CommandKind.ACK));
+    var pause = beginPause(inbox, ACK);
+
+    inbox.put(command(TENANT, CommandKind.POP));
+
+    pause.get(1, TimeUnit.MINUTES);
+  }
+
+  private static void assertEndsAPause(List<Command> committed, CommandKind kind, int commands)
+      throws Exception {
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true, false);
+    inbox.expedite(Set.of(TENANT), System.nanoTime() + 3_600_000 * MS);
+    inbox.put(command(UUID.randomUUID(), committed.getFirst().kind));
+    inbox.put(command(UUID.randomUUID(), CommandKind.POP));
+    var pause = beginPause(inbox, committed);
+
+    for (int i = 0; i < commands; i++) {
+      inbox.put(command(TENANT, kind));
+    }
+
+    pause.get(1, TimeUnit.MINUTES);
+  }
+
+  /** Overdraws the share with one commit, and returns when the writer pauses for an hour. */
+  private static FutureTask<Void> beginPause(Inbox inbox, List<Command> committed) {
+    long start = System.nanoTime();
+    var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0, 0), start);
+    endless.committed(start, start + MS, MS, committed, 1);
     var pause =
         new FutureTask<Void>(
             () -> {
@@ -135,12 +186,7 @@ class CommitPaceTest {
       Thread.onSpinWait();
     }
     assertFalse(pause.isDone());
-
-    for (int i = 0; i < commands; i++) {
-      inbox.put(command(TENANT, kind));
-    }
-
-    pause.get(1, TimeUnit.MINUTES);
+    return pause;
   }
 
   private static Command command(UUID tenant, CommandKind kind) {
