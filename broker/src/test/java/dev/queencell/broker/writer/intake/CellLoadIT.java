@@ -40,6 +40,8 @@ class CellLoadIT {
   private static OwnerEngine engine;
   private static ApiFixture api;
 
+  private final ApiClient neighbour = api.asNewTenant();
+
   private static final class Stall implements CommitWatch {
     volatile CompletableFuture<Void> over = CompletableFuture.completedFuture(null);
 
@@ -69,7 +71,7 @@ class CellLoadIT {
     var item = "{\"queue\":\"q\",\"payload\":\"%s\"}".formatted("x".repeat(payloadBytes));
     var body = "{\"items\":[%s]}".formatted(String.join(",", Collections.nCopies(batch, item)));
     var client = api.asNewTenant();
-    api.asNewTenant().push("q", "p", "from a neighbour");
+    neighbour.push("q", "p", "from a neighbour");
     client.push("q", "p", "creates the queue");
 
     var beside = pushBehindAStall(client, body);
