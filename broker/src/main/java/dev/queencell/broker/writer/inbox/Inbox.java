@@ -80,15 +80,11 @@ public final class Inbox {
   private boolean hasPush;
   private boolean hasAck;
 
-  /** Tells whether the writer's pause is over; null while the writer does not pause. */
-  private BooleanSupplier endsPause;
+  /** What the writer waits for; null while it does not wait. Producers test it too. */
+  private BooleanSupplier endsWait;
 
   private boolean closed;
-  private boolean waiting;
   private boolean woken;
-
-  /** The commands that end {@link #awaitEnough}; 0 while the writer does not wait there. */
-  private int awaitedCommands;
 
   /** The number of open bursts, see {@link #beginBurst}. */
   private int openBursts;
@@ -160,14 +156,7 @@ public final class Inbox {
   }
 
   private boolean shouldWakeWriter() {
-    if (awaitedCommands > 0) {
-      return hasAwaitedCommands();
-    }
-    return waiting ? commands > 0 : endsPause != null && endsPause.getAsBoolean();
-  }
-
-  private boolean hasAwaitedCommands() {
-    return commands >= awaitedCommands || bytes >= ENOUGH_BYTES;
+    return endsWait != null && endsWait.getAsBoolean();
   }
 
   private boolean mustCommitNow() {
@@ -195,15 +184,14 @@ public final class Inbox {
     long deliveryWaitNanos = pace.deliveryWaitNanos(start);
     lock.lockInterruptibly();
     try {
-      pauseUntil(this::mustCommitNow, deliveryWaitNanos);
-      pauseUntil(() -> needsDelivery() || mustCommitNow(), waitNanos - deliveryWaitNanos);
+      awaitUntil(this::mustCommitNow, deliveryWaitNanos);
+      awaitUntil(() -> needsDelivery() || mustCommitNow(), waitNanos - deliveryWaitNanos);
       long end = clock.nanoTime();
       boolean cutShort = deliveryWaitNanos == 0 && end - start < waitNanos / 2;
       if (!mustCommitNow() && !cutShort) {
         pace.waited(start, end, commands, lastWriteNanos);
       }
     } finally {
-      endsPause = null;
       lock.unlock();
     }
   }
@@ -213,11 +201,15 @@ public final class Inbox {
     return hasPush || (commands > 0 && !hasAck);
   }
 
-  private void pauseUntil(BooleanSupplier isOver, long nanosMax) throws InterruptedException {
-    endsPause = isOver;
-    long left = nanosMax;
-    while (left > 0 && !isOver.getAsBoolean()) {
-      left = filled.awaitNanos(left);
+  private void awaitUntil(BooleanSupplier isOver, long nanosMax) throws InterruptedException {
+    endsWait = isOver;
+    try {
+      long left = nanosMax;
+      while (left > 0 && !isOver.getAsBoolean()) {
+        left = filled.awaitNanos(left);
+      }
+    } finally {
+      endsWait = null;
     }
   }
 
@@ -231,12 +223,13 @@ public final class Inbox {
       throws InterruptedException {
     lock.lockInterruptibly();
     try {
-      awaitedCommands = Math.clamp(carriedCommands, OVERLAP_COMMANDS_MIN, ENOUGH_COMMANDS);
-      while (!hasAwaitedCommands() && !hasEnded.getAsBoolean()) {
+      int awaitedCommands = Math.clamp(carriedCommands, OVERLAP_COMMANDS_MIN, ENOUGH_COMMANDS);
+      endsWait = () -> commands >= awaitedCommands || bytes >= ENOUGH_BYTES;
+      while (!endsWait.getAsBoolean() && !hasEnded.getAsBoolean()) {
         filled.await();
       }
     } finally {
-      awaitedCommands = 0;
+      endsWait = null;
       lock.unlock();
     }
   }
@@ -273,19 +266,15 @@ public final class Inbox {
       throws InterruptedException {
     lock.lockInterruptibly();
     try {
-      waiting = true;
-      long left = waitNanos;
-      while (turns.isEmpty() && !closed && !woken && left > 0) {
-        left = filled.awaitNanos(left);
-      }
-      waiting = false;
+      awaitUntil(() -> !turns.isEmpty() || closed || woken, waitNanos);
       woken = false;
       long now = clock.nanoTime();
       long roundsBytesMax = rounds.allowed(now) * ROUND_BYTES;
-      long taken = takeRound(into, commandsMax);
-      int batchRounds = 1;
-      for (; canTakeTurn(into, commandsMax) && taken < roundsBytesMax; batchRounds++) {
+      long taken = 0;
+      int batchRounds = 0;
+      while (canTakeTurn(into, commandsMax) && taken < roundsBytesMax) {
         taken += takeRound(into, commandsMax);
+        batchRounds++;
       }
       takeSmall(into, commandsMax, bytesMax);
       for (var command : into) {
