@@ -81,7 +81,10 @@ public final class CommitPace {
     return nanoTime - breakEndNanos < 0 ? 0 : allCommits.waitNanos(nanoTime);
   }
 
-  /** How long a push or a pop waits from now on; at most {@link #waitNanos}. */
+  /**
+   * How long a push waits from now on, and a pop unless an acknowledgement waits too; at most
+   * {@link #waitNanos}.
+   */
   long deliveryWaitNanos(long nanoTime) {
     return nanoTime - breakEndNanos < 0 ? 0 : deliveryCommits.waitNanos(nanoTime);
   }

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
  * the single writer thread could not keep up, as happens with many CPUs or a busy database.
  *
  * <p>A tenant that is alone in the cell gets larger commits, and its pushes wait in those instead
- * of the inbox. The verdict is the one that the same load would get with commits of the usual size.
+ * of the inbox. The verdict approximates that of the same load with commits of the usual size.
  */
 public final class CellLoad {
   /** The writer is saturated when pushes wait this long on average despite large commits. */
