@@ -86,7 +86,6 @@ archived() {
   [[ $(CELL_HOME=$OWN_HOME sql 'SHOW archive_mode') == off ]]
 }
 
-# bats test_tags=breadth
 @test "the time that a refusal names accepts the loss, also from an archive that has moved" {
   follow 2
   push kept && archived

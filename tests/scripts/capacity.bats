@@ -30,7 +30,6 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
   jq -e '.trends == []' "$FOLDER/soak/s1.soak.json"
 }
 
-# bats test_tags=breadth
 @test "a ladder of one step ends in a sentence, a table of costs and a report" {
   run "$ROOT/tools/capacity.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/capacity" --force --tenants 12 \
     --mix silent=25,idle=25,active=50 --seconds 2 --warmup 1 --drain 60 --p99-ms 60000 --price 6 --disk 500 3>&-
@@ -70,7 +69,6 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
   has "'noisy'"
 }
 
-# bats test_tags=breadth
 @test "a load is received by targets, and hanging targets are called" {
   "$ROOT/loader.sh" --home "$OWN_HOME" -mode provision -tenants 2
   run "$ROOT/loader.sh" --home "$OWN_HOME" -mode cloud -calls-per-tenant 4 -partitions 4 -rate 20 -duration 2 -drain 60 -out "$FOLDER/calls" 3>&-

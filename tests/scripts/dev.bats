@@ -177,7 +177,6 @@ http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Application).handle_requ
   left_nothing
 }
 
-# bats test_tags=breadth
 @test "a kept home keeps its messages and its random key, and another key replaces the former, also back again" {
   given=$QUEEN_KEY
   QUEEN_KEY='' start_dev --home kept --plan free
@@ -196,7 +195,6 @@ http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Application).handle_requ
   nothing_runs "$FOLDER/kept"
 }
 
-# bats test_tags=breadth
 @test "a start leaves class archives that the next one maps, and a killed dev leaves neither a process nor a file" {
   export JAVA_HOME=$QUICK_JDK/real QUEENCELL_AOT=1 QUEENCELL_CACHE=$FOLDER/cache
   dev --prepare

@@ -90,7 +90,6 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
   [[ $(tenant members acme-restored) == *ann@acme.test*admin* ]]
 }
 
-# bats test_tags=breadth
 @test "a deleted tenant comes back with the ages of the backup's time, and its cluster can be deleted" {
   need_programs
   CLUSTER=shop KEY=$(tenant create shop --email bob@shop.test | grep -om 1 'qk_[A-Za-z0-9_-]*')

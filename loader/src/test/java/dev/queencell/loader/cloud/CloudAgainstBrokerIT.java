@@ -155,7 +155,6 @@ class CloudAgainstBrokerIT {
     "jobs, -lease-time 3 -mode work -tenants 2 -rate 60 -pop-timeout 1000 -stuck 1 -fail-share 0.2"
         + " -partition-concurrency 3 -partition-rate 30 -ack-and-pop"
   })
-  @Breadth
   void aBrokerKilledInTheMiddleLosesNothingAndTheRunGoesOn(String runId, String options)
       throws Exception {
     var exitCode = new FutureTask<>(() -> run(runId, "-duration 200 " + options));

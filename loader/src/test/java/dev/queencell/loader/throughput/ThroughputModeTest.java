@@ -86,7 +86,6 @@ class ThroughputModeTest {
         "-active-partitions 5 -pacers 3",
         "-dedup-window 60 -payload-fill constant"
       })
-  @Breadth
   void everyWayToPopIsAccountedForAsWell(String options) throws Exception {
     var run = openLoop("-verify " + options);
 

@@ -23,7 +23,6 @@ class EngineBenchIT {
     assertVerified("pipeline --rate 100 --partitions 10");
   }
 
-  @Breadth
   @ParameterizedTest
   @ValueSource(strings = {"auto", "ack --payload text --dedup 60", "rotating"})
   void batchesAreDeliveredOnceAndInOrder(String workload) {
