@@ -41,7 +41,7 @@ public abstract class Program implements Runnable {
         .setExecutionExceptionHandler(Program::failed);
   }
 
-  /** The release of this jar, like {@code 1.0.0}. */
+  /** The release of this jar, like {@code 2.0.0}. */
   public static String version() {
     return Resource.text(Program.class, "version.txt").strip();
   }

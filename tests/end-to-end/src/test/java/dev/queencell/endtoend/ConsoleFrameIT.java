@@ -106,7 +106,7 @@ class ConsoleFrameIT extends ConsoleFixture {
             "TypeScript",
             "npm install ./queencell-",
             "Java",
-            "<version>1.",
+            "<version>2.",
             "SQS",
             "aws sqs");
     expected.forEach(
