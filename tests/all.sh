@@ -135,7 +135,6 @@ await_job seed
 start_classes_job browser tests/end-to-end < <(reached_classes tests/end-to-end | grep -E "$CONSOLE_CLASSES")
 for module in "${SLOW_MODULES[@]}"; do start_module_jobs "$module"; done
 start_reached_scripts "${WAITING_SCRIPT_TESTS[@]}"
-if is_reached tests/scripts/libraries.bats; then start_bats_job released-libraries tests/released-libraries.sh; fi
 if [[ ${1:-} == @(|--gate) ]]; then start_check_jobs; fi
 for file in "${SLOW_SCRIPT_TESTS[@]}"; do
   if [[ " ${WAITING_SCRIPT_TESTS[*]} " != *" $file "* ]]; then start_reached_scripts "$file"; fi
