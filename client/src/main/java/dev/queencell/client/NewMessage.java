@@ -69,7 +69,9 @@ public final class NewMessage {
   }
 
   /**
-   * Holds the message back, and unless the queue is shared, the later messages of its partition.
+   * Holds the message back, and unless the queue is shared, the later messages of its partition. In
+   * a queue that is not declared as shared or ordered, the cell refuses a delayed message without a
+   * partition.
    *
    * @param delay up to 365 days; rounded up to whole seconds
    */
@@ -99,10 +101,6 @@ public final class NewMessage {
   public NewMessage identified() {
     boolean hasId = transactionId != null && !transactionId.isEmpty();
     return hasId ? this : transactionId(new TransactionIds().next());
-  }
-
-  boolean isDelayed() {
-    return delaySeconds > 0;
   }
 
   /** The fields for headers and delay in a pushed item, each after a comma. */

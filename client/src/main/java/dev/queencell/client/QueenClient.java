@@ -171,17 +171,10 @@ public final class QueenClient implements Sender, JobStates {
 
   private Receipt sendAndWait(NewMessage message, Duration timeout, boolean isDefault) {
     long waitMs = TimeUnit.MILLISECONDS.convert(timeout);
-    var receipt =
-        watched(
-            message.queue,
-            context ->
-                timedSends().sendAndWait(message.identified().headers(context), waitMs, isDefault));
-    if (message.isDelayed()
-        && message.partition == null
-        && warnings.isNew("delay " + message.queue)) {
-      Thread.startVirtualThread(() -> warnIfDelaysBlock(message.queue));
-    }
-    return receipt;
+    return watched(
+        message.queue,
+        context ->
+            timedSends().sendAndWait(message.identified().headers(context), waitMs, isDefault));
   }
 
   private synchronized Producer timedSends() {
@@ -190,17 +183,6 @@ public final class QueenClient implements Sender, JobStates {
           new Producer(this::pushOnce, pace::shortfallMs, TIMED_SENDS, false, Instrumentation.NONE);
     }
     return timedSends;
-  }
-
-  private void warnIfDelaysBlock(String queue) {
-    try {
-      if (queue(queue).options().getOrDefault("delivery", "span").equals("span")) {
-        LOG.warn(
-            "a delayed message holds back later ones in queue {}; configure it as shared", queue);
-      }
-    } catch (QueenException | TransportClosedException e) {
-      LOG.debug("the delivery mode of queue {} is unknown", queue, e);
-    }
   }
 
   /** A producer's request; the producer decides about retries. */

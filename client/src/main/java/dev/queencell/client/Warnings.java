@@ -42,7 +42,7 @@ final class Warnings {
     }
   }
 
-  boolean isNew(String key) {
+  private boolean isNew(String key) {
     return logged.size() < WARNINGS_MAX && logged.add(key);
   }
 }

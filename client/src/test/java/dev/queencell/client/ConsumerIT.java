@@ -417,16 +417,16 @@ class ConsumerIT {
 
   @Test
   void aDelayedMessageWaitsAndARefusedOneThrows() throws Exception {
-    queen.send(NewMessage.of("q", "say \"now\""));
-    queen.send(NewMessage.of("q", "later").delay(Duration.ofHours(1)));
-    var inTransaction = NewMessage.of("next", "later").delay(Duration.ofHours(1));
+    queen.send(NewMessage.of("q", "say \"now\"").partition("p"));
+    queen.send(NewMessage.of("q", "later").partition("p").delay(Duration.ofHours(1)));
+    var inTransaction = NewMessage.of("next", "later").partition("p").delay(Duration.ofHours(1));
     assertTrue(queen.transaction(new TransactionBatch().push(inTransaction)).committed());
     assertEquals(0, queen.pop(PopRequest.fromQueue("next")).size());
     var popped = queen.pop(PopRequest.fromQueue("q"));
     assertEquals(1, popped.size());
     assertEquals("say \"now\"", popped.message(0).decode(Codec.TEXT));
     queen.configure("q", QueueOptions.UNCHANGED.retentionSeconds(600));
-    var tooLate = NewMessage.of("q", "x").delay(Duration.ofDays(1));
+    var tooLate = NewMessage.of("q", "x").partition("p").delay(Duration.ofDays(1));
     assertThrows(SendException.class, () -> queen.send(tooLate));
   }
 

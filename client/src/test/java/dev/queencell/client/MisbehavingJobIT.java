@@ -427,18 +427,14 @@ class MisbehavingJobIT {
   void settingsThatCannotWorkAreLoggedOnce() {
     var hourly =
         TimerOperation.schedule("reports", "k", Cron.of("*/120 * * * *"), JsonBytes.ascii("1"));
-    queen.configure("shared", SHARED);
     try (var log = new LibraryLog();
         var _ = queen.consume(settings.withThreads(2), Codec.TEXT, _ -> {})) {
       for (int i = 0; i < 2; i++) {
-        queen.send(NewMessage.of("shared", "a").delay(LONG), LONG);
-        queen.send(NewMessage.of("undeclared", "a").delay(LONG), LONG);
         queen.timers().setSchedule(hourly);
         queen.send(NewMessage.of("q", "a"));
         errorsAtTheEnd();
       }
-      Await.until("the delay is logged", () -> log.count("in queue undeclared") > 0);
-      for (var text : List.of("holds back", "on one thread", "120")) {
+      for (var text : List.of("on one thread", "120")) {
         assertEquals(1, log.count(text), text);
       }
     }
