@@ -207,7 +207,6 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 # bats test_tags=breadth
 @test "if none may be overdue, a handler that does not return keeps its place and its partition, and fails the health check" { scenario stuck_handlers ordered span; }
 @test "if none may be overdue, a handler that hangs after it has completed its job keeps its place" { scenario stuck_after_completing ordered span; }
-@test "a worker warns once when a job dies without a backoff" { scenario no_backoff; }
 @test "a hung job is given back at the time limit of a stop" { scenario stop_limit; }
 @test "a job that may have killed two workers runs alone" { scenario suspects shared span; }
 @test "a handler chooses its retry time" { scenario chosen_retry_time shared span; }

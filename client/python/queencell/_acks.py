@@ -2,7 +2,6 @@
 
 import asyncio
 import math
-import time
 import traceback
 from collections.abc import Iterable, Mapping
 from pathlib import PurePath
@@ -19,8 +18,6 @@ POP_BODY_BYTES_MAX = 60_000
 ERROR_CHARS_MAX = 1000
 FRAMES_MAX = 5
 RETRY_SECONDS_MAX = 2**31 // 1000
-# A job that fails twice within this time has no useful backoff.
-QUICK_RETRY_SECONDS = 1
 
 Ack = dict[str, Any]
 
@@ -76,43 +73,21 @@ def log_refused(results: Iterable[Mapping[str, Any]]) -> None:
 class Acks:
     """Holds acknowledgements for the next pop, and sends them alone if no pop leaves soon."""
 
-    def __init__(self, transport: Transport, queue: str, group: str | None, lease_seconds: int) -> None:
+    def __init__(self, transport: Transport, group: str | None, lease_seconds: int) -> None:
         self._transport = transport
-        self._queue = queue
         self._group = group
         self._lease_seconds = lease_seconds
         self._waiting: list[Ack] = []
         self._linger: asyncio.TimerHandle | None = None
         self._requests: set[asyncio.Task[None]] = set()
-        self._recent_failures: dict[tuple[str, str], float] = {}
-        """The time of each job's last failure, oldest first."""
-        self._retries_quickly = False
 
     def add(self, acks: list[Ack], pause_seconds: float) -> None:
         """The acknowledgements of one call leave in one request. They outwait the pause between pops."""
         self._waiting += acks
-        for ack in acks:
-            if ack["status"] == "failed" and "retryDelay" not in ack:
-                self._note_failure((ack["partitionId"], ack["transactionId"]))
         if acks and not self._linger:
             # The lease of a finished job is not renewed.
             seconds = LINGER_SECONDS + min(2 * pause_seconds, self._lease_seconds / 4)
             self._linger = asyncio.get_running_loop().call_later(seconds, self._send_waiting)
-
-    def _note_failure(self, job: tuple[str, str]) -> None:
-        now, recent = time.monotonic(), self._recent_failures
-        while recent and recent[oldest := next(iter(recent))] <= now - QUICK_RETRY_SECONDS:
-            del recent[oldest]
-        self._retries_quickly |= recent.pop(job, None) is not None
-        recent[job] = now
-
-    def note_dead_letters(self, body: Mapping[str, Any], count: int) -> None:
-        """Takes the number of dead letters that a request has made, and warns if they lacked a backoff."""
-        if self._retries_quickly and count > sum(ack["status"] == "dlq" for ack in body["acknowledgments"]):
-            self._transport.warn_once(
-                f"a job of queue {self._queue} used up its retries less than a second apart, so a short outage makes "
-                "dead letters; declare a backoff, such as retry_limit=5, retry_delay=1000, retry_delay_max=60_000"
-            )
 
     def take_for_pop(self) -> dict[str, Any] | None:
         return self._take() if self._waiting and len(encode(self._waiting)) <= POP_BODY_BYTES_MAX else None
@@ -150,7 +125,6 @@ class Acks:
         except QueenError as error:
             log.warning("could not acknowledge %d jobs, which may run again: %s", len(body["acknowledgments"]), error)
             return
-        self.note_dead_letters(body, sum(bool(result.get("dlq")) for result in results))
         # The cell also refuses an acknowledgement that an earlier attempt has carried out.
         if not repeated and not backoff.in_doubt:
             log_refused(results)

@@ -65,7 +65,7 @@ class Worker:
         self._between_responses = asyncio.Event()
         self._between_responses.set()
         self._tasks = asyncio.TaskGroup()
-        self._acks = Acks(transport, queue, self._group, self._lease_seconds)
+        self._acks = Acks(transport, self._group, self._lease_seconds)
         self.handlers = Handlers(queue, invoke, options, self._lane_ended.set)
 
     async def stop(self) -> None:
@@ -165,10 +165,8 @@ class Worker:
             raise
         finally:
             self._between_responses.set()
-        if acks:
-            self._acks.note_dead_letters(acks, result["acknowledged"]["deadLettered"])
-            if not result["acknowledged"].get("repeated"):
-                log_refused(result["acknowledged"]["refused"])
+        if acks and not result["acknowledged"].get("repeated"):
+            log_refused(result["acknowledged"]["refused"])
         messages = result["messages"] if result else ()
         deliveries = [Delivery(self._queue, each, self._jobs_should_end, self._waits_should_end) for each in messages]
         # Near the rate limit, a pause leaves requests to producers, and lets jobs gather for a full pop.

@@ -12,12 +12,10 @@ const POP_BODY_BYTES_MAX = 60_000;
 const ERROR_CHARS_MAX = 1000;
 const FRAMES_MAX = 5;
 const RETRY_MS_MAX = 2 ** 31 - 1;
-// A job that fails twice within this time has no useful backoff.
-const QUICK_RETRY_MS = 1000;
 
 /** @typedef {Delivery["ids"] & { status: string }} Ack */
 /** @typedef {{ consumerGroup?: string, acknowledgments: Ack[] }} AckBody */
-/** @typedef {{ success?: boolean, error?: string, dlq?: boolean }} AckResult */
+/** @typedef {{ success?: boolean, error?: string }} AckResult */
 
 /** @param {Delivery} delivery */
 const completed = ({ ids }) => ({ ...ids, status: "completed" });
@@ -69,7 +67,6 @@ function describe(thrown) {
 /** Holds acknowledgements for the next pop, and sends them alone if no pop leaves soon. */
 class Acks {
   #transport;
-  #queue;
   #group;
   #leaseSeconds;
   /** @type {Ack[]} */
@@ -78,19 +75,14 @@ class Acks {
   #linger;
   /** @type {Map<Promise<void>, AbortController>} */
   #requests = new Map();
-  /** @type {Map<string, number>} The time of each job's last failure, oldest first. */
-  #recentFailures = new Map();
-  #retriesQuickly = false;
 
   /**
    * @param {Transport} transport
-   * @param {string} queue
    * @param {string | undefined} group
    * @param {number} leaseSeconds
    */
-  constructor(transport, queue, group, leaseSeconds) {
+  constructor(transport, group, leaseSeconds) {
     this.#transport = transport;
-    this.#queue = queue;
     this.#group = group;
     this.#leaseSeconds = leaseSeconds;
   }
@@ -102,38 +94,9 @@ class Acks {
   add(acks, pauseMs) {
     if (acks.length === 0) return;
     this.#waiting.push(...acks);
-    for (const ack of acks) {
-      if (ack.status === "failed" && !("retryDelay" in ack)) this.#noteFailure(ack);
-    }
     // The lease of a finished job is not renewed.
     const lingerMs = LINGER_MS + Math.min(2 * pauseMs, (this.#leaseSeconds * 1000) / 4);
     this.#linger ??= setTimeout(() => this.send(this.#take()), lingerMs);
-  }
-
-  /** @param {Ack} ack */
-  #noteFailure({ partitionId, transactionId }) {
-    const now = performance.now();
-    for (const [job, failedAt] of this.#recentFailures) {
-      if (failedAt > now - QUICK_RETRY_MS) break;
-      this.#recentFailures.delete(job);
-    }
-    const job = `${partitionId} ${transactionId}`;
-    if (this.#recentFailures.delete(job)) this.#retriesQuickly = true;
-    this.#recentFailures.set(job, now);
-  }
-
-  /**
-   * Takes the number of dead letters that a request has made, and warns if they lacked a backoff.
-   * @param {AckBody} body
-   * @param {number} count
-   */
-  noteDeadLetters({ acknowledgments }, count) {
-    if (!this.#retriesQuickly) return;
-    if (count <= acknowledgments.filter((ack) => ack.status === "dlq").length) return;
-    this.#transport.warnOnce(
-      `a job of queue ${this.#queue} used up its retries less than a second apart, so a short outage ` +
-        "makes dead letters; declare a backoff, such as retryLimit: 5, retryDelay: 1000, retryDelayMax: 60_000",
-    );
   }
 
   takeForPop() {
@@ -158,7 +121,6 @@ class Acks {
     const request = this.#transport
       .request("POST", "ack/batch", body, { backoff, signal: controller.signal })
       .then((/** @type {AckResult[]} */ results) => {
-        this.noteDeadLetters(body, results.filter((result) => result.dlq).length);
         // The cell also refuses an acknowledgement that an earlier attempt has carried out.
         if (!repeated && !backoff.inDoubt) this.logRefused(results);
       })

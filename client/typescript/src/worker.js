@@ -120,7 +120,7 @@ class Worker {
     this.#transport = transport;
     this.#queue = queue;
     this.#handler = handler;
-    this.#acks = new Acks(transport, queue, options.group || undefined, this.#options.leaseSeconds);
+    this.#acks = new Acks(transport, options.group || undefined, this.#options.leaseSeconds);
     this.#jobsLeft = this.#options.maxJobs;
     const onFreePlace = () => this.#laneEnded();
     this.#handlers = new Handlers(transport, { ...this.#options, queue, onFreePlace });
@@ -234,7 +234,6 @@ class Worker {
       if (acks) this.#acks.send(acks, { repeated: true });
       throw error;
     }
-    if (acks) this.#acks.noteDeadLetters(acks, result.acknowledged.deadLettered);
     if (acks && !result.acknowledged.repeated) this.#acks.logRefused(result.acknowledged.refused);
     /** @type {PoppedMessage[]} */
     const messages = result?.messages ?? [];

@@ -387,18 +387,6 @@ def stuck_after_completing(trial, mode):
     assert worker.lines().index("end stuck-complete") < worker.lines().index("start next")
 
 
-def no_backoff(trial):
-    """On a busy machine, the retries of one job can be too far apart for the warning."""
-    trial.configure(delivery="shared")
-    worker = trial.work()
-    for count in range(1, 30):
-        trial.push("poison", f"after{count}")
-        worker.prints(f"end after{count}")
-        if count > 1 and worker.logged("declare a backoff"):
-            break
-    equal(worker.logged("declare a backoff"), 1)
-
-
 def stop_limit(trial):
     trial.configure(delivery="shared", retryLimit=0)
     trial.push("hang")

@@ -137,7 +137,6 @@ public final class Consumption implements AutoCloseable {
   private final AckSender ackSender;
   private final HeldAcks heldAcks;
   private final OverdueCalls overdue;
-  private final QuickDeaths quickDeaths;
   private final List<Worker> workers;
   private final AtomicInteger looping;
   private final ScheduledThreadPoolExecutor renewals;
@@ -166,13 +165,7 @@ public final class Consumption implements AutoCloseable {
     var request = settings.request().leaseSeconds(settings.leaseSeconds());
     splitsPops = oneByOne && !request.isAutoAck();
     dispatcher = new JobScheduler(request, splitsPops);
-    quickDeaths = new QuickDeaths(client.warnings);
-    acks =
-        new AckRetries(
-            batch -> quickDeaths.acked(client.ack(batch)),
-            settings.leaseSeconds(),
-            stopped,
-            this::report);
+    acks = new AckRetries(client::ack, settings.leaseSeconds(), stopped, this::report);
     ackSender =
         new AckSender(group, acks, task -> new LoopThread(task, "queen-acks"), this::ackPauseMs);
     heldAcks = new HeldAcks(ackSender);
@@ -429,7 +422,6 @@ public final class Consumption implements AutoCloseable {
         hangup.end();
       }
       if (result != null) {
-        quickDeaths.acked(result.acked());
         if (!result.repeated()) {
           acks.reportRefusal(result.acked());
         }
@@ -659,8 +651,7 @@ public final class Consumption implements AutoCloseable {
   }
 
   private Delivery delivery(List<PoppedMessage> messages, Consumer<HandlerVerdict> verdicts) {
-    Consumer<HandlerVerdict> watched = quickDeaths::judged;
-    var delivery = new Delivery(messages, handler, this::report, watched.andThen(verdicts));
+    var delivery = new Delivery(messages, handler, this::report, verdicts);
     ((LoopThread) Thread.currentThread()).delivery = delivery;
     return delivery;
   }

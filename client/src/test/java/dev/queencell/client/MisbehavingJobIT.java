@@ -305,27 +305,6 @@ class MisbehavingJobIT {
     assertEquals(1, rest.getFirst().deliveryAttempt());
   }
 
-  @Test
-  void aJobThatDiesWithoutABackoffIsLoggedOnce() {
-    queue(SHARED);
-    Message.Handler<String> failing =
-        _ -> {
-          throw new IllegalStateException("the database is down");
-        };
-    try (var log = new LibraryLog();
-        var _ = queen.consume(settings, Codec.TEXT, failing)) {
-      // On a busy machine, a retry may take as long as a backoff.
-      Await.until(
-          "a job dies quickly",
-          () -> {
-            queue(SHARED, "a", "b");
-            errorsAtTheEnd();
-            return log.count("declare a backoff") > 0;
-          });
-      assertEquals(1, log.count("declare a backoff"));
-    }
-  }
-
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aStopWithALimitGivesTheRunningJobBack(boolean hasTimeLimit) throws InterruptedException {
