@@ -30,7 +30,7 @@ Options
                      both defaults shrink to fit the machine; --cell-cpus 0 alone removes
                      the memory cap too
                      an up without them reuses the caps that the home remembers
-  --enforce 0|1      requests over a plan limit: 0 counts them, 1 refuses them   (up; default 0)
+  --enforce 0|1      requests over a plan limit: 0 counts them, 1 refuses them   (up; default 1)
   --targets MODE     calls of tenants' HTTP endpoints: off, public or trusted    (up; default off)
   --cap HOW          auto, systemd, cgroup or none                               (up; default auto)
   --pg WHERE         embedded, system or postgres://USER:PASSWORD@HOST:PORT/DB   (up; default embedded)
@@ -79,7 +79,7 @@ QUEENCELL_AOT=0 starts the JVMs without their ahead-of-time caches; QUEENCELL_PA
 every timeout, for a slow machine; QUEENCELL_INSTALL=0 forbids installing a missing JDK, Maven
 or pg_dump into the cache.
 
-Example: vm-cell.sh up --cell-cpus 2 --cell-mem 8 --enforce 1
+Example: vm-cell.sh up --cell-cpus 2 --cell-mem 8
 END
 }
 

@@ -89,7 +89,6 @@ services:
       QUEENCELL_STATE_URL: http://state:6720
       QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/operators/containers.md}
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
-      QUEEN_PROXY_ENFORCE: "true"
       QUEENCELL_PROXY_TARGETS: ${TARGETS:-off}
     ports: ["127.0.0.1:6711:6711"]
     # Metrics, for a Prometheus in this network. They name tenants: never publish this port.

@@ -18,7 +18,6 @@ data:
   QUEEN_TENANCY_HEADER: "true"
   QUEEN_KV_TRUSTED_PROXY: "true"
   QUEEN_PROXY_OPERATOR_ENABLED: "true"
-  QUEEN_PROXY_ENFORCE: "true"
   # Or public or trusted, see docs/operators/targets.md.
   QUEENCELL_PROXY_TARGETS: "off"
   # The addresses of the ingress, whose X-Forwarded-For names the client. Without them all users share one sign-in rate

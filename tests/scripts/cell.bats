@@ -41,6 +41,7 @@ teardown() {
     grep -qE "^ +[0-9]+\.[0-9] s  $text" <<<"$output"
   done
   has 'is up and healthy'
+  has 'enforce: requests over a limit are refused'
   lacks shared_buffers
   lacks 'NOT WELL'
   lacks 'warm up'
@@ -162,31 +163,32 @@ teardown() {
   broker=$(pid_of broker) proxy=$(pid_of proxy) state=$(pid_of state)
   begin_sending "$CELL_HOME"
   if capped; then kit up --cell-cpus 1.5; fi
-  run kit up --enforce 1
+  run kit up --enforce 0
   exits 0
-  has 'restart queencell-proxy with --enforce 1'
-  has 'enforce: requests over a limit are refused'
+  has 'restart queencell-proxy with --enforce 0'
+  has 'shadow: requests over a limit are counted and allowed'
   [[ $(pid_of broker) == "$broker" && $(pid_of proxy) != "$proxy" ]]
 
   echo QUEEN_PROXY_RECONCILE_MS=soon >"$CELL_HOME/conf/proxy.local.env"
-  run kit up --enforce 0
+  run kit up --enforce 1
   rm "$CELL_HOME/conf/proxy.local.env"
   exits 1
   has "QUEEN_PROXY_RECONCILE_MS is 'soon'"
   has 'the cell runs with its former settings'
-  [[ $(http_get $((BASE + 4)) /healthz) == *'"enforce":true'* ]]
+  [[ $(http_get $((BASE + 4)) /healthz) == *'"enforce":false'* ]]
 
   echo 'work_mem = 5MB' >"$CELL_HOME/conf/pg.local.env"
   run kit up
   exits 0
   has 'restart queencell-pg, queencell-broker, queencell-proxy with conf/pg.local.env'
+  has 'shadow: '
   [[ $(kit psql <<<'SHOW work_mem;') == *5MB* && $(pid_of state) == "$state" ]]
   if capped; then kit up --cell-cpus 1; fi
   end_sending
 
-  run kit up --enforce 0
+  run kit up --enforce 1
   exits 0
-  has 'shadow: requests over a limit are counted and allowed'
+  has 'enforce: requests over a limit are refused'
   # Each proxy has sent its usage at its end.
   run "$ROOT/tools/tenant.sh" --home "$CELL_HOME" usage steady --json
   has "\"msgs\" : $(pushes_sent),"
@@ -367,7 +369,7 @@ begin_point() {
   run kit down
   exits 1
   has "a measured point is running (process $point) and its results would be invalid; wait for it or use --force"
-  run kit up --enforce 1
+  run kit up --enforce 0
   exits 1
   has "a measured point is running (process $point)"
   run kit up

@@ -154,7 +154,7 @@ ends_with() {
   run kit_shell 'QUEENCELL_TARGETS=public QUEENCELL_ENFORCE=1 OPT_ENFORCE=0; check_targets'
   exits 2
   has '--targets public needs --enforce 1'
-  kit_shell 'OPT_TARGETS=public QUEENCELL_ENFORCE=1; check_targets'
+  kit_shell 'OPT_TARGETS=public; check_targets'
 }
 
 @test "QUEENCELL_PATIENCE multiplies the deadlines, and takes whole numbers only" {

@@ -134,7 +134,7 @@ check_up_options() {
 
 # check_targets: without limits, a stranger could have the cell flood an endpoint.
 check_targets() {
-  if [[ ${OPT_TARGETS:-${QUEENCELL_TARGETS:-}} == public && ${OPT_ENFORCE:-${QUEENCELL_ENFORCE:-0}} != 1 ]]; then
+  if [[ ${OPT_TARGETS:-${QUEENCELL_TARGETS:-}} == public && ${OPT_ENFORCE:-${QUEENCELL_ENFORCE:-1}} != 1 ]]; then
     wrong_use '--targets public needs --enforce 1'
   fi
 }
@@ -171,7 +171,7 @@ own_home() {
 take_settings() {
   QUEENCELL_CELL_CPUS=$(plain_number "${OPT_CELL_CPUS:-${QUEENCELL_CELL_CPUS:-$(default_cpus)}}")
   QUEENCELL_CELL_MEM=$(plain_number "${OPT_CELL_MEM:-${QUEENCELL_CELL_MEM:-$(default_mem)}}")
-  QUEENCELL_ENFORCE=${OPT_ENFORCE:-${QUEENCELL_ENFORCE:-0}}
+  QUEENCELL_ENFORCE=${OPT_ENFORCE:-${QUEENCELL_ENFORCE:-1}}
   QUEENCELL_TARGETS=${OPT_TARGETS:-${QUEENCELL_TARGETS:-off}}
   QUEENCELL_CAP_WANTED=${OPT_CAP:-${QUEENCELL_CAP_WANTED:-auto}}
   QUEENCELL_PGSS=${PGSS:-0}

@@ -151,7 +151,7 @@ record ProxyConfig(
             ServerHeapPlan.CONNECTIONS_MIN,
             Integer.MAX_VALUE);
     return new EdgePolicy(
-        settings.flag("QUEEN_PROXY_ENFORCE", false),
+        settings.flag("QUEEN_PROXY_ENFORCE", true),
         settings.flag("QUEEN_PROXY_TENANT_HEADER", true),
         settings.flag("QUEEN_PROXY_OPERATOR_ENABLED", false),
         sharedHosts(settings.text("QUEEN_PROXY_SHARED_HOSTS", null)),

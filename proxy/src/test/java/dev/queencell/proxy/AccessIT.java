@@ -25,7 +25,7 @@ class AccessIT extends EdgeFixture {
   @BeforeEach
   void startProxy() {
     broker.reset();
-    restart(Map.of("QUEEN_PROXY_ENFORCE", "true"));
+    restart(Map.of());
   }
 
   @ParameterizedTest
@@ -333,6 +333,8 @@ class AccessIT extends EdgeFixture {
         health.text());
     restart(
         Map.of(
+            "QUEEN_PROXY_ENFORCE",
+            "false",
             "QUEEN_PROXY_TENANT_HEADER",
             "false",
             "QUEEN_PROXY_SHARED_HOSTS",

@@ -79,7 +79,7 @@ final class EdgeBench implements AutoCloseable {
     return new SharedService<>(brokerDatabase(), messages -> brokerOn(messages).start());
   }
 
-  /** One more proxy, which enforces limits and waits only shortly for a broker. */
+  /** One more proxy, which waits only shortly for a broker. */
   ProxyMain proxy(Map<String, String> settings) {
     return plainProxy(environment(settings));
   }
@@ -94,7 +94,6 @@ final class EdgeBench implements AutoCloseable {
   /** The settings of a proxy, to start it as a process. */
   Map<String, String> environment(Map<String, String> settings) {
     var environment = withAddresses(settings);
-    environment.putIfAbsent("QUEEN_PROXY_ENFORCE", "true");
     environment.putIfAbsent("QUEENCELL_PROXY_BROKER_WAIT_MS", "300");
     return environment;
   }

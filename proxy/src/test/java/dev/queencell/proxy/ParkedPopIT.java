@@ -83,7 +83,7 @@ class ParkedPopIT extends ForwardingFixture {
 
   @Test
   void theWholeCellHasABoundOnParkedPopsToo() throws Exception {
-    start(Map.of("QUEEN_PROXY_ENFORCE", "true", "QUEEN_PROXY_CELL_MAX_PARKED", "1"));
+    start(Map.of("QUEEN_PROXY_CELL_MAX_PARKED", "1"));
     var other = state.tenant("bench");
     try (var socket = pop(tenant).open()) {
       Await.until("one is parked", () -> broker.parked() == 1);
@@ -94,7 +94,7 @@ class ParkedPopIT extends ForwardingFixture {
 
   @Test
   void inShadowModeTheSlotIsTakenOverTheCap() throws Exception {
-    start(Map.of("QUEEN_PROXY_CELL_MAX_PARKED", "1"));
+    start(Map.of("QUEEN_PROXY_ENFORCE", "false", "QUEEN_PROXY_CELL_MAX_PARKED", "1"));
     try (var one = pop(tenant).open();
         var two = pop(tenant).open()) {
       Await.until("both are parked", () -> broker.parked() == 2);

@@ -18,7 +18,7 @@ class PlanLimitIT extends EdgeFixture {
   @BeforeEach
   void startProxy() {
     broker.reset();
-    restart(Map.of("QUEEN_PROXY_ENFORCE", "true"));
+    restart(Map.of());
   }
 
   @ParameterizedTest
@@ -84,7 +84,7 @@ class PlanLimitIT extends EdgeFixture {
 
   @Test
   void inShadowModeTheRequestPassesAndIsNoted() {
-    restart(Map.of());
+    restart(Map.of("QUEEN_PROXY_ENFORCE", "false"));
     var tenant = state.tenant("free");
     for (int i = 0; i < 60; i++) {
       assertEquals(200, get(tenant, "/health").status());

@@ -572,7 +572,9 @@ class TargetsIT extends EdgeFixture {
     var refusal =
         assertThrows(
             IllegalStateException.class,
-            () -> restart(Map.of("QUEENCELL_PROXY_TARGETS", "public")));
+            () ->
+                restart(
+                    Map.of("QUEENCELL_PROXY_TARGETS", "public", "QUEEN_PROXY_ENFORCE", "false")));
     assertTrue(refusal.getMessage().contains("needs QUEEN_PROXY_ENFORCE=true"));
   }
 
