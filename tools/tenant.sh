@@ -24,9 +24,9 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   show SLUG                         show a tenant and its clusters
   plans [CODE]                      list the plans, and the unbatched messages per second that each allows;
                                     with CODE, show every limit of that plan
-  define-plan CODE [LIMIT=VALUE …] [FEATURE=on|off …] [--like CODE] [--class shared|dedicated]
+  define-plan CODE [LIMIT=VALUE …] [FEATURE=on|off …] [--like CODE|none] [--class shared|dedicated]
                                     create a plan, or change it for all its clusters; a new plan
-                                    copies the limits of --like, or has no limits
+                                    needs --like: the plan to copy, or none for no limits
   delete-plan CODE                  delete a plan that no cluster uses
   plan CLUSTER CODE                 move a cluster to another plan
   override CLUSTER LIMIT=VALUE …    VALUE is a number, 'unlimited', or 'plan' for the plan's value;

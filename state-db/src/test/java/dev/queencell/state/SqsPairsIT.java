@@ -104,7 +104,7 @@ class SqsPairsIT {
 
   @Test
   void everyPlanHasTheFeatureAlsoANewOne() throws Exception {
-    assertTrue(state.client().put("/api/cp/plans/own", "{}").status() < 300);
+    assertTrue(state.client().put("/api/cp/plans/own", "{\"like\": \"none\"}").status() < 300);
 
     assertEquals(
         6, state.count("SELECT count(*) FROM queen_proxy.plans WHERE features->>'sqs' = 'true'"));

@@ -172,9 +172,13 @@ class TenantCommandIT {
         "plan_changed",
         state.client().get("/api/cp/audit").body().at("/operations/0/action").asString());
 
-    for (var wrong : List.of("max_queues=-1", "max_cues=1", "kv=3", "--like=none")) {
-      assertEquals(1, run("define-plan", "other", wrong).code(), wrong);
+    for (var wrong : List.of("max_queues=-1", "max_cues=1", "kv=3")) {
+      assertEquals(1, run("define-plan", "other", "--like=free", wrong).code(), wrong);
     }
+    for (var model : List.of("absent", "other")) {
+      assertEquals(1, run("define-plan", "other", "--like", model).code(), model);
+    }
+    assertEquals(1, run("define-plan", "none", "--like", "free").code());
     assertEquals(1, run("plans", "other").code());
   }
 
@@ -345,8 +349,14 @@ class TenantCommandIT {
   }
 
   @Test
-  void aMistypedPlanIsCalledNewAndOnlyAnUnusedPlanIsDeleted() {
-    assertTrue(run("define-plan", "fre", "max_queues=2").out().contains("this is a new plan"));
+  void aNewPlanNeedsAModelAndOnlyAnUnusedPlanIsDeleted() {
+    var mistyped = run("define-plan", "fre", "max_queues=2");
+    assertEquals(1, mistyped.code());
+    assertTrue(mistyped.err().contains("there is no plan 'fre'; to create it"), mistyped.err());
+    assertEquals(0, run("define-plan", "fre", "--like", "none", "max_queues=2").code());
+    var made = state.client().put("/api/cp/plans/fre", "{}").body();
+    assertEquals(2, made.get("max_queues").intValue());
+    assertTrue(made.get("max_retained_bytes").isNull());
     assertEquals("plan fre deleted\n", run("delete-plan", "fre").out());
     assertEquals("there is no plan 'fre'\n", run("delete-plan", "fre").out());
     run("create", "acme", "--plan", "dev");

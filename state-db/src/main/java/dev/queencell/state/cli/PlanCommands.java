@@ -99,13 +99,7 @@ final class PlanCommands {
               ? "made"
               : changed.isEmpty() ? "unchanged" : "changed";
       var table = changed.isEmpty() ? "" : "\n" + Table.of(changed, "term", "before", "now");
-      var hint = response.get("created").asBoolean() ? newPlanHint() : "";
-      commands.print(response, "plan %s %s%s%s".formatted(code, done, table, hint));
-    }
-
-    private String newPlanHint() {
-      return "\nThere was no plan '%s', so this is a new plan%s.\nIf the code was mistyped: tools/tenant.sh delete-plan %1$s"
-          .formatted(code, like == null ? ", with no other limits" : "");
+      commands.print(response, "plan %s %s%s".formatted(code, done, table));
     }
   }
 

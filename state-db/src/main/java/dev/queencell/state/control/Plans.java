@@ -6,6 +6,7 @@ import dev.queencell.platform.Json;
 import dev.queencell.state.policy.Features;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -17,14 +18,16 @@ public final class Plans {
   /** Every plan is a column of the console's table, and a choice in its dialogs. */
   private static final int PLANS_MAX = 100;
 
+  /** As a new plan's model: no limit, and no feature but {@code sqs}. */
+  private static final String NONE = "none";
+
   private static final String COLUMNS =
       "cell_class, features, " + String.join(", ", PlanLimit.columns());
 
   /**
    * A request to create or change a plan.
    *
-   * @param like the plan that a new plan is copied from; null for no limit and no feature but
-   *     {@code sqs}
+   * @param like the plan that a new plan is copied from, or {@code none}; a change ignores it
    * @param cellClass null keeps the class
    * @param terms the limits and features to set, validated like overrides; the others are kept
    */
@@ -42,7 +45,8 @@ public final class Plans {
   /**
    * Creates or changes a plan; a repeated definition changes nothing.
    *
-   * @throws HttpProblem 400 for an unknown {@code like}, 409 when there are too many plans
+   * @throws HttpProblem 400 for a new plan whose {@code like} is missing or unknown, 409 when there
+   *     are too many plans
    */
   public static Defined define(Mutation tx, Definition wanted) throws SQLException {
     boolean created = tx.change("plans/insert", wanted.code()) > 0;
@@ -50,7 +54,7 @@ public final class Plans {
       throw Refusal.conflict("there are %d plans already; change one of them".formatted(PLANS_MAX));
     }
     var before = lock(tx, wanted.code());
-    var plan = created && wanted.like() != null ? lock(tx, wanted.like()) : before.deepCopy();
+    var plan = created ? model(tx, wanted).orElseGet(before::deepCopy) : before.deepCopy();
     plan.put("code", wanted.code());
     if (wanted.cellClass() != null) {
       plan.put("cell_class", wanted.cellClass());
@@ -95,6 +99,20 @@ public final class Plans {
     tx.audit(AuditSubject.inCell(code), "plan_deleted", lock(tx, code));
     tx.change("plans/delete", id);
     return true;
+  }
+
+  /** The plan that a new one copies; empty for {@link #NONE}. */
+  private static Optional<ObjectNode> model(Mutation tx, Definition wanted) throws SQLException {
+    if (wanted.code().equals(NONE)) {
+      throw Refusal.invalid("a plan can't be called 'none', which means no limits in like");
+    }
+    if (wanted.like() == null || wanted.like().equals(wanted.code())) {
+      throw Refusal.invalid(
+          ("there is no plan '%s'; to create it, set like (--like) to the plan to copy,"
+                  + " or to 'none' for no limits")
+              .formatted(wanted.code()));
+    }
+    return wanted.like().equals(NONE) ? Optional.empty() : Optional.of(lock(tx, wanted.like()));
   }
 
   private static ObjectNode lock(Mutation tx, String code) throws SQLException {

@@ -110,7 +110,7 @@ class ConsoleNoticesIT extends ConsoleFixture {
 
   @Test
   void anOperatorDeletesAnUnusedPlan() {
-    cell.control("PUT", "/plans/fre", Map.of("max_queues", 2));
+    cell.control("PUT", "/plans/fre", Map.of("like", "free"));
     open(OPERATOR, "tenants?tab=plans");
     press("Edit fre");
     look("plan-with-deletion");
