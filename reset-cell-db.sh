@@ -7,14 +7,15 @@ source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.
 
 usage() {
   cat <<'END'
-Usage: reset-cell-db.sh [--home DIR] [--with-proxy] [--force]
+Usage: reset-cell-db.sh [--home DIR] [--with-proxy] [--destroy-data] [--force]
 
 Stops the broker, drops its schema (queen) with all messages, and starts it again. Prints the time it
 took. Nothing else in that database is touched.
 
-  --with-proxy  restart the proxy too, which clears its counters and caches
-  --force       even during a measurement, which invalidates its results
-  --home DIR    the cell's home (default $QUEENCELL_HOME, else .cell here)
+  --with-proxy    restart the proxy too, which clears its counters and caches
+  --destroy-data  even if the cell has tenants that the loader did not create, whose data is then lost
+  --force         even during a measurement, which invalidates its results
+  --home DIR      the cell's home (default $QUEENCELL_HOME, else .cell here)
 
 Spooled messages stay. The script refuses if the database role does not own the schema or lacks CREATE on
 the database, or if another application's view or foreign key depends on the broker's tables.
@@ -23,7 +24,7 @@ Example: reset-cell-db.sh --with-proxy
 END
 }
 
-take_options 'home= with-proxy force' 0 "$@"
+take_options 'home= with-proxy destroy-data force' 0 "$@"
 
 # empty_schema [--check]
 empty_schema() {
@@ -54,6 +55,7 @@ need_running_cell "$OPT_HOME"
 lock_home
 adopt_cell
 refuse_during_point
+QUEENCELL_PG='' refuse_live "$QUEENCELL_HOME"
 step "check privileges in the broker's database" empty_schema --check
 stopped=()
 trap start_stopped EXIT

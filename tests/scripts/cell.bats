@@ -316,7 +316,7 @@ teardown() {
   broker=$(pid_of broker) proxy=$(pid_of proxy)
   # The number of a point that was killed, gone to another program.
   echo $$ >"$CELL_HOME/run/point.lock"
-  run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" 3>&-
+  run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" --destroy-data 3>&-
   rm -f "$CELL_HOME/run/point.lock"
   exits 0
   grep -qE '^reset in [0-9]+\.[0-9] s$' <<<"$output"
@@ -333,7 +333,7 @@ teardown() {
   # A view of somebody else would go with the tables that it reads.
   kit psql <<<'CREATE VIEW public.report AS SELECT * FROM queen.flyway_schema_history;' >/dev/null
   broker=$(pid_of broker)
-  run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" 3>&-
+  run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" --destroy-data 3>&-
   exits 1
   has "check privileges in the broker's database: "
   has 'view report'
@@ -354,7 +354,7 @@ begin_point() {
   run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" 3>&-
   exits 1
   has "a measured point is running (process $point)"
-  QUEENCELL_WARM_UP_MS=1000 run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" --force --with-proxy 3>&-
+  QUEENCELL_WARM_UP_MS=1000 run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" --force --destroy-data --with-proxy 3>&-
   kill "$point"
   rm -f "$CELL_HOME/run/point.lock"
   exits 0

@@ -45,6 +45,10 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
   run "$ROOT/tools/chaos.sh" --home "$CELL_HOME" --out "$BATS_TEST_TMPDIR/out" --faults kill-broker
   exits 1
   has 'has tenants that no measurement created (acme); --destroy-data'
+  run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" --force 3>&-
+  exits 1
+  has 'has tenants that no measurement created (acme); '
+  [[ $(as_customer resources/queues) == *orders* ]]
 }
 
 @test "a series refuses a live cell as its second side, and a live cell's database for a new home" {

@@ -205,7 +205,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   if grep -rq sesame "$OUT"; then return 1; fi
   [[ $(tail -n 1 "$CALLS") == "vm-cell.sh down --home $CELL" ]]
   [[ $(points) == 'rate-500 rate-1000 rate-2000 rate-1400' ]]
-  [[ $(calls '^reset-cell-db.sh ') == 4 ]]
+  [[ $(calls '^reset-cell-db.sh .* --destroy-data$') == 4 ]]
   [[ $(calls '^loader.sh .*-mode provision -tenants 4$') == 1 ]]
   grep -q -- '-mode cloud -tenants 4 -shared-queue -partitions 8 -push-batch 1 -producers-per-tenant 2 -consumers-per-tenant 3 -pop-batch 50 -pop-wait -payload 256 -lease-time 30 -target proxy -rate 500 -ramp-sec 3 -duration 8 -drain 6$' "$CALLS"
   has 'ceiling 1000/s, limited by cpu-cap: at 1400/s achieved 50.0% of offered, 10.0% throttled'

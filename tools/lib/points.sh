@@ -303,13 +303,10 @@ point() {
   measure_with_ramp "$run_id" "$@" "$rate_option" "$rate"
 }
 
+# empty_broker: fails if a tenant has signed up since the series began.
 empty_broker() {
-  local why
-  # A tenant may have signed up since the series began.
-  why=$(QUEENCELL_PG='' why_live "$POINT_HOME") || why="the tenants of the cell in $POINT_HOME can't be read"
   stop_if_interrupted
-  if [[ -n $why ]]; then die_of_live_cell "$why"; fi
-  child_or_die "$QUEENCELL_ROOT/reset-cell-db.sh" --home "$POINT_HOME"
+  child_or_die "$QUEENCELL_ROOT/reset-cell-db.sh" --home "$POINT_HOME" ${OPT_DESTROY_DATA:+--destroy-data}
   stop_if_interrupted
 }
 

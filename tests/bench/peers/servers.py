@@ -70,7 +70,10 @@ class Cell:
             if not group:
                 raise host.Failure(f"the cell in {self.home} runs without a cap")
             if is_used:
-                host.run(self.checkout / "reset-cell-db.sh", "--home", self.home)
+                reset = self.checkout / "reset-cell-db.sh"
+                # The checkout may be any release.
+                consent = ["--destroy-data"] if "--destroy-data" in reset.read_text() else []
+                host.run(reset, "--home", self.home, *consent)
             host.run(self.checkout / "loader.sh", "--home", self.home, "-mode", "provision", "-tenants", 4)
             yield group
         finally:
