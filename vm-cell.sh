@@ -39,6 +39,7 @@ Options
   --state-pg WHERE   the tenant state: embedded or such a URL                    (up; default embedded)
                      or in QUEENCELL_STATE_PG
   --listen ADDRESS   where the proxy listens; 0.0.0.0 is all interfaces          (up; default 127.0.0.1)
+                     a new address beyond loopback needs TLS or --no-tls
   --tls-cert FILE, --tls-key FILE, --no-tls
                      TLS at the proxy, in PEM; renewed files are picked up       (up; default none)
   --listen-broker ADDRESS

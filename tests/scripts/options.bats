@@ -157,6 +157,16 @@ ends_with() {
   kit_shell 'OPT_TARGETS=public; check_targets'
 }
 
+@test "a new --listen beyond loopback needs TLS or --no-tls" {
+  listen() { kit_shell "OPT_LISTEN=0.0.0.0 $1; check_network_options; refuse_plain_text"; }
+  for refused in '' QUEENCELL_LISTEN=10.0.0.1 OPT_LISTEN=::; do
+    run listen "$refused"
+    exits 2
+    has 'add --tls-cert and --tls-key, or --no-tls'
+  done
+  for taken in OPT_NO_TLS=1 'OPT_TLS_CERT=c OPT_TLS_KEY=k' QUEENCELL_TLS_CERT=c QUEENCELL_LISTEN=0.0.0.0 OPT_LISTEN=127.0.0.9 DEV=1; do listen "$taken"; done
+}
+
 @test "QUEENCELL_PATIENCE multiplies the deadlines, and takes whole numbers only" {
   for value in 0 -1 1.5 101 many; do
     QUEENCELL_PATIENCE=$value run "$ROOT/vm-cell.sh" status

@@ -27,6 +27,14 @@ check_address() {
 is_wildcard() { [[ $1 =~ ^[0.:]+$ ]]; }
 is_loopback() { [[ $1 == @(127.*|::1|localhost) ]]; }
 
+# refuse_plain_text: API keys and passwords cross a network without TLS only by the operator's choice, made once for an address.
+refuse_plain_text() {
+  if ! is_change "$OPT_LISTEN" "${QUEENCELL_LISTEN:-}" || is_loopback "$OPT_LISTEN"; then return 0; fi
+  if [[ -z $OPT_TLS_CERT${QUEENCELL_TLS_CERT:-}$OPT_NO_TLS$DEV ]]; then
+    wrong_use "--listen $OPT_LISTEN would send API keys and passwords over the network in plain text; add --tls-cert and --tls-key, or --no-tls if the network is private"
+  fi
+}
+
 # url_host ADDRESS: how a URL names what listens there.
 url_host() {
   if is_wildcard "$1"; then

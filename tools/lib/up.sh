@@ -99,6 +99,7 @@ start_cell() {
   resume_restore
   if [[ -n ${OPT_RESTORE:-} ]]; then check_restore; fi
   check_targets
+  refuse_plain_text
   refuse_lost_secrets
   if [[ -e $QUEENCELL_HOME/up ]] && set_backend && of_units any unit_running; then
     change_running_cell
