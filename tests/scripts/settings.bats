@@ -117,3 +117,18 @@ END
   has 'conf/pg.local.env line 2: unrecognized configuration parameter "work_memm"'
   lacks pg.unit.conf
 }
+
+@test "a retired setting is commented out once, also behind a link and in a restored file" {
+  mkdir -p "$FOLDER/conf" "$FOLDER/new/conf" "$FOLDER/new/unfinished-restore/conf"
+  printf 'PORT=1\r\n export QUEENCELL_LANES = 4\r\nQUEENCELL_LANES_TOO=2' >"$FOLDER/broker.local.env"
+  chmod 0640 "$FOLDER/broker.local.env"
+  ln -s ../broker.local.env "$FOLDER/conf/"
+  retired=$'PORT=1\n#  export QUEENCELL_LANES = 4 # retired\nQUEENCELL_LANES_TOO=2'
+  run kit_shell "QUEENCELL_HOME='$FOLDER/new' OPT_RESTORE='$FOLDER' ACCOUNT_UID=$UID ACCOUNT_GID=$(id -g); restore_conf '$FOLDER/conf/broker.local.env'"
+  exits 0
+  has 'QUEENCELL_LANES is retired'
+  [[ $(<"$FOLDER/new/conf/broker.local.env") == "$retired" ]]
+  run kit_shell "QUEENCELL_HOME='$FOLDER'; check_settings; check_settings"
+  [[ $status == 0 && $output == 'kit: QUEENCELL_LANES is retired, and commented out in conf/broker.local.env' ]]
+  [[ $(<"$FOLDER/broker.local.env") == "$retired" && $(stat -c %a "$FOLDER/broker.local.env") == 640 ]]
+}

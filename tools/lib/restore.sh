@@ -151,7 +151,7 @@ restore_conf() {
   if [[ $name == *.local.env ]]; then
     former=$(setting_of "$OPT_RESTORE" HOME) text=$(text_of "$1")
     for folder in "${HOME_DATA_FOLDERS[@]}"; do text=${text//"${former:-$QUEENCELL_HOME}/$folder/"/"$QUEENCELL_HOME/$folder/"}; done
-    without_foreign_spools "$name" <<<"$text" | without_archiving "conf/$name" | write_file "$copy" 0600
+    without_foreign_spools "$name" <<<"$text" | without_archiving "conf/$name" | without_retired "conf/$name" | write_file "$copy" 0600
   else
     write_secret "$copy" <"$1"
   fi

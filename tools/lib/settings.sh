@@ -2,6 +2,9 @@
 # `=`, quotes, comments, a byte order mark and any line ends. A line that can't be read as it was
 # meant is refused by its number. Nothing in a file is ever run or expanded.
 
+# A service refuses a name in the owner's file that it does not know, so `up` comments these out.
+RETIRED_SETTINGS='QUEENCELL_LANES|QUEENCELL_COMMIT_LOAD_PERCENT'
+
 # read_settings FILE [FILTER]: sets SETTING_NAMES, SETTING_VALUES and SETTING_LINES, an entry per setting,
 # from what the filter makes of the file.
 read_settings() {
@@ -51,6 +54,28 @@ read_value() {
     done
     value=${value#"${value%%[![:blank:]]*}"} value=${value%"${value##*[![:blank:]]}"}
   fi
+}
+
+# without_retired FILE < SETTINGS
+without_retired() {
+  local line setting="^[[:blank:]]*(export[[:blank:]]+)?($RETIRED_SETTINGS)[[:blank:]]*="
+  while IFS= read -r line || [[ -n $line ]]; do
+    if [[ $line =~ $setting ]]; then
+      note "${BASH_REMATCH[2]} is retired, and commented out in $1"
+      line="# $line # retired"
+    fi
+    printf '%s\n' "$line"
+  done
+}
+
+# retire_settings FILE: after read_settings. A link, the owner and the mode stay.
+retire_settings() {
+  local text file problem
+  if [[ ! " ${SETTING_NAMES[*]} " =~ \ ($RETIRED_SETTINGS)\  ]]; then return 0; fi
+  problem="$1 sets ${BASH_REMATCH[1]}, which is retired, and can't be written; remove that line"
+  text=$(text_of "$1" | without_retired "conf/${1##*/}")
+  file=$(readlink -f -- "$1")
+  { cp -p -- "$file" "$file.draft" && printf '%s\n' "$text" >"$file.draft" && mv -f -- "$file.draft" "$file"; } || die "$problem"
 }
 
 # print_setting NAME VALUE: a line that read_settings and a shell read back. A control character becomes a blank,

@@ -108,6 +108,7 @@ check_settings() {
     read_settings "$file"
     # A restore copies these files, and must not begin to call targets.
     if [[ " ${SETTING_NAMES[*]} " == *' QUEENCELL_PROXY_TARGETS '* ]]; then die "$file sets QUEENCELL_PROXY_TARGETS; remove that line, and use up --targets"; fi
+    retire_settings "$file"
   done
 }
 

@@ -42,7 +42,6 @@ record BrokerConfig(
   private static final int PORT = 6632;
   private static final int PG_PORT = 5466;
   private static final int PORT_MAX = 65_535;
-  private static final int LANES_MAX = 64;
   private static final int COMMIT_WAIT_MS_MAX = 20;
   private static final int PUSH_HOLD_MS_MAX = 15_000;
   private static final int POLL_HOLD_MS_MAX = 200;
@@ -149,8 +148,6 @@ record BrokerConfig(
   private static EngineConfig engine(
       Settings settings, String ownUrl, CommitWatch watch, Host host) {
     var address = DatabaseAddress.read(settings, "PG", PG_PORT, "queencell");
-    // Accepted and without effect: a broker has one writer.
-    settings.integer("QUEENCELL_LANES", 1, 1, LANES_MAX);
     var backoff =
         settings.choice("QUEENCELL_TARGET_BACKOFF", "production", "production", "development");
     return new EngineConfig(
@@ -188,8 +185,6 @@ record BrokerConfig(
   }
 
   private static PaceConfig pace(Settings settings) {
-    // Accepted and without effect: the pauses between commits don't depend on the cell's load.
-    settings.integer("QUEENCELL_COMMIT_LOAD_PERCENT", 0, 0, 100);
     return PaceConfig.of(
         settings.integer("QUEENCELL_COMMIT_CPU_PERCENT", PaceConfig.PERCENT_DEFAULT, 1, 100),
         settings.integer(

@@ -55,9 +55,10 @@ class BrokerConfigTest {
 
   @Test
   void allProblemsAreReportedAtOnce() {
-    var problem = problem(Map.of("PORT", "x", "QUEENCELL_LANES", "0", "PG_PORT", "70000"));
+    var problem =
+        problem(Map.of("PORT", "x", "QUEENCELL_COMMIT_CPU_PERCENT", "0", "PG_PORT", "70000"));
     assertTrue(problem.contains("PORT is 'x'"), problem);
-    assertTrue(problem.contains("QUEENCELL_LANES is '0'"), problem);
+    assertTrue(problem.contains("QUEENCELL_COMMIT_CPU_PERCENT is '0'"), problem);
     assertTrue(problem.contains("PG_PORT is '70000'"), problem);
   }
 

@@ -193,11 +193,7 @@ class BrokerProcessIT {
   }
 
   static JavaProcess.Launch launch(TestDatabase database, int port) {
-    return JavaProcess.ofClass(MAIN)
-        .env("PORT", Integer.toString(port))
-        .on(database)
-        .env("QUEENCELL_LANES", "1")
-        .withTenants();
+    return JavaProcess.ofClass(MAIN).env("PORT", Integer.toString(port)).on(database).withTenants();
   }
 
   private ApiClient at(URI broker) {
