@@ -150,11 +150,6 @@ public final class QueenTransport implements AutoCloseable {
         new HttpTransport(http, limits), options.responseTimeoutMs(), caller, RetryOn429.NEVER);
   }
 
-  /** The tenant-state service's admin API at this address. */
-  public ControlPlane controlPlane(String adminToken) {
-    return new ControlPlane(http, options.responseTimeoutMs(), adminToken);
-  }
-
   /**
    * Requests so far that had to wait for a connection, since all were in use. They were sent late,
    * or not at all.

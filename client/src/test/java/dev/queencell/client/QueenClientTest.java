@@ -277,29 +277,4 @@ class QueenClientTest {
       default -> Reply.json(404, "{\"error\":\"Not Found\",\"code\":\"no_such_route\"}");
     };
   }
-
-  @Test
-  void theControlPlaneCreatesTenantsAndChecksKeys() {
-    try (var server =
-            new ScriptedServer(
-                r ->
-                    r.target().endsWith("/bootstrap")
-                        ? Reply.json(
-                            200,
-                            "{\"tenant_id\":\"T\",\"cluster_id\":\"C\",\"broker_tenant_uuid\":\"B\","
-                                + "\"key_id\":null,\"api_key\":null}")
-                        : Reply.json(
-                            200,
-                            "{\"results\":[{\"key_hash\":\"aa\",\"valid\":true,"
-                                + "\"cluster_slug\":\"t0\"},{\"key_hash\":\"bb\",\"valid\":false,"
-                                + "\"cluster_slug\":null}]}"));
-        var transport = new QueenTransport(server.url())) {
-      var control = transport.controlPlane("admin-token");
-      assertEquals(
-          new ControlPlane.Tenant("T", "C", "B", "", ""),
-          control.bootstrap("t0", "bench", "bench", "loader"));
-      assertEquals(Map.of("aa", "t0", "bb", ""), control.checkKeys(List.of("aa", "bb")));
-      assertEquals("admin-token", server.seen().getFirst().headers().get("x-queen-cp-token"));
-    }
-  }
 }

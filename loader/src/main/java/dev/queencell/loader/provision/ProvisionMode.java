@@ -1,7 +1,5 @@
 package dev.queencell.loader.provision;
 
-import dev.queencell.client.QueenException;
-import dev.queencell.client.QueenTransport;
 import dev.queencell.loader.measure.Reason;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Exit;
@@ -12,8 +10,8 @@ import dev.queencell.loader.options.Options;
 import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 
@@ -71,6 +69,8 @@ public final class ProvisionMode {
                   + " file. A repeated run creates only missing tenants.")
           .with(Home.HOME, TENANTS, PREFIX, PLAN, CELL, FILE, STATE_URL, TOKEN);
 
+  private static final Duration DEADLINE = Duration.ofSeconds(30);
+
   private ProvisionMode() {}
 
   /** Runs the mode; returns the exit code. */
@@ -85,8 +85,7 @@ public final class ProvisionMode {
     var cell = options.get(CELL, home.get("QUEENCELL_CELL_SLUG", "bench"));
     var file = home.tenantsFile(options, FILE);
     var prefix = options.get(PREFIX);
-    try (var transport = new QueenTransport(URI.create(url))) {
-      var control = transport.controlPlane(token);
+    try (var control = new ControlPlane(url, token, DEADLINE)) {
       var plan = options.get(PLAN);
       var provisioner =
           new Provisioner(control, file, prefix, plan, cell, out::println, interrupted);
@@ -99,7 +98,7 @@ public final class ProvisionMode {
     } catch (IOException e) {
       out.println("provisioning failed: " + Reason.of(e));
       return Exit.SETUP_FAILED;
-    } catch (QueenException | IllegalStateException e) {
+    } catch (IllegalStateException e) {
       out.println("provisioning failed: " + e.getMessage());
       return Exit.SETUP_FAILED;
     }

@@ -1,8 +1,6 @@
 package dev.queencell.loader.provision;
 
-import dev.queencell.client.ControlPlane;
-import dev.queencell.client.ControlPlane.Tenant;
-import dev.queencell.client.QueenStatusException;
+import dev.queencell.loader.provision.ControlPlane.Tenant;
 import dev.queencell.platform.token.Sha256;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,7 +21,7 @@ import java.util.stream.IntStream;
  * tenants to another plan. Keys are saved soon after they are issued, also when a later step fails.
  * A key whose plain text was lost can't be recovered, so its tenant gets a new one.
  */
-public record Provisioner(
+record Provisioner(
     ControlPlane control,
     Path file,
     String prefix,
@@ -75,17 +73,12 @@ public record Provisioner(
       throws IOException {
     int made = 0;
     int saved = 0;
-    boolean batches = !cell.isEmpty();
+
     long saveAt = System.nanoTime() + SAVE_PAUSE_NANOS_MIN;
     try {
       while (made < wanted.size() && !interrupted.getAsBoolean()) {
         int end = Math.min(wanted.size(), made + ControlPlane.BOOTSTRAPS_MAX);
-        var tenants = batches ? bootstrapAll(wanted.subList(made, end)) : List.<Tenant>of();
-        if (tenants.isEmpty()) {
-          batches = false;
-          tenants = List.of(control.bootstrap(prefix + wanted.get(made), plan, cell, KEY_NAME));
-        }
-        for (var tenant : tenants) {
+        for (var tenant : bootstrap(wanted.subList(made, end))) {
           held.put(wanted.get(made), withKey(wanted.get(made), tenant));
           made++;
         }
@@ -106,17 +99,12 @@ public record Provisioner(
     return made;
   }
 
-  /** Empty when the service is of a release without batches. */
-  private List<Tenant> bootstrapAll(List<Integer> indexes) {
-    try {
-      var slugs = indexes.stream().map(index -> prefix + index).toList();
-      return control.bootstrapAll(slugs, plan, cell, KEY_NAME);
-    } catch (QueenStatusException e) {
-      if (e.status() == 404) {
-        return List.of();
-      }
-      throw e;
-    }
+  /** Creates these tenants, or only the first if no cell is named, as a batch must. */
+  private List<Tenant> bootstrap(List<Integer> indexes) {
+    var slugs = indexes.stream().map(index -> prefix + index).toList();
+    return cell.isEmpty()
+        ? List.of(control.bootstrap(slugs.getFirst(), plan, cell, KEY_NAME))
+        : control.bootstrapAll(slugs, plan, cell, KEY_NAME);
   }
 
   /**

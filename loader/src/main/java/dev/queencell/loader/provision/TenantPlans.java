@@ -1,12 +1,10 @@
 package dev.queencell.loader.provision;
 
 import dev.queencell.cell.home.PasswordFile;
-import dev.queencell.client.QueenException;
-import dev.queencell.client.QueenTransport;
 import dev.queencell.loader.options.Home;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,7 +16,7 @@ import java.util.TreeMap;
  * service.
  */
 public final class TenantPlans {
-  private static final QueenTransport.Options QUICK = new QueenTransport.Options(1, 1_000, 5_000);
+  private static final Duration DEADLINE = Duration.ofSeconds(5);
 
   private TenantPlans() {}
 
@@ -39,9 +37,9 @@ public final class TenantPlans {
     if (url == null || tokenFile == null) {
       return Map.of();
     }
-    try (var transport = new QueenTransport(URI.create(url), QUICK)) {
-      return transport.controlPlane(PasswordFile.read(Path.of(tokenFile))).plansOfClusters();
-    } catch (IOException | QueenException | IllegalArgumentException e) {
+    try (var control = new ControlPlane(url, PasswordFile.read(Path.of(tokenFile)), DEADLINE)) {
+      return control.plansOfClusters();
+    } catch (IOException | IllegalStateException | IllegalArgumentException e) {
       return Map.of();
     }
   }

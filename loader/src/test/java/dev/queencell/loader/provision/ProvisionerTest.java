@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.client.QueenException;
-import dev.queencell.client.QueenTransport;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Options;
@@ -15,12 +13,12 @@ import io.javalin.http.Context;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -32,6 +30,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests how the load generator provisions tenants and API keys, against a fake tenant-state
@@ -49,24 +48,8 @@ class ProvisionerTest {
           0,
           100,
           routes -> {
-            routes.post(
-                "/api/cp/bootstrap",
-                ctx -> {
-                  if (++bootstraps > failAfter) {
-                    throw new HttpProblem(500, "database is away", null);
-                  }
-                  var request = Json.readObject(HttpServer.body(ctx, 1 << 20));
-                  var slug = request.path("tenant_slug").asString();
-                  // A tenant that is there keeps its keys; none is made, whatever its name.
-                  var key = tenants.add(slug) ? "qk_" + slug + "_" + bootstraps : null;
-                  if (key != null) {
-                    planByTenant.put(slug, request.path("plan").asString());
-                    tenantByHash.put(sha256(key), slug);
-                  }
-                  var response = Json.object().put("tenant_id", "T" + slug).put("api_key", key);
-                  response.put("cluster_id", "C" + slug).put("broker_tenant_uuid", "B" + slug);
-                  HttpServer.json(ctx, 200, Json.bytes(response));
-                });
+            routes.post("/api/cp/bootstrap", this::bootstrapOne);
+            routes.post("/api/cp/bootstrap/batch", this::bootstrapAll);
             routes.get("/api/cp/clusters", this::listClusters);
             routes.put("/api/cp/clusters/{id}/plan", this::setPlan);
             routes.post(
@@ -96,6 +79,34 @@ class ProvisionerTest {
           });
   private final ByteArrayOutputStream said = new ByteArrayOutputStream();
   @TempDir private Path directory;
+
+  private void bootstrapOne(Context ctx) throws IOException {
+    var request = Json.readObject(HttpServer.body(ctx, 1 << 20));
+    HttpServer.json(ctx, 200, Json.bytes(bootstrap(request.path("tenant_slug"), request)));
+  }
+
+  private void bootstrapAll(Context ctx) throws IOException {
+    var request = Json.readObject(HttpServer.body(ctx, 1 << 20));
+    var response = Json.object();
+    var rows = response.putArray("tenants");
+    request.path("tenant_slugs").forEach(slug -> rows.add(bootstrap(slug, request)));
+    HttpServer.json(ctx, 200, Json.bytes(response));
+  }
+
+  private JsonNode bootstrap(JsonNode name, JsonNode request) {
+    if (++bootstraps > failAfter) {
+      throw new HttpProblem(500, "database is away", null);
+    }
+    var slug = name.asString();
+    // A tenant that is there keeps its keys; none is made, whatever its name.
+    var key = tenants.add(slug) ? "qk_" + slug + "_" + bootstraps : null;
+    if (key != null) {
+      planByTenant.put(slug, request.path("plan").asString());
+      tenantByHash.put(sha256(key), slug);
+    }
+    var response = Json.object().put("tenant_id", "T" + slug).put("api_key", key);
+    return response.put("cluster_id", "C" + slug).put("broker_tenant_uuid", "B" + slug);
+  }
 
   /** One cluster a page. */
   private void listClusters(Context ctx) throws IOException {
@@ -134,15 +145,9 @@ class ProvisionerTest {
   }
 
   private Provisioner.Outcome provision(String prefix, int count) throws IOException {
-    try (var transport = new QueenTransport(URI.create("http://127.0.0.1:" + server.port()))) {
-      return new Provisioner(
-              transport.controlPlane("token"),
-              file(),
-              prefix,
-              "bench",
-              "bench",
-              _ -> {},
-              () -> false)
+    try (var control =
+        new ControlPlane("http://127.0.0.1:" + server.port(), "token", Duration.ofMinutes(1))) {
+      return new Provisioner(control, file(), prefix, "bench", "", _ -> {}, () -> false)
           .provision(count);
     }
   }
@@ -178,7 +183,7 @@ class ProvisionerTest {
   @Test
   void keysThatWereMadeBeforeAFailureAreInTheFile() throws IOException {
     failAfter = 2;
-    assertThrows(QueenException.class, () -> provision("t", 5));
+    assertThrows(IllegalStateException.class, () -> provision("t", 5));
     assertEquals(2, TenantsFile.read(file()).size());
   }
 

@@ -1,30 +1,37 @@
-package dev.queencell.client;
+package dev.queencell.loader.provision;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import dev.queencell.cell.api.Api;
+import dev.queencell.platform.Json;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A client for the admin API of the tenant-state service, which creates tenants, their clusters
- * (sets of queues) and API keys. Thread-safe; calls block.
+ * (sets of queues) and API keys. A call that fails throws an {@link IllegalStateException}.
+ * Thread-safe; calls block.
  */
-public final class ControlPlane {
+final class ControlPlane implements AutoCloseable {
   /** How many hashes one {@link #checkKeys} call takes. */
-  public static final int KEY_HASHES_MAX = 256;
+  static final int KEY_HASHES_MAX = 256;
 
   /** How many tenants one {@link #bootstrapAll} call takes. */
-  public static final int BOOTSTRAPS_MAX = 100;
+  static final int BOOTSTRAPS_MAX = 100;
 
-  private final HttpTransport http;
-  private final long timeoutMs;
-  private final HttpTransport.Headers headers;
+  private static final int ERROR_TEXT_MAX = 300;
 
-  ControlPlane(HttpTransport http, long timeoutMs, String adminToken) {
-    this.http = http;
-    this.timeoutMs = timeoutMs;
-    this.headers = new HttpTransport.Headers().with("x-queen-cp-token", adminToken);
+  private final Api api;
+
+  ControlPlane(String url, String adminToken, Duration deadline) {
+    api =
+        new Api(
+            url.replaceFirst("/+$", ""),
+            Map.of("x-queen-cp-token", adminToken),
+            deadline,
+            List.of());
   }
 
   /**
@@ -32,7 +39,7 @@ public final class ControlPlane {
    *
    * @param apiKey plain text of the key that this call created; empty when it created none
    */
-  public record Tenant(
+  record Tenant(
       String tenantId, String clusterId, String brokerTenantUuid, String keyId, String apiKey) {}
 
   /**
@@ -41,8 +48,8 @@ public final class ControlPlane {
    * @param cell slug of the cell to place it on; empty takes the only one
    * @param keyName a key of this name is created when there is none yet
    */
-  public Tenant bootstrap(String slug, String plan, String cell, String keyName) {
-    var request = Json.MAPPER.createObjectNode();
+  Tenant bootstrap(String slug, String plan, String cell, String keyName) {
+    var request = Json.object();
     request.put("tenant_slug", slug).put("plan", plan).put("key_name", keyName);
     return tenant(post("/api/cp/bootstrap", cell.isEmpty() ? request : request.put("cell", cell)));
   }
@@ -53,7 +60,7 @@ public final class ControlPlane {
    * @param slugs at most {@link #BOOTSTRAPS_MAX}
    * @param cell slug of the cell to place them on
    */
-  public List<Tenant> bootstrapAll(List<String> slugs, String plan, String cell, String keyName) {
+  List<Tenant> bootstrapAll(List<String> slugs, String plan, String cell, String keyName) {
     var request = Map.of("tenant_slugs", slugs, "plan", plan, "cell", cell, "key_name", keyName);
     var tenants = new ArrayList<Tenant>();
     post("/api/cp/bootstrap/batch", request)
@@ -64,11 +71,11 @@ public final class ControlPlane {
 
   private static Tenant tenant(JsonNode response) {
     return new Tenant(
-        response.path("tenant_id").asText(""),
-        response.path("cluster_id").asText(""),
-        response.path("broker_tenant_uuid").asText(""),
-        response.path("key_id").asText(""),
-        response.path("api_key").asText(""));
+        response.path("tenant_id").asString(""),
+        response.path("cluster_id").asString(""),
+        response.path("broker_tenant_uuid").asString(""),
+        response.path("key_id").asString(""),
+        response.path("api_key").asString(""));
   }
 
   /**
@@ -77,12 +84,12 @@ public final class ControlPlane {
    * @param name must be new to the cluster
    * @return the key's plain text, returned only this once
    */
-  public String issueKey(String clusterId, String name) {
+  String issueKey(String clusterId, String name) {
     var request = new LinkedHashMap<String, Object>();
     request.put("cluster_id", clusterId);
     request.put("name", name);
     request.put("scopes", List.of("produce", "consume", "admin", "read"));
-    return post("/api/cp/keys", request).path("api_key").asText("");
+    return post("/api/cp/keys", request).path("api_key").asString("");
   }
 
   /**
@@ -91,33 +98,33 @@ public final class ControlPlane {
    * @param sha256Hex lowercase hex SHA-256 of keys, at most {@link #KEY_HASHES_MAX}
    * @return per hash the slug of the cluster that it opens; empty for one that is not accepted
    */
-  public Map<String, String> checkKeys(List<String> sha256Hex) {
+  Map<String, String> checkKeys(List<String> sha256Hex) {
     var clusters = new LinkedHashMap<String, String>();
     for (var row : post("/api/cp/keys/check", Map.of("key_hashes", sha256Hex)).path("results")) {
       boolean valid = row.path("valid").asBoolean(false);
       clusters.put(
-          row.path("key_hash").asText(""), valid ? row.path("cluster_slug").asText("") : "");
+          row.path("key_hash").asString(""), valid ? row.path("cluster_slug").asString("") : "");
     }
     return clusters;
   }
 
   /** The code of every cluster's plan, by the cluster's slug. */
-  public Map<String, String> plansOfClusters() {
+  Map<String, String> plansOfClusters() {
     var plans = new LinkedHashMap<String, String>();
     var after = "";
     do {
       var path = "/api/cp/clusters" + (after.isEmpty() ? "" : "?after=" + after);
-      var page = Json.tree(path, http.send("GET", path, headers, null, 0, timeoutMs).body());
+      var page = send("GET", path, null);
       for (var cluster : page.path("clusters")) {
-        plans.put(cluster.path("slug").asText(""), cluster.path("plan_code").asText(""));
+        plans.put(cluster.path("slug").asString(""), cluster.path("plan_code").asString(""));
       }
-      after = page.path("next_after").isTextual() ? page.path("next_after").asText() : "";
+      after = page.path("next_after").isString() ? page.path("next_after").asString() : "";
     } while (!after.isEmpty());
     return plans;
   }
 
   /** Puts a cluster on another plan. */
-  public void setPlan(String clusterId, String plan) {
+  void setPlan(String clusterId, String plan) {
     send("PUT", "/api/cp/clusters/" + clusterId + "/plan", Map.of("plan", plan));
   }
 
@@ -126,8 +133,25 @@ public final class ControlPlane {
   }
 
   private JsonNode send(String method, String path, Object request) {
-    var body = Json.bytes(request);
-    var response = http.send(method, path, headers, body, body.length, timeoutMs);
-    return Json.tree(path, response.body());
+    Api.Response response;
+    try {
+      response =
+          api.send(method, path, request == null ? "" : Json.mapper().writeValueAsString(request));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("%s %s: interrupted".formatted(method, path), e);
+    }
+    if (!response.isSuccess() || !response.json().isObject()) {
+      var outcome = response.status() == 0 ? "got no response" : "answered " + response.status();
+      var text = response.body().substring(0, Math.min(response.body().length(), ERROR_TEXT_MAX));
+      throw new IllegalStateException(
+          "%s %s%s %s: %s".formatted(method, api.url(), path, outcome, text));
+    }
+    return response.json();
+  }
+
+  @Override
+  public void close() {
+    api.close();
   }
 }
