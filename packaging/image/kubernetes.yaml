@@ -7,11 +7,14 @@ data:
   PG_HOST: postgres.example
   PG_USER: queencell
   PG_DB: queencell
-  PG_SSLMODE: require
+  PG_SSLMODE: verify-full
+  # From the ConfigMap queen-cell-ca; or the word system, for a public certificate authority.
+  PG_SSLROOTCERT: /etc/queencell/ca/ca.pem
   PXDB_HOST: postgres.example
   PXDB_USER: queencell
   PXDB_DB: queencell
-  PXDB_SSLMODE: require
+  PXDB_SSLMODE: verify-full
+  PXDB_SSLROOTCERT: /etc/queencell/ca/ca.pem
   QUEENCELL_STATE_CELL: main
   QUEENCELL_STATE_URL: http://queen-cell-state:6720
   QUEENCELL_BROKER_URL: http://queen-cell-broker:6632
@@ -87,8 +90,8 @@ spec:
           startupProbe: { httpGet: { path: /live, port: http }, periodSeconds: 2, failureThreshold: 43200 }
           livenessProbe: { httpGet: { path: /live, port: http }, timeoutSeconds: 5 }
           readinessProbe: { httpGet: { path: /ready, port: http }, periodSeconds: 5, timeoutSeconds: 5 }
-          volumeMounts: [{ name: data, mountPath: /var/lib/queencell }]
-      volumes: [{ name: data, emptyDir: {} }]
+          volumeMounts: [{ name: data, mountPath: /var/lib/queencell }, { name: ca, mountPath: /etc/queencell/ca }]
+      volumes: [{ name: data, emptyDir: {} }, { name: ca, configMap: { name: queen-cell-ca, optional: true } }]
 ---
 apiVersion: v1
 kind: Service
@@ -126,7 +129,8 @@ spec:
           livenessProbe: { httpGet: { path: /live, port: http }, timeoutSeconds: 5 }
           # Not /ready: while the database is away, pushes must still reach the spool.
           readinessProbe: { httpGet: { path: /live, port: http }, periodSeconds: 5, timeoutSeconds: 5 }
-          volumeMounts: [{ name: data, mountPath: /var/lib/queencell }]
+          volumeMounts: [{ name: data, mountPath: /var/lib/queencell }, { name: ca, mountPath: /etc/queencell/ca }]
+      volumes: [{ name: ca, configMap: { name: queen-cell-ca, optional: true } }]
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 2Gi } } }
