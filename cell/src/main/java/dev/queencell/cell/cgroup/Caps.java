@@ -34,6 +34,22 @@ public record Caps(double cpus, long memoryBytes) {
     return new Caps(cpus, Math.round(memoryGib * (1L << 30)));
   }
 
+  /** For CPU and for memory, the lower cap of the two. */
+  Caps tighter(Caps other) {
+    return new Caps(
+        lower(cpus, other.cpus), (long) lower((double) memoryBytes, (double) other.memoryBytes));
+  }
+
+  /** These caps, cut down to what a machine has. No cap stays none. */
+  public Caps within(Caps machine) {
+    var cut = tighter(machine);
+    return new Caps(cpus == 0 ? 0 : cut.cpus, hasMemory() ? cut.memoryBytes : 0);
+  }
+
+  private static double lower(double one, double other) {
+    return one == 0 || other == 0 ? one + other : Math.min(one, other);
+  }
+
   /** CPU time per {@link #PERIOD_MICROS}, or the kernel's value for no cap. */
   String quotaMicrosOr(String none) {
     long quota = Math.max(QUOTA_MICROS_MIN, Math.round(cpus * PERIOD_MICROS));

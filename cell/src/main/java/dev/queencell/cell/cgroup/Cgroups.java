@@ -49,6 +49,12 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
   /** The caps in force, read from the kernel. */
   public abstract Caps caps(String cell);
 
+  /** The tightest caps of a group and of those above it. */
+  public Caps tightestCaps(String group) {
+    var parent = group.substring(0, Math.max(0, group.lastIndexOf('/')));
+    return group.isEmpty() ? caps(group) : caps(group).tighter(tightestCaps(parent));
+  }
+
   /** What a group has used. */
   public abstract GroupUsage usage(String group);
 

@@ -5,10 +5,15 @@ import dev.queencell.cell.cgroup.Cgroups;
 import dev.queencell.cell.cgroup.GroupUsage;
 import java.util.Optional;
 
-/** The CPU and memory limits of one control group and its usage, as the kernel reports them. */
-record GroupUse(Caps caps, GroupUsage usage) {
+/**
+ * The CPU and memory limits of one control group and its usage, as the kernel reports them.
+ *
+ * @param caps the group's own
+ * @param tightest what is left of them under the groups above it
+ */
+record GroupUse(Caps caps, Caps tightest, GroupUsage usage) {
   /** What a cell without groups has. */
-  static final GroupUse NONE = new GroupUse(Caps.NONE, GroupUsage.UNKNOWN);
+  static final GroupUse NONE = new GroupUse(Caps.NONE, Caps.NONE, GroupUsage.UNKNOWN);
 
   /**
    * The group as it is now; {@link #NONE} where this machine has no groups, for an empty name and
@@ -17,7 +22,14 @@ record GroupUse(Caps caps, GroupUsage usage) {
   static GroupUse read(Optional<Cgroups> cgroups, String name) {
     return cgroups
         .filter(groups -> !name.isEmpty() && groups.exists(name))
-        .map(groups -> new GroupUse(groups.caps(name), groups.usage(name)))
+        .map(
+            groups ->
+                new GroupUse(groups.caps(name), groups.tightestCaps(name), groups.usage(name)))
         .orElse(NONE);
+  }
+
+  /** The same on a machine that may have less than the caps allow. */
+  GroupUse within(Caps machine) {
+    return new GroupUse(caps, tightest.within(machine), usage);
   }
 }

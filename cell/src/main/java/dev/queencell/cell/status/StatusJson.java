@@ -45,7 +45,7 @@ final class StatusJson {
   }
 
   private static ObjectNode caps(CellStatus.Caps caps) {
-    var inForce = caps.group().caps();
+    var inForce = caps.group().tightest();
     var usage = caps.group().usage();
     var json = Json.object();
     json.put("by", caps.how());

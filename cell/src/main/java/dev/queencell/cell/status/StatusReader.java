@@ -63,7 +63,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
       return new CellStatus(
           home.get("HOME"),
           home.isUp(),
-          caps(),
+          caps(processes),
           processes,
           home.port("proxy_admin"),
           isEnforcing(processes),
@@ -122,13 +122,14 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
     return "http://127.0.0.1:" + home.port("proxy_admin");
   }
 
-  private Caps caps() {
+  private Caps caps(List<UnitStatus> processes) {
+    long pid = processes.stream().mapToLong(unit -> unit.run().pid()).max().orElse(0);
     return new Caps(
         home.get("CAP"),
         home.get("CAP_WHY"),
         home.number("CELL_CPUS"),
         home.number("CELL_MEM"),
-        GroupUse.read(cgroups, home.cgroup()));
+        GroupUse.read(cgroups, home.cgroup()).within(Machine.read(PROC, pid)));
   }
 
   private UnitStatus unit(String unit, Callable<Health> health) throws Exception {

@@ -56,12 +56,18 @@ final class StatusText {
 
   private static String caps(CellStatus.Caps caps) {
     var text = new StringBuilder();
-    var inForce = caps.group().caps();
+    var inForce = caps.group().tightest();
     var usage = caps.group().usage();
     if (caps.isCapped()) {
       text.append(
-          "capped by %s: %s and %s for everything together (read back from the kernel)%n"
-              .formatted(caps.how(), cpus(inForce.cpus()), memory(inForce.memoryBytes())));
+          "capped by %s: %s and %s for everything together (%s)%n"
+              .formatted(
+                  caps.how(),
+                  cpus(inForce.cpus()),
+                  memory(inForce.memoryBytes()),
+                  inForce.equals(caps.group().caps())
+                      ? "read back from the kernel"
+                      : "the machine or a parent group allows no more"));
     } else {
       text.append(
           "*** UNCAPPED (%s): measurements here are not limited by a cap ***%n"

@@ -43,6 +43,16 @@ class CgroupsV2Test {
   }
 
   @Test
+  void theTightestCapsAreThoseOfAnyGroupUpToTheTop() throws IOException {
+    var cgroups = cgroups();
+    cgroups.create("queencell", List.of("pg"), new Caps(8, GIB));
+    set("pg/memory.max", "%d\n".formatted(2 * GIB));
+    assertEquals(new Caps(8, GIB), cgroups.tightestCaps("queencell/pg"));
+    set("../cpu.max", "150000 100000\n");
+    assertEquals(new Caps(1.5, GIB), cgroups.tightestCaps("queencell/pg"));
+  }
+
+  @Test
   void capsCanBeTakenAwayAndPutBack() throws IOException {
     var cgroups = cgroups();
     cgroups.create("queencell", List.of("pg"), new Caps(1, GIB));

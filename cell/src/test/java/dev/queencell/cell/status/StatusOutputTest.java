@@ -28,6 +28,7 @@ class StatusOutputTest {
   private static final GroupUse CAPPED =
       new GroupUse(
           new dev.queencell.cell.cgroup.Caps(1.5, 2 * GIB),
+          new dev.queencell.cell.cgroup.Caps(1.5, 2 * GIB),
           new GroupUsage(
               OptionalLong.of(5_000_000),
               OptionalLong.of(1_250_000),
@@ -98,7 +99,8 @@ class StatusOutputTest {
 
   @Test
   void theCapsShownAreTheKernelsNotTheAskedOnes() {
-    var other = new GroupUse(new dev.queencell.cell.cgroup.Caps(1, 0), GroupUsage.UNKNOWN);
+    var oneCpu = new dev.queencell.cell.cgroup.Caps(1, 0);
+    var other = new GroupUse(oneCpu, oneCpu, GroupUsage.UNKNOWN).within(CAPPED.caps());
     var text = StatusText.of(cell(caps(other), broker(RUNNING, Health.well(""))));
     assertTrue(text.contains("capped by cgroup: 1 CPU and no cap on memory"), text);
     assertTrue(text.contains("*** the memory cap is not in force ***"), text);
@@ -107,6 +109,14 @@ class StatusOutputTest {
     assertTrue(json.at("/caps/memoryBytes").isNull());
     assertTrue(json.at("/caps/throttledMicros").isNull(), "what the kernel does not tell");
     assertEquals(2.0, json.at("/caps/askedMemoryGib").asDouble());
+  }
+
+  @Test
+  void aCapAboveWhatTheMachineHasShowsTheMachines() {
+    var status = cell(caps(CAPPED.within(new dev.queencell.cell.cgroup.Caps(1, 4 * GIB))));
+    var text = StatusText.of(status);
+    assertTrue(text.contains("1 CPU and 2 GiB for everything together (the machine or"), text);
+    assertEquals(1.0, StatusJson.of(status).at("/caps/cpus").asDouble());
   }
 
   @Test
