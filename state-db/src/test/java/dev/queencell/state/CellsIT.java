@@ -1,6 +1,7 @@
 package dev.queencell.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.TestDatabase;
 import java.util.Map;
@@ -91,6 +92,28 @@ class CellsIT {
     return state
         .client()
         .call("DELETE", "/api/cp/cells/" + cell, null, "x-queen-cp-token", StateClient.ADMIN_TOKEN);
+  }
+
+  @Test
+  void aBrokerOfAnotherCellIsRefused() {
+    post("/cells", "{'slug':'second','base_url':'@2','standby_urls':['@3']}");
+    var refused = post("/cells", "{'slug':'main','base_url':'@6632','capacity':1}");
+    assertEquals(409, refused.status());
+    assertTrue(refused.text("error").contains("belongs to the cell bench"), refused.text("error"));
+    assertEquals(409, post("/cells", "{'slug':'main','base_url':'http://LocalHost:2/'}").status());
+    assertEquals(409, post("/cells", "{'slug':'bench','base_url':'@3'}").status());
+    assertEquals(
+        409, post("/cells", "{'slug':'main','base_url':'@4','standby_urls':['@2']}").status());
+    assertEquals(409, post("/cells/bench/brokers", "{'url':'@3','owner_url':'@6632'}").status());
+    assertEquals(2, state.client().get("/api/cp/cells").body().get("cells").size());
+  }
+
+  @Test
+  void cellsThatShareABrokerAlreadyRegisterAgain() throws Exception {
+    state.execute(
+        "INSERT INTO queen_proxy.cells (slug, base_url) VALUES ('main', 'http://127.0.0.1:6632')");
+    assertEquals(200, post("/cells", "{'slug':'bench','base_url':'@6632'}").status());
+    assertEquals(200, post("/cells", "{'slug':'main','base_url':'@6632','capacity':0}").status());
   }
 
   @Test

@@ -34,7 +34,16 @@ public final class Cells {
       @JsonProperty(access = JsonProperty.Access.WRITE_ONLY) String cellSecret) {
     /** The addresses of all its brokers. */
     public List<String> brokerUrls() {
-      return Stream.concat(Stream.of(baseUrl), standbyUrls.stream()).toList();
+      var standbys = Stream.ofNullable(standbyUrls).flatMap(List::stream);
+      return Stream.concat(Stream.of(baseUrl), standbys).toList();
+    }
+
+    private boolean hasBroker(String url) {
+      return brokerUrls().stream().map(Cell::byAddress).anyMatch(byAddress(url)::equals);
+    }
+
+    private static String byAddress(String url) {
+      return url.replace("//localhost:", "//127.0.0.1:");
     }
 
     @JsonProperty("has_secret")
@@ -67,6 +76,7 @@ public final class Cells {
    * @param wanted without an id; a null field keeps the stored value
    */
   public static Made<Cell> register(Mutation tx, Cell wanted) throws SQLException {
+    refuseBrokersOfOthers(tx, wanted.slug(), wanted.brokerUrls());
     var made = store(tx, "cells/insert", wanted, wanted.standbyUrls());
     if (made.isPresent()) {
       audit(tx, made.get(), "cell_created");
@@ -84,6 +94,7 @@ public final class Cells {
    */
   public static Cell join(Mutation tx, String slug, String url, String ownerUrl, String formerUrl)
       throws SQLException {
+    refuseBrokersOfOthers(tx, slug, List.of(url));
     var known =
         tx.one("cells/lock", Cell.class, slug)
             .orElseThrow(() -> new HttpProblem(404, "no cell " + slug, "cell_unknown"));
@@ -174,6 +185,24 @@ public final class Cells {
         BYTES_PER_PLACE,
         TRAFFIC_PER_PLACE,
         exceptCell);
+  }
+
+  /**
+   * A broker under a second name would escape its cell's capacity. A URL that the cell has already
+   * passes, so that a cell always starts again.
+   */
+  private static void refuseBrokersOfOthers(Mutation tx, String slug, List<String> urls)
+      throws SQLException {
+    tx.change("moves/take_turn");
+    var cells = tx.list("cells/all", Cell.class);
+    for (var url : urls) {
+      var holders = cells.stream().filter(cell -> cell.hasBroker(url)).map(Cell::slug).toList();
+      if (!holders.isEmpty() && !holders.contains(slug)) {
+        throw Refusal.conflict(
+            "the broker %s belongs to the cell %s; use that name, or give %s a broker of its own"
+                .formatted(url, holders.getFirst(), slug));
+      }
+    }
   }
 
   /** A cell at a new address loses its standbys: they may serve another database. */
