@@ -112,13 +112,13 @@ groups:
         annotations:
           summary: "A tenant that was deleted {{ $value | humanizeDuration }} ago still has rows; vm-cell.sh status shows why"
 
-      # Only a cell that has been backed up has the series. A daily backup gets two hours to finish.
+      # Before a cell's first backup, the age is that of its oldest real tenant. A daily backup gets two hours to finish.
       - alert: QueenCellBackupLate
         expr: max by (cell, of_cell) (queencell_backup_age_seconds) > 26 * 3600
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The last backup of cell {{ $labels.of_cell }} is {{ $value | humanizeDuration }} old"
+          summary: "Cell {{ $labels.of_cell }} has had no backup for {{ $value | humanizeDuration }}"
 
       - alert: QueenCellDiskLow
         expr: >

@@ -23,7 +23,7 @@ tests:
         alertname: QueenCellBackupLate
         exp_alerts:
           - exp_labels: {severity: warning, cell: c, of_cell: c}
-            exp_annotations: {summary: "The last backup of cell c is 1d 3h 0m 0s old"}
+            exp_annotations: {summary: "Cell c has had no backup for 1d 3h 0m 0s"}
       - {eval_time: 1625m, alertname: QueenCellBackupLate, exp_alerts: []}
 
   # A restored cluster with dead letters and without consumers, which is unblocked after 20 minutes.

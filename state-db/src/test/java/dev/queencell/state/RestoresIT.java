@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
+import java.sql.SQLException;
 import java.time.Instant;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -99,8 +100,20 @@ class RestoresIT extends ControlPlaneFixture {
   }
 
   @Test
-  void aCellHasABackupsAgeFromItsFirstBackupOnAndAnOlderOneChangesNothing() {
-    assertTrue(gauges().get("age_seconds").isEmpty());
+  void aCellWithOnlyTheOperatorsAndTheLoadersClustersNeedsNoBackup() {
+    deleteAcme();
+    client.post("/api/cp/bootstrap", "{\"tenant_slug\": \"load-1\", \"key_name\": \"loader\"}");
+    var operator = "{\"email\": \"operator@localhost\", \"password\": \"tide over nine reefs\"}";
+    assertEquals(200, client.put("/api/cp/operators/first", operator).status());
+    assertEquals(2, count("SELECT count(*) FROM queen_proxy.clusters"));
+    assertEquals("{}", gauges().get("age_seconds").toString());
+  }
+
+  @Test
+  void aBackupsAgeCountsFromTheFirstTenantAndThenFromTheNewestBackup() throws SQLException {
+    execute("UPDATE queen_proxy.clusters SET created_at = now() - interval '27 hours'");
+    bootstrap("younger");
+    assertEquals(27, gauges().at("/age_seconds/bench").asLong(0) / 3_600);
     for (long seconds : new long[] {backupAtSeconds, 1}) {
       client.put("/api/cp/cells/bench/backup", "{\"backup_at_seconds\": %d}".formatted(seconds));
     }

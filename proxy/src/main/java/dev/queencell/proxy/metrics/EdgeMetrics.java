@@ -135,7 +135,8 @@ public final class EdgeMetrics implements AutoCloseable {
     var known = backups.get();
     var ages = known.path("age_seconds");
     series.gauge(
-        "queencell_backup_age_seconds", "Time since a cell's last backup began; -1: none yet");
+        "queencell_backup_age_seconds",
+        "Time since a cell's last backup, or else its first real tenant; -1: neither");
     ages.forEachEntry((cell, age) -> series.add(age.asDouble(), List.of("of_cell", cell)));
     if (ages.isEmpty()) {
       series.add(-1, List.of("of_cell", ""));

@@ -65,6 +65,7 @@ public final class ChangeFeed implements AutoCloseable {
   private static final long GATHER_MS = 200;
 
   private final Database database;
+  private final BackupGauges backupGauges = new BackupGauges();
   private final SqsPairs sqsPairs;
   private final Followers followers = new Followers();
 
@@ -157,7 +158,7 @@ public final class ChangeFeed implements AutoCloseable {
     var ages = primary.ages().json();
     var mail = MailHealth.read(tx).counts();
     long purgeAge = tx.number("purges/age");
-    var backups = tx.one("backups/gauges", ObjectNode.class).orElseThrow();
+    var backups = backupGauges.read(tx);
     var now = tx.one("edge/feed_position", Position.class).orElseThrow();
     var current = sqsPairs.feedEpoch(now.epoch());
     if (!current.equals(epoch) || seq > now.lastSeq() || seq < now.firstSeq() - 1) {

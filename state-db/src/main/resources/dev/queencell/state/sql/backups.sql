@@ -17,6 +17,17 @@ SELECT (SELECT coalesce(jsonb_object_agg(slug, extract(epoch FROM now() - backed
        (SELECT coalesce(jsonb_object_agg(slug, broker_tenant_uuid), '{}')
         FROM (SELECT slug, broker_tenant_uuid FROM queen_proxy.clusters WHERE muted ORDER BY slug LIMIT 200) AS copies) AS muted_clusters;
 
+-- name: never_taken
+-- clusters_cell, api_keys_cluster. The cells without a backup, each with the age of its oldest real cluster. The operators'
+-- cluster is not real, nor is one of a measurement: the loader makes a cluster and its key `loader` in one transaction.
+SELECT l.slug AS cell, extract(epoch FROM now() - min(c.created_at))::bigint AS seconds
+FROM queen_proxy.cells l
+JOIN queen_proxy.clusters c ON c.cell_id = l.id
+WHERE l.backed_up_at IS NULL AND c.slug !~ '^(broker-default|neighbour-[0-9a-f]{8})$'
+  AND (SELECT true FROM queen_proxy.api_keys k
+       WHERE k.cluster_id = c.id AND k.created_at = c.created_at AND k.name = 'loader' LIMIT 1) IS NULL
+GROUP BY l.slug;
+
 -- name: lock_tenant
 SELECT id AS tenant_id, slug, name, status FROM queen_proxy.tenants WHERE id = ? FOR UPDATE;
 
