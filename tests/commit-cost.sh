@@ -2,6 +2,8 @@
 # The time of the broker's commit with a synchronous standby, against that with an asynchronous one.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh"
+# shellcheck source=/dev/null # checked on its own
+source "$QUEENCELL_ROOT/tests/lib/pair.sh"
 
 WARM_UP_S=15
 TURN_S=2

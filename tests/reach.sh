@@ -158,7 +158,7 @@ reach_changes() {
       :*.md | :docs/* | :Dockerfile | :.dockerignore) ;;
       :examples/*) reach tests/scripts/{dev,libraries}.bats ;;
       :tests/scripts/*.bats) reach "$path" ;;
-      :tools/* | :tests/scripts/* | :packaging/* | :loader.sh | :reset-cell-db.sh | :runpt.sh | :vm-cell.sh) reach "${SLOW_SCRIPT_TESTS[@]}" "${QUICK_SCRIPT_TESTS[@]}" ;;
+      :tools/* | :tests/scripts/* | :tests/lib/* | :tests/chaos.sh | :tests/neighbours.sh | :packaging/* | :loader.sh | :reset-cell-db.sh | :runpt.sh | :vm-cell.sh) reach "${SLOW_SCRIPT_TESTS[@]}" "${QUICK_SCRIPT_TESTS[@]}" ;;
       *)
         printf 'No rule narrows what %s reaches.\n' "$path"
         reach "${TESTS[@]}"

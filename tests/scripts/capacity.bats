@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tools/soak.sh, tools/capacity.sh and tools/neighbours.sh on one cell with TLS. The limits of latency are wide: what a
+# tools/soak.sh, tools/capacity.sh and tests/neighbours.sh on one cell with TLS. The limits of latency are wide: what a
 # shared machine does to a short point is no matter here.
 
 load kit
@@ -52,7 +52,7 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
 }
 
 @test "a neighbour that is refused or reconnects leaves the quiet tenants without an error" {
-  run "$ROOT/tools/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/neighbours" --seconds 2 --p99-ms 60000 ignores-429 reconnects 3>&-
+  run "$ROOT/tests/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/neighbours" --seconds 2 --p99-ms 60000 ignores-429 reconnects 3>&-
   exits 0
   has 'VERDICT: PASS'
   jq -e '.kinds[0].worstP99Ms > 0 and .kinds[1].worstNewConnectionMs > 0 and .kinds[1].neighbourAnswers["201"] > 0' "$FOLDER/neighbours/neighbours.json"
@@ -61,10 +61,10 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
 
 # bats test_tags=breadth
 @test "a p99 above the limit fails the run, and an unknown kind is refused" {
-  run "$ROOT/tools/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/strict" --seconds 1 --p99-ms 1 none 3>&-
+  run "$ROOT/tests/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/strict" --seconds 1 --p99-ms 1 none 3>&-
   exits 3
   has 'not beside none'
-  run "$ROOT/tools/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/unknown" noisy 3>&-
+  run "$ROOT/tests/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/unknown" noisy 3>&-
   exits 2
   has "'noisy'"
 }
@@ -74,7 +74,7 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
   run "$ROOT/loader.sh" --home "$OWN_HOME" -mode cloud -calls-per-tenant 4 -partitions 4 -rate 20 -duration 2 -drain 60 -out "$FOLDER/calls" 3>&-
   exits 0
   has 'VERDICT: PASS'
-  run "$ROOT/tools/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/hanging" --seconds 4 --p99-ms 60000 hanging-targets 3>&-
+  run "$ROOT/tests/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/hanging" --seconds 4 --p99-ms 60000 hanging-targets 3>&-
   exits 0
   jq -e '.kinds[0].neighbourAnswers["call that hangs"] > 0' "$FOLDER/hanging/neighbours.json"
 }

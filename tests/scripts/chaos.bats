@@ -1,23 +1,23 @@
 #!/usr/bin/env bats
-# tools/chaos.sh: its options, and real schedules of faults on a cell of its own.
+# tests/chaos.sh: its options, and real schedules of faults on a cell of its own.
 
 load kit
 load cells
 load quick-java
 
-setup() { CHAOS=$ROOT/tools/chaos.sh; }
+setup() { CHAOS=$ROOT/tests/chaos.sh; }
 
 wrong() {
   run "$CHAOS" "$@"
   exits 2
   [[ ${lines[0]} == 'chaos.sh: '* ]]
-  has 'look further: tools/chaos.sh -h'
+  has 'look further: tests/chaos.sh -h'
 }
 
 @test "it explains itself with -h, with one example" {
   run "$CHAOS" -h
   exits 0
-  [[ ${lines[0]} == 'Usage: tools/chaos.sh'* ]]
+  [[ ${lines[0]} == 'Usage: tests/chaos.sh'* ]]
   [[ $(grep -c '^Example: ' <<<"$output") == 1 ]]
 }
 

@@ -42,7 +42,7 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
   "$ROOT/tools/tenant.sh" --home "$CELL_HOME" --json create acme --plan free | grep -om 1 'qk_[A-Za-z0-9_-]*' >"$BATS_FILE_TMPDIR/key"
   eventually 30 as_customer push -d '{"items":[{"queue":"orders","payload":"paid"}]}'
   [[ -z $(why_live OPT_DESTROY_DATA=1) ]]
-  run "$ROOT/tools/chaos.sh" --home "$CELL_HOME" --out "$BATS_TEST_TMPDIR/out" --faults kill-broker
+  run "$ROOT/tests/chaos.sh" --home "$CELL_HOME" --out "$BATS_TEST_TMPDIR/out" --faults kill-broker
   exits 1
   has 'has tenants that no measurement created (acme); --destroy-data'
   run "$ROOT/reset-cell-db.sh" --home "$CELL_HOME" --force 3>&-

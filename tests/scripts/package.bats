@@ -27,6 +27,7 @@ teardown() { "$ROOT/vm-cell.sh" down --purge --force --home "$FOLDER/my cell" >/
   has '/console'
   lacks 'missing: '
   lacks 'train the JVMs'
+  [[ -z $(find "$FOLDER/un packed" -name chaos.sh -o -name faults.sh -o -name neighbours.sh) ]]
   [[ $("$FOLDER/un packed/bin/vm-cell.sh" --version) == "$("$ROOT/vm-cell.sh" --version)" ]]
   [[ $(tr '\0' ' ' <"/proc/$(pid_of broker "$FOLDER/my cell")/cmdline") == "$FOLDER/my cell/lib/runtime-"* ]]
 }

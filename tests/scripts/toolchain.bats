@@ -155,7 +155,7 @@ bare() {
   exits 1
   has "port taken: $PORT for pg"
   [[ ! -e $QUEENCELL_CACHE ]]
-  run "$ROOT/tools/chaos.sh" --home "$PWD/chaos" --port-base "$PORT"
+  run "$ROOT/tests/chaos.sh" --home "$PWD/chaos" --port-base "$PORT"
   exits 1
   has "port taken: $PORT for pg"
   lacks 'build the jars'

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The options of a fault-injection run ({@code tools/chaos.sh}), and the durations that follow from
+ * The options of a fault-injection run ({@code tests/chaos.sh}), and the durations that follow from
  * them.
  *
  * @param ratePerSec the rate of each fixed-rate load

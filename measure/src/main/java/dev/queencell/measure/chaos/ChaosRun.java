@@ -55,7 +55,7 @@ final class ChaosRun {
     this.events = events;
   }
 
-  /** Returns the exit status of {@code tools/chaos.sh}. */
+  /** Returns the exit status of {@code tests/chaos.sh}. */
   int run() throws IOException, InterruptedException {
     chooseFaults();
     int durationS = plan.durationS(possible);

@@ -22,7 +22,7 @@ import java.util.Optional;
 
 /**
  * Carries out the actions of a fault-injection run on a real queue installation. Every action that
- * starts or signals a process is a request to {@code tools/chaos.sh}: one line on standard output,
+ * starts or signals a process is a request to {@code tests/chaos.sh}: one line on standard output,
  * with a reply of one line on standard input. The script has a function {@code on_WORD} for the
  * first word of each request.
  *

@@ -3,11 +3,11 @@
 # mode `neighbours` does the work; this script provides a cell that enforces limits, and the report.
 # shellcheck disable=SC2317 # take_options calls usage
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh"
 
 usage() {
   cat <<'END'
-Usage: tools/neighbours.sh [OPTIONS] [KIND…]
+Usage: tests/neighbours.sh [OPTIONS] [KIND…]
 
 For each kind of heavy neighbour, or the named ones: creates one tenant or twenty on a stock plan, lets them
 load the cell, and meanwhile measures three quiet tenants. Prints a line per kind and a verdict, and writes
@@ -42,7 +42,7 @@ if it has TLS. Otherwise the script starts the cell, and afterwards stops it or 
 Exit codes: 0 passed, 1 error, 2 wrong command line, 3 a quiet tenant had an error or a p99 above the
 limit, 130 interrupted.
 
-Example: tools/neighbours.sh --cell-cpus 1 --cell-mem 2
+Example: tests/neighbours.sh --cell-cpus 1 --cell-mem 2
 END
 }
 

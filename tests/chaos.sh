@@ -3,7 +3,11 @@
 # `measure.jar chaos` conducts the run; this script starts and signals the processes that it asks for.
 # shellcheck disable=SC2153,SC2317 # parts set variables; traps and serve_requests call functions by name
 # shellcheck source=/dev/null # checked on its own
-source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
+source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh"
+# shellcheck source=/dev/null # checked on its own
+source "$QUEENCELL_ROOT/tests/lib/faults.sh"
+# shellcheck source=/dev/null # checked on its own
+source "$QUEENCELL_ROOT/tests/lib/pair.sh"
 
 SLOT_S_DEFAULT=30
 HOLD_S_DEFAULT=5
@@ -18,7 +22,7 @@ LOAD_LOCK=load.lock
 
 usage() {
   cat <<'MESSAGE'
-Usage: tools/chaos.sh [--home DIR] [--out DIR] [OPTIONS]
+Usage: tests/chaos.sh [--home DIR] [--out DIR] [OPTIONS]
 
 Loads a cell, injects faults and verifies every message. The faults are kill -9 and pauses of every
 process, crashes of PostgreSQL, a slow, stalled or reset connection between broker and PostgreSQL, a full
@@ -71,7 +75,7 @@ Exit codes: 0 no message lost and the cell recovered from every fault; 1 set-up 
 recover, or the time ran out before a fault of the fixed order; 2 bad options; 3 a verdict is FAIL;
 130 interrupted.
 
-Example: tools/chaos.sh --cell-cpus 1 --cell-mem 4
+Example: tests/chaos.sh --cell-cpus 1 --cell-mem 4
 MESSAGE
 }
 
