@@ -31,8 +31,6 @@ $QUEENCELL_HOME, else .cell here) and samples the cell's resource usage once per
   RUN-ID.metrics.csv    the broker's and the proxy's own metrics
   RUN-ID.statements.csv what each statement cost (a cell brought up with PGSS=1)
 
-The console shows the points of an OUTDIR in the home's points/, such as .cell/points/first.
-
 The script refuses to start if other programs use more than 10% of the machine's CPUs during a check
 of two seconds, or while a point runs on any cell of the machine. --force (or QUEENCELL_FORCE_POINT=1)
 measures anyway, and notes that in the record.
@@ -162,8 +160,6 @@ summarise() {
     return 0
   fi
   measure_jar summary --out "$OUT" --run-id "$RUN_ID" || note "no summary; the files of the run are in $OUT"
-  # A series writes one report, at its end.
-  if ! any exists "$OUT"/{ladder,compare,bench,capacity}.json; then report_for_console; fi
 }
 
 clean_up() {

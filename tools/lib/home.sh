@@ -9,7 +9,7 @@
 #   HOME/secrets/      tokens and passwords, a file each
 #   HOME/pg/ statepg/  the two data directories
 #   HOME/log/ run/     a log, and pids and restart counts, per unit
-#   HOME/points/       measured points that the console shows; `down --purge` leaves them
+#   HOME/points/       the points that `try` measured; `down --purge` leaves them
 
 # A path goes unchanged into unit properties, PostgreSQL settings and a Java class path; these
 # characters mean something in one of them.

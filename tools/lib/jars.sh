@@ -50,15 +50,6 @@ tools_jar_path() { if [[ -f $(jar_path cell) ]]; then jar_path cell; else cell_j
 # measure_jar SUBCOMMAND…: the part of the kit that measures.
 measure_jar() { "$JAVA" "${CELL_JVM[@]}" -jar "$(jar_path measure)" "$@"; }
 
-# report_for_console: writes the report of the points in OUT, where the console shows that folder. The
-# services' user reads the files, and can't run the report's JVM inside of the cell's cap.
-report_for_console() {
-  local points
-  points=$(readlink -f -- "$QUEENCELL_HOME/points") || return 0
-  if [[ $OUT != "$points" && ${OUT%/*} != "$points" ]]; then return 0; fi
-  "$QUEENCELL_ROOT/tools/report.sh" "$OUT" >/dev/null || note "the console has no new report of $OUT"
-}
-
 # need_built MODULE: for what runs that module's jar and builds nothing itself.
 need_built() {
   if [[ ! -f $(jar_path "$1") ]]; then die "$1/target/$1.jar is not built" "$(quoted mvn -f "$QUEENCELL_ROOT/pom.xml" -q -DskipTests -pl "$1" -am package)"; fi

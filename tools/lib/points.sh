@@ -91,7 +91,7 @@ finish_series() {
   fi
   measure_jar "$SERIES_KIND" show --out "$OUT" || shown=$?
   say "points, $SERIES_KIND.json and $SERIES_KIND.csv: $OUT"
-  if [[ -n $WRITES_REPORT ]] && ((shown == 0)); then write_report; else QUEENCELL_HOME=${LIVE_HOME:-$QUEENCELL_HOME} report_for_console; fi
+  if [[ -n $WRITES_REPORT ]] && ((shown == 0)); then write_report; fi
   if ((status == 0)); then status=$shown; fi
   end_points "$status"
 }

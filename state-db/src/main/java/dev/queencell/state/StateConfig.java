@@ -25,7 +25,6 @@ import java.util.Optional;
  * @param incidentSeconds how long a consumer group must have stalled before its tenant is notified;
  *     0 for never
  * @param history the sources of the metrics that are sampled for the console
- * @param points the folder of benchmark results, or null
  * @param home the installation's home directory, or null
  */
 record StateConfig(
@@ -38,7 +37,6 @@ record StateConfig(
     Links links,
     int incidentSeconds,
     CellHistory.Sources history,
-    Path points,
     Path home) {
   /**
    * Settings for usage roll-ups and quota warnings.
@@ -93,7 +91,6 @@ record StateConfig(
             settings.text("QUEENCELL_STATE_CGROUP", null),
             settings.integer("QUEENCELL_PROXY_ADMIN_PORT", 0, 0, PORT_MAX),
             settings.number("QUEENCELL_STATE_SAMPLE_MS", 10_000, SAMPLE_MS_MIN, SAMPLE_MS_MAX));
-    var points = settings.text("QUEENCELL_STATE_POINTS_DIR", null);
     var home = settings.text("QUEENCELL_HOME", null);
     var smtp = Smtp.read(settings);
     var address = linkAddress(settings, smtp.isPresent());
@@ -110,7 +107,6 @@ record StateConfig(
         new Links(address, smtp.isPresent()),
         incidentSeconds,
         history,
-        points == null ? null : Path.of(points),
         home == null ? null : Path.of(home));
   }
 

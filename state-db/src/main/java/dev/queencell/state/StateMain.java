@@ -25,7 +25,6 @@ import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.state.usage.RollUp;
 import dev.queencell.state.watch.CellHistory;
 import dev.queencell.state.watch.CellProcesses;
-import dev.queencell.state.watch.MeasuredPoints;
 import dev.queencell.state.watch.RecoveryPoint;
 import java.time.InstantSource;
 import java.util.List;
@@ -63,7 +62,6 @@ public final class StateMain implements AutoCloseable {
     var quotas = new MonthlyQuotas(transactions, config.usage().warnPercent());
     var sessions = new Sessions(transactions, config.sessions(), InstantSource.system());
     var history = new CellHistory(config.history(), transactions);
-    var points = new MeasuredPoints(config.points());
     var processes =
         new CellProcesses(config.history(), config.home(), transactions, InstantSource.system());
     var parts =
@@ -72,7 +70,6 @@ public final class StateMain implements AutoCloseable {
             quotas,
             sessions,
             history,
-            points,
             processes,
             new RecoveryPoint(config.home(), InstantSource.system()),
             config.sqsPairs(),

@@ -31,5 +31,4 @@ export const SCREENS = [
   { path: "tenants", title: "Tenants", section: "Cell", shown: operator },
   { path: "tenant", under: "tenants", section: "Cell", shown: operator },
   { path: "sign-ups", title: "Sign-up", section: "Cell", shown: operator },
-  { path: "points", title: "Benchmark runs", section: "Cell", shown: operator },
 ];

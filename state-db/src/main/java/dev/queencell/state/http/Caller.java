@@ -24,9 +24,6 @@ record Caller(
     String client,
     boolean https) {
 
-  /** The one path of the API that is a page, which people open by a link. */
-  static final String REPORT_PAGE = "/api/cp/points/report";
-
   /** The prefix that the proxy puts before the path of the client's request. */
   static final String FRONT = "/api/edge/front";
 
@@ -40,7 +37,7 @@ record Caller(
     boolean navigates = "navigate".equals(request.getHeader("Sec-Fetch-Mode"));
     boolean changes = !request.getMethod().equals("GET") && !request.getMethod().equals("HEAD");
     boolean foreign = (changes || !navigates) && isForeign(ctx);
-    boolean isApi = !ctx.path().startsWith(FRONT + "/auth/") && !ctx.path().equals(REPORT_PAGE);
+    boolean isApi = !ctx.path().startsWith(FRONT + "/auth/");
     return new Caller(
         authorization
             .filter(value -> value.regionMatches(true, 0, BEARER, 0, BEARER.length()))

@@ -12,31 +12,22 @@ import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.watch.CellHistory;
 import dev.queencell.state.watch.CellProcesses;
-import dev.queencell.state.watch.MeasuredPoints;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
-import java.io.IOException;
 
 /**
  * The operator's routes under {@code /api/cp} for the installation (cell) as a whole: the broker's
  * runtime switches (such as maintenance mode), the status of processes, the last hour's metrics,
- * benchmark results, and the initial operator account.
+ * and the initial operator account.
  */
 record OperatorRoutes(
     TransactionRunner transactions,
     CellBroker broker,
     CellHistory history,
-    MeasuredPoints points,
     CellProcesses processes) {
   private static final String BROKER = "/api/cp/cells/{cell}/broker/";
   private static final String BROKER_API = "/api/v1/";
   private static final int SWITCH_BYTES_MAX = 1024;
-  private static final int WRITE_BYTES_MAX = 32 * 1024;
-
-  /** A report is a file with scripts: the sandbox keeps them from the session and the network. */
-  private static final String REPORT_POLICY =
-      "sandbox allow-scripts; default-src 'none'; script-src 'unsafe-inline';"
-          + " style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
 
   void addTo(RoutesConfig routes) {
     routes.put("/api/cp/operators/first", json(this::ensureOperator));
@@ -44,11 +35,6 @@ record OperatorRoutes(
     routes.get("/api/cp/mail", json(_ -> transactions.read(MailHealth::read)));
     routes.get("/api/cp/history", json(this::samples));
     routes.get("/api/cp/processes", json(ctx -> processes.table()));
-    routes.get("/api/cp/points", json(ctx -> points.list()));
-    routes.get(
-        "/api/cp/points/summaries",
-        json(ctx -> JsonResponses.of("points", points.points(folder(ctx)))));
-    routes.get(Caller.REPORT_PAGE, this::report);
     for (var path : CellBroker.VIEWS) {
       routes.get(BROKER + path, json(ctx -> broker.get(cell(ctx), BROKER_API + path)));
     }
@@ -82,21 +68,6 @@ record OperatorRoutes(
     return history
         .after(after == null ? 0 : Long.parseLong(after))
         .put("now_ms", System.currentTimeMillis());
-  }
-
-  private void report(Context ctx) throws IOException {
-    var page = points.report(folder(ctx));
-    ctx.res().setContentType("text/html; charset=utf-8");
-    ctx.res().setHeader("Content-Security-Policy", REPORT_POLICY);
-    ctx.res().setContentLength(page.length);
-    // A single write would take the page's whole size of the service's small direct memory.
-    for (int at = 0; at < page.length; at += WRITE_BYTES_MAX) {
-      ctx.res().getOutputStream().write(page, at, Math.min(WRITE_BYTES_MAX, page.length - at));
-    }
-  }
-
-  private static String folder(Context ctx) {
-    return Field.query(ctx, "folder").require("a name from /api/cp/points").value().stringValue();
   }
 
   private static String cell(Context ctx) {

@@ -18,7 +18,6 @@ import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.state.watch.Backlogs;
 import dev.queencell.state.watch.CellHistory;
 import dev.queencell.state.watch.CellProcesses;
-import dev.queencell.state.watch.MeasuredPoints;
 import dev.queencell.state.watch.RecoveryPoint;
 import io.javalin.http.Context;
 import io.javalin.http.NotFoundResponse;
@@ -47,7 +46,6 @@ public final class StateApi {
       MonthlyQuotas quotas,
       Sessions sessions,
       CellHistory history,
-      MeasuredPoints points,
       CellProcesses processes,
       RecoveryPoint recovery,
       SqsPairs sqsPairs,
@@ -101,7 +99,7 @@ public final class StateApi {
           linkRoutes.addTo(routes);
           new SignUpRoutes(transactions, parts.sessions(), parts.links(), linkRoutes).addTo(routes);
           new OperatorRoutes(
-                  transactions, broker, parts.history(), parts.points(), parts.processes())
+                  transactions, broker, parts.history(), parts.processes())
               .addTo(routes);
           new StandingRoutes(transactions, new Backlogs(broker, InstantSource.system()))
               .addTo(routes);

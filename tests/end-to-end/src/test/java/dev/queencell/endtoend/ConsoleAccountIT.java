@@ -42,7 +42,7 @@ class ConsoleAccountIT extends ConsoleFixture {
     assertThat(docs.locator("#routes")).containsText("/api/v1/push");
     assertThat(docs.locator("#routes")).containsText("Responds after the commit");
     assertThat(docs.locator("#routes")).containsText("items.queue: Created by the first push");
-    for (var screen : List.of("API keys", "Members", "Cell", "Tenants", "Benchmark runs")) {
+    for (var screen : List.of("API keys", "Members", "Cell", "Tenants")) {
       assertThat(named(AriaRole.LINK, screen)).hasCount(0);
     }
     for (var call : Map.of("audit", "GET", "keys/" + id + "/rotate", "POST").entrySet()) {

@@ -57,8 +57,6 @@ final class ConsoleCell implements AutoCloseable {
                 "1000",
                 "QUEEN_PROXY_ROLLUP_MS",
                 "3000",
-                "QUEENCELL_STATE_POINTS_DIR",
-                folder.resolve("points").toString(),
                 "QUEENCELL_SQS_SECRET",
                 "sqs-secret-of-a-test-that-nobody-else-uses",
                 "QUEEN_PROXY_JWT_SECRET",

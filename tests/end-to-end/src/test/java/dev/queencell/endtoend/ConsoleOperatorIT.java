@@ -299,48 +299,6 @@ class ConsoleOperatorIT extends ConsoleFixture {
     sees("Limits are enforced");
   }
 
-  @Test
-  void anOperatorComparesTwoPointsAndOpensTheirReport() {
-    open(OPERATOR, "points");
-    sees("No benchmark runs yet");
-    var out = cell.folder.resolve("points/first try").toString();
-    for (var rate : List.of("10", "20")) {
-      var url = cell.processes.brokerUrl();
-      var runId = "rate-" + rate;
-      var load =
-          new RunningLoad(
-              "-mode",
-              "openloop",
-              "-url",
-              url,
-              "-rate",
-              rate,
-              "-duration",
-              "1",
-              "-out",
-              out,
-              "-run-id",
-              runId);
-      assertEquals(0, load.exitCode(), load::output);
-      assertEquals(
-          0, new CommandLine(new SummaryCommand()).execute("--out", out, "--run-id", runId));
-    }
-    assertEquals(0, new CommandLine(new ReportMain()).execute(out));
-
-    press("Refresh");
-    assertThat(row("rate-").first()).containsText("rate-20");
-    field("rate-10").click();
-    sees("Select a second run");
-    field("rate-20").click();
-    assertThat(row("Offered load")).containsText("+100%");
-    look("points");
-
-    var report = page.context().waitForPage(() -> follow("Open report"));
-    assertThat(report.locator("body")).containsText("first try");
-    assertThat(report.locator("[_echarts_instance_]").first()).isVisible();
-    assertEquals("null", report.evaluate("window.origin"));
-  }
-
   private void choose(String button, String label, String option) {
     press(button);
     field(label).selectOption(option);
