@@ -3,7 +3,6 @@ package dev.queencell.loader;
 import dev.queencell.loader.app.AppMode;
 import dev.queencell.loader.cloud.CloudMode;
 import dev.queencell.loader.cloud.WorkMode;
-import dev.queencell.loader.merge.MergeCommand;
 import dev.queencell.loader.neighbours.NeighboursMode;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Exit;
@@ -96,16 +95,12 @@ public record LoaderMain(
   /** Runs a command line in this JVM, and returns its exit code. */
   public int run(String... args) throws InterruptedException {
     try {
-      if (args.length > 0 && args[0].equals("merge")) {
-        return MergeCommand.run(out, Arrays.copyOfRange(args, 1, args.length));
-      }
       var modes = modes();
       var name = modeOf(args);
       if (name == null && asksForHelp(args)) {
         modes.get(DEFAULT_MODE).options().parse(args);
         out.println("usage: loader -mode MODE [options]; -mode MODE -h prints a mode's options");
         out.println("modes: " + String.join(", ", modes.keySet()) + "; default " + DEFAULT_MODE);
-        out.println("       loader merge A.json B.json …; merge -h prints its options");
         return 0;
       }
       var mode = modes.get(name == null ? DEFAULT_MODE : name);

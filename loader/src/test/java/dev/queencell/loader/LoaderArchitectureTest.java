@@ -23,16 +23,15 @@ class LoaderArchitectureTest {
   /** The allowed users of each layer, apart from the modes where that is stated. */
   private static final Map<String, List<String>> USERS =
       Map.of(
-          "merge", List.of("main"),
           "provision", List.of("main", "cloud", "neighbours"),
           "run", List.of("main", "modes"),
-          "record", List.of("run", "merge", "modes"),
-          "measure", List.of("run", "record", "provision", "merge", "modes"),
+          "record", List.of("run", "modes"),
+          "measure", List.of("run", "record", "provision", "modes"),
           "fault", List.of("run", "modes"),
           "account", List.of("run", "record", "measure", "fault", "modes"),
           "payload", List.of("run", "fault", "account", "modes"),
           "pace", List.of("run", "modes"),
-          "options", List.of("main", "run", "provision", "merge", "modes"));
+          "options", List.of("main", "run", "provision", "modes"));
 
   @Test
   void dependenciesPointOneWay() {

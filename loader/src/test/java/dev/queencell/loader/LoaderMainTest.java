@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.loader.app.AppMode;
 import dev.queencell.loader.cloud.CloudMode;
-import dev.queencell.loader.merge.MergeCommand;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.pipeline.CmMode;
 import dev.queencell.loader.provision.ProvisionMode;
@@ -73,13 +72,13 @@ class LoaderMainTest {
   void helpRefusesWhatTheModeDoesNotHaveLikeAnyOtherCall() throws InterruptedException {
     for (var call :
         new String[] {
-          "-mode cloud -h -moon 3", "-mode=order -moon -h", "-h -moon", "merge -moon -h"
+          "-mode cloud -h -moon 3", "-mode=order -moon -h", "-h -moon"
         }) {
       assertEquals(2, run(call.split(" ", -1)), call);
     }
     assertEquals("", said(out));
     assertEquals(
-        4,
+        3,
         said(err).lines().filter(line -> line.contains("'-moon' is not an option")).count(),
         said(err));
   }
@@ -103,11 +102,11 @@ class LoaderMainTest {
 
   /** That each of them is also read shows a run of the mode, in the mode's own test. */
   @ParameterizedTest
-  @ValueSource(strings = {"max", "openloop", "cm", "cloud", "app", "order", "provision", "merge"})
+  @ValueSource(strings = {"max", "openloop", "cm", "cloud", "app", "order", "provision"})
   void theHelpOfEachModeListsWhatTheCodeDeclaresAndNothingElse(String mode)
       throws InterruptedException {
-    assertTrue((MODES + ", merge").contains(mode));
-    assertEquals(0, mode.equals("merge") ? run("merge", "-h") : run("-mode", mode, "-h"));
+    assertTrue(MODES.contains(mode));
+    assertEquals(0, run("-mode", mode, "-h"));
     var declared =
         switch (mode) {
           case "max" -> ThroughputMode.MAX_OPTIONS;
@@ -116,8 +115,7 @@ class LoaderMainTest {
           case "cloud" -> CloudMode.OPTIONS;
           case "app" -> AppMode.OPTIONS;
           case "order" -> ThroughputMode.ORDER_OPTIONS;
-          case "provision" -> ProvisionMode.OPTIONS;
-          default -> MergeCommand.OPTIONS;
+          default -> ProvisionMode.OPTIONS;
         };
     var wanted = new ArrayList<>(declared.options().stream().map(Option::name).toList());
     wanted.add("help");

@@ -11,8 +11,7 @@ import org.HdrHistogram.Histogram;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Writes latency histograms into a run's JSON record: as readable percentiles, and in full, so that
- * records can be merged.
+ * Writes latency histograms into a run's JSON record: as readable percentiles, and in full.
  */
 final class Histograms {
   private Histograms() {}
@@ -44,14 +43,5 @@ final class Histograms {
     var buffer = ByteBuffer.allocate(histogram.getNeededByteBufferCapacity());
     int length = histogram.encodeIntoCompressedByteBuffer(buffer, Deflater.BEST_COMPRESSION);
     return Base64.getEncoder().encodeToString(java.util.Arrays.copyOf(buffer.array(), length));
-  }
-
-  /** Reads that form; throws {@link IllegalArgumentException} for invalid text. */
-  static Histogram decode(String text) {
-    try {
-      return Histogram.fromString(text);
-    } catch (DataFormatException e) {
-      throw new IllegalArgumentException("no compressed histogram", e);
-    }
   }
 }

@@ -21,7 +21,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public record RunRecord(ObjectNode json) {
   /** The keys of the end-to-end histograms of side A and side B. */
-  static final List<String> SIDE_TAGS = List.of("end-to-end-a", "end-to-end-b");
+  private static final List<String> SIDE_TAGS = List.of("end-to-end-a", "end-to-end-b");
 
   /** Adds a part that others have described. */
   public void set(String key, Object part) {
