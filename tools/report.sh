@@ -5,7 +5,7 @@ source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
 usage() {
   cat <<'END'
-Usage: tools/report.sh [--out FILE.html] [--title TEXT] [--markdown] [--png] DIR…
+Usage: tools/report.sh [--out FILE.html] [--title TEXT] [--markdown] DIR…
 
 Reads every measured point in the folders (the output of runpt.sh, tools/ceiling.sh and the like) and
 writes one self-contained HTML page. Points at several rates are plotted against the rate; points at one
@@ -14,7 +14,6 @@ rate through the proxy and at the broker are compared round by round.
   --out FILE.html  default: report.html in the first DIR
   --title TEXT     default: the folders' names
   --markdown       also FILE.md, for a pull request
-  --png            also a picture of each figure in FILE-png/, where a Chromium is installed
 
 A gap in a line, a dashed frame and a dash in a table mean unknown, not 0. A ring marks a step that did
 not pass, and time outside the steady window is shaded. A difference that changes its sign between rounds
@@ -28,7 +27,7 @@ Example: tools/report.sh --markdown out
 END
 }
 
-take_help 'out= title= markdown png' "$@"
+take_help 'out= title= markdown' "$@"
 find_jdk
 need_built measure
 exec "$JAVA" "${CELL_JVM[@]}" -Xmx512m -cp "$(jar_path measure)" dev.queencell.measure.ReportMain "$@"

@@ -79,27 +79,3 @@ take() { cp -- "$POINTS/$1"[.-]* "$BATS_TEST_TMPDIR/my points/"; }
   has 'No verdict: 0 of 1 points passed'
   grep -q 'there is no half.summary.json' half.html
 }
-
-@test "where no browser is installed, --png says so and the report is written" {
-  take br-2000
-  mkdir -- "$BATS_TEST_TMPDIR/bin"
-  for tool in bash env dirname readlink sort find sed awk head grep tr cat java; do
-    if command -v "$tool" >/dev/null; then ln -s -- "$(command -v "$tool")" "$BATS_TEST_TMPDIR/bin/$tool"; fi
-  done
-  PATH=$BATS_TEST_TMPDIR/bin run report --png --out r.html "my points"
-  exits 0
-  has 'no pictures: no Chromium on the PATH'
-  [[ -s r.html ]]
-}
-
-@test "--png draws a picture of each figure where a browser is installed" {
-  if ! command -v chromium-headless-shell chromium google-chrome >/dev/null; then
-    skip 'no Chromium is installed'
-  fi
-  take br-2000
-  run report --png --markdown --out r.html "my points"
-  exits 0
-  has '9 pictures'
-  [[ $(head -c 4 r-png/br-2000.p1-cpu.png | tail -c 3) == PNG ]]
-  grep -q '!\[CPU by process br-2000\](r-png/br-2000.p1-cpu.png)' r.md
-}

@@ -3,7 +3,6 @@ package dev.queencell.measure;
 import dev.queencell.cell.output.Program;
 import dev.queencell.cell.output.Subcommand;
 import dev.queencell.measure.page.Page;
-import dev.queencell.measure.page.Pictures;
 import dev.queencell.measure.series.Measured;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,7 +11,6 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -45,11 +43,6 @@ public final class ReportMain extends Subcommand implements Callable<Integer> {
   @Option(names = "--markdown", description = "Also FILE.md, for a pull request.")
   private boolean markdown;
 
-  @Option(
-      names = "--png",
-      description = "Also a picture of each figure in FILE-png/, by an installed Chromium.")
-  private boolean png;
-
   public static void main(String[] args) {
     Locale.setDefault(Locale.ROOT);
     System.exit(commandLine().execute(args));
@@ -75,7 +68,7 @@ public final class ReportMain extends Subcommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  public Integer call() throws IOException {
     var page = out == null ? folders.getFirst().resolve("report" + HTML) : out;
     if (!page.getFileName().toString().endsWith(HTML)) {
       throw new ParameterException(
@@ -90,30 +83,12 @@ public final class ReportMain extends Subcommand implements Callable<Integer> {
     Files.writeString(page, report.html());
     printLine(report.headline());
     printLine(page);
-    var pictures = png ? pictures(report, page) : Map.<String, Path>of();
     if (markdown) {
       var file = page.resolveSibling(stem(page) + ".md");
-      Files.writeString(file, report.markdown(pictures));
+      Files.writeString(file, report.markdown());
       printLine(file);
     }
     return 0;
-  }
-
-  /** By figure id, relative to the page; none where no browser is installed. */
-  private Map<String, Path> pictures(Page report, Path page)
-      throws IOException, InterruptedException {
-    var chromium = Pictures.chromium();
-    if (chromium.isEmpty()) {
-      var looked = String.join(", ", Pictures.PROGRAMS);
-      spec.commandLine()
-          .getErr()
-          .printf("no pictures: no Chromium on the PATH (looked for %s)%n", looked);
-      return Map.of();
-    }
-    var folder = page.resolveSibling(stem(page) + "-png");
-    var files = Pictures.draw(chromium.get(), page, report.figures(), folder);
-    printLine("%s (%d pictures)".formatted(folder, files.size()));
-    return files;
   }
 
   private static String stem(Path page) {

@@ -9,7 +9,6 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.options.ColorScheme;
-import dev.queencell.measure.page.Pictures;
 import dev.queencell.testsupport.BrowserDriver;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +45,7 @@ class ReportBrowserIT {
 
   @BeforeAll
   static void openBrowser() throws IOException {
-    var chromium = Pictures.chromium();
+    var chromium = BrowserDriver.chromium();
     Assumptions.assumeTrue(
         chromium.isPresent(), "skipped: no Chromium on the PATH (install the package chromium)");
     Recorded.RUNS.forEach(

@@ -174,15 +174,6 @@ class ReportMainTest {
   }
 
   @Test
-  void theMarkdownShowsEachPictureUnderItsGroupAndNoGroupWithoutOne() throws IOException {
-    Recorded.copy("br-2000", folder);
-    var page = new Page("title", Instant.EPOCH, Measured.read(List.of(folder)));
-    var text = page.markdown(Map.of("p1-lag", Path.of("png/lag.png")));
-    assertTrue(text.contains("### Lag\n\n![Lag br-2000](png/lag.png)\n"), text);
-    assertFalse(text.contains("### Throughput"));
-  }
-
-  @Test
   void aStrangeFileOrAnInfiniteMetricCostsTheReportNothing() throws IOException {
     Recorded.copy("br-2000", folder);
     Files.write(folder.resolve("notes.json"), new byte[] {'"', (byte) 0xE9, '"'});

@@ -12,14 +12,11 @@ import dev.queencell.measure.series.Measured;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -97,7 +94,7 @@ public final class Page {
     return findings.headline();
   }
 
-  public List<Figure> figures() {
+  private List<Figure> figures() {
     return groups.stream().flatMap(group -> group.figures().stream()).toList();
   }
 
@@ -113,24 +110,8 @@ public final class Page {
     return rendered(Mustache.compiler().escapeHTML(true), "report", "table");
   }
 
-  /**
-   * Verdict, tables, and the pictures of the figures where they were made.
-   *
-   * @param pictures by figure id, as paths that hold beside the text; may be empty
-   */
-  public String markdown(Map<String, Path> pictures) {
-    record Picture(String text, Path file) {}
-    var drawn = new LinkedHashMap<String, List<Picture>>();
-    for (var group : groups) {
-      for (var figure : group.figures()) {
-        if (pictures.containsKey(figure.id())) {
-          var text = (figure.title() + " " + figure.subject()).strip();
-          var ofGroup = drawn.computeIfAbsent(group.title(), _ -> new ArrayList<>());
-          ofGroup.add(new Picture(text, pictures.get(figure.id())));
-        }
-      }
-    }
-    page.put("drawn", drawn.entrySet());
+  /** The verdict and the tables, without the figures. */
+  public String markdown() {
     var compiler = Mustache.compiler().withEscaper(Page::escapedInMarkdown);
     return rendered(compiler, "markdown", "markdown-table");
   }

@@ -9,7 +9,6 @@
   const NINES = ['0%', '90%', '99%', '99.9%', '99.99%', '99.999%'];
   const LEFT = 66, PANE_HEIGHT = 62, PANE_HEIGHT_ALONE = 200, PANE_HEAD = 26, FOOT = 40, FOOT_OF_NAMES = 90;
   const PRINTED = {one: 690, half: 336};
-  const PICTURE_WIDTH = 960;
 
   // Okabe and Ito's colours, which people who see fewer colours tell apart; percentiles of one thing
   // are steps of one hue.
@@ -337,8 +336,8 @@
     };
   }
 
-  function option(figure, theme, width, title) {
-    let top = head(figure, width) + (title ? 30 : 0);
+  function option(figure, theme, width) {
+    let top = head(figure, width);
     const grids = [], xs = [], ys = [], all = [], units = [];
     const widest = ['offered', 'tenants', 'percentile'].includes(figure.axis) ? 40 : 18;
     figure.panes.forEach((pane, index) => {
@@ -356,9 +355,8 @@
       animation: false,
       backgroundColor: 'transparent',
       textStyle: {color: theme.text, fontFamily: 'system-ui, "Segoe UI", "DejaVu Sans", sans-serif', fontSize: 12},
-      title: title ? {text: title, left: 0, top: 0, textStyle: {color: theme.text, fontSize: 14, fontWeight: 600}} : undefined,
       legend: legend(figure)
-        ? {left: 0, right: 0, top: title ? 28 : 0, itemWidth: 12, itemHeight: 8, itemGap: 12, padding: [4, 0], icon: 'roundRect', data: told(figure), selectedMode: false, textStyle: {color: theme.text}}
+        ? {left: 0, right: 0, top: 0, itemWidth: 12, itemHeight: 8, itemGap: 12, padding: [4, 0], icon: 'roundRect', data: told(figure), selectedMode: false, textStyle: {color: theme.text}}
         : undefined,
       grid: grids,
       xAxis: xs,
@@ -373,29 +371,6 @@
     };
   }
 
-  function pictures() {
-    const out = {};
-    for (const figure of figures) {
-      const place = document.createElement('div');
-      place.style.cssText = 'position:absolute;left:-4000px;width:' + PICTURE_WIDTH + 'px;height:' + (height(figure, PICTURE_WIDTH) + 30) + 'px';
-      document.body.append(place);
-      const chart = echarts.init(place, null, {renderer: 'canvas', devicePixelRatio: 2});
-      chart.setOption(option(figure, LIGHT, PICTURE_WIDTH, figure.subject ? figure.title + ': ' + figure.subject : figure.title));
-      out[figure.id] = chart.getDataURL({pixelRatio: 2, backgroundColor: LIGHT.ground});
-      chart.dispose();
-      place.remove();
-    }
-    const answer = document.createElement('pre');
-    answer.id = 'pictures';
-    answer.hidden = true;
-    answer.textContent = JSON.stringify(out);
-    document.body.append(answer);
-  }
-
-  if (location.hash === '#pictures') {
-    pictures();
-    return;
-  }
   const dark = matchMedia('(prefers-color-scheme: dark)');
   const charts = [];
   for (const place of document.querySelectorAll('.chart')) {

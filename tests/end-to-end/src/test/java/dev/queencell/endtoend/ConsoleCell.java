@@ -4,7 +4,6 @@ import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserType;
 import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
-import dev.queencell.measure.page.Pictures;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.BrowserDriver;
@@ -39,7 +38,7 @@ final class ConsoleCell implements AutoCloseable {
 
   ConsoleCell() {
     var chromium =
-        Pictures.chromium()
+        BrowserDriver.chromium()
             .orElseThrow(
                 () -> new AssertionError("no Chromium on the PATH; install the package chromium"));
     processes =
