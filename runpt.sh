@@ -15,12 +15,19 @@ POINT_FILES=(
 RUN_ID_PATTERN='^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$'
 
 usage() {
-  cat <<'END'
-Usage: runpt.sh [--home DIR] [--force] OUTDIR RUN-ID -- LOADER-OPTIONS…
+  cat <<END
+Usage: runpt.sh [OPTIONS] OUTDIR RUN-ID -- LOADER-OPTIONS…
 
-Measures one point: runs `loader.sh LOADER-OPTIONS…` against the cell in --home (default
-$QUEENCELL_HOME, else .cell here) and samples the cell's resource usage once per second. Writes to OUTDIR:
+Measures one point: runs loader.sh with LOADER-OPTIONS against the running cell, and samples the cell's
+resource usage once per second.
 
+  --home DIR          the cell's home (default \$QUEENCELL_HOME, else .cell here)
+  --shape NAME        begin with the options of a standard load, and create its tenants
+  --force             measure even on a busy machine
+
+$(shape_usage)
+
+Writes to OUTDIR:
   RUN-ID.summary.json   the results, over the steady window (without ramp and drain)
   RUN-ID.json …         the loader's own record (see loader.sh -help)
   RUN-ID.stdout         what the loader printed
@@ -43,11 +50,35 @@ Example: runpt.sh out s1-2000 -- -mode cloud -tenants 4 -partitions 8 -rate 2000
 END
 }
 
-# prepare_folder: makes OUT absolute.
+parse_options() {
+  take_options 'home= force shape= --' 2 "$@"
+  if ((${#WORDS[@]} != 2)); then wrong_use "it takes OUTDIR and RUN-ID, and got ${#WORDS[@]} of them"; fi
+  if ((${#AFTER[@]} == 0)); then wrong_use "the loader's options are missing; they come after --"; fi
+  OUT=${WORDS[0]} RUN_ID=${WORDS[1]}
+  if [[ ${QUEENCELL_FORCE_POINT:-0} != 0 ]]; then OPT_FORCE=1; fi
+  if [[ ! $RUN_ID =~ $RUN_ID_PATTERN ]]; then wrong_use "RUN-ID is '$RUN_ID'; it takes up to 100 letters, digits, dots, dashes and underscores, a letter or digit first"; fi
+  # The record must lie where the samples lie, and the load must meet the cell that is sampled.
+  refuse_loader_options 'out|run-id|home'
+  if [[ -n $OPT_SHAPE ]]; then
+    shape "$OPT_SHAPE" || wrong_use "--shape is '$OPT_SHAPE'; it takes s1 to s8"
+    AFTER=("${SHAPE_OPTIONS[@]}" "${AFTER[@]}")
+  fi
+}
+
+provision_shape() {
+  local tenants
+  tenants=$(tenants_wanted "${AFTER[@]}")
+  if ((tenants > 0)); then "$QUEENCELL_ROOT/loader.sh" --home "$QUEENCELL_HOME" -mode provision -tenants "$tenants" || exit; fi
+}
+
+# prepare_folder: makes OUT absolute. A run never writes into another one's record.
 prepare_folder() {
+  local file
   if [[ ! -e $OUT ]]; then MADE_OUT=true; fi
   make_out "$OUT"
-  refuse_taken_run_id
+  for file in "$OUT/$RUN_ID"{.*,-interval.csv}; do
+    if [[ -e $file || -L $file ]]; then wrong_use "there is a record of '$RUN_ID' in $OUT already (${file##*/}); choose another RUN-ID"; fi
+  done
 }
 
 # take_point: one point at a time on a cell, and none while the cell is being changed. What a
@@ -176,11 +207,7 @@ clean_up() {
 }
 
 POINT_LOCK='' WORK='' SAMPLER='' LOADER='' STATUS='' SIGNALS=0 SIGNALLED=false MADE_OUT=false
-take_point_options '' "$@"
-if [[ ${QUEENCELL_FORCE_POINT:-0} != 0 ]]; then OPT_FORCE=1; fi
-if [[ ! $RUN_ID =~ $RUN_ID_PATTERN ]]; then wrong_use "RUN-ID is '$RUN_ID'; it takes up to 100 letters, digits, dots, dashes and underscores, a letter or digit first"; fi
-# The record must lie where the samples lie, and the load must meet the cell that is sampled.
-refuse_loader_options 'out|run-id|home'
+parse_options "$@"
 need_running_cell "$OPT_HOME"
 find_jdk
 need_built measure
@@ -190,6 +217,7 @@ trap pass_on INT TERM HUP
 take_point
 WORK=$(mktemp -d)
 await_warm_cell
+if [[ -n $OPT_SHAPE ]]; then provision_shape; fi
 check_quiet
 # Each child in a process group of its own: Ctrl-C reaches this script alone, which passes it on.
 set -m

@@ -29,7 +29,7 @@ declare -A SUBJECTS=(
   ['*/endtoend/IncidentNoticesIT.java']='state-db/incident state-db/sql broker/groups broker/monitor'
   ['*/endtoend/@(Move|Placements)IT.java']='state-db/move state-db/cli state-db/control state-db/broker state-db/sql broker/move'
   ['*/@(endtoend/NewerDatabase|growth/StatementCost|growth/TableBounds)IT.java']='broker/store broker/sql state-db'
-  ['*/@(backup|backup-archive|capacity|cell|cells|chaos|clients|dev|ladder|libraries|live-cell|on-systemd|on-systemd-package|package|recovery|report|runpt|series|soak|sqs|up).bats']=''
+  ['*/@(backup|backup-archive|capacity|cell|cells|chaos|clients|dev|ladder|libraries|live-cell|on-systemd|on-systemd-package|package|recovery|report|runpt|series|sqs|up).bats']=''
   ['*/upgrade.bats']=state-db
 )
 

@@ -15,7 +15,7 @@ were pushed and delivered, when the verdict is not PASS, or when p99 exceeds its
 then tries rates in between. Prints a table and a chart, and writes the points, ladder.json and ladder.csv.
 
   --target WHAT       proxy (shape s1) or broker (shape s2)             (default proxy)
-  --shape NAME        s1 to s5, a standard load (see tools/bench.sh -h); none = only LOADER-OPTIONS
+  --shape NAME        a standard load, see below; none = only LOADER-OPTIONS
                       LOADER-OPTIONS override the shape's options
   --rates A,B,C       messages/s of each step; replaces the next four options
   --from A --to B     the first and the last rate                       (default 500, 16000)
@@ -24,6 +24,8 @@ then tries rates in between. Prints a table and a chart, and writes the points, 
   --p99-limit-ms MS   the limit for the p99 latency                     (default 1000)
   --refine N          extra steps between the last pass and the failure (default 2)
   --resume            continue the interrupted run in --out, keeping its finished points
+
+$(shape_usage)
 
 $(point_usage)
 
@@ -43,7 +45,7 @@ choose_shape() {
     if [[ $TARGET == broker ]]; then SHAPE=s2; fi
   fi
   case $SHAPE in
-    s[1-5]) shape "$SHAPE" ;;
+    s[1-8]) shape "$SHAPE" ;;
     none)
       if ((${#AFTER[@]} == 0)); then wrong_use "--shape none needs the loader's options after --"; fi
       SHAPE_OPTIONS=() SHAPE_TENANTS=0 SHAPE_TARGET=${TARGET:-broker}
@@ -53,7 +55,7 @@ choose_shape() {
         *) wrong_use "this mode of the loader has no rate; a ladder takes cloud, openloop, cm or app" ;;
       esac
       ;;
-    *) wrong_use "--shape is '$SHAPE'; it takes s1 to s5 or none" ;;
+    *) wrong_use "--shape is '$SHAPE'; it takes s1 to s8 or none" ;;
   esac
   if [[ -n $TARGET && $TARGET != "$SHAPE_TARGET" ]]; then wrong_use "shape $SHAPE loads the $SHAPE_TARGET, --target says $TARGET"; fi
   TARGET=$SHAPE_TARGET

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# tools/soak.sh, tools/capacity.sh and tests/neighbours.sh on one cell with TLS. The limits of latency are wide: what a
+# tools/capacity.sh and tests/neighbours.sh on one cell with TLS. The limits of latency are wide: what a
 # shared machine does to a short point is no matter here.
 
 load kit
@@ -17,18 +17,6 @@ setup_file() {
 }
 
 teardown_file() { own down --purge >/dev/null 2>&1 || true; }
-
-# bats test_tags=breadth
-@test "a soak has a row with every number of the cell, and finds no trend" {
-  "$ROOT/loader.sh" --home "$OWN_HOME" -mode provision -tenants 2
-  run "$ROOT/tools/soak.sh" --home "$OWN_HOME" --force --every 5 --warm-up 2 "$FOLDER/soak" s1 -- \
-    -mode cloud -rate 50 -duration 20 -drain 30 -report 2 3>&-
-  exits 0
-  has 'VERDICT: PASS'
-  # How many checks fit into the load depends on the machine. Of one, nothing is unknown.
-  grep -qE '^[0-9]+(,[^,]+)+$' "$FOLDER/soak/s1.soak.csv"
-  jq -e '.trends == []' "$FOLDER/soak/s1.soak.json"
-}
 
 @test "a ladder of one step ends in a sentence, a table of costs and a report" {
   run "$ROOT/tools/capacity.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/capacity" --force --tenants 12 \

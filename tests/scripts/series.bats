@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# ceiling.sh, compare.sh and bench.sh over a cell, a loader and points that the test writes: the
+# ceiling.sh and compare.sh over a cell, a loader and points that the test writes: the
 # scripts and the jar that decides and computes are the real ones.
 
 load kit
@@ -122,7 +122,7 @@ calls() { grep -c -- "$1" "$CALLS" || true; }
 points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
 
 @test "each explains itself with -h, with one example" {
-  for name in ceiling compare bench; do
+  for name in ceiling compare; do
     for option in -h --help; do
       run "$ROOT/tools/$name.sh" "$option"
       exits 0
@@ -133,7 +133,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
 }
 
 @test "options that all of them have are checked" {
-  for name in ceiling compare bench; do
+  for name in ceiling compare; do
     wrong "no option '--fast'" "$name" --fast
     wrong "unexpected argument 'out'" "$name" out
     for option in --home --out --cell-cpus --cell-mem --cap --pg --port-base --seconds --drain --warmup; do
@@ -151,7 +151,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
 
 @test "ceiling.sh checks its own options" {
   wrong "--target is 'state'; it takes proxy or broker" ceiling --target state
-  wrong "--shape is 's6'; it takes s1 to s5 or none" ceiling --shape s6
+  wrong "--shape is 's9'; it takes s1 to s8 or none" ceiling --shape s9
   wrong 'shape s1 loads the proxy, --target says broker' ceiling --shape s1 --target broker
   wrong "--shape none needs the loader's options after --" ceiling --shape none
   wrong 'this mode of the loader has no rate' ceiling --shape none -- -mode max
@@ -179,7 +179,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   [[ ! -s $CALLS && ! -e $OUT ]]
 }
 
-@test "compare.sh and bench.sh check their own options" {
+@test "compare.sh checks its own options" {
   wrong "--rates is '0'" compare --rates 5,0
   wrong "--rounds is '0'" compare --rounds 0
   wrong "--a-name is 'a b'" compare --a-name 'a b'
@@ -188,13 +188,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   wrong "not '-payload 64'" compare --paired --b '-payload 64'
   wrong "can't be combined with --b-home" compare --paired --b-home elsewhere
   wrong "--seconds is '1'" compare --paired --seconds 1
-  wrong "no option '--'" bench -- -rate 5
   wrong "no option '--factor'" compare --factor 2
-  wrong "no option '--cases'" ceiling --cases s1:5
-  wrong "--cases has 's9:5'" bench --cases s9:5
-  wrong "--cases has 's1'" bench --cases s1
-  wrong "--cases is 'x'" bench --cases s1:x
-  wrong "--rounds is 'x'" bench --rounds x
 }
 
 @test "a ladder brings the cell up, climbs to its end, and takes the cell down again" {
@@ -409,21 +403,4 @@ END
   tool compare --rates 500 --rounds 1 --warmup 0
   exits 3
   has "1 rounds don't count"
-}
-
-@test "a bench measures every shape in turn on 1 CPU and 4 GiB, and makes one table" {
-  ceiling_at 99999
-  tool bench --cases s1:500,s3:2000,s5:50,s6:100,s7 --rounds 2 --warmup 0 --seconds 6
-  exits 0
-  grep -q -- '^vm-cell.sh up .*--cell-cpus 1 --cell-mem 4$' "$CALLS"
-  [[ $(points) == 's1-500-1 s3-2000-1 s5-50-1 s6-100-1 s7-1 s1-500-2 s3-2000-2 s5-50-2 s6-100-2 s7-2' ]]
-  grep -q -- '-mode openloop -partitions 100 -consumers 64 -push-batch 100 -pop-batch 1000 -pop-partitions 10 -payload 256 -verify -manual-ack -ack-async -rate 2000 ' "$CALLS"
-  grep -q -- '-partitions 1000000 -active-partitions 1000 -push-batch 100 -verify -rate 100 ' "$CALLS"
-  grep -q -- '-rate 0.001 ' "$CALLS"
-  [[ $(grep 'rounds that count' <<<"$output" | tr -s ' ') == 'rounds that count 2 of 2 2 of 2 2 of 2 2 of 2 2 of 2' ]]
-  [[ -s $OUT/bench.json && $(head -n 1 "$OUT/bench.csv") == 'case,metric,median,min,max,rounds' ]]
-  : >"$CALLS"
-  rm -- "$OUT/s7-2.summary.json"
-  tool bench --cases s1:500,s3:2000,s5:50,s6:100,s7 --rounds 2 --warmup 0 --seconds 6 --resume
-  [[ $(points) == s7-2 ]]
 }

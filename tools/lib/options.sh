@@ -116,22 +116,6 @@ check_decimal() {
 # take_whole_machine: --cell-cpus 0 alone means the whole machine, its memory too.
 take_whole_machine() { if [[ $OPT_CELL_CPUS =~ ^0+(\.0+)?$ && -z $OPT_CELL_MEM ]]; then OPT_CELL_MEM=0; fi; }
 
-# take_point_options NAMES WORD…: reads `OUTDIR RUN-ID -- LOADER-OPTIONS…` beside the options in NAMES.
-take_point_options() {
-  take_options "home= force -- $1" 2 "${@:2}"
-  if ((${#WORDS[@]} != 2)); then wrong_use "it takes OUTDIR and RUN-ID, and got ${#WORDS[@]} of them"; fi
-  if ((${#AFTER[@]} == 0)); then wrong_use "the loader's options are missing; they come after --"; fi
-  OUT=${WORDS[0]} RUN_ID=${WORDS[1]}
-}
-
-# refuse_taken_run_id: a run never writes into another one's record.
-refuse_taken_run_id() {
-  local file
-  for file in "$OUT/$RUN_ID"{.*,-interval.csv}; do
-    if [[ -e $file || -L $file ]]; then wrong_use "there is a record of '$RUN_ID' in $OUT already (${file##*/}); choose another RUN-ID"; fi
-  done
-}
-
 # make_out DIR: makes the folder for records and sets OUT to its absolute path.
 make_out() {
   mkdir -p -- "$1" 2>/dev/null || die "can't create the folder $1"

@@ -2,7 +2,7 @@
 # has that cell's caps, --enforce, TLS and plans. The owner's settings are not copied: they name the live cell's spool, WAL
 # archive and mail server.
 
-SCRATCH_HOME='' LIVE_HOME=''
+SCRATCH_HOME=''
 
 # spare_live_cell: when the cell in QUEENCELL_HOME is live, points QUEENCELL_HOME and UP_OPTIONS at a scratch cell.
 spare_live_cell() {
@@ -20,7 +20,7 @@ spare_live_cell() {
     --enforce "$QUEENCELL_ENFORCE" --pg "${QUEENCELL_PG:-$QUEENCELL_PG_MODE}" --state-pg embedded)
   if [[ -n ${QUEENCELL_TLS_CERT:-} ]]; then UP_OPTIONS+=(--tls-cert "$QUEENCELL_TLS_CERT" --tls-key "$QUEENCELL_TLS_KEY"); fi
   SCRATCH_HOME=$(mktemp -d -p "$QUEENCELL_HOME" scratch-XXXX)
-  LIVE_HOME=$QUEENCELL_HOME QUEENCELL_HOME=$SCRATCH_HOME
+  QUEENCELL_HOME=$SCRATCH_HOME
   say "$why, and stays as it is"
   say "measuring a scratch cell with its plans and default settings instead; --destroy-data measures the cell itself"
 }

@@ -1,5 +1,19 @@
 # The standard shapes of load, by name: what a number is compared by.
 
+shape_usage() {
+  cat <<'END'
+Standard loads (shapes):
+  s1  4 tenants × 8 partitions through the proxy, one message per push, explicit acknowledgement
+  s2  the same, directly at the broker
+  s3  batches of 100 over 100 partitions at the broker, leased, acknowledged asynchronously
+  s4  the same, with auto-ack; the order between consumers is not verified
+  s5  the pipeline cm over 1,000 properties, with 12,000 connections; its rate is -rate-events
+  s6  a million partitions, created during the run
+  s7  10,000 consumers in a long poll; at -rate 0.001 nothing is pushed
+  s8  the pipeline of s5 with batched pushes, and pops over many partitions
+END
+}
+
 # shape NAME: sets SHAPE_OPTIONS (the loader's, without rate and durations), SHAPE_TARGET and
 # SHAPE_TENANTS (how many it needs; 0 = none). Returns 1 when there is no such shape.
 shape() {

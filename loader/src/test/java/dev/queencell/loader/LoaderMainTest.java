@@ -70,10 +70,7 @@ class LoaderMainTest {
 
   @Test
   void helpRefusesWhatTheModeDoesNotHaveLikeAnyOtherCall() throws InterruptedException {
-    for (var call :
-        new String[] {
-          "-mode cloud -h -moon 3", "-mode=order -moon -h", "-h -moon"
-        }) {
+    for (var call : new String[] {"-mode cloud -h -moon 3", "-mode=order -moon -h", "-h -moon"}) {
       assertEquals(2, run(call.split(" ", -1)), call);
     }
     assertEquals("", said(out));

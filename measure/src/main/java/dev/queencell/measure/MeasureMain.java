@@ -7,11 +7,9 @@ import dev.queencell.measure.chaos.WitnessCommand;
 import dev.queencell.measure.relay.RelayCommand;
 import dev.queencell.measure.sample.QuietCommand;
 import dev.queencell.measure.sample.SampleCommand;
-import dev.queencell.measure.series.BenchCommand;
 import dev.queencell.measure.series.CapacityCommand;
 import dev.queencell.measure.series.CompareCommand;
 import dev.queencell.measure.series.LadderCommand;
-import dev.queencell.measure.soak.SoakCommand;
 import dev.queencell.measure.summary.SummaryCommand;
 import java.util.List;
 import picocli.CommandLine;
@@ -34,8 +32,6 @@ public final class MeasureMain extends Program {
           LadderCommand.class,
           CapacityCommand.class,
           CompareCommand.class,
-          BenchCommand.class,
-          SoakCommand.class,
           RelayCommand.class,
           ChaosCommand.class,
           WitnessCommand.class);

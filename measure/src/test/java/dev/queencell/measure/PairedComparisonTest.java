@@ -19,7 +19,6 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import java.util.Map;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,7 +60,7 @@ class PairedComparisonTest {
       var colours = pane.series().stream().map(one -> one.name() + "=" + one.colour());
       assertEquals(List.of("x=proxy", "y=broker"), colours.toList());
     }
-    var markdown = page.markdown(Map.of());
+    var markdown = page.markdown();
     assertTrue(markdown.startsWith("## title\n\n**At 100 messages/s"), markdown);
     assertTrue(markdown.contains("| 2,000 µs | 1,500 µs | +500 ± 0 µs |"), markdown);
   }

@@ -91,8 +91,7 @@ class OperatorIT extends EdgeFixture {
 
   @Test
   void theControlPlaneIsClosedToEverybodyElse() {
-    for (var path :
-        List.of("tenants", "audit", "history", "cells/test/broker/status")) {
+    for (var path : List.of("tenants", "audit", "history", "cells/test/broker/status")) {
       var route = "/api/cp/" + path;
       assertRefused(404, "route_blocked", as(admin, "GET", route).send());
       assertRefused(404, "route_blocked", call("GET", route).send());

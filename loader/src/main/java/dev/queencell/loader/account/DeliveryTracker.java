@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  */
 public final class DeliveryTracker {
   /** How many offenders are named, per kind and tenant and over all. */
-  public static final int OFFENDERS_MAX = 10;
+  static final int OFFENDERS_MAX = 10;
 
   private final TenantAccount[] tenants;
   private final int readers;

@@ -7,17 +7,15 @@ import java.util.Map;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * The command-line options of one load mode, or of a command that also takes positional arguments.
- * Every option is accepted with one dash or two, its value after a space or an equals sign.
+ * The command-line options of one load mode. Every option is accepted with one dash or two, its
+ * value after a space or an equals sign.
  *
  * @param command its name in error messages and the help
- * @param words describes the positional arguments, for the help; empty where none are taken
  * @param options in the order of the help and of a run's configuration line
  */
-public record OptionSet(String command, String summary, String words, List<Option<?>> options) {
+public record OptionSet(String command, String summary, List<Option<?>> options) {
   /** Chooses the mode; every mode has it. */
   public static final Option<String> MODE =
       Option.text("mode", "max", ".+", "the name of a mode", "what to run");
@@ -27,14 +25,14 @@ public record OptionSet(String command, String summary, String words, List<Optio
   /** The options of a mode: so far its name alone. */
   public static OptionSet ofMode(String mode, String summary) {
     var name = MODE.withDefault(mode);
-    return new OptionSet("loader -mode " + mode, summary, "", List.of(name));
+    return new OptionSet("loader -mode " + mode, summary, List.of(name));
   }
 
   /** The same set with more options at its end. */
   public OptionSet with(Option<?>... more) {
     var all = new ArrayList<>(options);
     all.addAll(List.of(more));
-    return new OptionSet(command, summary, words, List.copyOf(all));
+    return new OptionSet(command, summary, List.copyOf(all));
   }
 
   private CommandLine commandLine() {
@@ -57,15 +55,6 @@ public record OptionSet(String command, String summary, String words, List<Optio
             .usageHelp(true)
             .description("prints this")
             .build());
-    if (!words.isEmpty()) {
-      spec.addPositional(
-          PositionalParamSpec.builder()
-              .type(List.class)
-              .auxiliaryTypes(String.class)
-              .arity("0..*")
-              .paramLabel(words)
-              .build());
-    }
     return new CommandLine(spec);
   }
 
@@ -94,8 +83,7 @@ public record OptionSet(String command, String summary, String words, List<Optio
         given.put(option.name(), option.parse(value));
       }
     }
-    List<String> found = words.isEmpty() ? List.of() : result.matchedPositionalValue(0, List.of());
-    return new Options(options, given, found, result.isUsageHelpRequested());
+    return new Options(options, given, result.isUsageHelpRequested());
   }
 
   private BadOptionException unknown(String argument) {

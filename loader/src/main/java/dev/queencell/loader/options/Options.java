@@ -18,15 +18,12 @@ public final class Options {
 
   private final Map<String, Option<?>> declared = new LinkedHashMap<>();
   private final Map<String, Object> given;
-  private final List<String> words;
   private final boolean helpAsked;
   private final Set<String> read = ConcurrentHashMap.newKeySet();
 
-  Options(
-      List<Option<?>> declared, Map<String, Object> given, List<String> words, boolean helpAsked) {
+  Options(List<Option<?>> declared, Map<String, Object> given, boolean helpAsked) {
     declared.forEach(option -> this.declared.put(option.name(), option));
     this.given = given;
-    this.words = words;
     this.helpAsked = helpAsked;
   }
 
@@ -53,7 +50,7 @@ public final class Options {
 
   /** The same options with another value for one of them. */
   public <T> Options with(Option<T> option, T value) {
-    var other = new Options(List.copyOf(declared.values()), new HashMap<>(given), words, helpAsked);
+    var other = new Options(List.copyOf(declared.values()), new HashMap<>(given), helpAsked);
     other.declared.put(option.name(), option);
     other.given.put(option.name(), value);
     return other;
@@ -75,11 +72,6 @@ public final class Options {
 
   public boolean isGiven(Option<?> option) {
     return given.containsKey(option.name());
-  }
-
-  /** The arguments that are neither options nor their values. */
-  public List<String> words() {
-    return words;
   }
 
   public boolean helpAsked() {

@@ -5,14 +5,11 @@ import dev.queencell.platform.Json;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.function.Function;
-import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;
 import org.HdrHistogram.Histogram;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Writes latency histograms into a run's JSON record: as readable percentiles, and in full.
- */
+/** Writes latency histograms into a run's JSON record: as readable percentiles, and in full. */
 final class Histograms {
   private Histograms() {}
 

@@ -83,12 +83,7 @@ class OptionSetTest {
   }
 
   @Test
-  void aCommandTakesWordsAmongItsOptionsAndAModeTakesNone() {
-    var command = new OptionSet("loader join", "Joins.", "FILE", List.of(RATE));
-    var options = command.parse("a", "-rate", "3", "b");
-    assertEquals(List.of("a", "b"), options.words());
-    assertEquals(3, options.get(RATE));
-    assertTrue(command.help().contains("FILE"), command.help());
+  void aWordThatIsNoOptionIsRefused() {
     assertEquals("'a' is not an option of loader -mode test; -h lists the options", refusal("a"));
   }
 

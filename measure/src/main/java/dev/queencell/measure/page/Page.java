@@ -94,7 +94,7 @@ public final class Page {
     return findings.headline();
   }
 
-  private List<Figure> figures() {
+  public List<Figure> figures() {
     return groups.stream().flatMap(group -> group.figures().stream()).toList();
   }
 

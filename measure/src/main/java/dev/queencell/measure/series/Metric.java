@@ -2,7 +2,6 @@ package dev.queencell.measure.series;
 
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Point;
-import java.util.EnumSet;
 import java.util.List;
 
 /**
@@ -18,13 +17,6 @@ public enum Metric {
   PROXY_CPU("proxyCpuMicrosPerMessage", "cpuMicrosPerMessage.proxy", "proxy CPU µs/msg", 1),
   LOADER_CPU("loaderCpuMicrosPerMessage", "loader CPU µs/msg", 0),
   PROXY_REQUEST_CPU("proxyCpuMicrosPerRequest", "proxy CPU µs/request", 1),
-  WRITER_STAGE(
-      "writerStageMicrosPerMessage", "stageMicrosPerMessage.writer", "writer's stage µs/msg", 2),
-  JOURNAL_STAGE(
-      "journalStageMicrosPerMessage", "stageMicrosPerMessage.journal", "journal's stage µs/msg", 2),
-  SLOWEST_STAGE("slowestStageMicrosPerMessage", "slowest stage µs/msg", 2),
-  /** Deprecated: files keep it for their readers, and no table shows it. */
-  CEILING("estimatedCeilingPerSec", "", 0),
   COMMITS("commitsPerMessage", "commits/msg", 3),
   WAL_BYTES("walBytesPerMessage", "WAL B/msg", 0),
   P50("p50Ms", "latencyMs.p50", "p50 ms", 1),
@@ -32,28 +24,11 @@ public enum Metric {
   P999("p999Ms", "latencyMs.p999", "p99.9 ms", 1),
   CELL_CORES("cellCores", "cell cores", 2),
   THROTTLED("throttledShare", "throttled %", 1),
-  BROKER_MEMORY("brokerMemoryPeakBytes", "memoryPeakBytes.broker", "broker peak MiB", 0),
-  PROXY_MEMORY("proxyMemoryPeakBytes", "memoryPeakBytes.proxy", "proxy peak MiB", 0),
-  PG_MEMORY("pgMemoryPeakBytes", "memoryPeakBytes.pg", "pg peak MiB", 0),
-  CELL_MEMORY("sliceMemoryPeakBytes", "memoryPeakBytes.slice", "cell peak MiB", 0),
-  BROKER_ALLOCATED(
-      "brokerAllocatedBytesPerMessage",
-      "allocatedBytesPerMessage.broker",
-      "broker allocated B/msg",
-      0),
-  PROXY_ALLOCATED(
-      "proxyAllocatedBytesPerMessage",
-      "allocatedBytesPerMessage.proxy",
-      "proxy allocated B/msg",
-      0),
   FSYNC("walFsyncMicrosMean", "mean sync µs", 0),
   PUSHED("achievedPushPerSec", "pushed/s", 0),
   LOADER_CORES("loaderCores", "loader cores", 2),
   PROXY_REQUESTS("proxyRequestsPerMessage", "proxy requests/msg", 3),
   P90("p90Ms", "latencyMs.p90", "p90 ms", 1);
-
-  /** The metrics in the files of a bench, in the order of the constants. */
-  static final List<Metric> OF_BENCH = List.copyOf(EnumSet.range(OFFERED, FSYNC));
 
   /** The columns of a ladder's table. */
   static final List<Metric> OF_LADDER_TABLE =
@@ -84,23 +59,12 @@ public enum Metric {
     return Double.isNaN(value) ? point.number(key) : value;
   }
 
-  /** Over several points. */
-  Spread spread(List<Point> points) {
-    return Spread.of(points.stream().mapToDouble(this::of));
-  }
-
   String text(Point point) {
     return text(of(point));
   }
 
   /** As a table shows it, in the unit of the title. */
   String text(double value) {
-    double shown =
-        switch (this) {
-          case THROTTLED -> value * 100;
-          case BROKER_MEMORY, PROXY_MEMORY, PG_MEMORY, CELL_MEMORY -> value / (1024 * 1024);
-          default -> value;
-        };
-    return Numbers.rounded(shown, decimals);
+    return Numbers.rounded(this == THROTTLED ? value * 100 : value, decimals);
   }
 }

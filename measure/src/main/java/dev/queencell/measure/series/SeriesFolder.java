@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -29,7 +28,6 @@ record SeriesFolder(Path path, Kind kind) {
   record Kind(String stem, String word) {
     static final Kind LADDER = new Kind("ladder", "ladder");
     static final Kind COMPARISON = new Kind("compare", "comparison");
-    static final Kind BENCH = new Kind("bench", "bench");
     static final Kind CAPACITY = new Kind("capacity", "capacity");
     static final Kind NEIGHBOURS = new Kind("neighbours", "neighbours");
 
@@ -110,8 +108,7 @@ record SeriesFolder(Path path, Kind kind) {
 
   /** The plan that the series began with. */
   <P> P plan(Class<P> type) throws IOException {
-    var reader = Json.mapper().reader().without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
-    return reader.treeToValue(document().path("plan"), type);
+    return Json.mapper().treeToValue(document().path("plan"), type);
   }
 
   /**
@@ -133,9 +130,7 @@ record SeriesFolder(Path path, Kind kind) {
     for (var wanted : Json.mapper().valueToTree(plan).properties()) {
       // As text: a whole number that was read is of another type than one that is to be written.
       var had = before.path(wanted.getKey()).toString();
-      // The plan of an earlier release lacks the newer flags.
-      boolean isUnusedFlag = had.isEmpty() && wanted.getValue().toString().equals("false");
-      if (!isUnusedFlag && !had.equals(wanted.getValue().toString())) {
+      if (!had.equals(wanted.getValue().toString())) {
         throw new IllegalArgumentException(
             "the %s in %s can't be resumed with other options: its %s is %s, not %s"
                 .formatted(kind.word(), path, wanted.getKey(), had, wanted.getValue()));

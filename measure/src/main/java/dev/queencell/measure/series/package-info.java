@@ -1,6 +1,6 @@
 /**
  * Plans and evaluates series of benchmark runs (points): the search for the highest rate (a
- * ladder), the capacity test, the A/B comparison, and the table of predefined loads.
+ * ladder), the capacity test, and the A/B comparison.
  *
  * <p>Computes the result, and the next point to measure, from the points' summaries. Runs no point
  * itself.
@@ -30,9 +30,6 @@
  *       is empty, {@code runId} names the one run, {@code text} is the final sentence, and each
  *       metric has an {@code estimate}: {@code a}, {@code b}, {@code difference}, the 95% {@code
  *       margin}, {@code significant} and {@code rounds}.
- *   <li>{@code bench.json} has {@code cases}, each with {@code case} (such as {@code s1:500}),
- *       {@code runIds} and {@code metrics}. The metric {@code estimatedCeilingPerSec} is
- *       deprecated.
  * </ul>
  */
 package dev.queencell.measure.series;

@@ -154,18 +154,13 @@ final class Summary {
     put("cpuPressureShare", used("slice", "cpuPressureMicros") / MICROS_PER_SECOND);
   }
 
-  /**
-   * CPU of the broker's serial stages; null when PostgreSQL runs outside the cell. {@code
-   * estimatedCeilingPerSec} is deprecated: it is a second divided by the slower stage's CPU per
-   * message, which falls as commits grow, so it is far below the highest rate.
-   */
+  /** CPU of the broker's serial stages; null when PostgreSQL runs outside the cell. */
   private void stages(List<Sample> threads) {
     var stages = Stages.in(window, threads);
     var each = out.putObject("stageMicrosPerMessage");
     put(each, "writer", perMessage(stages.writer()));
     put(each, "journal", perMessage(stages.journal()));
     put("slowestStageMicrosPerMessage", perMessage(stages.slowest()));
-    put("estimatedCeilingPerSec", Math.rint(MICROS_PER_SECOND / perMessage(stages.slowest())));
   }
 
   /** {@code compilerCores}: the part of {@code cellCores} that the services' JIT compilers used. */

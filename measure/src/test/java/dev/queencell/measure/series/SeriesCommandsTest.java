@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Tests the commands {@code compare} and {@code bench} as the scripts call them. */
+/** Tests the command {@code compare} as its script calls it. */
 class SeriesCommandsTest {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
@@ -71,38 +71,6 @@ class SeriesCommandsTest {
     assertEquals("500/s, 0 of 2 rounds, median (least..most)\n\n", out.toString());
   }
 
-  @Test
-  void aBenchGoesRoundByRoundOverItsShapes() throws IOException {
-    assertEquals(0, beginBench());
-    assertEquals(
-        List.of("s1:500 s1-500-1", "s7 s7-1", "s1:500 s1-500-2", "s7 s7-2"),
-        measureAll(new BenchCommand()));
-    Points.write(folder, "s1-500-2", Points.passing(500).put("verdict", "FAIL"));
-    out.getBuffer().setLength(0);
-    assertEquals(0, run(new BenchCommand(), "show"));
-    var table = out.toString().lines().map(line -> line.replaceAll(" +", " ")).toList();
-    assertTrue(table.contains("rounds that count 1 of 2 2 of 2"), out::toString);
-    assertTrue(table.contains("cell CPU µs/msg 1000 1000 (1000..1000)"), out::toString);
-    assertTrue(table.contains("s1-500-2 does not count: its verdict is FAIL"), out::toString);
-    assertTrue(
-        Files.readAllLines(folder.resolve("bench.csv"))
-            .contains("s1:500,cellCpuMicrosPerMessage,1000,1000,1000,1"));
-    var document = Json.mapper().readTree(Files.readString(folder.resolve("bench.json")));
-    assertEquals("[\"s1-500-1\"]", document.path("cases").path(0).path("runIds").toString());
-    assertTrue(document.at("/cases/0/metrics").has("estimatedCeilingPerSec"));
-    int slowestStage = table.indexOf("slowest stage µs/msg ? ?");
-    assertTrue(table.get(slowestStage + 1).startsWith("commits/msg"), out::toString);
-  }
-
-  @Test
-  void aShapeWithoutAPointThatCountsIsReportedByTheStatus() throws IOException {
-    beginBench();
-    Points.write(folder, "s1-500-1", Points.passing(500));
-    assertEquals(3, run(new BenchCommand(), "show"));
-    assertEquals(2, beginBench());
-    assertEquals(0, beginBench("--resume"));
-  }
-
   /** Asks for one point after the other and leaves each of them. */
   private List<String> measureAll(Object command) throws IOException {
     var asked = new ArrayList<String>();
@@ -132,13 +100,6 @@ class SeriesCommandsTest {
             "--seconds=45",
             "--drain=45",
             "--warmup=0"));
-  }
-
-  private int beginBench(String... more) {
-    return run(
-        new BenchCommand(),
-        "begin",
-        concat(more, "--cases=s1:500,s7", "--rounds=2", "--seconds=45"));
   }
 
   private static String[] concat(String[] more, String... words) {

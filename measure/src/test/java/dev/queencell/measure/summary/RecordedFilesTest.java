@@ -109,7 +109,6 @@ class RecordedFilesTest {
     threads("broker,writer,3000", "broker,journal,500", "pg,journal,2000");
     assertEquals(25, summary().path("stageMicrosPerMessage").path("journal").doubleValue());
     assertEquals(30, summary().path("slowestStageMicrosPerMessage").doubleValue());
-    assertEquals(33_333, summary().path("estimatedCeilingPerSec").doubleValue());
   }
 
   @Test
@@ -126,7 +125,6 @@ class RecordedFilesTest {
   void withoutTheBackendNoStageIsKnown() throws IOException {
     threads("broker,writer,3000");
     assertTrue(summary().path("slowestStageMicrosPerMessage").isNull());
-    assertTrue(summary().path("estimatedCeilingPerSec").isNull());
   }
 
   @Test

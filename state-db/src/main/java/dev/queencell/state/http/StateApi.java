@@ -98,8 +98,7 @@ public final class StateApi {
               new LinkRoutes(transactions, parts.sessions(), parts.links(), front, console);
           linkRoutes.addTo(routes);
           new SignUpRoutes(transactions, parts.sessions(), parts.links(), linkRoutes).addTo(routes);
-          new OperatorRoutes(
-                  transactions, broker, parts.history(), parts.processes())
+          new OperatorRoutes(transactions, broker, parts.history(), parts.processes())
               .addTo(routes);
           new StandingRoutes(transactions, new Backlogs(broker, InstantSource.system()))
               .addTo(routes);

@@ -14,7 +14,11 @@ public final class BrowserDriver {
   /** The installed Chromium. The shell without a user interface takes far less CPU. */
   public static Optional<Path> chromium() {
     return onPath(
-        "chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable");
+        "chromium-headless-shell",
+        "chromium",
+        "chromium-browser",
+        "google-chrome",
+        "google-chrome-stable");
   }
 
   public static Map<String, String> environment() {
