@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # The faults that chaos.sh brings on, each with its end, and what a cell must have for it. They need
 # the settings of a running cell.
 

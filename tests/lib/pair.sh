@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Two PostgreSQL servers of the kit, a primary and its standby, for runs with a failover. These functions
 # do a failover manager's part.
 #
