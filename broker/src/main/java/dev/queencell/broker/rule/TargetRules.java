@@ -158,23 +158,8 @@ public final class TargetRules {
         && outage.messages() >= SLOWED_FROM_MESSAGES;
   }
 
-  /** Whether a target is slowed, and has last responded with 429 or its like. */
-  public static boolean keepsBeingBusy(Health health) {
-    return isSlowed(health.outage()) && isBusy(health.lastError());
-  }
-
   private static boolean isBusy(LastError error) {
     return error != null && error.kind().equals(Outcome.BUSY.word());
-  }
-
-  /**
-   * Whether the next call of a target that keeps being busy should try a new message before the
-   * redeliveries. Half of them do, since its rests grow until some refused message is always due.
-   * The pattern is the Thue-Morse sequence: strict alternation would always skip one of two
-   * partitions.
-   */
-  public static boolean triesNewMessage(Outage outage) {
-    return Integer.bitCount(outage.calls()) % 2 == 0;
   }
 
   /**

@@ -183,7 +183,7 @@ public final class Rows {
           /* leaseLow= */ state.turns().roundEnd(),
           /* leaseEnd= */ state.handedOut(),
           /* leaseUntilMicros= */ 0,
-          /* attempts= */ state.turns().postponedFirst() ? 1 : 0,
+          /* attempts= */ state.turns().othersFirst() ? 1 : 0,
           /* attemptBase= */ state.firstDeferredAhead(),
           /* retries= */ state.turns().untilLoad());
     }
@@ -225,19 +225,16 @@ public final class Rows {
   public record MessageState(long handedOut, long firstDeferredAhead, Turns turns) {}
 
   /**
-   * Whose turn it is in a partition that has postponed messages.
+   * Whose turn it is in a {@code shared} partition whose messages return after a lease.
    *
-   * @param next the postponed message from this offset on is served next
+   * @param next the returned message from this offset on is served next
    * @param roundEnd from this offset on, messages wait for the next round; never below {@code next}
-   * @param untilLoad so many postponed messages are served before further deferred ones are loaded
-   * @param postponedFirst postponed messages get the first half of the next pop
+   * @param untilLoad so many returned messages are served before further deferred ones are loaded
+   * @param othersFirst messages that have had no lease get the first half of the next pop
    */
-  public record Turns(long next, long roundEnd, int untilLoad, boolean postponedFirst) {
+  public record Turns(long next, long roundEnd, int untilLoad, boolean othersFirst) {
     public static final Turns START = new Turns(0, 0, 0, false);
-
-    public Turns withOthersFirst() {
-      return new Turns(next, roundEnd, untilLoad, false);
-    }
+    public static final Turns OTHERS_FIRST = new Turns(0, 0, 0, true);
   }
 
   /** The primary key of an open message, one that a group has been given but has not completed. */
@@ -255,7 +252,7 @@ public final class Rows {
    * @param deferred the message waits only in its row, and is not loaded into memory
    * @param unanswered consecutive leases that have expired
    * @param leaseSize the messages of its last lease; 0 for unknown, -1 after a new deadline, -2
-   *     after its call of a target was cut, {@link #POSTPONED} after a postponement
+   *     after its call of a target was cut
    * @param alone a pop that takes the message takes no other
    */
   public record OpenRow(
@@ -279,11 +276,9 @@ public final class Rows {
       int unanswered,
       int leaseSize,
       boolean alone) {
-    /** The {@link #leaseSize} of a message of a {@code shared} queue that is postponed. */
-    public static final int POSTPONED = -3;
-
-    public boolean isPostponed() {
-      return leaseSize == POSTPONED;
+    /** Whether a pop has taken the message, even if it was given back. */
+    public boolean wasLeased() {
+      return leasedAtMicros != 0;
     }
 
     /** Whether a consumer has had the message, even if it has only postponed it. */

@@ -41,8 +41,8 @@ final class MessageModel {
     /** It has failed, or its lease has expired, so it comes again in a pop of its own. */
     boolean suspect;
 
-    /** Its last delivery has ended in a postponement, in a {@code shared} queue. */
-    boolean postponed;
+    /** It has had a lease, in a {@code shared} queue. */
+    boolean returns;
 
     /** The messages of its last pop. */
     int popSize;
@@ -68,7 +68,7 @@ final class MessageModel {
 
   /**
    * The messages that a pop must deliver; {@link #deliver} then hands them out. The engine chooses
-   * which postponed messages have their turn, but they must fill what the others leave.
+   * which returned messages have their turn, but they must fill what the others leave.
    *
    * @param got the texts that the engine has delivered
    */
@@ -81,14 +81,17 @@ final class MessageModel {
                 && (message.suspect
                     || (ordered && message.failures > 0 && options.countsDeliveries()));
     var open = messages.stream().filter(message -> !message.done).toList();
-    var postponed = open.stream().filter(one -> one.postponed && one.dueMs <= nowMs).toList();
-    var candidates = new ArrayList<>(postponed);
+    var returned =
+        open.stream()
+            .filter(one -> one.returns && one.lease == null && one.dueMs <= nowMs)
+            .toList();
+    var candidates = new ArrayList<>(returned);
     candidates.removeIf(message -> !got.contains(message.text));
-    open.stream().filter(message -> !message.postponed).forEach(candidates::add);
+    open.stream().filter(message -> !message.returns).forEach(candidates::add);
     var offer = new ArrayList<Message>();
     fill(offer, candidates, available, comesAlone, nowMs);
-    if (offer.isEmpty() || postponed.stream().noneMatch(comesAlone)) {
-      var rest = postponed.stream().filter(message -> !offer.contains(message)).toList();
+    if (offer.isEmpty() || returned.stream().noneMatch(comesAlone)) {
+      var rest = returned.stream().filter(message -> !offer.contains(message)).toList();
       fill(offer, rest, available, comesAlone, nowMs);
     }
     return open.stream().filter(offer::contains).toList();
@@ -119,7 +122,7 @@ final class MessageModel {
     for (var message : offer) {
       message.deliveries++;
       message.seen = true;
-      message.postponed = false;
+      message.returns = !ordered;
       message.popSize = offer.size();
       message.done = lease == null;
       message.lease = lease;
@@ -194,7 +197,6 @@ final class MessageModel {
         message.deliveries--;
       }
       message.lease = null;
-      message.postponed = status == AckStatus.POSTPONE && !ordered;
       message.done = status == AckStatus.COMPLETED;
       message.dueMs = nowMs + backoffMs(item, message, options);
       if (status == AckStatus.DLQ) {

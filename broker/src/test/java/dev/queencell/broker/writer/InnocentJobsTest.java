@@ -71,7 +71,7 @@ class InnocentJobsTest {
     assertEquals(List.of("b"), texts(waiting.getNow(List.of())));
     queue.ack(waiting.join(), GIVE_BACK);
     simulation.kill();
-    assertEquals(List.of("b"), texts(queue.pop(10)));
+    assertEquals(List.of("c"), texts(queue.pop(10)));
   }
 
   @Test
@@ -149,6 +149,9 @@ class InnocentJobsTest {
       assertFalse(popsSuspect());
       simulation.pass(Duration.ofSeconds(11));
       simulation.kill();
+    }
+    if (delivery.equals("shared") && expiries > 1) {
+      assertFalse(popsSuspect(), "the other job has its turn");
     }
     assertTrue(popsSuspect());
   }

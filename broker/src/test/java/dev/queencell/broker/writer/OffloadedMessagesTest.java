@@ -25,6 +25,7 @@ import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.calls.SeekCalls;
 import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.broker.writer.state.Seek;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -89,7 +90,7 @@ class OffloadedMessagesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"shared", "ordered"})
-  void manyLeftJobsLeaveMemoryAndComeAgainInOrderBeforeNewOnes(String delivery) {
+  void manyLeftJobsLeaveMemoryAndComeAgainInOrder(String delivery) {
     queue.configure("'delivery':'" + delivery + "'").push(numbers(2_500));
     queue.ack(queue.pop(2_500), RETRY);
     queue.push("new");
@@ -100,14 +101,15 @@ class OffloadedMessagesTest {
     assertEquals(2_500, queue.cursor().open().messages());
 
     var got = queue.pop(3);
-    assertEquals(List.of("0", "1", "2"), texts(got));
+    assertEquals(List.of("0", "1", delivery.equals("shared") ? "new" : "2"), texts(got));
     assertTrue(inMemory() < 100);
     queue.ack(got, COMPLETED);
+    var rest = new ArrayList<>(List.of(numbers(2_500)));
+    rest.add("new");
+    rest.removeAll(texts(got));
     simulation.kill();
     assertEquals(0, inMemory());
-    got = queue.pop(10_000);
-    assertEquals(List.of(numbers(2_500)).subList(3, 2_500), texts(got).subList(0, 2_497));
-    assertEquals("new", texts(got).getLast());
+    assertEquals(rest, texts(queue.pop(10_000)));
   }
 
   @ParameterizedTest

@@ -79,7 +79,7 @@ record CursorSchedule(MessageCursor cursor) {
       cursor.deferred.review(cursor.nowMicros());
     }
     if (cursor.offloadsAtMicros <= cursor.nowMicros()) {
-      cursor.offloaded().offloadReturned();
+      cursor.offloaded().offloadVisible();
     }
     if (cursor.redeliveries != null) {
       cursor.redeliveries.review(cursor.nowMicros());

@@ -26,7 +26,6 @@ import dev.queencell.broker.writer.state.StateInput;
 import dev.queencell.broker.writer.state.StateOutput;
 import dev.queencell.broker.writer.state.Wakeups;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
@@ -38,8 +37,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * #committed} it needs none of the partition's stored messages.
  *
  * <p>In a {@code shared} queue any number of consumers work on a partition at once, and
- * redeliveries come before new messages, but for {@link PostponedMessages}. In an {@code ordered}
- * queue no message is delivered while an earlier one is leased or waits.
+ * redeliveries take turns with new messages ({@link DueMessages}). In an {@code ordered} queue no
+ * message is delivered while an earlier one is leased or waits.
  *
  * <p>Call {@link #settle} after the last change of open messages. {@link CursorSchedule} sets the
  * one wakeup, {@link CursorSeek} decides seeks, and {@link StoredCursor} stores the open messages.
@@ -76,7 +75,7 @@ public final class MessageCursor extends GroupCursor {
   /** Where the cursor stood before its {@link LookAhead} moved it; else the largest number. */
   long beforeLookAhead = Long.MAX_VALUE;
 
-  /** Whose turn it is among the {@link PostponedMessages} and the others. */
+  /** Whose turn it is among the {@link DueMessages}. */
   Turns turns = Turns.START;
 
   /** The highest offset that was delivered or set aside, see {@link #passed}. */
@@ -139,27 +138,13 @@ public final class MessageCursor extends GroupCursor {
         ageFrom(alone.createdAtMicros()), alone.frames(), 0, Visibility.delayMicros(options()));
   }
 
-  /**
-   * The messages in memory that a pop takes before new ones, in the order of their delivery. The
-   * {@link #postponed} ones are not among them.
-   */
-  public Iterator<OpenMessage> returned() {
-    return open.visibleBelow(offloaded().firstReturned(), ordered);
+  public DueMessages due() {
+    return new DueMessages(this);
   }
 
-  public PostponedMessages postponed() {
-    return new PostponedMessages(this);
-  }
-
-  /** Whether offloaded redeliveries follow the last {@link #returned} message; -1 for none. */
-  public boolean reachesRedeliveries(long lastReturned) {
-    var next = ordered ? open.after(lastReturned) : null;
-    return offloaded().firstReturned() < (next == null ? Long.MAX_VALUE : next.offset);
-  }
-
-  /** Whether new messages may follow, once all {@link #returned} ones are taken. */
+  /** Whether new messages may follow, once those {@link DueMessages#inOrder} are taken. */
   public boolean admitsNew() {
-    return !offloaded().hasReturned() && (!ordered || open.visible.size() == open.size());
+    return !offloaded().anyBeforeNew() && (!ordered || open.visible.size() == open.size());
   }
 
   /** Whether no message may overtake another, and no lease act after its deadline. */
@@ -374,10 +359,8 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public long deliverable() {
-    long messages = returned().hasNext() || postponed().isNextInMemory() ? open.visible.size() : 0;
-    if (redeliveries != null
-        && !isAtOpenLimit()
-        && (messages > 0 || !ordered || reachesRedeliveries(-1))) {
+    long messages = due().isNextInMemory() ? open.visible.size() : 0;
+    if (redeliveries != null && !isAtOpenLimit() && (!ordered || due().anyInOrder())) {
       messages += redeliveries.count;
     }
     messages += isAtOpenLimit() ? 0 : offloaded().dueDeferredCount();
@@ -391,7 +374,7 @@ public final class MessageCursor extends GroupCursor {
   public long deliverableAfterRead() {
     // New messages may follow once the offloaded redeliveries are in memory.
     return Math.min(
-        deliverable() + (offloaded().hasReturned() ? undelivered() : 0), concurrencyLeft());
+        deliverable() + (offloaded().anyBeforeNew() ? undelivered() : 0), concurrencyLeft());
   }
 
   /** How many more messages {@code partitionConcurrency} lets be leased. */
@@ -509,7 +492,6 @@ public final class MessageCursor extends GroupCursor {
     message.leaseId = leaseId;
     message.dueMicros = dueMicros;
     message.deferred = false;
-    message.postponed = false;
     message.holder = state == State.LEASED ? message.holder : null;
     list(message);
     changed(message);
@@ -713,7 +695,6 @@ public final class MessageCursor extends GroupCursor {
   public void postpone(OpenMessage message, int waitMs) {
     message.uncountAttempt();
     place(message, State.WAITING, null, nowMicros() + waitMs * 1_000L);
-    message.postponed = !ordered;
   }
 
   @Override
@@ -880,9 +861,7 @@ public final class MessageCursor extends GroupCursor {
     handedOut = state.handedOut();
     beforeLookAhead =
         state.firstDeferredAhead() < 0 ? Long.MAX_VALUE : state.firstDeferredAhead() - 1;
-    // A worker that pops once after each load of its tenant must get the other messages.
-    var loaded = partition.isPagedOut() ? state.turns() : state.turns().withOthersFirst();
-    turns = loaded.equals(Turns.START) ? Turns.START : loaded;
+    turns = state.turns().equals(Turns.START) ? Turns.START : state.turns();
   }
 
   public void load(OpenRow row, long nowMicros) {

@@ -307,14 +307,14 @@ public final class MessageTimeouts {
    * @param redrive null for none
    */
   public boolean redrives(MessageCursor cursor, Redrive redrive, int messagesMax) {
-    if (redrive == null) {
+    if (redrive == null || cursor.open.visible.isEmpty()) {
       return false;
     }
     var due = new ArrayList<OpenMessage>();
-    var returned = cursor.returned();
+    var next = cursor.due().nextRedeliveries().iterator();
     for (int kept = 0;
-        kept < messagesMax && due.size() < ScatteredRead.MESSAGES_MAX && returned.hasNext(); ) {
-      var message = returned.next();
+        kept < messagesMax && due.size() < ScatteredRead.MESSAGES_MAX && next.hasNext(); ) {
+      var message = next.next();
       if (message.deliveries >= redrive.deliveriesMax()) {
         due.add(message);
       } else {

@@ -80,14 +80,16 @@ public record OffloadedMessages(MessageCursor cursor) {
     return cursor.redeliveries == null ? Long.MAX_VALUE : cursor.redeliveries.firstFrom(offset);
   }
 
-  /** The first offloaded redelivery that is not postponed; {@link Long#MAX_VALUE} for none. */
-  long firstReturned() {
-    return cursor.redeliveries == null ? Long.MAX_VALUE : cursor.redeliveries.firstReturnedFrom(0);
+  /** The same among the messages that have had a lease, or among the others. */
+  long redeliveryFrom(long offset, boolean returned) {
+    return cursor.redeliveries == null
+        ? Long.MAX_VALUE
+        : cursor.redeliveries.firstFrom(offset, returned);
   }
 
-  /** Whether an offloaded redelivery is not postponed, and so goes before new messages. */
-  public boolean hasReturned() {
-    return firstReturned() != Long.MAX_VALUE;
+  /** Whether an offloaded redelivery must be delivered before new messages. */
+  boolean anyBeforeNew() {
+    return (cursor.keepsOrder() ? redeliveryFrom(0) : redeliveryFrom(0, false)) != Long.MAX_VALUE;
   }
 
   public boolean isRedelivery(long offset) {
@@ -153,7 +155,7 @@ public record OffloadedMessages(MessageCursor cursor) {
   }
 
   /** Offloads some of the visible messages that a commit has taken, unless a read is under way. */
-  void offloadReturned() {
+  void offloadVisible() {
     cursor.offloadsAtMicros = cursor.nowMicros() + OFFLOAD_PAUSE_MICROS;
     if (cursor.gone() || cursor.fetching() || cursor.redeliveries().isReading()) {
       return;

@@ -22,9 +22,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 /**
  * A consumer group's messages in one partition that are due for redelivery, but that no pop has
  * taken, and so stay only in their database rows. Memory holds the ranges of their offsets, and the
- * first row, by which lag is measured. Unlike {@link DeferredMessages} they are all due and keep
- * their order by offset, and offloading them writes nothing, so it also works at a full quota or
- * disk.
+ * first row, by which lag is measured. Unlike {@link DeferredMessages} they are all due and are
+ * found by offset, and offloading them writes nothing, so it also works at a full quota or disk.
  *
  * <p>Rows are read on another thread. No message is offloaded and no row changes during a read, so
  * a row that was read is current if its message is still offloaded.
@@ -74,14 +73,9 @@ public final class OffloadedRedeliveries {
     return runs.firstFrom(offset);
   }
 
-  /** The same among the postponed messages. */
-  long firstPostponedFrom(long offset) {
-    return runs.firstFrom(offset, true);
-  }
-
-  /** The same among the messages that are not postponed. */
-  long firstReturnedFrom(long offset) {
-    return runs.firstFrom(offset, false);
+  /** The same among the messages that have had a lease, or among the others. */
+  long firstFrom(long offset, boolean returned) {
+    return runs.firstFrom(offset, returned);
   }
 
   boolean contains(long offset) {
@@ -122,7 +116,7 @@ public final class OffloadedRedeliveries {
     if (row.copyBytes() == 0) {
       openedMicros = Math.min(openedMicros, row.openedAtMicros());
     }
-    runs.add(row.offset(), row.copyBytes() > 0, row.isPostponed());
+    runs.add(row.offset(), row.copyBytes() > 0, row.wasLeased());
     charge(1, row.copyBytes());
   }
 
@@ -154,14 +148,6 @@ public final class OffloadedRedeliveries {
   void clear() {
     runs.clear();
     charge(-count, 0);
-  }
-
-  /** Loads the first messages that are not postponed into the cursor's memory. */
-  public void loadFirst(int messagesMax, Runnable then) {
-    var returned =
-        LongStream.iterate(
-            firstReturnedFrom(0), at -> at != Long.MAX_VALUE, at -> firstReturnedFrom(at + 1));
-    loadAt(returned.limit(messagesMax).boxed().toList(), then);
   }
 
   void loadAt(List<Long> wanted, Runnable then) {
@@ -251,7 +237,7 @@ public final class OffloadedRedeliveries {
     }
     Runnable next =
         () -> {
-          cursor.offloaded().offloadReturned();
+          cursor.offloaded().offloadVisible();
           cursor.redeliveries().seekCopies(seek, copies.getLast() + 1, then);
           cursor.settle();
         };
@@ -325,7 +311,7 @@ public final class OffloadedRedeliveries {
       close(alone.base(), 0);
       return;
     }
-    runs.add(alone.base(), true, runs.remove(alone.base()).postponed());
+    runs.add(alone.base(), true, runs.remove(alone.base()).returned());
     charge(0, alone.frames().length);
     cursor.writeCopy(alone.base(), alone);
   }

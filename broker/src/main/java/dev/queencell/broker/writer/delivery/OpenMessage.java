@@ -44,6 +44,7 @@ public final class OpenMessage {
   /** The last lease, also after its expiry; null when its consumer has given the message up. */
   UUID leaseId;
 
+  /** When a pop last took the message; 0 for never. */
   long leasedAtMicros;
 
   /** 0 until a consumer has had the message. */
@@ -67,11 +68,8 @@ public final class OpenMessage {
   /** Each pop that takes the message takes no other: it may have made a batch fail. */
   boolean alone;
 
-  /**
-   * The last delivery has ended in a postponement, in a {@code shared} queue. This orders the
-   * visible messages of {@link OpenMessages}, so it never changes while the message is among them.
-   */
-  boolean postponed;
+  /** The message had had a lease when it was listed; {@link OpenMessages} sorts by this. */
+  boolean returned;
 
   /** Who popped, and the number of that pop; null and 0 after a crash, since no row has them. */
   Caller holder;
@@ -112,8 +110,7 @@ public final class OpenMessage {
     copyBytes = row.copyBytes();
     deferred = row.deferred();
     unanswered = row.unanswered();
-    postponed = row.isPostponed();
-    leaseSize = postponed ? 0 : row.leaseSize();
+    leaseSize = row.leaseSize();
     alone = row.alone();
     stored = true;
   }
@@ -243,6 +240,7 @@ public final class OpenMessage {
   }
 
   void forgetDeliveries() {
+    leasedAtMicros = 0;
     firstDeliveredMicros = 0;
     deliveries = 0;
     failures = 0;
@@ -276,7 +274,7 @@ public final class OpenMessage {
         copyBytes,
         deferred,
         unanswered,
-        postponed ? OpenRow.POSTPONED : leaseSize,
+        leaseSize,
         alone);
   }
 

@@ -6,16 +6,12 @@ import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.state.QueueCharge;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongPredicate;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * The uncompleted messages of a consumer group in one partition that are in memory, indexed by
@@ -39,7 +35,7 @@ public final class OpenMessages {
 
   private final TreeSet<OpenMessage> deadlines = new TreeSet<>(OpenMessages::byDueTime);
   final TreeSet<OpenMessage> waiting = new TreeSet<>(OpenMessages::byDueTime);
-  final TreeSet<OpenMessage> visible = new TreeSet<>(OpenMessages::postponedLast);
+  final TreeSet<OpenMessage> visible = new TreeSet<>(OpenMessages::returnedLast);
   final TreeSet<OpenMessage> spent = new TreeSet<>(OpenMessages::byOffset);
 
   private int cut;
@@ -48,8 +44,8 @@ public final class OpenMessages {
     return Long.compare(a.offset, b.offset);
   }
 
-  private static int postponedLast(OpenMessage a, OpenMessage b) {
-    return a.postponed == b.postponed ? byOffset(a, b) : Boolean.compare(a.postponed, b.postponed);
+  private static int returnedLast(OpenMessage a, OpenMessage b) {
+    return a.returned == b.returned ? byOffset(a, b) : Boolean.compare(a.returned, b.returned);
   }
 
   private static int byDueTime(OpenMessage a, OpenMessage b) {
@@ -87,6 +83,7 @@ public final class OpenMessages {
 
   /** Enters a message into the sets of its state. */
   void list(OpenMessage message) {
+    message.returned = message.leasedAtMicros != 0;
     setOf(message).add(message);
     if (message.state() == OpenMessage.State.LEASED) {
       leased.add(message);
@@ -132,30 +129,17 @@ public final class OpenMessages {
   }
 
   /**
-   * The visible messages below an offset that are not postponed, ascending.
-   *
-   * @param inOrder ends in front of the first message that is not visible
+   * The first visible message from an offset on, among those that have had a lease or among the
+   * others; {@link Long#MAX_VALUE} for none.
    */
-  Iterator<OpenMessage> visibleBelow(long offset, boolean inOrder) {
+  long visibleFrom(long offset, boolean returned) {
     if (visible.isEmpty()) {
-      return Collections.emptyIterator();
-    }
-    if (!inOrder) {
-      return visible.headSet(new OpenMessage(offset, LOWEST_KEY, 0)).iterator();
-    }
-    Predicate<OpenMessage> isVisible =
-        one -> one != null && one.offset < offset && one.state() == OpenMessage.State.VISIBLE;
-    return Stream.iterate(after(-1), isVisible, one -> after(one.offset)).iterator();
-  }
-
-  /** The first visible postponed message from an offset on; {@link Long#MAX_VALUE} for none. */
-  long postponedFrom(long offset) {
-    if (visible.isEmpty() || !visible.last().postponed || visible.last().offset < offset) {
       return Long.MAX_VALUE;
     }
     var probe = new OpenMessage(offset, LOWEST_KEY, 0);
-    probe.postponed = true;
-    return visible.ceiling(probe).offset;
+    probe.returned = returned;
+    var found = visible.ceiling(probe);
+    return found != null && found.returned == returned ? found.offset : Long.MAX_VALUE;
   }
 
   /** The message at an offset, or null. */

@@ -9,39 +9,40 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * The offsets of {@link OffloadedRedeliveries}, as ranges. The ranges of postponed messages are
- * kept apart, so that the next message of either kind is found without a search.
+ * The offsets of {@link OffloadedRedeliveries}, as ranges. The ranges of messages that have had a
+ * lease are kept apart, so that the next message of either line of {@link DueMessages} is found
+ * without a search.
  */
 final class RedeliveryRuns {
   // The bits of a run's kind in a saved state.
   private static final int COPIED = 1;
-  private static final int POSTPONED = 2;
+  private static final int RETURNED = 2;
 
   /**
    * A range of consecutive offsets of messages of one kind.
    *
    * @param copied their rows have copies, so they keep no segment
    */
-  record Run(long first, long last, boolean copied, boolean postponed) {
+  record Run(long first, long last, boolean copied, boolean returned) {
     LongStream offsets() {
       return LongStream.rangeClosed(first, last);
     }
 
     private Run within(long from, long to) {
-      return new Run(from, to, copied, postponed);
+      return new Run(from, to, copied, returned);
     }
   }
 
   // The runs by their last offsets.
-  private final TreeMap<Long, Run> ofPostponed = new TreeMap<>();
+  private final TreeMap<Long, Run> ofReturned = new TreeMap<>();
   private final TreeMap<Long, Run> ofOthers = new TreeMap<>();
 
-  private NavigableMap<Long, Run> of(boolean postponed) {
-    return postponed ? ofPostponed : ofOthers;
+  private NavigableMap<Long, Run> of(boolean returned) {
+    return returned ? ofReturned : ofOthers;
   }
 
   int size() {
-    return ofPostponed.size() + ofOthers.size();
+    return ofReturned.size() + ofOthers.size();
   }
 
   /** The first offset from one on; {@link Long#MAX_VALUE} for none. */
@@ -49,9 +50,9 @@ final class RedeliveryRuns {
     return Math.min(firstFrom(offset, true), firstFrom(offset, false));
   }
 
-  /** The same among the postponed messages, or among the others. */
-  long firstFrom(long offset, boolean postponed) {
-    var entry = of(postponed).ceilingEntry(offset);
+  /** The same among the returned messages, or among the others. */
+  long firstFrom(long offset, boolean returned) {
+    var entry = of(returned).ceilingEntry(offset);
     return entry == null ? Long.MAX_VALUE : Math.max(offset, entry.getValue().first);
   }
 
@@ -68,23 +69,23 @@ final class RedeliveryRuns {
         .map(run -> run.first < offset ? run.within(offset, run.last) : run);
   }
 
-  void add(long offset, boolean copied, boolean postponed) {
-    var runs = of(postponed);
+  void add(long offset, boolean copied, boolean returned) {
+    var runs = of(returned);
     var before = runs.get(offset - 1);
-    var after = firstFrom(offset + 1, postponed) == offset + 1 ? ceiling(offset + 1) : null;
+    var after = firstFrom(offset + 1, returned) == offset + 1 ? ceiling(offset + 1) : null;
     long from = before != null && before.copied == copied ? runs.remove(offset - 1).first : offset;
     long to = after != null && after.copied == copied ? after.last : offset;
-    put(new Run(from, to, copied, postponed));
+    put(new Run(from, to, copied, returned));
   }
 
   private void put(Run run) {
-    of(run.postponed).put(run.last, run);
+    of(run.returned).put(run.last, run);
   }
 
   /** Takes an offset out of its run, and returns that run as it was. */
   Run remove(long offset) {
     var run = ceiling(offset);
-    of(run.postponed).remove(run.last);
+    of(run.returned).remove(run.last);
     if (run.first < offset) {
       put(run.within(run.first, offset - 1));
     }
@@ -95,7 +96,7 @@ final class RedeliveryRuns {
   }
 
   void clear() {
-    ofPostponed.clear();
+    ofReturned.clear();
     ofOthers.clear();
   }
 
@@ -105,7 +106,7 @@ final class RedeliveryRuns {
         run ->
             out.number(run.first)
                 .number(run.last)
-                .number((run.copied ? COPIED : 0) | (run.postponed ? POSTPONED : 0)));
+                .number((run.copied ? COPIED : 0) | (run.returned ? RETURNED : 0)));
   }
 
   void restore(StateInput in) {
@@ -114,7 +115,7 @@ final class RedeliveryRuns {
           long first = in.number();
           long last = in.number();
           int kind = in.integer();
-          put(new Run(first, last, (kind & COPIED) != 0, (kind & POSTPONED) != 0));
+          put(new Run(first, last, (kind & COPIED) != 0, (kind & RETURNED) != 0));
         });
   }
 }

@@ -37,10 +37,11 @@
  * any open to CLOSED   it is completed, becomes a dead letter, expires, or a seek ends it
  * </pre>
  *
- * <p>A message with a delay of its own is a <em>job</em>. A visible message is <em>returned</em>,
- * and goes before new ones, unless it is <em>postponed</em>: those take turns with the others.
- * After a change, {@code MessageCursor.settle} recomputes the committed offset, the cursor's
- * readiness for pops, and its one <em>wakeup</em> (an in-memory deadline).
+ * <p>A message with a delay of its own is a <em>job</em>. A visible message goes before new ones,
+ * unless it has <em>returned</em> from a lease in a {@code shared} queue: those take turns with the
+ * others ({@code DueMessages}). After a change, {@code MessageCursor.settle} recomputes the
+ * committed offset, the cursor's readiness for pops, and its one <em>wakeup</em> (an in-memory
+ * deadline).
  *
  * <h2>Where an open message is</h2>
  *

@@ -3,17 +3,16 @@ package dev.queencell.broker.writer.pop;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.DueMessages;
 import dev.queencell.broker.writer.delivery.LeaseExpiry;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.delivery.OpenBudget;
 import dev.queencell.broker.writer.delivery.OpenMessage;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
-import dev.queencell.broker.writer.delivery.PostponedMessages;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.GroupCursor;
 import java.util.ArrayList;
@@ -23,23 +22,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.PrimitiveIterator;
 import java.util.function.BiConsumer;
+import java.util.stream.LongStream;
 
 /**
  * Selects the messages that one pop can take from one partition of a queue with a lease for each
  * message. It takes, in this order:
  *
  * <ol>
- *   <li><em>returned</em> messages, which are open and due again, loading those that are only in
- *       rows;
+ *   <li>the open messages that are {@linkplain DueMessages#inOrder due in order}, loading those
+ *       that are only in rows;
  *   <li>deferred messages that have fallen due;
  *   <li>new messages. One whose own delay is not over is <em>set aside</em>, in memory or deferred,
  *       so that those behind it can be delivered; where it can't be, the offer ends before it.
  * </ol>
  *
- * <p>While {@link PostponedMessages} are due, they get half of the offer. The selection stays
- * within the pop's batch, the partition's concurrency and rate, and the limit of open messages
- * ({@link OpenBudget}). If it needs a message that is not in memory, it starts a read, and the pop
- * makes a new offer afterwards. Nothing is leased before {@link #take}.
+ * <p>While {@linkplain DueMessages#returned returned} messages are due, they get half of the offer.
+ * The selection stays within the pop's batch, the partition's concurrency and rate, and the limit
+ * of open messages ({@link OpenBudget}). If it needs a message that is not in memory, it starts a
+ * read, and the pop makes a new offer afterwards. Nothing is leased before {@link #take}.
  */
 public final class MessageOffer implements PopClaims.Offer {
   /** A cold read fetches at least this many messages, because the next pops will want them. */
@@ -55,6 +55,7 @@ public final class MessageOffer implements PopClaims.Offer {
   private static final int LOAD_AHEAD_MESSAGES = 32;
 
   private final MessageCursor cursor;
+  private final DueMessages due;
   private final PopClaims claims;
   private final ColdReader reader;
   private final OpenBudget budget;
@@ -101,18 +102,15 @@ public final class MessageOffer implements PopClaims.Offer {
   /** The limit of open messages has ended the selection. */
   private boolean isAtOpenLimit;
 
-  /** The offset of the last returned message that the offer covers. */
-  private long lastReturned = -1;
+  /** The messages in the offer that were due in order. */
+  private int inOrderCount;
 
-  /** Postponed messages are due, and share the offer with the others. */
-  private boolean takesTurns;
+  // The number of returned messages in the offer, and the offset of the last one that was added.
+  private int returnedCount;
+  private long lastReturned;
 
-  // The number of postponed messages in the offer, and the offset of the last one that was added.
-  private int postponedCount;
-  private long lastPostponed;
-
-  /** The postponed message whose turn it is stays in its row, for the limit of open messages. */
-  private boolean cannotLoadPostponed;
+  /** The message whose turn it is stays in its row, for the limit of open messages. */
+  private boolean cannotLoad;
 
   /** One selected message with the segment that holds it; a new one is not open yet. */
   private record Piece(OpenMessage message, Segment segment, boolean isNew) {}
@@ -133,6 +131,7 @@ public final class MessageOffer implements PopClaims.Offer {
       OpenBudget budget,
       MessageTimeouts timeouts) {
     this.cursor = cursor;
+    this.due = cursor.due();
     this.claims = claims;
     this.reader = reader;
     this.budget = budget;
@@ -152,62 +151,80 @@ public final class MessageOffer implements PopClaims.Offer {
       // The deliverer makes a pop's calls at the same time.
       left = Math.min(left, 1);
     }
-    if (left > 0 && takesNewOnly()) {
-      finish(addNew());
-      return;
-    }
-    if (left == 0
-        || loadsRedeliveries()
-        || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
+    if (left == 0 || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
       return;
     }
     if (cursor.offloaded().dueDeferredCount() == 1
-        && !cursor.returned().hasNext()
-        && cursor.admitsNew()
+        && !due.anyInOrder()
         && !cursor.isAtOpenLimit()
         && wantsMore()
         && (autoAck || available() > 0)) {
       cursor.deferred().loadIfOnlyDue();
     }
-    takesTurns = cursor.postponed().anyDue();
-    finish(takesTurns ? addInTurns() : addOthers());
+    finish(due.anyReturned() ? addInTurns() : addOthers());
   }
 
   /** Gives each kind of message half of the offer, and what the other kind leaves. */
   private End addInTurns() {
-    boolean isTurnOfPostponed = cursor.postponed().goFirst();
+    boolean isTurnOfReturned = due.isTurnOfReturned();
     var end = End.COMPLETE;
     // The first kind takes up to half, the second up to all the rest, the first what is then left.
     for (int turn = 0; turn < 3 && end != End.READING && !claims.closed; turn++) {
       reserved = turn == 0 ? left / 2 : 0;
       if (wantsMore()) {
-        end = isTurnOfPostponed ? addPostponed() : addOthers();
+        end = isTurnOfReturned ? addReturned() : addOthers();
       }
-      isTurnOfPostponed = !isTurnOfPostponed;
+      isTurnOfReturned = !isTurnOfReturned;
     }
-    // A cursor that waits at the open limit is not ready for its offloaded messages. The plan's
-    // limit must not hold back postponed ones, so with those it waits only after an empty offer.
-    isAtOpenLimit =
-        pieces.isEmpty()
-            ? isAtOpenLimit || cannotLoadPostponed
-            : isAtOpenLimit && !cursor.postponed().anyOffloaded();
     return end;
   }
 
-  /** Adds the messages that are not postponed. A further call goes on where this one stops. */
+  /** Adds the messages that take no turns. A further call goes on where this one stops. */
   private End addOthers() {
-    var end = addReturned();
-    dropUndeliverable();
-    if (end == End.EXHAUSTED && cursor.offloaded().hasReturned()) {
-      end = pieces.isEmpty() && loadsRedeliveries() ? End.READING : End.COMPLETE;
+    var end = End.EXHAUSTED;
+    if (due.anyInOrder()) {
+      int before = pieces.size();
+      end = addOpen(due.inOrder(), inOrderCount);
+      inOrderCount += pieces.size() - before;
     }
     if (end == End.EXHAUSTED
         && !cursor.isAtOpenLimit()
         && cursor.offloaded().dueDeferredCount() > 0
-        && !cursor.postponed().isFirstDeferred()) {
+        && !due.isFirstDeferredReturned()) {
       end = loadDeferred();
     }
     return end == End.EXHAUSTED && mayTakeNew() ? addNew() : end;
+  }
+
+  /** Adds returned messages. A further call goes on where this one stops. */
+  private End addReturned() {
+    if (returnedCount == 0 && due.isTimeToLoad() && loadsDeferredReturned()) {
+      return End.READING;
+    }
+    int before = pieces.size();
+    var end = addOpen(due.returned(), returnedCount);
+    if (pieces.size() > before) {
+      returnedCount += pieces.size() - before;
+      lastReturned = pieces.getLast().message().offset;
+    }
+    return end == End.EXHAUSTED && wantsMore() && loadsDeferredReturned() ? End.READING : end;
+  }
+
+  /** Adds the open messages at some offsets, but for so many that the offer has already. */
+  private End addOpen(LongStream line, int added) {
+    var offsets = line.iterator();
+    for (int i = 0; i < added; i++) {
+      offsets.nextLong();
+    }
+    var walk = new Segment.Walk();
+    var end = End.EXHAUSTED;
+    while (end == End.EXHAUSTED && offsets.hasNext()) {
+      long offset = offsets.nextLong();
+      var message = cursor.open().at(offset);
+      end = message == null ? loadOffloaded(offset, offsets) : addAgain(message, walk);
+    }
+    dropUndeliverable();
+    return end;
   }
 
   private void dropUndeliverable() {
@@ -215,55 +232,32 @@ public final class MessageOffer implements PopClaims.Offer {
     tooOld.clear();
     tooEarly.forEach((message, dueMicros) -> cursor.place(message, State.WAITING, null, dueMicros));
     tooEarly.clear();
-    // The offer may never be taken, and then nothing settles the cursor.
-    cursor.charge();
   }
 
-  /** Adds postponed messages. A further call goes on where this one stops. */
-  private End addPostponed() {
-    if (postponedCount == 0 && cursor.postponed().isTimeToLoad() && loadsDeferredPostponed()) {
-      return End.READING;
-    }
-    var due = cursor.postponed().due();
-    for (int taken = 0; taken < postponedCount; taken++) {
-      due.nextLong();
-    }
-    var walk = new Segment.Walk();
-    var end = End.EXHAUSTED;
-    while (end == End.EXHAUSTED && due.hasNext() && wantsMore()) {
-      long offset = due.nextLong();
-      var message = cursor.open().at(offset);
-      int before = pieces.size();
-      end = message == null ? loadPostponed(offset, due) : addAgain(message, walk);
-      if (pieces.size() > before) {
-        postponedCount++;
-        lastPostponed = offset;
-      }
-    }
-    dropUndeliverable();
-    return end == End.EXHAUSTED && wantsMore() && loadsDeferredPostponed() ? End.READING : end;
-  }
-
-  /** Loads deferred messages if the first is postponed; true when the pop waits for that. */
-  private boolean loadsDeferredPostponed() {
-    if (!cursor.postponed().isFirstDeferred()) {
+  /** Loads deferred messages if the first is a returned one; true when the pop waits for that. */
+  private boolean loadsDeferredReturned() {
+    if (!due.isFirstDeferredReturned()) {
       return false;
     }
     int available = available();
-    cannotLoadPostponed = cursor.isAtOpenLimit() || (available <= 0 && !autoAck);
-    if (cannotLoadPostponed || !readsMore()) {
+    cannotLoad = cursor.isAtOpenLimit() || (available <= 0 && !autoAck);
+    if (cannotLoad || !readsMore()) {
       return false;
     }
-    load(cursor.postponed()::loadDeferred, left, available);
+    load(due::loadDeferred, available);
     return true;
   }
 
-  /** Loads an offloaded postponed message, and the offloaded ones whose turns follow. */
-  private End loadPostponed(long first, PrimitiveIterator.OfLong following) {
+  /** Loads an offloaded message, and the offloaded ones that follow in its line. */
+  private End loadOffloaded(long first, PrimitiveIterator.OfLong following) {
     int available = budget.capacityToLoad(cursor.group) - claims.opening;
-    cannotLoadPostponed = available <= 0 && !autoAck;
-    if (cannotLoadPostponed || !readsMore()) {
+    cannotLoad = available <= 0 && !autoAck;
+    if (cannotLoad || !wantsMore() || !readsMore()) {
       return End.COMPLETE;
+    }
+    var known = cursor.offloaded().firstRedelivery();
+    if (pieces.isEmpty() && known.offset == first) {
+      closeIfAlone(known);
     }
     load(
         (messages, then) -> {
@@ -274,7 +268,6 @@ public final class MessageOffer implements PopClaims.Offer {
           offsets.removeIf(offset -> !cursor.offloaded().isRedelivery(offset));
           cursor.offloaded().loadAt(offsets, then);
         },
-        left,
         available);
     return End.READING;
   }
@@ -288,29 +281,21 @@ public final class MessageOffer implements PopClaims.Offer {
     return cursor.admitsNew() && !cursor.isAtOpenLimit() && cursor.headDueMicros() == 0;
   }
 
-  /** Whether the pop is for a queue's HTTP target that keeps responding that it is busy. */
-  private boolean isForBusyTarget() {
-    var target = claims.pop.request.terms().isForTarget() ? cursor.options().target() : null;
-    return target != null && TargetRules.keepsBeingBusy(target.health());
-  }
-
-  /** Whether a busy target is now tried with new messages, in case it only refuses the old ones. */
-  private boolean takesNewOnly() {
-    return isForBusyTarget()
-        && TargetRules.triesNewMessage(cursor.options().target().health().outage())
-        && !cursor.keepsOrder()
-        && next < cursor.partition.nextOffset()
-        && mayTakeNew()
-        && available() > 0;
-  }
-
   private void finish(End end) {
+    // A cursor that waits at the open limit is not ready for its offloaded messages. The plan's
+    // limit must not hold back those, so with them it waits only after an empty offer.
+    isAtOpenLimit =
+        pieces.isEmpty()
+            ? isAtOpenLimit || cannotLoad
+            : isAtOpenLimit && cursor.offloaded().redeliveryCount() == 0;
     if (end == End.READING) {
       cursor.settle();
     } else if (pieces.isEmpty()) {
       reader.drop(cursor);
       pass();
     } else {
+      // The offer may never be taken, and then nothing settles the cursor.
+      cursor.charge();
       claims.offer(this);
     }
   }
@@ -319,33 +304,23 @@ public final class MessageOffer implements PopClaims.Offer {
     return left > reserved && claims.hasCapacity();
   }
 
-  private End addReturned() {
-    var walk = new Segment.Walk();
-    var end = End.EXHAUSTED;
-    for (var returned = cursor.returned(); end == End.EXHAUSTED && returned.hasNext(); ) {
-      var message = returned.next();
-      if (message.offset > lastReturned) {
-        end = addAgain(message, walk);
-        lastReturned = end == End.EXHAUSTED ? message.offset : lastReturned;
-      }
-    }
-    return end;
-  }
-
   /** Adds an open message; {@code EXHAUSTED} when the search may go on with the next one. */
   private End addAgain(OpenMessage message, Segment.Walk walk) {
+    if (!wantsMore()) {
+      return End.COMPLETE;
+    }
     boolean alone = comesAlone(message);
     if (alone && pieces.isEmpty() && claims.hasOthers()) {
       // The next pop begins here, so that busy partitions can't keep the message waiting.
       keepTurn();
     }
-    if (!wantsMore() || (alone && (!pieces.isEmpty() || claims.hasOthers()))) {
+    if (alone && (!pieces.isEmpty() || claims.hasOthers())) {
       return End.COMPLETE;
     }
     var segment = segmentAt(message.offset);
     if (segment == null) {
       closeIfAlone(message);
-      return readsMore() ? readReturned(message) : End.COMPLETE;
+      return readsMore() ? readVisible(message) : End.COMPLETE;
     }
     var frame = walk.frameAt(segment, message.offset);
     if (visible.isExpired(segment.createdAtMicros(), frame.delaySeconds())) {
@@ -381,7 +356,7 @@ public final class MessageOffer implements PopClaims.Offer {
 
   /** While a pop waits for the read of a message that comes alone, it tries no other partition. */
   private void closeIfAlone(OpenMessage message) {
-    if (message != null && comesAlone(message) && claims.waitsForReads()) {
+    if (comesAlone(message) && claims.waitsForReads()) {
       claims.closed = true;
     }
   }
@@ -412,7 +387,7 @@ public final class MessageOffer implements PopClaims.Offer {
     return pieces.isEmpty() || claims.waitsForReads();
   }
 
-  private End readReturned(OpenMessage first) {
+  private End readVisible(OpenMessage first) {
     var offsets = new ArrayList<Long>();
     var message = first;
     for (int i = 0; i < READ_AHEAD_MESSAGES && message != null; i++) {
@@ -431,58 +406,23 @@ public final class MessageOffer implements PopClaims.Offer {
         - claims.opening;
   }
 
-  /** Loads offloaded redeliveries if the pop will reach them; true when it waits for that. */
-  private boolean loadsRedeliveries() {
-    if (!cursor.offloaded().hasReturned() || !claims.hasCapacity()) {
-      return false;
-    }
-    int missing = left;
-    long last = -1;
-    for (var returned = cursor.returned(); returned.hasNext(); ) {
-      var message = returned.next();
-      last = message.offset;
-      if (--missing == 0 || comesAlone(message) || !claims.waitsForReads()) {
-        return false;
-      }
-    }
-    if (!cursor.reachesRedeliveries(last)) {
-      return false;
-    }
-    int available = budget.capacityToLoad(cursor.group) - claims.opening;
-    if (available <= 0 && !autoAck) {
-      isAtOpenLimit = missing == left;
-      return false;
-    }
-    if (missing == left) {
-      closeIfAlone(cursor.offloaded().firstRedelivery());
-    }
-    load(cursor.redeliveries()::loadFirst, missing, available);
-    return true;
-  }
-
-  /** Loads due deferred messages, which the pop then finds among the returned ones. */
+  /** Loads due deferred messages, which the pop then finds among those in order. */
   private End loadDeferred() {
     int available = available();
     isAtOpenLimit = available <= 0 && !autoAck;
-    // An earlier load may have been sized for only a part of an offer that two kinds share.
-    boolean mayLoad = takesTurns ? readsMore() : pieces.isEmpty();
-    if (isAtOpenLimit || !mayLoad || !wantsMore()) {
+    if (isAtOpenLimit || !readsMore() || !wantsMore()) {
       return End.COMPLETE;
     }
-    load(cursor.deferred()::loadDue, left, available);
+    load(cursor.deferred()::loadDue, available);
     return End.READING;
   }
 
   /** Holds the cursor while some of its messages are loaded from their rows. */
-  private void load(BiConsumer<Integer, Runnable> rows, int wanted, int available) {
-    // What a busy target leaves uncalled would be offloaded, and keep its new messages waiting.
-    int ahead =
-        !isForBusyTarget()
-                && available - wanted > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES
-            ? LOAD_AHEAD_MESSAGES
-            : 0;
+  private void load(BiConsumer<Integer, Runnable> rows, int available) {
+    boolean isHalfFree = available - left > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES;
     int messages =
-        Math.min(autoAck ? wanted : Math.min(wanted, available), READ_AHEAD_MESSAGES) + ahead;
+        Math.min(autoAck ? left : Math.min(left, available), READ_AHEAD_MESSAGES)
+            + (isHalfFree ? LOAD_AHEAD_MESSAGES : 0);
     budget.loading(cursor, messages);
     cursor.beginFetch();
     rows.accept(
@@ -646,7 +586,7 @@ public final class MessageOffer implements PopClaims.Offer {
   public List<Run> take() {
     long now = visible.nowMicros();
     var runs = new ArrayList<Run>(1);
-    if (takesTurns) {
+    if (returnedCount > 0) {
       pieces.sort(Comparator.comparingLong(piece -> piece.message().offset));
     }
     for (var piece : pieces) {
@@ -663,20 +603,18 @@ public final class MessageOffer implements PopClaims.Offer {
       extend(runs, message, piece.segment(), suspect);
     }
     cursor.delivered(pieces.size(), now);
-    if (takesTurns) {
-      cursor.postponed().served(postponedCount, pieces.size() - postponedCount, lastPostponed);
-    }
+    due.served(returnedCount, pieces.size() - returnedCount, lastReturned);
     pass();
     return runs;
   }
 
   private void lease(OpenMessage message, boolean isNew, long now) {
-    long due = now + claims.leaseSeconds(cursor) * MessageCursor.MICROS;
+    long until = now + claims.leaseSeconds(cursor) * MessageCursor.MICROS;
     message.takenBy(claims.pop.request.caller(), claims.pop.number, claims.messages, now);
     if (isNew) {
-      cursor.add(message, State.LEASED, claims.leaseId, due);
+      cursor.add(message, State.LEASED, claims.leaseId, until);
     } else {
-      cursor.place(message, State.LEASED, claims.leaseId, due);
+      cursor.place(message, State.LEASED, claims.leaseId, until);
     }
   }
 

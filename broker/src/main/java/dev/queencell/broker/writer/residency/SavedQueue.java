@@ -28,8 +28,8 @@ final class SavedQueue {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
   private static final int FORMAT = 9;
 
-  /** The format of 0.7 to 0.9, which marks no offloaded redelivery as postponed. */
-  private static final int FORMAT_WITHOUT_POSTPONED = 8;
+  /** The format of 0.7 to 0.9, which marks no offloaded redelivery as returned. */
+  private static final int FORMAT_WITHOUT_RETURNED = 8;
 
   /** The format of 0.6, which lacks only laps. It is read so that lease holders are kept. */
   private static final int FORMAT_WITHOUT_LAPS = 7;
@@ -124,7 +124,7 @@ final class SavedQueue {
   static SavedQueue open(long queueId, byte[] state) {
     var in = new StateInput(state);
     long format = in.number();
-    return format == FORMAT || format == FORMAT_WITHOUT_POSTPONED || format == FORMAT_WITHOUT_LAPS
+    return format == FORMAT || format == FORMAT_WITHOUT_RETURNED || format == FORMAT_WITHOUT_LAPS
         ? new SavedQueue(queueId, in, format != FORMAT_WITHOUT_LAPS)
         : null;
   }

@@ -7,6 +7,7 @@ import static dev.queencell.broker.writer.SimulatedQueue.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.MessageLimits;
@@ -24,18 +25,22 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that the postponed jobs of a {@code shared} partition starve neither its other jobs nor
- * each other. A job whose text begins with "p" is postponed for ever.
+ * Tests that the jobs which return to a {@code shared} partition starve neither its other jobs nor
+ * each other. A job whose text begins with "p" returns for ever; unless a test names a {@link Way},
+ * by postponement.
  */
-class PostponedTurnsTest {
+class ReturningTurnsTest {
   private static final int SHORT_MS = 1_000;
 
   /** A wait that is spent in a row, outside memory. */
@@ -43,7 +48,20 @@ class PostponedTurnsTest {
 
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final SimulatedQueue queue =
-      new SimulatedQueue(simulation, UUID.randomUUID(), "q").configure("'delivery':'shared'");
+      new SimulatedQueue(simulation, UUID.randomUUID(), "q")
+          .configure("'delivery':'shared','retryLimit':100000,'retryDelay':0");
+
+  /** How a job returns. */
+  enum Way {
+    POSTPONE,
+    RETRY,
+    FAILED,
+    GIVE_BACK,
+    EXPIRY
+  }
+
+  private static final MessageLimits SHORT_LEASE =
+      new MessageLimits(PlanHeaders.NO_LIMIT, 1, true, null);
 
   @AfterEach
   void close() {
@@ -71,19 +89,25 @@ class PostponedTurnsTest {
     assertTrue(queue.ack(item(job, status, waitMs, true)).getFirst().success());
   }
 
-  private static boolean postpones(String text) {
+  private void sendBack(Received job, Way way, int waitMs) {
+    if (way != Way.EXPIRY) {
+      ack(job, AckStatus.valueOf(way.name()), waitMs);
+    }
+  }
+
+  private static boolean returns(String text) {
     return text.startsWith("p");
   }
 
-  /** Pops, postpones or completes each job, and lets the time of their handlers pass. */
+  /** Pops, returns or completes each job, and lets the time of their handlers pass. */
   private List<String> work(int batch, int waitMs, int jobMs) {
     var got = queue.pop(batch);
-    got.forEach(job -> ack(job, postpones(job.payload().text()) ? POSTPONE : COMPLETED, waitMs));
+    got.forEach(job -> ack(job, returns(job.payload().text()) ? POSTPONE : COMPLETED, waitMs));
     simulation.pass(Duration.ofMillis((long) jobMs * Math.max(1, got.size())));
     return texts(got);
   }
 
-  /** Pushes jobs, postpones them, and lets some time pass after they are due. */
+  /** Pushes jobs, returns them, and lets some time pass after they are due. */
   private void postponeAll(int count, int waitMs, int dueForMs) {
     queue.push(jobs("p", count));
     work(count, waitMs, 0);
@@ -101,7 +125,7 @@ class PostponedTurnsTest {
       var got = new ArrayList<String>();
       IntStream.range(0, 6).forEach(_ -> got.addAll(work(batch, 600_000, 0)));
       assertEquals(6 * batch, got.size());
-      double postponed = got.stream().filter(PostponedTurnsTest::postpones).toList().size();
+      double postponed = got.stream().filter(ReturningTurnsTest::returns).toList().size();
       assertEquals(3.0 * batch, postponed, 2);
     }
     assertEquals(150, work(150, 600_000, 0).size());
@@ -158,24 +182,45 @@ class PostponedTurnsTest {
   }
 
   @ParameterizedTest
+  @EnumSource
+  void jobsThatReturnAlternateWithNewOnesAndWithEachOther(Way way) {
+    queue.push(jobs("p", 3));
+    queue.pop(3, null, SHORT_LEASE).forEach(job -> sendBack(job, way, SHORT_MS));
+    queue.push(jobs("n", 4));
+
+    var got = new ArrayList<String>();
+    for (int pop = 0; pop < 9; pop++) {
+      simulation.pass(Duration.ofSeconds(2));
+      var job = queue.pop(1, null, SHORT_LEASE).getFirst();
+      got.add(job.payload().text());
+      if (returns(got.getLast())) {
+        sendBack(job, way, SHORT_MS);
+      } else {
+        ack(job, COMPLETED, -1);
+      }
+    }
+    assertEquals(List.of("p0", "n0", "p1", "n1", "p2", "n2", "p0", "n3", "p1"), got);
+  }
+
+  @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aFailedJobStillGoesBeforeNewOnes(boolean isOffloaded) {
-    postponeAll(30, SHORT_MS, 100);
-    queue.push("failed", "n0");
-    ack(queue.pop(1).getFirst(), FAILED, SHORT_MS);
+  void aFailedJobTakesItsTurnAmongPostponedOnes(boolean isOffloaded) {
+    queue.push("p0", "failed", "p1");
+    queue
+        .pop(3)
+        .forEach(job -> ack(job, returns(job.payload().text()) ? POSTPONE : FAILED, SHORT_MS));
+    queue.push("n0", "n1");
     simulation.pass(Duration.ofSeconds(isOffloaded ? 8 : 2));
 
-    var got = IntStream.range(0, 4).mapToObj(_ -> work(1, SHORT_MS, 0).getFirst());
-    assertEquals(List.of("p0", "failed", "p1", "n0"), got.toList());
+    var got = IntStream.range(0, 5).mapToObj(_ -> work(1, 600_000, 0).getFirst());
+    assertEquals(List.of("p0", "n0", "failed", "n1", "p1"), got.toList());
   }
 
   @Test
-  void aJobThatFailsAfterAPostponementIsOneOfTheOthers() {
-    postponeAll(1, SHORT_MS, 100);
-    ack(queue.pop(1).getFirst(), FAILED, 0);
-    simulation.kill();
-    queue.push("n0");
-    assertEquals(List.of("p0"), texts(queue.pop(1)));
+  void aDelayedJobIsNewAndSoWaitsForNoRound() {
+    queue.pushTo("p", 2, "delayed");
+    postponeAll(30, SHORT_MS, 2_000);
+    assertEquals(List.of("delayed", "p0"), work(2, SHORT_MS, 0));
   }
 
   @ParameterizedTest
@@ -194,8 +239,8 @@ class PostponedTurnsTest {
       }
       got.addAll(work(1, waitMs, 0));
     }
-    assertEquals(List.of("n0", "n1"), got.subList(0, 2));
-    assertEquals(Set.of(jobs("p", 5)), Set.copyOf(got.subList(2, 12)));
+    assertEquals(List.of("n0", "n1"), List.of(got.get(1), got.get(3)));
+    assertEquals(Set.of(jobs("p", 5)), Set.copyOf(got.subList(4, 12)));
   }
 
   @Test
@@ -240,42 +285,48 @@ class PostponedTurnsTest {
     }
   }
 
-  static LongStream seeds() {
-    return LongStream.range(0, TestSize.of(3, 40)).map(i -> TestSeed.get() + i);
+  /** Each way by itself, and all of them mixed. */
+  static Stream<Arguments> waysAndSeeds() {
+    var ways =
+        Stream.concat(Stream.of(Way.values()).map(List::of), Stream.of(List.of(Way.values())));
+    return ways.flatMap(
+        some ->
+            LongStream.range(0, TestSize.of(1, 10))
+                .mapToObj(i -> Arguments.of(some, TestSeed.get() + i)));
   }
 
   /**
    * Far more jobs are due than the worker does in 5 s, so that they are offloaded. Some fail before
-   * they are postponed, and some of those then come alone.
+   * they return in their way, and some of those then come alone.
    */
   @ParameterizedTest
-  @MethodSource("seeds")
-  void everyDueJobIsDeliveredWhileHandlersPostponeForEver(long seed) {
-    var random = new SplittableRandom(seed);
+  @MethodSource("waysAndSeeds")
+  void everyDueJobIsDeliveredWhileOthersReturnForEver(List<Way> ways, long seed) {
+    var random = new SplittableRandom(seed + ways.toString().hashCode());
     int batch = 1 + random.nextInt(2) * random.nextInt(8);
-    var postponing = List.of(jobs("p", 120));
+    var returning = List.of(jobs("p", 120));
     var others = List.of(jobs("n", 60));
-    queue.push(postponing.toArray(String[]::new));
+    queue.push(returning.toArray(String[]::new));
     others.forEach(text -> queue.pushTo("p", random.nextInt(4) == 0 ? 10 : 0, text));
 
     var failed = new HashSet<String>();
     var completed = new ArrayList<String>();
-    var postponements = new HashMap<String, Integer>();
-    Predicate<String> lacksTurns = text -> postponements.getOrDefault(text, 0) < 3;
+    var turns = new HashMap<String, Integer>();
+    Predicate<String> lacksTurns = text -> turns.getOrDefault(text, 0) < 3;
     // A deferred job waits at worst for twice the 120 others to be loaded, and then for two rounds.
     for (int pop = 0; pop < 2_500; pop++) {
-      if (completed.size() == others.size() && postponing.stream().noneMatch(lacksTurns)) {
+      if (completed.size() == others.size() && returning.stream().noneMatch(lacksTurns)) {
         break;
       }
-      var got = queue.pop(batch);
+      var got = queue.pop(batch, null, SHORT_LEASE);
       for (var job : got) {
         var text = job.payload().text();
         int waitMs = random.nextInt(3) == 0 ? LONG_MS : SHORT_MS;
         if (job.deliveries() == 1 && random.nextInt(8) == 0 && failed.add(text)) {
           queue.ack(item(job, FAILED, waitMs, random.nextBoolean()));
-        } else if (postpones(text)) {
-          ack(job, POSTPONE, waitMs);
-          postponements.merge(text, 1, Integer::sum);
+        } else if (returns(text)) {
+          sendBack(job, ways.get(random.nextInt(ways.size())), waitMs);
+          turns.merge(text, 1, Integer::sum);
         } else {
           ack(job, COMPLETED, -1);
           completed.add(text);
@@ -285,7 +336,7 @@ class PostponedTurnsTest {
       upset(random.nextInt(200));
     }
     assertEquals(others.stream().sorted().toList(), completed.stream().sorted().toList());
-    assertEquals(List.of(), postponing.stream().filter(lacksTurns).toList());
+    assertEquals(List.of(), returning.stream().filter(lacksTurns).toList());
   }
 
   private void upset(int draw) {
