@@ -243,30 +243,23 @@ public abstract class EngineCalls implements Engine {
     return all.thenApply(_ -> joined(parts, outcomes));
   }
 
-  /** Joins the parts' outcomes. If no part was done, throws, so that the call may be repeated. */
+  /** Joins the parts' outcomes. Throws unless all were decided, so that the call is repeated. */
   private List<AckOutcome> joined(
       List<CompletableFuture<EngineUnavailableException>> parts, AckOutcome[] outcomes) {
     EngineUnavailableException last = null;
-    int refused = 0;
+    int notDone = 0;
     for (var part : parts) {
       var refusal = part.join();
       if (refusal != null) {
         last = refusal;
-        refused++;
+        notDone += refusal.inDoubt() ? 0 : 1;
       }
     }
-    if (last != null && refused == parts.size()) {
-      throw last;
+    if (last != null) {
+      throw notDone == parts.size() ? last : EngineUnavailableException.inDoubt(last.getMessage());
     }
-    if (last != null && last.isForMove()) {
-      // The proxy repeats the whole call in the next cell.
-      throw EngineUnavailableException.inDoubt(last.getMessage());
-    }
-    for (int i = 0; i < outcomes.length; i++) {
-      if (outcomes[i] == null) {
-        outcomes[i] = AckOutcome.refused(AckOutcome.FLUSH_FAILED);
-      }
-      if (!outcomes[i].success()) {
+    for (var outcome : outcomes) {
+      if (!outcome.success()) {
         terms.counters.ackFailed.increment();
       }
     }
@@ -295,11 +288,11 @@ public abstract class EngineCalls implements Engine {
     return places.values();
   }
 
-  /** Fills in the outcomes of a part, if known; returns the refusal when nothing of it was done. */
+  /** Fills in the outcomes of a part, or returns its refusal. */
   private static EngineUnavailableException place(
       List<Integer> places, AckOutcome[] known, Throwable failure, AckOutcome[] outcomes) {
     if (WriterCalls.cause(failure) instanceof EngineUnavailableException refusal) {
-      return refusal.inDoubt() ? null : refusal;
+      return refusal;
     }
     if (failure != null) {
       throw new IllegalStateException(failure);
