@@ -6,11 +6,14 @@ import static dev.queencell.broker.engine.AckStatus.RETRY;
 import static dev.queencell.broker.writer.SimulatedQueue.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.EngineResults;
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
@@ -21,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -67,6 +71,61 @@ class AckTargetTest {
             List.of(new Transactions.Ack(PopRequest.QUEUE_MODE, item)),
             List.of(requiredLease.toString()));
     return new TransactionCalls(simulation.engine().calls()).execute(request, List.of()).reason();
+  }
+
+  /** Pushes more single messages than a search reads. */
+  private void pushBacklog() {
+    simulation.skipInvariants();
+    IntStream.range(0, 5_100).forEach(i -> queue.push("later-" + i));
+  }
+
+  private long coldReads() {
+    return simulation.engine().calls().term().counters.coldReads.sum();
+  }
+
+  @Test
+  void aLateOrRepeatedItemOfALiveLeaseNeedsNoRead() {
+    queue.push("a", "b", "c");
+    var got = queue.pop(3);
+    queue.ack(got.get(1), COMPLETED);
+
+    long before = coldReads();
+    assertTrue(queue.ack(got.get(0), COMPLETED).noop());
+    assertTrue(queue.ack(got.get(1), COMPLETED).noop());
+    assertEquals(before, coldReads());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared"})
+  void aLateOrRepeatedItemIsFoundInOneReadWhateverTheBacklogAndItsAge(String delivery) {
+    queue.configure("'delivery':'%s'".formatted(delivery)).push("done", "late");
+    pushBacklog();
+    simulation.pass(Duration.ofHours(3));
+    var got = queue.pop(2);
+    queue.ack(got.getFirst(), COMPLETED);
+    letTheLeasesExpire();
+
+    long before = coldReads();
+    var outcomes =
+        queue.ackItems(got.stream().map(one -> item(one, COMPLETED, null, NO_OFFSET)).toList());
+    assertTrue(outcomes.stream().allMatch(AckOutcome::success), outcomes::toString);
+    assertEquals(List.of(true, false), outcomes.stream().map(AckOutcome::noop).toList());
+    assertEquals(before + 1, coldReads());
+  }
+
+  @Test
+  void anItemWhoseCommitIsInDoubtIsNotCalledFailed() {
+    queue.push("a");
+    var item = SimulatedQueue.item(queue.pop(1).getFirst(), COMPLETED);
+    simulation.hold();
+    var response =
+        simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, List.of(item));
+    simulation.clock().advance(Duration.ofMinutes(1).toNanos());
+
+    var refusal =
+        assertThrows(EngineUnavailableException.class, () -> EngineResults.await(response));
+    assertTrue(refusal.inDoubt());
+    simulation.release();
   }
 
   private void pushWithOneId(String... texts) {

@@ -9,6 +9,7 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules.AckVerdict;
 import dev.queencell.broker.writer.delivery.Lease;
 import dev.queencell.broker.writer.state.GroupCursor;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -93,6 +94,9 @@ public final class AckBatch {
 
   /** The group's cursor in the partition; null until {@link Acknowledgements} has found it. */
   GroupCursor cursor;
+
+  /** The keys that only a search can place, for {@link Step#SEARCH}. */
+  final List<TransactionKey> missing = new ArrayList<>(0);
 
   /** What a search in the segments has found; null before. */
   AckLookup lookedUp;

@@ -12,17 +12,21 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
- * Searches stored messages for the offsets of acknowledged ids that no lease in memory covers. It
- * reads in bounded steps, newest first, until it has passed the group's position and seen every id,
- * or reaches a limit on age or count. Created by the writer thread, and run by the reader thread.
+ * Searches stored messages for the offsets of acknowledged ids that no lease in memory covers. Such
+ * a message is nearly always close to the group's cursor, whatever the backlog. So the search goes
+ * outward from there, in bounded steps, until it has seen every missing id or reaches a limit.
+ * Created by the writer thread, and run by the reader thread.
  */
 final class AckLookup {
+  // These hold for each direction.
   private static final int SEGMENTS_MAX = 5_000;
   private static final int STEP_SEGMENTS = 100;
-  private static final long STEP_BYTES = 2L * 1024 * 1024;
+  private static final long STEP_BYTES = 256 * 1024;
 
   /** The cursor when the search began. */
   final long committed;
@@ -30,13 +34,16 @@ final class AckLookup {
   /** How often each key is acknowledged. */
   private final Map<TransactionKey, Integer> keys = new HashMap<>();
 
+  private final Set<TransactionKey> missing;
   private final Source source;
   private final long firstOffset;
+  private final long nextOffset;
 
-  /** The search has seen so many segments, from this offset on. */
-  private int seen;
-
-  private long below;
+  // The search goes on below `from` and at `to`; it has seen so many segments on each side.
+  private long from;
+  private long to;
+  private int seenBelow;
+  private int seenAbove;
 
   /** For each key that was seen: its smallest offset. */
   private final Map<TransactionKey, Long> first = new HashMap<>();
@@ -44,26 +51,31 @@ final class AckLookup {
   /** Its smallest offsets above the cursor, at most one for each of its acknowledgements. */
   private final Map<TransactionKey, NavigableSet<Long>> firstAbove = new HashMap<>();
 
-  AckLookup(GroupCursor cursor, List<TransactionKey> acknowledged) {
+  /** Also notes the batch's other keys, whose messages may leave memory during the search. */
+  AckLookup(GroupCursor cursor, AckBatch batch) {
     this.committed = cursor.passed();
-    acknowledged.forEach(key -> keys.merge(key, 1, Integer::sum));
+    Stream.of(batch.keys).forEach(key -> keys.merge(key, 1, Integer::sum));
+    this.missing = Set.copyOf(batch.missing);
     this.source = cursor.partition.source();
     this.firstOffset = cursor.partition.firstOffset();
-    this.below = cursor.partition.nextOffset();
+    this.nextOffset = cursor.partition.nextOffset();
+    this.from = Math.max(committed + 1, firstOffset);
+    this.to = from;
   }
 
-  /** Reads some more segments; true when the search is over. */
-  boolean step(StoredSegments reader, long sinceMicros) throws SQLException {
-    var step = reader.backward(source, firstOffset, below, sinceMicros, STEP_SEGMENTS, STEP_BYTES);
-    if (step.isEmpty()) {
-      return true;
-    }
-    step.forEach(this::scan);
-    seen += step.size();
-    below = step.getLast().base();
-    return seen >= SEGMENTS_MAX
-        || below <= firstOffset
-        || (below <= committed + 1 && first.size() == keys.size());
+  /** Reads some more segments on both sides; true when the search is over. */
+  boolean step(StoredSegments reader) throws SQLException {
+    var below = reader.backward(source, firstOffset, from, 0, STEP_SEGMENTS, STEP_BYTES);
+    below.forEach(this::scan);
+    seenBelow += below.size();
+    from = below.isEmpty() || seenBelow >= SEGMENTS_MAX ? firstOffset : below.getLast().base();
+
+    var above = reader.forward(source, to, nextOffset, STEP_SEGMENTS, STEP_BYTES);
+    above.forEach(this::scan);
+    seenAbove += above.size();
+    to = above.isEmpty() || seenAbove >= SEGMENTS_MAX ? nextOffset : above.getLast().end();
+
+    return first.keySet().containsAll(missing) || (from <= firstOffset && to >= nextOffset);
   }
 
   private void scan(Segment segment) {

@@ -16,12 +16,11 @@ import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import dev.queencell.broker.writer.targets.TargetOutcomes;
-import java.util.Arrays;
 import java.util.UUID;
 
 /**
  * Finds the consumer group's position for a batch of acknowledgements, and has {@link Acks} decide
- * the batch by the queue's kind of lease. An id that is not in memory is searched in recent stored
+ * the batch by the queue's kind of lease. An id that is not in memory is searched in stored
  * messages on another thread; the batch is then decided again, against the state at that time.
  */
 public record Acknowledgements(
@@ -67,21 +66,20 @@ public record Acknowledgements(
       // The cursor was moved back: what was below it may be above now.
       batch.lookedUp = null;
     }
+    batch.missing.clear();
     var step = batch.acks.prepare(waiter);
     if (step != Step.SEARCH) {
       return step;
     }
-    long keptMicros = partition.queue.retention().hashSeconds() * 1_000_000L;
-    long sinceMicros = commit.timeline().storedSince(commit.nowMicros() - keptMicros);
-    search(batch, new AckLookup(cursor, Arrays.asList(batch.keys)), sinceMicros, waiter);
+    search(batch, new AckLookup(cursor, batch), waiter);
     return Step.READING;
   }
 
   /** Other reads take their turns between the steps. A search ends with its request's time. */
-  private void search(AckBatch batch, AckLookup lookup, long sinceMicros, WriterCommand<?> waiter) {
+  private void search(AckBatch batch, AckLookup lookup, WriterCommand<?> waiter) {
     reader.read(
         waiter.tenant,
-        stored -> lookup.step(stored, sinceMicros),
+        lookup::step,
         over -> {
           if (over) {
             batch.lookedUp = lookup;
@@ -89,7 +87,7 @@ public record Acknowledgements(
           } else if (waiter.future.isDone()) {
             waiter.abandon();
           } else {
-            search(batch, lookup, sinceMicros, waiter);
+            search(batch, lookup, waiter);
           }
         });
   }

@@ -123,7 +123,7 @@ final class MessageAcks implements Acks {
       messages[i] = find(i, named, now);
       verdicts[i] = messages[i] == null ? whyNot(i, lookup, now) : AckVerdict.DONE;
       if (verdicts[i] == null) {
-        return Step.SEARCH;
+        batch.missing.add(batch.keys[i]);
       }
       if (messages[i] != null && status(i) != AckStatus.COMPLETED && !cursor.mayHide(messages[i])) {
         messages[i] = null;
@@ -133,8 +133,10 @@ final class MessageAcks implements Acks {
         deciding.merge(messages[i], i, (a, b) -> status(b).compareTo(status(a)) > 0 ? b : a);
       }
     }
+    if (!batch.missing.isEmpty()) {
+      return Step.SEARCH;
+    }
     firstUnfinished = Long.MAX_VALUE;
-
     hasUnblamed = false;
     deciding.forEach(
         (message, index) -> {

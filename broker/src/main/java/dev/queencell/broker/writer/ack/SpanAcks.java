@@ -106,10 +106,8 @@ final class SpanAcks implements Acks {
       leases.readKeys(cursor, waiter::resume);
       return Step.READING;
     }
-    if (!resolve() && batch.lookedUp == null) {
-      return Step.SEARCH;
-    }
-    return decide(waiter);
+    resolve();
+    return batch.missing.isEmpty() ? decide(waiter) : Step.SEARCH;
   }
 
   /** Whether this is a transaction, and its lease has completed a message with the key. */
@@ -132,29 +130,36 @@ final class SpanAcks implements Acks {
     return false;
   }
 
-  /** Finds the offsets of the items; false when one is unknown. */
-  private boolean resolve() {
+  /** Finds the offsets of the items, or notes their keys as missing. */
+  private void resolve() {
     var lease = cursor.lease();
     if (lease != null && lease.findInOrder(keys, cursor.committed(), offsets)) {
-      return true;
+      return;
     }
-    boolean all = true;
     boolean ascending = true;
     for (int i = 0; i < keys.length; i++) {
-      offsets[i] =
-          lease == null ? AckRules.UNKNOWN : cursor.findLeased(keys[i], cursor.committed());
-      if (offsets[i] < 0 && wasCompleted(keys[i])) {
-        offsets[i] = AckRules.BELOW_CURSOR;
-      } else if (offsets[i] < 0 && batch.lookedUp != null) {
-        offsets[i] = batch.lookedUp.resolve(keys[i], cursor.committed(), leased);
-      }
-      all &= offsets[i] != AckRules.UNKNOWN;
+      offsets[i] = offsetOf(keys[i]);
       ascending &= i == 0 || offsets[i] > offsets[i - 1];
     }
     if (!ascending) {
       resolveRepeatedIds();
     }
-    return all;
+  }
+
+  private long offsetOf(TransactionKey key) {
+    long open = cursor.lease() == null ? -1 : cursor.findLeased(key, cursor.committed());
+    if (open >= 0) {
+      return open;
+    }
+    // Without a lease, the item may mean a later message with the same id.
+    if (wasCompleted(key) || (leased && cursor.findLeased(key, -1) >= 0)) {
+      return AckRules.BELOW_CURSOR;
+    }
+    if (batch.lookedUp == null) {
+      batch.missing.add(key);
+      return AckRules.UNKNOWN;
+    }
+    return batch.lookedUp.resolve(key, cursor.committed(), leased);
   }
 
   /** Gives the n-th acknowledgement of an id the n-th message with that id. */
