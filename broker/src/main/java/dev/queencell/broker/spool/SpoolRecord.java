@@ -27,7 +27,7 @@ import java.util.zip.CRC32C;
  *   rest payload
  * </pre>
  *
- * Big-endian. With a general encryption key (one not limited to encrypted queues) every payload is
+ * Big-endian. With any encryption key, every payload is
  * encrypted on disk, since its queue's options are unknown while the database is unavailable. The
  * replay decrypts it, and the queue's own option then applies.
  */
@@ -51,7 +51,7 @@ record SpoolRecord(UUID tenant, PushItem item) {
     flags |= item.delaySeconds() == 0 ? 0 : FLAG_DELAY;
     var headers = item.headers();
     flags |= headers == null ? 0 : FLAG_HEADERS;
-    if (cipher.hasGeneralKey()) {
+    if (cipher.loaded()) {
       if (headers != null) {
         headers = Slice.of(cipher.sealRaw(headers.array(), headers.offset(), headers.length()));
       }

@@ -118,6 +118,17 @@ class SpoolTest {
   }
 
   @Test
+  void theQueueKeyAloneSealsTheSpool() throws IOException {
+    var queueKey = PayloadCipher.of(List.of(), List.of("cd".repeat(32)));
+    try (var spool = open(queueKey, 1000)) {
+      append(spool, "card");
+      var stored = Files.readString(files().getFirst(), StandardCharsets.ISO_8859_1);
+      assertFalse(stored.contains("\"card\""));
+      assertEquals(List.of("card"), drain(spool));
+    }
+  }
+
+  @Test
   void theReplayGoesOnWhereItStopped() throws IOException {
     try (var spool = open()) {
       append(spool, "a", "b", "c", "d", "e");
