@@ -25,6 +25,7 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.http.HttpEntity;
 import org.springframework.util.ClassUtils;
@@ -40,10 +41,16 @@ public class QueenAutoConfiguration {
   private static final String HEALTH_ENABLED = "management.health.queen.enabled";
   private static final String TARGET_SECRET = "queen.target-secret";
 
+  /** Lazy, so that an application with a client of its own needs no URL. */
   @Bean
+  @Lazy
   @ConditionalOnMissingBean
   QueenTransport queenTransport(QueenProperties properties)
       throws IOException, CertificateException {
+    if (properties.url() == null) {
+      throw new IllegalStateException(
+          "queen.url is not set; it takes the URL of the cell's proxy, also as QUEEN_URL");
+    }
     var options =
         new QueenTransport.Options(
             properties.connectionsMax(),

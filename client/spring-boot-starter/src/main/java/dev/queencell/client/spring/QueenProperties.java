@@ -11,7 +11,7 @@ import org.springframework.core.io.Resource;
 /**
  * The starter's configuration properties, with the prefix {@code queen}.
  *
- * @param url address of the proxy or the broker
+ * @param url address of the proxy or the broker; required
  * @param apiKey tenant's API key, for the proxy
  * @param tenant tenant's UUID, for a broker that is reached directly
  * @param host value of the Host header, where it differs from the URL's
@@ -23,7 +23,7 @@ import org.springframework.core.io.Resource;
  */
 @ConfigurationProperties("queen")
 public record QueenProperties(
-    @DefaultValue("http://127.0.0.1:6632") URI url,
+    @Nullable URI url,
     @DefaultValue("") String apiKey,
     @DefaultValue("") String tenant,
     @DefaultValue("") String host,

@@ -14,6 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.ParameterizedTypeReference;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.http.HttpEntity;
 import org.springframework.http.HttpHeaders;
@@ -29,6 +30,10 @@ class QueenReceiverTest {
         .getEnvironment()
         .getPropertySources()
         .addFirst(new SystemEnvironmentPropertySource("variables", variables));
+    application
+        .getEnvironment()
+        .getPropertySources()
+        .addLast(new MapPropertySource("url", Map.of("queen.url", "http://127.0.0.1:1")));
     application.register(QueenAutoConfiguration.class);
     application.refresh();
     return application;

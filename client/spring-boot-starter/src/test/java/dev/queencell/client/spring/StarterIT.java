@@ -195,12 +195,21 @@ class StarterIT {
   }
 
   @Test
-  void aMethodThatCannotListenStopsTheStart() {
+  void aMethodThatCannotListenStopsTheStart(QueenClient queen) {
+    try (var faulty = new AnnotationConfigApplicationContext()) {
+      faulty.registerBean(QueenClient.class, () -> queen);
+      faulty.register(QueenAutoConfiguration.class, Faulty.class);
+      var failure = assertThrows(ApplicationContextException.class, faulty::refresh);
+      assertTrue(failure.getCause().getMessage().contains("takesNothing"));
+    }
+  }
+
+  @Test
+  void aMissingUrlStopsTheStart() {
     var failure =
         assertThrows(
-            ApplicationContextException.class,
-            () ->
-                new AnnotationConfigApplicationContext(QueenAutoConfiguration.class, Faulty.class));
-    assertTrue(failure.getCause().getMessage().contains("takesNothing"));
+            RuntimeException.class,
+            () -> new AnnotationConfigApplicationContext(QueenAutoConfiguration.class));
+    assertTrue(failure.getMessage().contains("queen.url is not set"), failure::toString);
   }
 }
