@@ -43,7 +43,8 @@ Options
   --tls-cert FILE, --tls-key FILE, --no-tls
                      TLS at the proxy, in PEM; renewed files are picked up       (up; default none)
   --listen-broker ADDRESS
-                     where the broker listens; only on a closed network          (up; default 127.0.0.1)
+                     where the broker listens, without TLS                       (up; default 127.0.0.1)
+  --broker-auth 0|1  1: the broker's port needs secrets/broker-token; 0: open    (up; default 1)
   --cell NAME        a new cell's name in the tenant state                       (up; default bench)
   --replace-brokers  unregister the cell's other brokers                         (up)
   --archive DIR|off  archive the WAL in DIR, so that a restore loses a minute    (up; default off)
@@ -88,7 +89,7 @@ parse_options() {
   local names='' words_max=0
   COMMAND=${1:-}
   case $COMMAND in
-    up | try) names='cell-cpus= cell-mem= enforce= targets= cap= pg= state-pg= listen= listen-broker= tls-cert= tls-key= no-tls cell= replace-brokers archive= restore= until= from-archive= source-of= without-key port-base= build no-build no-way-back warm force' ;;
+    up | try) names='cell-cpus= cell-mem= enforce= targets= cap= pg= state-pg= listen= listen-broker= broker-auth= tls-cert= tls-key= no-tls cell= replace-brokers archive= restore= until= from-archive= source-of= without-key port-base= build no-build no-way-back warm force' ;;
     dev) names='plan= port-base= listen= build no-build prepare --' AFTER_HINT='a command comes' ;;
     down) names='purge force' ;;
     rollback) ;;

@@ -25,7 +25,7 @@ END
 
 # commit_totals: the broker's commits so far, and their seconds.
 commit_totals() {
-  http GET "$QUEENCELL_PORT_BROKER" /metrics/prometheus
+  http GET "$QUEENCELL_PORT_BROKER" /metrics/prometheus "Authorization: Bearer $(secret_text "$QUEENCELL_BROKER_TOKEN_FILE")"
   awk '$1 == "queencell_commits_total" {n = $2} $1 == "queencell_commit_seconds_total" {s = $2} END {print n, s}' <<<"$HTTP_BODY"
 }
 

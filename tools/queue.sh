@@ -54,7 +54,7 @@ Usage: tools/queue.sh COMMAND … [--json]
 
   --home DIR                 the cell (default $QUEENCELL_HOME, else .cell beside the scripts)
   --cluster SLUG             call this cluster through the cell's proxy; needs an API key
-  --key-file FILE            a cluster's API key, or a token for the broker
+  --key-file FILE            a cluster's API key, or the token of a broker at --url
   --tenant UUID              at the broker: the queues of this tenant
   --url URL                  a broker or proxy elsewhere, in place of --home
   --ca-file FILE             the certificate to trust for https
@@ -80,5 +80,6 @@ if [[ -z $OPT_URL ]]; then
   if [[ ! -e $QUEENCELL_HOME/up ]]; then "${queue[@]}" --check "$@" || exit; fi
   need_running_cell "$QUEENCELL_HOME"
   queue+=(--broker-url "$QUEENCELL_BROKER_URL" --proxy-url "$QUEENCELL_PROXY_URL")
+  if [[ -r ${QUEENCELL_BROKER_TOKEN_FILE:-} ]]; then queue+=(--broker-token-file "$QUEENCELL_BROKER_TOKEN_FILE"); fi
 fi
 exec "${queue[@]}" "$@"

@@ -9,6 +9,7 @@ rule_files:
 scrape_configs:
   - job_name: queencell-broker
     metrics_path: /metrics/prometheus
+    authorization: {credentials_file: ../../.cell/secrets/broker-token}
     static_configs:
       # List the standby brokers too: only the owner has series of queues.
       - targets: ["127.0.0.1:6632"]

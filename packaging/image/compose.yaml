@@ -54,12 +54,12 @@ services:
       QUEENCELL_PROXY_URL: http://127.0.0.1:6711
       QUEENCELL_STATE_CELL: main
       QUEENCELL_BROKER_URL: http://broker:6632
+      QUEENCELL_BROKER_TOKEN: ${BROKER_TOKEN:?see docs/operators/containers.md}
     volumes: ["state:/var/lib/queencell"]
     healthcheck:
       <<: *probe
       test: [CMD, queencell, probe, "6720", /ready]
 
-  # The broker believes the tenant that a request names: never publish its port.
   broker:
     <<: *service
     command: [broker]
@@ -69,6 +69,7 @@ services:
       PG_HOST: postgres
       PG_PASSWORD: ${PG_PASSWORD:?see docs/operators/containers.md}
       QUEENCELL_BROKER_URL: http://broker:6632
+      QUEENCELL_BROKER_TOKEN: ${BROKER_TOKEN:?see docs/operators/containers.md}
       QUEENCELL_QUEUE_KEY: ${QUEUE_KEY}
       QUEEN_TENANCY_HEADER: "true"
       QUEEN_KV_TRUSTED_PROXY: "true"

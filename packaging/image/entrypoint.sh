@@ -38,8 +38,8 @@ serve() {
 
 # register: the cell and its operator, as `vm-cell.sh up` does.
 register() {
-  local cell password
-  cell=$(json_string "$QUEENCELL_STATE_CELL") password=$(secret QUEENCELL_OPERATOR_PASSWORD)
+  local cell password token
+  cell=$(json_string "$QUEENCELL_STATE_CELL") password=$(secret QUEENCELL_OPERATOR_PASSWORD) token=$(secret QUEENCELL_BROKER_TOKEN)
   # No deadline: a migration takes as long as its data needs, and a service that can't start exits.
   until wait_until 1000 http_ok "$STATE_PORT" /healthz; do
     is_alive $$ || die 'the tenant-state service did not become healthy'
@@ -49,7 +49,7 @@ register() {
     note "the cell $cell was removed, and gets no clusters; to use it again: queencell tenant cell $QUEENCELL_STATE_CELL $QUEENCELL_BROKER_URL"
     return
   fi
-  control POST cells "{\"slug\":$cell,\"base_url\":$(json_string "$QUEENCELL_BROKER_URL")}"
+  control POST cells "{\"slug\":$cell,\"base_url\":$(json_string "$QUEENCELL_BROKER_URL")${token:+,\"cell_secret\":$(json_string "$token")}}"
   if [[ -n $password ]]; then
     control PUT operators/first "{\"email\":\"operator@localhost\",\"password\":$(json_string "$password"),\"cell\":$cell}"
   fi
@@ -101,9 +101,11 @@ run_tenant() {
 }
 
 run_queue() {
+  local token
+  token=$(secret QUEENCELL_BROKER_TOKEN)
   "${SHORT_JVM[@]}" -cp "$ROOT/lib/cell.jar" dev.queencell.cell.queue.QueueMain --patience "$PATIENCE" \
-    --broker-url "${QUEENCELL_BROKER_URL:-http://127.0.0.1:${PORT:-6632}}" \
-    --proxy-url "${QUEENCELL_PROXY_URL:-http://127.0.0.1:${QUEEN_PROXY_PORT:-6711}}" "$@"
+    --broker-url "${QUEENCELL_BROKER_URL:-http://127.0.0.1:${PORT:-6632}}" ${token:+--broker-token-file /dev/fd/4} \
+    --proxy-url "${QUEENCELL_PROXY_URL:-http://127.0.0.1:${QUEEN_PROXY_PORT:-6711}}" "$@" 4< <(printf '%s' "$token")
 }
 
 usage() {

@@ -27,7 +27,7 @@ data:
   # limit. Any pod in these ranges can claim any client address, so narrow them to your ingress.
   QUEENCELL_PROXY_TRUSTED_PROXIES: 10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,100.64.0.0/10,fc00::/7
 ---
-# The broker believes the tenant that a request names, so only the cell's own pods may reach it.
+# The broker and the tenant-state service have no TLS, so only the cell's own pods may reach them.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: { name: queen-cell }
@@ -79,6 +79,7 @@ spec:
             - { name: PXDB_PASSWORD, valueFrom: { secretKeyRef: { name: queen-cell, key: PG_PASSWORD } } }
             - { name: QUEENCELL_ADMIN_TOKEN, valueFrom: { secretKeyRef: { name: queen-cell, key: ADMIN_TOKEN } } }
             - { name: QUEENCELL_EDGE_TOKEN, valueFrom: { secretKeyRef: { name: queen-cell, key: EDGE_TOKEN } } }
+            - { name: QUEENCELL_BROKER_TOKEN, valueFrom: { secretKeyRef: { name: queen-cell, key: BROKER_TOKEN } } }
             - { name: QUEEN_PROXY_JWT_SECRET, valueFrom: { secretKeyRef: { name: queen-cell, key: SESSION_SECRET } } }
             - name: QUEENCELL_SQS_SECRET
               valueFrom: { secretKeyRef: { name: queen-cell, key: SQS_SECRET, optional: true } }
@@ -120,6 +121,7 @@ spec:
           envFrom: [{ configMapRef: { name: queen-cell } }]
           env:
             - { name: PG_PASSWORD, valueFrom: { secretKeyRef: { name: queen-cell, key: PG_PASSWORD } } }
+            - { name: QUEENCELL_BROKER_TOKEN, valueFrom: { secretKeyRef: { name: queen-cell, key: BROKER_TOKEN } } }
             - name: QUEENCELL_QUEUE_KEY
               valueFrom: { secretKeyRef: { name: queen-cell, key: QUEUE_KEY, optional: true } }
           ports: [{ name: http, containerPort: 6632 }]

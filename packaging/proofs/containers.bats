@@ -16,7 +16,7 @@ setup_file() {
   mkdir "$BATS_FILE_TMPDIR/cell"
   cd "$BATS_FILE_TMPDIR/cell" || return
   cp "$ROOT/packaging/image/compose.yaml" .
-  for name in PG_PASSWORD ADMIN_TOKEN EDGE_TOKEN SESSION_SECRET SQS_SECRET QUEUE_KEY OPERATOR_PASSWORD; do
+  for name in PG_PASSWORD ADMIN_TOKEN EDGE_TOKEN BROKER_TOKEN SESSION_SECRET SQS_SECRET QUEUE_KEY OPERATOR_PASSWORD; do
     echo "$name=$(openssl rand -hex 32)"
   done >.env
 }

@@ -93,13 +93,13 @@ echo '# my own line' >>/etc/queencell/default.env
 queencell up >/dev/null
 dpkg -i /next/*.deb
 grep 'my own line' /etc/queencell/default.env
-http POST 6632 /api/v1/push '' '{"items":[{"queue":"q","payload":"from before"}]}'
+http POST 6632 /api/v1/push "Authorization: Bearer $(</var/lib/queencell/default/secrets/broker-token)" '{"items":[{"queue":"q","payload":"from before"}]}'
 queencell-tenant create acme >/dev/null
 dpkg --purge queen-cell
 [[ ! -e /usr/lib/queencell && ! -e /var/lib/queencell/default/up ]]
 dpkg -i /next/*.deb
 queencell up >/dev/null
-http GET 6632 /api/v1/pop/queue/q
+http GET 6632 /api/v1/pop/queue/q "Authorization: Bearer $(</var/lib/queencell/default/secrets/broker-token)"
 echo "$HTTP_BODY"
 queencell down
 END
@@ -112,7 +112,7 @@ END
   rmdir "$SYSTEM"
   umoci unpack --image "oci:$(umoci ls --layout oci)" bundle
   mv bundle/rootfs "$SYSTEM"
-  for name in PG_PASSWORD ADMIN_TOKEN EDGE_TOKEN SESSION_SECRET SQS_SECRET QUEUE_KEY OPERATOR_PASSWORD; do echo "$name=$(openssl rand -hex 32)"; done >"$SYSTEM/secrets"
+  for name in PG_PASSWORD ADMIN_TOKEN EDGE_TOKEN BROKER_TOKEN SESSION_SECRET SQS_SECRET QUEUE_KEY OPERATOR_PASSWORD; do echo "$name=$(openssl rand -hex 32)"; done >"$SYSTEM/secrets"
   ${COMPOSE:-docker compose} --env-file "$SYSTEM/secrets" -f "$ROOT/packaging/image/compose.yaml" config --format json >compose.json
   # in_NAME COMMAND…: with the user and the environment of that service's container.
   jq -r --slurpfile image bundle/config.json '$image[0].process as $p | .services | del(.postgres) | to_entries[] |

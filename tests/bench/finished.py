@@ -31,11 +31,11 @@ class Broker:
         status = json.loads(run(CELL, "status", "--json"))
         self.process = next(one for one in status["processes"] if one["name"] == "broker")
         self.connection = http.client.HTTPConnection("127.0.0.1", status["ports"]["broker"])
+        self.headers = {"Authorization": "Bearer " + Path(status["home"], "secrets/broker-token").read_text().strip()}
 
     def call(self, path: str, body: object = None, method: str = "GET") -> Any:
-        self.connection.request(
-            "POST" if body else method, "/api/v1/" + path, json.dumps(body).encode() if body else None
-        )
+        data = json.dumps(body).encode() if body else None
+        self.connection.request("POST" if body else method, "/api/v1/" + path, data, self.headers)
         response = self.connection.getresponse()
         text = response.read()
         if response.status >= 300:

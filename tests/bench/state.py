@@ -43,7 +43,7 @@ def connect():
 
 
 def call(connection, path, body=None):
-    connection.request("POST" if body else "GET", path, body and json.dumps(body).encode())
+    connection.request("POST" if body else "GET", path, body and json.dumps(body).encode(), HEADERS)
     answer = connection.getresponse()
     text = answer.read().decode()
     if answer.status != 200:
@@ -120,4 +120,5 @@ def main(count):
 if len(sys.argv) > 2 or not all(argument.isdigit() and int(argument) > 0 for argument in sys.argv[1:]):
     sys.exit(__doc__)
 PORT = status()["ports"]["broker"]
+HEADERS = {"Authorization": "Bearer " + Path(status()["home"], "secrets/broker-token").read_text().strip()}
 main(int(sys.argv[1]) if sys.argv[1:] else 1_000_000)

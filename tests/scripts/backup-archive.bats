@@ -36,7 +36,7 @@ follow() {
 }
 
 recover() { follow 3 --port-base "$(free_port_base)" "$@"; }
-broker() { curl -fsS --noproxy '*' "$(setting QUEENCELL_BROKER_URL)/api/v1/$1" "${@:2}"; }
+broker() { at_broker "/api/v1/$1" "${@:2}"; }
 push() { broker push -d "{\"items\":[{\"queue\":\"q$BATS_TEST_NUMBER\",\"payload\":\"$1\"}]}"; }
 recovered() { CELL_HOME=$OWN_HOME broker "pop/queue/q$BATS_TEST_NUMBER?autoAck=true&batch=10" | jq -r '[.messages[].data] | join(" ")'; }
 folder() { printf '%s/wal/%s' "$SHARE" "$(setting "QUEENCELL_${1^^}_ARCHIVE")"; }

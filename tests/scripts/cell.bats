@@ -128,7 +128,7 @@ teardown() {
   run cat "$BATS_FILE_TMPDIR/up.out"
   has "console     $proxy/console"
   has "sign in     as operator@localhost with the password in $CELL_HOME/secrets/operator-password"
-  curl -fsS "$(setting QUEENCELL_BROKER_URL)/api/v1/push" -d '{"items":[{"queue":"first-steps","payload":1}]}'
+  at_broker /api/v1/push -d '{"items":[{"queue":"first-steps","payload":1}]}'
   curl -fsS -c "$cookies" "$proxy/auth/login" -d email=operator@localhost --data-urlencode "password@$CELL_HOME/secrets/operator-password"
   run curl -fsS -b "$cookies" -H 'x-queen-act-cluster: broker-default' "$proxy/api/v1/resources/queues"
   has '"first-steps"'

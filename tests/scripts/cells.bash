@@ -77,6 +77,11 @@ all_well() {
 
 # shellcheck disable=SC1091 # written by up
 setting() { (. "$CELL_HOME/cell.env" && printf '%s' "${!1}"); }
+broker_token() { cat -- "$CELL_HOME/secrets/broker-token"; }
+
+# at_broker PATH CURL-OPTION…: calls the broker's port with its token.
+at_broker() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(broker_token)" "$(setting QUEENCELL_BROKER_URL)$1" "${@:2}"; }
+
 capped() { [[ $(setting QUEENCELL_CAPPED) == true ]]; }
 
 # nothing_runs HOME: no process mentions the home, and no group of its slice is left.

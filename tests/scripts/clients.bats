@@ -85,7 +85,7 @@ comes_through() {
   local version
   for version in "${CLIENT_VERSIONS[@]}"; do
     "$(python "$version")" "$ROOT/tools/clients/python_roundtrip.py" "$(setting QUEENCELL_PROXY_URL)" "$(api_key)" t0.localhost
-    "$(python "$version")" "$ROOT/tools/clients/python_roundtrip.py" "$(setting QUEENCELL_BROKER_URL)"
+    "$(python "$version")" "$ROOT/tools/clients/python_roundtrip.py" "$(setting QUEENCELL_BROKER_URL)" "$(broker_token)" localhost
   done
 }
 
@@ -104,7 +104,7 @@ tenant_key() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" create "$1" --plan "$
 @test "state, locks, timers, ephemeral queues and streams of the published library work where they are granted" {
   local key proxy
   proxy=$(setting QUEENCELL_PROXY_URL)
-  families '' "$(setting QUEENCELL_BROKER_URL)"
+  families "$(broker_token)" "$(setting QUEENCELL_BROKER_URL)"
   key=$(tenant_key gated dev)
   "$ROOT/tools/tenant.sh" --home "$CELL_HOME" override gated kv=off timers=off ephemeral=off
   families "$key" "$proxy" --gated
@@ -150,7 +150,7 @@ as_new_tenant() {
 
 api() { curl -fsS -H "Authorization: Bearer $QUEEN_KEY" "$QUEEN_URL/api/v1/$1" "${@:2}"; }
 pause_pushes() { api configure -d "{\"queue\":\"$1\",\"options\":{\"paused\":{\"pushes\":true}}}" >/dev/null; }
-ephemeral_enabled() { curl -fsS "$(setting QUEENCELL_BROKER_URL)/api/v1/system/ephemeral" -d "{\"enabled\":$1}" >/dev/null; }
+ephemeral_enabled() { at_broker /api/v1/system/ephemeral -d "{\"enabled\":$1}" >/dev/null; }
 
 # run_patterns: runs the code of the page on standard input.
 run_patterns() {

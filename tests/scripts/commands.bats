@@ -35,7 +35,7 @@ acme() { queue --cluster acme --key-file "$KEY_FILE" "$@"; }
 # row TEXT: a line of the table has these cells in a row.
 row() { output=$(tr -s ' ' <<<"$output") has "$1"; }
 
-broker() { curl -fsS "$(setting QUEENCELL_BROKER_URL)/api/v1/$1" "${@:2}"; }
+broker() { at_broker "/api/v1/$1" "${@:2}"; }
 proxy() {
   curl -fsS "$(setting QUEENCELL_PROXY_URL)/api/v1/$1" -H 'Host: acme.localhost' -H @<(sed 's/^/Authorization: Bearer /' "$KEY_FILE") "${@:2}"
 }
@@ -50,7 +50,7 @@ bury() {
 }
 
 metrics() {
-  curl -fsS "$(setting QUEENCELL_BROKER_URL)/metrics/prometheus" "http://127.0.0.1:$(setting QUEENCELL_PORT_PROXY_ADMIN)/metrics/prometheus"
+  at_broker /metrics/prometheus "http://127.0.0.1:$(setting QUEENCELL_PORT_PROXY_ADMIN)/metrics/prometheus"
 }
 
 @test "queue.sh: a bad command line, a missing queue and a missing key each say what is wrong" {
@@ -242,4 +242,16 @@ answers() { [[ $(order "$1" | head -n 1) == *" $2 "* ]]; }
   has '"queues_deleted":1'
   SLUG=other run at_proxy GET '/api/v1/pop/queue/orders?batch=10' "$other"
   has '"messages":[{'
+}
+
+# Last, since it restarts the broker.
+@test "the broker's port serves only those with its token, unless up --broker-auth 0 opens it" {
+  status_at() { curl -s -o /dev/null -w '%{http_code}' --noproxy '*' "$(setting QUEENCELL_BROKER_URL)$1" "${@:2}"; }
+  [[ $(status_at /status) == 200 && $(status_at /metrics/prometheus) == 401 ]]
+  [[ $(status_at /api/v1/push -H "Authorization: Bearer $(<"$KEY_FILE")" -d '{"items":[{"queue":"lost","payload":1}]}') == 401 ]]
+  kit status --json | jq -e '.brokerOpen == false'
+  run kit up --broker-auth 0
+  exits 0
+  has 'its port is open'
+  [[ $(status_at /metrics/prometheus) == 200 && $(setting QUEENCELL_BROKER_AUTH) == 0 ]]
 }

@@ -108,8 +108,8 @@ setup() { open_folder; }
   run kit_shell "QUEENCELL_HOME='$FOLDER'; ACCOUNT_UID=\$EUID ACCOUNT_GID=\$(id -g); mkdir -m 700 '$FOLDER/secrets'; QUEENCELL_STATEPG_MODE=embedded
     for _ in 1 2; do make_secrets; make_sqs_secret; sha256sum '$FOLDER'/secrets/*; done"
   exits 0
-  [[ $(sort -u <<<"$output" | wc -l) == 7 ]]
-  [[ $(cut -d' ' -f1 <<<"$output" | sort -u | wc -l) == 7 ]]
+  [[ $(sort -u <<<"$output" | wc -l) == 8 ]]
+  [[ $(cut -d' ' -f1 <<<"$output" | sort -u | wc -l) == 8 ]]
   for file in "$FOLDER"/secrets/*; do
     [[ $(stat -c %a "$file") == 600 ]]
     [[ $(cat "$file") =~ ^[0-9a-f]{64}$ ]]

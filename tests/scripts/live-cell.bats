@@ -29,10 +29,10 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
   "$ROOT/loader.sh" --home "$CELL_HOME" -mode order -queue any-name -messages 1 -out "$BATS_TEST_TMPDIR"
   run why_live
   [[ $status == 0 && -z $output ]]
-  curl -fsS --noproxy '*' "$(setting QUEENCELL_BROKER_URL)/api/v1/push" -d '{"items":[{"queue":"hello","payload":1}]}'
+  at_broker /api/v1/push -d '{"items":[{"queue":"hello","payload":1}]}'
   run why_live
   has 'no measurement created (broker-default)'
-  curl -fsS --noproxy '*' -X DELETE "$(setting QUEENCELL_BROKER_URL)/api/v1/resources/queues/hello"
+  at_broker /api/v1/resources/queues/hello -X DELETE
 }
 
 @test "the loader's tenants leave a cell a bench cell, and a customer makes it live" {

@@ -36,7 +36,7 @@ install_package() {
 }
 
 # broker METHOD PATH [BODY]: prints the response's body.
-broker() { kit_shell "http $1 6632 '/api/v1/$2' '' '${3:-}'; echo \"\$HTTP_BODY\""; }
+broker() { kit_shell "http $1 6632 '/api/v1/$2' 'Authorization: Bearer $(<"$CELL_HOME/secrets/broker-token")' '${3:-}'; echo \"\$HTTP_BODY\""; }
 push() { broker POST push "{\"items\":[{\"queue\":\"orders\",\"payload\":\"$1\"}]}"; }
 is_committed() { [[ $(push "$1") == *'"queued"'* ]]; }
 has_files() { compgen -G "$1/*" >/dev/null; }

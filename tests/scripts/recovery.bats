@@ -125,8 +125,8 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
   [[ $(CLUSTER=other KEY=$other take mine) == stays ]]
 
   other=$(tenant create acme --cluster again --plan bench | grep -om 1 'qk_[A-Za-z0-9_-]*')
-  step="$(setting QUEENCELL_BROKER_URL)/internal/api/moves/%s?move=1&tenant=$(tenant show acme --json | jq -r '.clusters[] | select(.slug == "again") | .broker_tenant_uuid')"
-  curl -fsS --noproxy '*' -X POST "${step/\%s/describe}" | curl -fsS --noproxy '*' --json @- "${step/\%s/expect}"
+  step="/internal/api/moves/%s?move=1&tenant=$(tenant show acme --json | jq -r '.clusters[] | select(.slug == "again") | .broker_tenant_uuid')"
+  at_broker "${step/\%s/describe}" -X POST | at_broker "${step/\%s/expect}" --json @-
   tenant restore acme "$BACKUP" --as again
   [[ $(CLUSTER=again KEY=$other take kept) == one ]]
   run tenant restore acme "$BACKUP" --as again

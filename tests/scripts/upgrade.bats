@@ -32,7 +32,7 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
   mv "$OWN_HOME/pg/pg_wal" "$FOLDER/wal"
   ln -s "$FOLDER/wal" "$OWN_HOME/pg/pg_wal"
   own up --port-base "$base" --cell-cpus 1 --cell-mem 1
-  curl -fsS "127.0.0.1:$((base + 3))/api/v1/push" -d '{"items":[{"queue":"q","payload":"from before"}]}'
+  CELL_HOME=$OWN_HOME at_broker /api/v1/push -d '{"items":[{"queue":"q","payload":"from before"}]}'
   own down
   before=$(cd "$OWN_HOME" && find pg pg/pg_wal/ statepg lib/*.jar -type f -exec cksum {} + | sort)
 
@@ -59,7 +59,7 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
   exits 1
   has 'is newer than this release'
   end_sending
-  run curl -fsS "127.0.0.1:$((base + 3))/api/v1/pop/queue/q"
+  CELL_HOME=$OWN_HOME run at_broker /api/v1/pop/queue/q
   has 'from before'
   own down
   run own rollback

@@ -196,11 +196,12 @@ recovery_needs() {
   printf '"folders":"%s","secrets":"%s"' "$folders" "$1"
 }
 
-# secrets_digest: of the secrets, also those in the owner's settings and in the files that these name.
+# secrets_digest: of the secrets, also those in the owner's settings and in the files that these name. The broker's
+# token is no part of a recovery.
 secrets_digest() {
   local file i digest
   digest=$({
-    secret_sums
+    secret_sums | grep -v ' broker-token$' || true
     for file in "$QUEENCELL_HOME"/conf/*.local.env; do
       if [[ ! -e $file ]]; then continue; fi
       read_settings "$file"

@@ -16,6 +16,8 @@ change_running_cell() {
     restart_cell "the jars of $(newer_jars)differ from those that run" 'stop the former release'
     return
   fi
+  # A tenant state that is away must not keep a process from being started again.
+  (take_shared_token) 2>/dev/null || true
   if [[ -n $(changed_secrets) ]]; then
     restart_cell "the secrets $(changed_secrets)have changed, so the cell restarts" 'stop the processes'
     return
@@ -122,12 +124,16 @@ change_caps() {
 
 # change_settings: restarts the units with new settings, and those that need them.
 change_settings() {
-  local name why='' wanted=' ' names
+  local name why='' wanted=' ' names had_jwts=''
+  if checks_jwts "$(applied_settings broker)"; then had_jwts=1; fi
   for name in $(cell_units); do
     if has_new_settings "$name"; then why+="${why:+, }conf/$name.local.env" wanted+="$name ${DATABASE_USER[$name]:-} "; fi
   done
   if is_change "$OPT_ENFORCE" "$QUEENCELL_ENFORCE"; then why+="${why:+, }--enforce $OPT_ENFORCE" QUEENCELL_ENFORCE=$OPT_ENFORCE; fi
   if is_change "${OPT_TARGETS:-}" "${QUEENCELL_TARGETS:-off}"; then why+="${why:+, }--targets $OPT_TARGETS" QUEENCELL_TARGETS=$OPT_TARGETS; fi
+  if is_change "$OPT_BROKER_AUTH" "${QUEENCELL_BROKER_AUTH:-}"; then
+    why+="${why:+, }--broker-auth $OPT_BROKER_AUTH" wanted+='broker ' QUEENCELL_BROKER_AUTH=$OPT_BROKER_AUTH
+  fi
   if [[ -z $why ]]; then return 0; fi
   refuse_during_point
   for name in $(cell_units); do
@@ -137,6 +143,7 @@ change_settings() {
   step "restart ${names#, } with $why" restart_units
   write_cell_env
   RESTARTED_UNITS=() STARTED_UNITS=() changed=1
+  if [[ -n $had_jwts ]] && ! checks_jwts; then step "register the broker's token" register_cell; fi
 }
 
 # restart_cell WHY STEP-TITLE: as `down` and `up`, but for the tenants' port. begin_upgrade stops the cell once nothing is

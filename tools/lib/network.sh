@@ -5,10 +5,11 @@ CELL_SLUG_DEFAULT=bench
 
 check_network_options() {
   local option
-  : "${OPT_LISTEN:=}" "${OPT_LISTEN_BROKER:=}" "${OPT_TLS_CERT:=}" "${OPT_TLS_KEY:=}" "${OPT_NO_TLS:=}" "${OPT_CELL:=}"
+  : "${OPT_LISTEN:=}" "${OPT_LISTEN_BROKER:=}" "${OPT_BROKER_AUTH:=}" "${OPT_TLS_CERT:=}" "${OPT_TLS_KEY:=}" "${OPT_NO_TLS:=}" "${OPT_CELL:=}"
   check_address --listen "$OPT_LISTEN"
   check_address --listen-broker "$OPT_LISTEN_BROKER"
   if is_wildcard "$OPT_LISTEN_BROKER"; then wrong_use "--listen-broker is '$OPT_LISTEN_BROKER'; it takes the one address at which other machines reach this broker"; fi
+  case $OPT_BROKER_AUTH in '' | 0 | 1) ;; *) wrong_use "--broker-auth is '$OPT_BROKER_AUTH'; it takes 1 (the broker's port needs its token) or 0 (it is open)" ;; esac
   if [[ ${OPT_TLS_CERT:+1} != "${OPT_TLS_KEY:+1}" ]]; then wrong_use "TLS takes both --tls-cert and --tls-key"; fi
   if [[ -n $OPT_NO_TLS && -n $OPT_TLS_CERT ]]; then wrong_use "--no-tls and --tls-cert exclude each other"; fi
   if [[ -n $OPT_CELL && ! $OPT_CELL =~ ^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$ ]]; then wrong_use "--cell is '$OPT_CELL'; it takes 1 to 63 of a-z, 0-9 and '-', no '-' at either end"; fi
@@ -52,6 +53,9 @@ take_network() {
   QUEENCELL_CELL_SLUG=${QUEENCELL_CELL_SLUG:-${OPT_CELL:-$CELL_SLUG_DEFAULT}}
   if [[ ${OPT_CELL:-$QUEENCELL_CELL_SLUG} != "$QUEENCELL_CELL_SLUG" ]]; then die "this cell is called $QUEENCELL_CELL_SLUG, and its clusters refer to that name; --cell names a new cell"; fi
   QUEENCELL_LISTEN=${OPT_LISTEN:-${QUEENCELL_LISTEN:-$LOOPBACK}}
+  # Other machines' proxies may not know the token of a home from before there was one.
+  if [[ ${QUEENCELL_LISTEN_BROKER:-$LOOPBACK} != "$LOOPBACK" ]]; then : "${QUEENCELL_BROKER_AUTH:=0}"; fi
+  QUEENCELL_BROKER_AUTH=${OPT_BROKER_AUTH:-${QUEENCELL_BROKER_AUTH:-1}} QUEENCELL_BROKER_TOKEN_FILE=$(secret_file broker-token)
   QUEENCELL_LISTEN_BROKER=${OPT_LISTEN_BROKER:-${QUEENCELL_LISTEN_BROKER:-$LOOPBACK}}
   QUEENCELL_TLS_CERT=${OPT_TLS_CERT:-${QUEENCELL_TLS_CERT:-}} QUEENCELL_TLS_KEY=${OPT_TLS_KEY:-${QUEENCELL_TLS_KEY:-}}
   if [[ -n ${OPT_NO_TLS:-} ]]; then QUEENCELL_TLS_CERT='' QUEENCELL_TLS_KEY=''; fi
@@ -79,9 +83,6 @@ check_network() {
   done
   if ! is_loopback "$QUEENCELL_LISTEN" && [[ -z $QUEENCELL_TLS_CERT$DEV ]]; then
     note "the proxy listens on $QUEENCELL_LISTEN without TLS: API keys and passwords cross the network in plain text"
-  fi
-  if ! is_loopback "$QUEENCELL_LISTEN_BROKER"; then
-    note "whoever reaches $QUEENCELL_BROKER_URL can act as any tenant, unless the broker asks for tokens; keep that network closed"
   fi
 }
 
@@ -113,12 +114,35 @@ register_cell() {
   STEP_NOTE="$QUEENCELL_CELL_SLUG at $QUEENCELL_BROKER_URL" HTTP_STATUS=404
   if [[ $QUEENCELL_STATEPG_MODE == external && -z $alone ]]; then join_cell; fi
   if [[ $HTTP_STATUS == 404 ]]; then
-    tell_state POST /api/cp/cells "{\"slug\":\"$QUEENCELL_CELL_SLUG\",\"base_url\":\"$QUEENCELL_BROKER_URL\"${alone:+,\"standby_urls\":[]}}"
+    tell_state POST /api/cp/cells "{\"slug\":\"$QUEENCELL_CELL_SLUG\",\"base_url\":\"$QUEENCELL_BROKER_URL\"$(secret_field)${alone:+,\"standby_urls\":[]}}"
   fi
   if [[ $HTTP_STATUS != 20[01] ]]; then
     die_with_log "$(state_failure)" "$(unit_log state)" "$(cell_command logs state)"
   fi
   rm -f -- "$(restored_mark)"
+}
+
+# checks_jwts [SETTINGS]: such a broker ignores its token, and its cell has the secret that the operator has registered.
+checks_jwts() {
+  local enabled
+  enabled=$(fact_in "${1:-$(own_settings broker)}" JWT_ENABLED)
+  [[ ${enabled,,} == *@(true|1|yes|on) ]]
+}
+
+# secret_field: registers the broker's token as the cell's secret, also while the port is open, so that closing it cuts off no proxy.
+secret_field() { checks_jwts || printf ',"cell_secret":%s' "$(json_string "$(secret_text "$(secret_file broker-token)")")"; }
+
+# take_shared_token: the brokers of a cell have one token. It is the registered one, unless the operator has replaced this home's.
+take_shared_token() {
+  local token file
+  file=$(secret_file broker-token)
+  if [[ $QUEENCELL_STATEPG_MODE != external || -n ${OPT_REPLACE_BROKERS:-} ]] || checks_jwts; then return 0; fi
+  if [[ -s $file && $(changed_secrets) == *broker-token* ]] && was_applied broker-token; then return 0; fi
+  token=$(must_query_database STATEPG shared-token "SET queencell.broker = '$QUEENCELL_BROKER_URL';") || exit
+  token=$(base64 --decode <<<"$token")
+  if [[ -z $token || $token == "$(secret_text "$file" 2>/dev/null)" ]]; then return 0; fi
+  printf '%s' "$token" | write_secret "$file"
+  say "took the token of the cell's other brokers into $file"
 }
 
 join_cell() {
@@ -127,7 +151,7 @@ join_cell() {
   if [[ $HTTP_BODY =~ \"role\":\"standby\".*\"ownerUrl\":\"([^\"]+)\" ]]; then
     body+=",\"owner_url\":\"${BASH_REMATCH[1]}\"" STEP_NOTE+=", standby of ${BASH_REMATCH[1]}"
   fi
-  tell_state POST "/api/cp/cells/$QUEENCELL_CELL_SLUG/brokers" "{$body}"
+  tell_state POST "/api/cp/cells/$QUEENCELL_CELL_SLUG/brokers" "{$body$(secret_field)}"
   if [[ $HTTP_STATUS == 409 && $HTTP_BODY =~ \"error\":\"([^\"]+)\" ]]; then
     die "${BASH_REMATCH[1]}. To join, use that cell's --pg while its owner runs; for a new cell, pass --cell NAME; if those brokers are permanently gone, pass --replace-brokers"
   fi

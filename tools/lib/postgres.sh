@@ -220,10 +220,10 @@ query_database() {
     <<<"${3:-}$(<"$QUEENCELL_ROOT/tools/lib/sql/$2.sql")"
 }
 
-# must_query_database KEY NAME: what sql/NAME.sql prints between << and >>.
+# must_query_database KEY NAME [SQL BEFORE]: what sql/NAME.sql prints between << and >>.
 must_query_database() {
   local said selected='<<([^>%]*)>>'
-  said=$(query_database "$1" "$2" "SET queencell.cell = '$QUEENCELL_CELL_SLUG';" 2>&1 9>&-) || true
+  said=$(query_database "$1" "$2" "SET queencell.cell = '$QUEENCELL_CELL_SLUG';${3:-}" 2>&1 9>&-) || true
   if [[ ! $said =~ $selected ]]; then die "can't ask ${1,,}: ${said%%$'\n'*}" "$(cell_command status)"; fi
   printf '%s' "${BASH_REMATCH[1]}"
 }

@@ -20,6 +20,9 @@ restore_cluster() {
   command=("${TENANT_COMMAND[@]}" restore "${WORDS[0]}" --backup "$backup" ${OPT_JSON:+--json})
   add_given command as tenant secret-file
 
+  QUEENCELL_CELL_SECRETS=$(must_query_database STATEPG cell-secrets)
+  export QUEENCELL_CELL_SECRETS
+
   exec 9>>"$(restore_lock)"
   flock -n 9 || die 'another cluster is being restored in this cell; wait for that'
   remove_source "$(scratch_of_restore)"
@@ -35,7 +38,8 @@ restore_cluster() {
   check_scratch_room "$backup"
   note "reading $backup in a scratch cell"
   guard_scratch start_source "$backup" "${WORDS[0],,}$(present_namespace "${WORDS[0],,}")" || exit
-  guard_scratch "${command[@]}" --backup-broker "$(setting_of "$SCRATCH_HOME" BROKER_URL)" --description "$SCRATCH_HOME/run/cluster.json" || exit
+  guard_scratch "${command[@]}" --backup-broker "$(setting_of "$SCRATCH_HOME" BROKER_URL)" \
+    --backup-token-file "$SCRATCH_HOME/secrets/broker-token" --description "$SCRATCH_HOME/run/cluster.json" || exit
 }
 
 # present_namespace CLUSTER: a colon and its namespace at the brokers, if the serving cell has that cluster.
@@ -90,7 +94,7 @@ start_source() {
   exec "${WITH_ENVIRONMENT[@]}" "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$SCRATCH_HOME" --restore "$1" --source-of "$2" ${OPT_WITHOUT_KEY:+--without-key} \
     --cell-cpus "${OPT_CELL_CPUS:-$SOURCE_CPUS_DEFAULT}" --cell-mem "${OPT_CELL_MEM:-$SOURCE_MEM_DEFAULT}" --cap "$QUEENCELL_CAP_WANTED" \
     --port-base "$(free_ports_from $((${QUEENCELL_PORT_BASE:-$QUEENCELL_PORT_STATE} + ${#PORT_NAMES[@]})))" \
-    --listen "$LOOPBACK" --listen-broker "$LOOPBACK" --no-tls >&2
+    --listen "$LOOPBACK" --listen-broker "$LOOPBACK" --broker-auth 1 --no-tls >&2
 }
 
 # remove_source HOME: the `up` of a restore that was just killed may still be stopping what it had started.

@@ -1,7 +1,7 @@
 # The cell's secrets: made at random by the first `up`, a file each, readable by the services' user and
 # nobody else. docs/operators/secrets.md says what replacing each one ends.
 
-SECRET_NAMES=(admin-token edge-token session-secret sqs-secret pg-password statepg-password operator-password)
+SECRET_NAMES=(admin-token edge-token broker-token session-secret sqs-secret pg-password statepg-password operator-password)
 SECRET_BYTES=32
 # Exit statuses of RestoreCheck.java.
 LACKS_KEY=3

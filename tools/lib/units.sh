@@ -146,6 +146,8 @@ build_java_unit() {
         "PORT=$QUEENCELL_PORT_BROKER" "QUEEN_BIND_ADDR=${QUEENCELL_LISTEN_BROKER:-127.0.0.1}" "QUEENCELL_BROKER_URL=$QUEENCELL_BROKER_URL"
         "QUEEN_TENANCY_HEADER=true" "QUEEN_KV_TRUSTED_PROXY=true" "FILE_BUFFER_DIR=$QUEENCELL_HOME/run/spool"
       )
+      # An open standby still needs the token at an owner that is not open.
+      UNIT_ENV+=("QUEENCELL_$([[ ${QUEENCELL_BROKER_AUTH:-} == 0 ]] && echo SPOOL || echo BROKER)_TOKEN_FILE=$(secret_file broker-token)")
       if [[ $QUEENCELL_PG_MODE != external ]]; then UNIT_ENV+=("QUEENCELL_DATABASE_DIR=$QUEENCELL_HOME/pg"); fi
       if [[ -n $DEV ]]; then UNIT_ENV+=(QUEENCELL_TARGET_BACKOFF=development); fi
       if [[ -s $(secret_file queue-key) ]]; then UNIT_ENV+=("QUEENCELL_QUEUE_KEY_FILE=$(secret_file queue-key)"); fi

@@ -62,10 +62,12 @@ class Cell:
     @contextlib.contextmanager
     def running(self):
         script = self.checkout / "vm-cell.sh"
+        # The load generators send no token, to any peer. The checkout may be of a release without one.
+        opened = ["--broker-auth", "0"] if "--broker-auth" in script.read_text() else []
         is_used = self.home.exists()
         try:
             host.run(script, "up", "--home", self.home, "--port-base", self.port, "--no-build",
-                     "--cell-cpus", host.CPUS, "--cell-mem", host.GIB)
+                     "--cell-cpus", host.CPUS, "--cell-mem", host.GIB, *opened)
             group = re.search("QUEENCELL_CGROUP='(.*)'", (self.home / "cell.env").read_text())[1]
             if not group:
                 raise host.Failure(f"the cell in {self.home} runs without a cap")

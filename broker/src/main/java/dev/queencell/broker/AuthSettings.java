@@ -11,8 +11,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Reads the broker's authentication settings, the environment variables that start with {@code
- * JWT_}.
+ * Reads the broker's authentication settings: its own token, and the environment variables that
+ * start with {@code JWT_}.
  */
 final class AuthSettings {
   private static final int SECONDS_MAX = 31_536_000;
@@ -31,6 +31,7 @@ final class AuthSettings {
             .filter(path -> !path.isEmpty())
             .toList();
     return new AuthConfig(
+        brokerToken(settings),
         enabled,
         algorithm,
         settings.secret("JWT_SECRET"),
@@ -45,6 +46,14 @@ final class AuthSettings {
         settings.text("JWT_ROLES_CLAIM", "role"),
         settings.text("JWT_ROLES_ARRAY_CLAIM", "roles"),
         roles(settings));
+  }
+
+  private static String brokerToken(Settings settings) {
+    var token = settings.secret("QUEENCELL_BROKER_TOKEN");
+    if (token != null && !token.matches("\\p{Graph}+")) {
+      settings.problem("QUEENCELL_BROKER_TOKEN takes visible ASCII characters without spaces");
+    }
+    return token;
   }
 
   private static String url(Settings settings) {

@@ -99,6 +99,11 @@ record BrokerConfig(
     return config;
   }
 
+  /** What a standby sends to the owner with its spooled pushes; null for nothing. */
+  String ownerToken() {
+    return spoolToken == null ? auth.brokerToken() : spoolToken;
+  }
+
   private static ApiConfig api(Settings settings, String bindAddr, int port) {
     boolean tenancy = settings.flag("QUEEN_TENANCY_HEADER", false);
     boolean trustedProxy = settings.flag("QUEEN_KV_TRUSTED_PROXY", false);

@@ -107,7 +107,7 @@ public final class BrokerMain implements AutoCloseable {
     maintenance = started(new Maintenance(new DatabaseSwitches(cell.database())));
     engine = OwnerEngine.open(cell);
     started(new DiskWatch(engine, config.disk())).start();
-    var owner = started(new OwnerClient(config.spoolToken()));
+    var owner = started(new OwnerClient(config.ownerToken()));
     pushes = new Pushes(engine, spool, maintenance::pushPaused, owner, config.spool().retryMs());
     var gates = new Gates(access, maintenance, pushes, cell.cipher(), owner);
     warmUp = started(new WarmUp(config.warmUpMs()));

@@ -96,7 +96,7 @@ class BrokerConfigTest {
 
   @Test
   void tokensAreOffByDefaultAndTheirSettingsAreChecked() {
-    assertFalse(read(Map.of()).auth().enabled());
+    assertFalse(read(Map.of()).auth().checksJwts());
     assertEquals(
         List.of("/health", "/metrics/prometheus", "/metrics", "/"),
         read(Map.of()).auth().skipPaths());

@@ -22,6 +22,11 @@ public final class GatesFixture implements AutoCloseable {
   /** Everything is open, as in a broker without settings. */
   public static final AuthConfig OPEN = AuthSettings.read(new Settings(Map.of()));
 
+  /** The broker's own token is required. */
+  static AuthConfig withToken(String token) {
+    return AuthSettings.read(new Settings(Map.of("QUEENCELL_BROKER_TOKEN", token)));
+  }
+
   final Gates gates;
   private final Maintenance maintenance;
   private final Pushes pushes;

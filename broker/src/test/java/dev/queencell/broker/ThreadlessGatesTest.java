@@ -54,6 +54,45 @@ class ThreadlessGatesTest {
   }
 
   @Test
+  void theBrokersTokenTakesNoThreadAndNothingElseIsAdmitted() throws IOException {
+    try (var api = withTokens(GatesFixture.withToken("sesame"));
+        var link = RawConnection.link(api.port(), "")) {
+      var admitted = roundTrip(api, "Authorization", "Bearer sesame");
+      assertEquals(List.of(201, 200, 200), statuses(admitted));
+      assertEquals("201 ", push(link, "Authorization: Bearer sesame\r\n"));
+      assertEquals(0, api.requestsOnThreads());
+
+      engine.asked.clear();
+      for (var wrong : List.of("Bearer sesamE", "Bearer sesam", "Bearer sesame1", "Bearer")) {
+        assertEquals(List.of(401, 401, 401), statuses(roundTrip(api, "Authorization", wrong)));
+        assertEquals(HANDED_BACK, push(link, "Authorization: " + wrong + "\r\n"));
+      }
+      assertEquals(HANDED_BACK, push(link, ""));
+      assertEquals(0, engine.asked.size());
+    }
+  }
+
+  @Test
+  void withoutTheBrokersTokenOnlyTheProbesRespond() {
+    try (var api = withTokens(GatesFixture.withToken("sesame"))) {
+      var open =
+          api.routes().stream()
+              .filter(route -> !route.method().equals("OPTIONS"))
+              .filter(
+                  route -> {
+                    var path = route.path().replaceAll("\\{[^}]*}|<[^>]*>", "x");
+                    return api.withBearer(null).send(route.method(), path, "{}").status() != 401;
+                  })
+              .map(route -> route.path())
+              .sorted();
+      assertEquals(List.of("/health", "/live", "/ready", "/status"), open.toList());
+      for (var path : List.of("/metrics/", "/%6Detrics", "/?Action=ListQueues")) {
+        assertEquals(4, api.get(path).status() / 100, path);
+      }
+    }
+  }
+
+  @Test
   void onlyALinkThatHasAskedForCountsInItsUpgradeGetsThem() throws IOException {
     var asks = "Queencell-Link-Counts: 1\r\n";
     try (var api = withTokens(GatesFixture.OPEN);

@@ -117,6 +117,21 @@ class CellsIT {
   }
 
   @Test
+  void aBrokerHasOneSecretUnderEveryNameThatItIsStoredWith() throws Exception {
+    var withSecret = "SELECT count(*) FROM queen_proxy.cells WHERE cell_secret = '%s'";
+    post("/cells", "{'slug':'main','base_url':'@1'}");
+    post("/cells", "{'slug':'other','base_url':'@2'}");
+    DATABASE.execute(
+        "UPDATE queen_proxy.cells SET base_url = 'http://localhost:6632' WHERE slug = 'main'");
+    post("/cells", "{'slug':'bench','base_url':'@6632','cell_secret':'one'}");
+    assertEquals(2, DATABASE.number(withSecret.formatted("one")));
+    post("/cells/bench/brokers", "{'url':'@6632','cell_secret':'two'}");
+    assertEquals(2, DATABASE.number(withSecret.formatted("two")));
+    post("/cells/bench/brokers", "{'url':'@3','owner_url':'@4','cell_secret':'refused'}");
+    assertEquals(2, DATABASE.number(withSecret.formatted("two")));
+  }
+
+  @Test
   void onlyAStandbyOfACellsBrokerJoinsIt() {
     var join = "/cells/bench/brokers";
     assertEquals(409, post(join, "{'url':'@2','owner_url':'@2'}").status());

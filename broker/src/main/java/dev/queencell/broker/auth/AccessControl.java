@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Authorises the broker's requests: looks up the access level that a route requires and, unless it
- * is public, verifies the request's JWT. Admits every request while authentication is disabled.
- * Thread-safe; blocks only to fetch published keys.
+ * is public, verifies the request's token: a JWT where those are enabled, else the broker's own. A
+ * broker with neither admits every request. Thread-safe; blocks only to fetch published keys.
  */
 public final class AccessControl implements AutoCloseable {
   private static final String BEARER = "bearer ";
@@ -20,28 +20,32 @@ public final class AccessControl implements AutoCloseable {
   /** Browsers and dashboards request these pages without a token; they get 404, not 401. */
   private static final Set<String> PAGES = Set.of("/", "/auth/me", "/auth/login", "/auth/logout");
 
-  private static final List<String> PAGE_PREFIXES = List.of("/assets/", "/favicon");
   private static final List<String> ADMIN_PREFIXES = List.of("/api/v1/system/", "/internal/");
 
-  private final AuthConfig config;
   private final KeyRing keys;
-  private final TokenVerifier verifier;
+
+  /** Null when the port is open. */
+  private final Verifier verifier;
 
   /**
-   * @throws IllegalStateException when it is enabled and there is no key to verify a token with
+   * @throws IllegalStateException when JWTs are enabled and there is no key to verify a token with
    */
   public AccessControl(AuthConfig config) {
     this(config, InstantSource.system(), System::nanoTime);
   }
 
   AccessControl(AuthConfig config, InstantSource clock, LongSupplier nanoTime) {
-    this.config = config;
-    this.keys = config.enabled() ? new KeyRing(config, nanoTime) : null;
-    this.verifier = config.enabled() ? new TokenVerifier(config, keys, clock) : null;
+    if (config.checksJwts()) {
+      keys = new KeyRing(config, nanoTime);
+      verifier = new TokenVerifier(config, keys, clock);
+    } else {
+      keys = null;
+      verifier = config.brokerToken() == null ? null : new BrokerToken(config.brokerToken());
+    }
   }
 
   public boolean enabled() {
-    return config.enabled();
+    return verifier != null;
   }
 
   /**
@@ -86,7 +90,7 @@ public final class AccessControl implements AutoCloseable {
   }
 
   private AccessLevel requiredLevel(String method, String path) {
-    return !config.enabled() || isSkipped(path) ? AccessLevel.PUBLIC : levelOf(method, path);
+    return enabled() ? verifier.requiredLevel(method, path) : AccessLevel.PUBLIC;
   }
 
   /**
@@ -96,7 +100,7 @@ public final class AccessControl implements AutoCloseable {
    * @throws HttpProblem 401 for an invalid token
    */
   public List<AccessLevel> levelsOf(String authorization) {
-    if (!config.enabled()) {
+    if (!enabled()) {
       return List.of(AccessLevel.values());
     }
     if (authorization == null) {
@@ -136,10 +140,7 @@ public final class AccessControl implements AutoCloseable {
     if (route != null) {
       return route.level();
     }
-    // A browser sends no token with its preflight, which touches nothing.
-    if (method.equals("OPTIONS")
-        || PAGES.contains(path)
-        || PAGE_PREFIXES.stream().anyMatch(path::startsWith)) {
+    if (touchesNothing(method, path)) {
       return AccessLevel.PUBLIC;
     }
     return ADMIN_PREFIXES.stream().anyMatch(path::startsWith)
@@ -147,14 +148,12 @@ public final class AccessControl implements AutoCloseable {
         : AccessLevel.READ_WRITE;
   }
 
-  private boolean isSkipped(String path) {
-    for (var skipped : config.skipPaths()) {
-      boolean prefix = skipped.length() > 1 && skipped.endsWith("/");
-      if (prefix ? path.startsWith(skipped) : path.equals(skipped)) {
-        return true;
-      }
-    }
-    return false;
+  /** Whether a request is a page's, or a preflight, which a browser sends without a token. */
+  static boolean touchesNothing(String method, String path) {
+    return method.equals("OPTIONS")
+        || PAGES.contains(path)
+        || path.startsWith("/assets/")
+        || path.startsWith("/favicon");
   }
 
   private static String token(String authorization) {

@@ -5,9 +5,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The settings of JWT authentication.
+ * The settings of authentication.
  *
- * @param enabled false admits every request
+ * @param brokerToken what callers must send unless JWTs are checked; null admits every request
+ * @param checksJwts whether callers need a JWT, which the other settings describe
  * @param algorithm one of {@link Algorithms#NAMES}
  * @param secret for HS256 to HS512; null for none
  * @param publicKeyPem for RS256 to RS512 or EdDSA; wins over {@code jwksUrl}; null for none
@@ -20,7 +21,8 @@ import java.util.Map;
  * @param roles the role for each name in the claims
  */
 public record AuthConfig(
-    boolean enabled,
+    String brokerToken,
+    boolean checksJwts,
     String algorithm,
     String secret,
     String publicKeyPem,

@@ -26,7 +26,7 @@ import tools.jackson.databind.node.ObjectNode;
  * check nor a fetch of keys, and can be admitted on a selector's thread. Its validity period, and
  * whether its key is still published, are checked at every use. Thread-safe.
  */
-final class TokenVerifier {
+final class TokenVerifier implements Verifier {
   /** A full cache is emptied, which costs each token in use one more verification. */
   static final int CACHED_TOKENS_MAX = 4_096;
 
@@ -51,12 +51,24 @@ final class TokenVerifier {
     this.clock = clock;
   }
 
+  @Override
+  public AccessLevel requiredLevel(String method, String path) {
+    for (var skipped : config.skipPaths()) {
+      boolean prefix = skipped.length() > 1 && skipped.endsWith("/");
+      if (prefix ? path.startsWith(skipped) : path.equals(skipped)) {
+        return AccessLevel.PUBLIC;
+      }
+    }
+    return AccessControl.levelOf(method, path);
+  }
+
   /**
    * Verifies a token and returns its holder. May block to fetch published keys.
    *
    * @throws HttpProblem 401 when it is invalid, 500 when this broker lacks the key material
    */
-  Holder verify(String token) {
+  @Override
+  public Holder verify(String token) {
     var cached = cached(token);
     if (cached != null) {
       return cached;
@@ -83,7 +95,8 @@ final class TokenVerifier {
   }
 
   /** The holder of a token that was verified before and is still valid; else null. Never blocks. */
-  Holder cached(String token) {
+  @Override
+  public Holder cached(String token) {
     var known = cache.get(Sha256.hex(token));
     boolean isGood =
         known != null

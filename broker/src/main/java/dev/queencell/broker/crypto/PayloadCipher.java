@@ -29,8 +29,9 @@ import tools.jackson.databind.JsonNode;
  * data is still stored. A payload that looks like an envelope but can't be decrypted is passed on
  * unchanged, as Queen MQ does. Without a key nothing is encrypted or decrypted.
  *
- * <p>A <em>general</em> key also encrypts key-value state, which belongs to no queue. A <em>queue key</em> encrypts only for queues that enable encryption, and pushes that are buffered on disk. General
- * keys come first. Thread-safe.
+ * <p>A <em>general</em> key also encrypts key-value state, which belongs to no queue. A <em>queue
+ * key</em> encrypts only for queues that enable encryption, and pushes that are buffered on disk.
+ * General keys come first. Thread-safe.
  */
 public final class PayloadCipher {
   /** Encrypts and decrypts nothing. */

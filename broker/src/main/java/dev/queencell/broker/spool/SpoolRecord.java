@@ -27,9 +27,9 @@ import java.util.zip.CRC32C;
  *   rest payload
  * </pre>
  *
- * Big-endian. With any encryption key, every payload is
- * encrypted on disk, since its queue's options are unknown while the database is unavailable. The
- * replay decrypts it, and the queue's own option then applies.
+ * Big-endian. With any encryption key, every payload is encrypted on disk, since its queue's
+ * options are unknown while the database is unavailable. The replay decrypts it, and the queue's
+ * own option then applies.
  */
 record SpoolRecord(UUID tenant, PushItem item) {
   static final int HEADER_BYTES = 8;

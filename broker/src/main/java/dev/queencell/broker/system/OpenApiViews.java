@@ -68,7 +68,6 @@ final class OpenApiViews {
         parameters.removeIf(each -> each.path("$ref").asString("").equals(TENANT_HEADER));
       }
     }
-    document.withObject("/components/securitySchemes/bearer").remove("bearerFormat");
     removeUnusedComponents(document);
     return document;
   }

@@ -232,6 +232,7 @@ class TokenVerifierTest {
         () -> verifier(plain).verify(Tokens.hs(claims().put("iss", "x").put("aud", "y"))));
     var strict =
         new AuthConfig(
+            null,
             true,
             "HS256",
             Tokens.SECRET,
@@ -262,6 +263,7 @@ class TokenVerifierTest {
     var open = GatesFixture.OPEN;
     var config =
         new AuthConfig(
+            null,
             true,
             "HS256",
             Tokens.SECRET,

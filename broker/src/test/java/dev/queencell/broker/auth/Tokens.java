@@ -107,6 +107,7 @@ public final class Tokens {
   public static AuthConfig config(String algorithm, String secret, String pem, String jwksUrl) {
     var open = GatesFixture.OPEN;
     return new AuthConfig(
+        null,
         true,
         algorithm,
         secret,

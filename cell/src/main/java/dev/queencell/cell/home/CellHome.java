@@ -68,6 +68,16 @@ public record CellHome(Path folder, Map<String, String> settings) {
     return settings.getOrDefault("QUEENCELL_" + name, "");
   }
 
+  /** The headers that a call at the broker's port needs; none if this user can't read its token. */
+  public Map<String, String> brokerHeaders() {
+    try {
+      return Map.of(
+          "Authorization", "Bearer " + PasswordFile.read(Path.of(get("BROKER_TOKEN_FILE"))));
+    } catch (IOException e) {
+      return Map.of();
+    }
+  }
+
   /** A setting that is a number; 0 when it is not there. */
   public double number(String name) {
     var text = get(name);

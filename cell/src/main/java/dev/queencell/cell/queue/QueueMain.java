@@ -97,6 +97,8 @@ public final class QueueMain {
           key.startsWith("qk_") && options.cluster.isEmpty() && options.url.isEmpty(),
           "a cluster's API key needs --cluster");
       headers.put("Authorization", "Bearer " + key);
+    } else if (options.brokerTokenFile != null && options.url.isEmpty()) {
+      headers.put("Authorization", "Bearer " + readKey(options.brokerTokenFile));
     }
     var ofHome = options.cluster.isEmpty() ? options.brokerUrl : options.proxyUrl;
     var url = options.url.isEmpty() ? ofHome : options.url.replaceFirst("/$", "");

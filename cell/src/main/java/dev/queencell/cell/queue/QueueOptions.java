@@ -24,6 +24,7 @@ final class QueueOptions {
           "--ca-file",
           "--json",
           "--broker-url",
+          "--broker-token-file",
           "--proxy-url",
           "--patience",
           "--check");
@@ -171,6 +172,9 @@ final class QueueOptions {
 
   @Option(names = "--broker-url")
   String brokerUrl = "";
+
+  @Option(names = "--broker-token-file")
+  Path brokerTokenFile;
 
   @Option(names = "--proxy-url")
   String proxyUrl = "";

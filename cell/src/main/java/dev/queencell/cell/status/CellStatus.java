@@ -15,6 +15,7 @@ import java.util.StringJoiner;
  * @param processes the cell's processes, in the order of their start
  * @param proxyAdminPort the port of the proxy's metrics and health
  * @param isEnforcing whether the proxy refuses requests over a limit, or only counts them
+ * @param isBrokerOpen whether the broker serves callers without a token
  * @param targets which HTTP endpoints of tenants the proxy calls
  * @param pg the PostgreSQL server of the messages
  * @param pgMode embedded, system or external
@@ -31,6 +32,7 @@ record CellStatus(
     List<UnitStatus> processes,
     int proxyAdminPort,
     boolean isEnforcing,
+    boolean isBrokerOpen,
     Targets targets,
     PostgresView pg,
     String pgMode,

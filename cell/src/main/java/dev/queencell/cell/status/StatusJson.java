@@ -24,6 +24,7 @@ final class StatusJson {
     var processes = json.putArray("processes");
     status.processes().forEach(one -> processes.add(process(one)));
     json.putObject("proxy").put("mode", status.isEnforcing() ? "enforce" : "shadow");
+    json.put("brokerOpen", status.isBrokerOpen());
     json.put("targets", status.targets().mode());
     json.put("targetsWaiting", status.targets().waiting());
     var console = status.console();

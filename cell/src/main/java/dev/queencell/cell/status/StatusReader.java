@@ -55,6 +55,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
               .map(unit -> checks.submit(() -> unit(unit, health.get(unit))))
               .toList();
       var archive = checks.submit(() -> archive(http, pg.get(), statePg.get()));
+      var withoutToken = checks.submit(() -> http.ask(broker + "/api/v1/status/buffers"));
       var disk = disk();
       var processes = new ArrayList<UnitStatus>();
       for (var unit : units) {
@@ -67,6 +68,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
           processes,
           home.port("proxy_admin"),
           isEnforcing(processes),
+          withoutToken.get().isHealthy(),
           targets(),
           pg.get(),
           home.get("PG_MODE"),

@@ -16,6 +16,9 @@ final class StatusText {
   /** The threshold of the alert in docs/monitoring/alerts.yml. */
   private static final long BACKUP_AGE_SECONDS_MAX = 26 * 3_600;
 
+  private static final String OPEN_BROKER =
+      "broker *** its port is open: whoever reaches it can act as any tenant; up --broker-auth 1 closes it ***\n";
+
   private static final double GIB = 1L << 30;
   private static final double MIB = 1L << 20;
 
@@ -29,6 +32,7 @@ final class StatusText {
     text.append(processes(status)).append('\n');
     text.append("proxy  %s; admin port %d%n".formatted(mode(status), status.proxyAdminPort()));
     text.append(targets(status.targets()));
+    text.append(status.isBrokerOpen() ? OPEN_BROKER : "");
     text.append("disk   %s%n".formatted(disk(status.disk())));
     text.append(overPromise(status.disk()));
     status

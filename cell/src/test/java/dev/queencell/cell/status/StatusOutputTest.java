@@ -58,6 +58,7 @@ class StatusOutputTest {
         List.of(processes),
         6712,
         true,
+        false,
         new CellStatus.Targets("off", false, 2),
         pg,
         "embedded",

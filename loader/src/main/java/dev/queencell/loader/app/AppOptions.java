@@ -3,6 +3,7 @@ package dev.queencell.loader.app;
 import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
+import dev.queencell.loader.run.BrokerToken;
 import dev.queencell.loader.run.RunOptions;
 
 /** The command-line options of the load mode {@code app}, which simulates an order application. */
@@ -54,7 +55,12 @@ final class AppOptions {
               "Simulates an application: billing turns orders into invoices, shipping fails"
                   + " some orders once and some always, and audits read all orders. Verifies every"
                   + " group's deliveries.")
-          .with(Home.HOME, RunOptions.BROKER_URL, QUEUE, RunOptions.PARTITIONS.withDefault(50))
+          .with(
+              Home.HOME,
+              BrokerToken.FILE,
+              RunOptions.BROKER_URL,
+              QUEUE,
+              RunOptions.PARTITIONS.withDefault(50))
           .with(RATE, SKEW, AUDITS, CONSUMERS, FAIL_SHARE, POISON_SHARE, RETRY_LIMIT, TRANSACTIONS)
           .with(RunOptions.RAMP_SEC, RunOptions.MAX_INFLIGHT, RunOptions.PACERS)
           .with(RunOptions.POP_BATCH, RunOptions.POP_PARTITIONS, RunOptions.POP_WAIT)

@@ -3,6 +3,7 @@ package dev.queencell.loader.cloud;
 import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
+import dev.queencell.loader.run.BrokerToken;
 import dev.queencell.loader.run.RunOptions;
 
 /**
@@ -133,7 +134,14 @@ final class CloudOptions {
               "cloud",
               "Loads a proxy or a broker with many tenants' messages at a fixed rate, consumes them"
                   + " and accounts for every one.")
-          .with(Home.HOME, RunOptions.TARGET, URL, TENANTS_FILE, TENANTS, BROKER_TENANT_HEADER)
+          .with(
+              Home.HOME,
+              BrokerToken.FILE,
+              RunOptions.TARGET,
+              URL,
+              TENANTS_FILE,
+              TENANTS,
+              BROKER_TENANT_HEADER)
           .with(TLS_CERT, SHARED_QUEUE, RunOptions.QUEUE, RunOptions.GROUP, PARTITIONS)
           .with(RATE, PER_TENANT_RATE, RunOptions.RAMP_SEC, RunOptions.PUSH_BATCH, PRODUCERS)
           .with(RunOptions.MAX_INFLIGHT, RunOptions.PACERS, CONSUMERS, RunOptions.POP_BATCH)

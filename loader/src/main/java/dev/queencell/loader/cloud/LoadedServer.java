@@ -25,6 +25,7 @@ final class LoadedServer {
   private final RunFrame frame;
   private final Options options;
   private final URI url;
+  private final String brokerToken;
 
   LoadedServer(RunFrame frame) {
     this(frame, frame.options.get(RunOptions.TARGET));
@@ -38,6 +39,7 @@ final class LoadedServer {
     var proxy = frame.home.get("QUEENCELL_PROXY_URL", "http://127.0.0.1:6711");
     var broker = frame.home.get("QUEENCELL_BROKER_URL", "http://127.0.0.1:6632");
     url = URI.create(options.get(CloudOptions.URL, toProxy ? proxy : broker));
+    brokerToken = toProxy ? "" : frame.brokerCaller(url.toString()).apiKey();
   }
 
   /** The tenants that take part. */
@@ -71,9 +73,8 @@ final class LoadedServer {
       return Caller.withApiKey(tenant.apiKey())
           .atHost(tenant.cluster() + HOST_SUFFIX + (url.getPort() < 0 ? "" : ":" + url.getPort()));
     }
-    return options.get(CloudOptions.BROKER_TENANT_HEADER)
-        ? Caller.withTenant(tenant.brokerTenantUuid())
-        : Caller.ANONYMOUS;
+    var named = options.get(CloudOptions.BROKER_TENANT_HEADER) ? tenant.brokerTenantUuid() : "";
+    return new Caller(brokerToken, named, "");
   }
 
   private ClientTls tls() throws IOException {

@@ -3,6 +3,7 @@ package dev.queencell.loader.cloud;
 import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
+import dev.queencell.loader.run.BrokerToken;
 import dev.queencell.loader.run.RunOptions;
 
 /**
@@ -54,7 +55,12 @@ final class WorkOptions {
               "work",
               "Offers jobs to each tenant's workers at a fixed rate, and accounts for every job and"
                   + " every lease.")
-          .with(Home.HOME, RunOptions.TARGET, CloudOptions.URL, CloudOptions.TLS_CERT)
+          .with(
+              Home.HOME,
+              BrokerToken.FILE,
+              RunOptions.TARGET,
+              CloudOptions.URL,
+              CloudOptions.TLS_CERT)
           .with(CloudOptions.TENANTS_FILE, CloudOptions.TENANTS.withDefault(1))
           .with(CloudOptions.BROKER_TENANT_HEADER, QUEUE, RunOptions.GROUP, DELIVERY)
           .with(CloudOptions.PARTITIONS, CloudOptions.RATE, RunOptions.RAMP_SEC)

@@ -3,6 +3,7 @@ package dev.queencell.loader.pipeline;
 import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
+import dev.queencell.loader.run.BrokerToken;
 import dev.queencell.loader.run.RunOptions;
 
 /**
@@ -59,7 +60,7 @@ final class CmOptions {
               "Simulates a hotel channel manager: events of many properties enter two queues,"
                   + " are processed and pushed to two more, and are read there by several groups."
                   + " Verifies the order of each property's events at every stage.")
-          .with(Home.HOME, RunOptions.BROKER_URL, PROPERTIES, RATE_EVENTS)
+          .with(Home.HOME, BrokerToken.FILE, RunOptions.BROKER_URL, PROPERTIES, RATE_EVENTS)
           .with(RunOptions.RAMP_SEC.withDefault(15), RunOptions.DURATION.withDefault(600))
           .with(RunOptions.MAX_INFLIGHT.withDefault(20_000), RunOptions.PACERS)
           .with(RunOptions.POP_BATCH, RunOptions.POP_PARTITIONS.withDefault(10))

@@ -25,13 +25,13 @@ public final class Builds {
    * @param brokerUrl null when it isn't known
    * @param proxyUrl the proxy's admin listener; null when the load bypasses the proxy
    */
-  public static ObjectNode read(String brokerUrl, String proxyUrl) {
+  public static ObjectNode read(String brokerUrl, Caller atBroker, String proxyUrl) {
     var builds = Json.object();
     builds.set("loader", Json.mapper().valueToTree(BuildIdentity.read()));
-    var broker = document(brokerUrl, "/metrics");
+    var broker = document(brokerUrl, atBroker, "/metrics");
     builds.set("broker", identity(broker));
     builds.set("postgres", postgres(broker));
-    var proxy = document(proxyUrl, "/healthz");
+    var proxy = document(proxyUrl, Caller.ANONYMOUS, "/healthz");
     builds.set("proxy", identity(proxy));
     return builds;
   }
@@ -47,12 +47,12 @@ public final class Builds {
     return database.has("version") ? postgres.set("settings", database.get("settings")) : null;
   }
 
-  private static JsonNode document(String url, String path) {
+  private static JsonNode document(String url, Caller caller, String path) {
     if (url == null) {
       return Json.object();
     }
     try (var transport = new QueenTransport(URI.create(url), QUICK)) {
-      return Json.mapper().readTree(transport.client(Caller.ANONYMOUS).get(path));
+      return Json.mapper().readTree(transport.client(caller).get(path));
     } catch (QueenException | JacksonException | IllegalArgumentException e) {
       return Json.object();
     }

@@ -115,7 +115,7 @@ public final class RunFrame {
   /** Opens connections to the one broker of a mode without tenants; see {@link #open}. */
   public QueenClient openBroker(int connections) throws IOException, InterruptedException {
     var url = brokerUrl();
-    return open(url, url, null, connections, new ClientTls(null, true)).client(Caller.ANONYMOUS);
+    return open(url, url, null, connections, new ClientTls(null, true)).client(brokerCaller(url));
   }
 
   /**
@@ -139,7 +139,8 @@ public final class RunFrame {
     record.json().put("config", "config " + options.line() + found);
     record.set("host", HostShape.read(out));
     record.set("cell", cell());
-    record.set("builds", Builds.read(brokerUrl, proxyUrl));
+    var caller = brokerUrl == null ? Caller.ANONYMOUS : brokerCaller(brokerUrl);
+    record.set("builds", Builds.read(brokerUrl, caller, proxyUrl));
     if (RunOptions.warmsUp(options)) {
       WarmUp.run(options, WarmUp.SECONDS_MAX);
     }
@@ -154,13 +155,18 @@ public final class RunFrame {
    * pushes would take the consumers' connections, as they can't from another program.
    */
   public QueenClient openBrokerForConsumers(int connections) {
-    return openSecond(brokerUrl(), connections).client(Caller.ANONYMOUS);
+    return openSecond(brokerUrl(), connections).client(brokerCaller(brokerUrl()));
   }
 
   /** Opens the run's second connection pool, after {@link #open}. The frame closes it too. */
   public QueenTransport openSecond(String url, int connections) {
     secondTransport = newTransport(url, connections);
     return secondTransport;
+  }
+
+  /** Who calls the broker at this URL; see {@link BrokerToken}. */
+  public Caller brokerCaller(String url) {
+    return BrokerToken.callerAt(url, options, home);
   }
 
   private String brokerUrl() {

@@ -3,6 +3,7 @@ package dev.queencell.loader.throughput;
 import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
+import dev.queencell.loader.run.BrokerToken;
 import dev.queencell.loader.run.RunOptions;
 
 /** The command-line options of the load modes that use a single queue. */
@@ -71,7 +72,11 @@ final class ThroughputOptions {
               "order",
               "One producer pushes sequentially while many consumers pop and ack. Checks order,"
                   + " loss, duplicates and batching.")
-          .with(Home.HOME, RunOptions.BROKER_URL, RunOptions.QUEUE.withDefault("orderq"))
+          .with(
+              Home.HOME,
+              BrokerToken.FILE,
+              RunOptions.BROKER_URL,
+              RunOptions.QUEUE.withDefault("orderq"))
           .with(RunOptions.GROUP.withDefault("order"), RunOptions.PARTITIONS.withDefault(10))
           .with(MESSAGES, RunOptions.DURATION.withDefault(600), RunOptions.PUSH_BATCH)
           .with(RACING_CONSUMERS, RunOptions.POP_BATCH, RunOptions.POP_PARTITIONS)
@@ -88,7 +93,11 @@ final class ThroughputOptions {
   /** The options that {@code max} and {@code openloop} have in common. */
   private static OptionSet ofBoth(String mode, String summary) {
     return OptionSet.ofMode(mode, summary)
-        .with(Home.HOME, RunOptions.BROKER_URL, RunOptions.QUEUE.withDefault("benchq"))
+        .with(
+            Home.HOME,
+            BrokerToken.FILE,
+            RunOptions.BROKER_URL,
+            RunOptions.QUEUE.withDefault("benchq"))
         .with(RunOptions.PARTITIONS, CONSUMERS, RunOptions.PUSH_BATCH.withDefault(10))
         .with(RunOptions.POP_BATCH.withDefault(200), POP_WILDCARD, RunOptions.POP_PARTITIONS)
         .with(RunOptions.POP_WAIT.withDefault(false), RunOptions.POP_TIMEOUT.withDefault(2000))

@@ -60,7 +60,7 @@ final class Witnesses implements AutoCloseable {
   /** The consumer through the proxy acts as the loader's first tenant. */
   Witnesses(CellHome home, Path out, boolean alsoThroughProxy) throws IOException {
     this.out = out;
-    broker = new Api(home.get("BROKER_URL"), Map.of(), CALL_DEADLINE, List.of());
+    broker = new Api(home.get("BROKER_URL"), home.brokerHeaders(), CALL_DEADLINE, List.of());
     consumers.put("broker", new Consumer(broker, out.resolve("consumer-broker.txt")));
     if (alsoThroughProxy) {
       var tenants = Json.mapper().readTree(Files.readString(home.folder().resolve("tenants.json")));

@@ -25,7 +25,10 @@ final class MetricsProbe implements Sampling.Probe {
   private static final List<String> HEADER =
       List.of("monotonicMs", "epochMs", "source", "series", "value");
 
-  private final Map<String, URI> sources;
+  /** The page of a service's metrics, and the headers that it requires. */
+  record Source(URI url, Map<String, String> headers) {}
+
+  private final Map<String, Source> sources;
   private final Map<String, String> last = new HashMap<>();
   private final CsvFile.Writer out;
   private final HttpClient http =
@@ -34,9 +37,9 @@ final class MetricsProbe implements Sampling.Probe {
   /**
    * Opens the record.
    *
-   * @param sources URL of each service's metrics, by the name of its unit
+   * @param sources each service's metrics, by the name of its unit
    */
-  MetricsProbe(Map<String, URI> sources, Path folder, String runId) throws IOException {
+  MetricsProbe(Map<String, Source> sources, Path folder, String runId) throws IOException {
     this.sources = sources;
     this.out = new CsvFile.Writer(folder.resolve(runId + ".metrics.csv"), HEADER);
   }
@@ -48,7 +51,7 @@ final class MetricsProbe implements Sampling.Probe {
       try {
         write(now, source.getKey(), scrape(source.getValue()));
       } catch (IOException e) {
-        failure = new IOException("%s: %s".formatted(source.getValue(), e), e);
+        failure = new IOException("%s: %s".formatted(source.getValue().url(), e), e);
       }
     }
     if (failure != null) {
@@ -74,9 +77,10 @@ final class MetricsProbe implements Sampling.Probe {
     }
   }
 
-  private Map<String, String> scrape(URI url) throws IOException, InterruptedException {
-    var request = HttpRequest.newBuilder(url).timeout(TIMEOUT).GET().build();
-    var response = http.send(request, HttpResponse.BodyHandlers.ofInputStream());
+  private Map<String, String> scrape(Source source) throws IOException, InterruptedException {
+    var request = HttpRequest.newBuilder(source.url()).timeout(TIMEOUT);
+    source.headers().forEach(request::header);
+    var response = http.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
     try (var body = response.body()) {
       var bytes = body.readNBytes(RESPONSE_BYTES_MAX);
       if (response.statusCode() != 200) {

@@ -95,15 +95,16 @@ record SampledCell(CellHome home, Groups groups, Path proc) {
   }
 
   /** Where the services show their metrics. */
-  Map<String, URI> metrics() {
-    var sources = new LinkedHashMap<String, URI>();
+  Map<String, MetricsProbe.Source> metrics() {
+    var sources = new LinkedHashMap<String, MetricsProbe.Source>();
     if (!home.get("BROKER_URL").isEmpty()) {
-      sources.put("broker", URI.create(home.get("BROKER_URL") + "/metrics/prometheus"));
+      var url = URI.create(home.get("BROKER_URL") + "/metrics/prometheus");
+      sources.put("broker", new MetricsProbe.Source(url, home.brokerHeaders()));
     }
     int adminPort = home.port("proxy_admin");
     if (adminPort > 0) {
-      sources.put(
-          "proxy", URI.create("http://127.0.0.1:%d/metrics/prometheus".formatted(adminPort)));
+      var url = URI.create("http://127.0.0.1:%d/metrics/prometheus".formatted(adminPort));
+      sources.put("proxy", new MetricsProbe.Source(url, Map.of()));
     }
     return sources;
   }

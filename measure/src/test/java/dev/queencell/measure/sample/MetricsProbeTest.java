@@ -57,7 +57,8 @@ class MetricsProbeTest {
         });
     server.start();
     var url = URI.create("http://127.0.0.1:%d/metrics".formatted(server.getAddress().getPort()));
-    try (var probe = new MetricsProbe(Map.of("broker", url), folder, "r1")) {
+    try (var probe =
+        new MetricsProbe(Map.of("broker", new MetricsProbe.Source(url, Map.of())), folder, "r1")) {
       probe.sample(NOW);
       response.set("a 2\nb 1\n");
       probe.sample(NOW);
@@ -76,7 +77,8 @@ class MetricsProbeTest {
     try (var away = new Socket()) {
       away.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       var url = URI.create("http://127.0.0.1:%d/metrics/prometheus".formatted(away.getLocalPort()));
-      try (var probe = new MetricsProbe(Map.of("proxy", url), folder, "r1")) {
+      try (var probe =
+          new MetricsProbe(Map.of("proxy", new MetricsProbe.Source(url, Map.of())), folder, "r1")) {
         var problem = assertThrows(IOException.class, () -> probe.sample(NOW));
         assertTrue(problem.getMessage().startsWith(url.toString()), problem.getMessage());
       }

@@ -9,6 +9,7 @@ import dev.queencell.state.move.RestoreCopy.Content;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.Optional;
 import java.util.UUID;
 import picocli.CommandLine.ArgGroup;
@@ -52,6 +53,9 @@ final class RestoreCommand implements Runnable {
   private static final class Source {
     @Option(names = "--backup-broker", required = true)
     private String brokerUrl;
+
+    @Option(names = "--backup-token-file", required = true)
+    private String tokenFile;
 
     /**
      * The JSON that {@code tools/lib/sql/describe-cluster.sql} has read from the backup; only the
@@ -114,7 +118,8 @@ final class RestoreCommand implements Runnable {
   }
 
   private void restore(ObjectNode described) throws IOException {
-    var copy = new RestoreCopy(source.brokerUrl, namespace(described));
+    var copy =
+        new RestoreCopy(source.brokerUrl, Secrets.read(source.tokenFile), namespace(described));
     if (!copy.isInBackup()) {
       throw new CommandException(whyAbsent(described));
     }
@@ -243,7 +248,14 @@ final class RestoreCommand implements Runnable {
         null,
         null,
         null,
-        Secrets.readOrNull(secretFile));
+        secretFile == null ? registeredSecret(text(cell, "slug")) : Secrets.read(secretFile));
+  }
+
+  /** The control plane shows no secret, so the script has read them from the database. */
+  private static String registeredSecret(String cell) {
+    var json =
+        Base64.getDecoder().decode(System.getenv().getOrDefault("QUEENCELL_CELL_SECRETS", ""));
+    return Json.readObjectOrEmpty(json).path(cell).stringValue(null);
   }
 
   private static UUID namespace(JsonNode cluster) {

@@ -82,7 +82,7 @@ public final class Cells {
       audit(tx, made.get(), "cell_created");
       return new Made<>(made.get(), true);
     }
-    return new Made<>(update(tx, wanted), false);
+    return new Made<>(withSecret(tx, update(tx, wanted), wanted.cellSecret()), false);
   }
 
   /**
@@ -91,8 +91,10 @@ public final class Cells {
    *
    * @param ownerUrl the URL of the broker that owns this broker's database, or null
    * @param formerUrl the URL under which this broker was registered, or null
+   * @param secret the cell's new secret; null keeps it
    */
-  public static Cell join(Mutation tx, String slug, String url, String ownerUrl, String formerUrl)
+  public static Cell join(
+      Mutation tx, String slug, String url, String ownerUrl, String formerUrl, String secret)
       throws SQLException {
     refuseBrokersOfOthers(tx, slug, List.of(url));
     var known =
@@ -100,7 +102,7 @@ public final class Cells {
             .orElseThrow(() -> new HttpProblem(404, "no cell " + slug, "cell_unknown"));
     var urls = new ArrayList<>(known.brokerUrls());
     if (urls.contains(url)) {
-      return known;
+      return withSecret(tx, known, secret);
     }
     if (urls.contains(formerUrl)) {
       urls.set(urls.indexOf(formerUrl), url);
@@ -114,7 +116,27 @@ public final class Cells {
       urls.add(url);
     }
     var standbys = urls.subList(1, urls.size());
-    return update(tx, new Cell(null, slug, urls.getFirst(), standbys, null, null, null, null));
+    var joined =
+        update(tx, new Cell(null, slug, urls.getFirst(), standbys, null, null, null, null));
+    return withSecret(tx, joined, secret);
+  }
+
+  /**
+   * Sets the secret of a cell, and of every other name under which one of its brokers is stored: a
+   * broker has one token.
+   *
+   * @param secret null changes nothing
+   */
+  private static Cell withSecret(Mutation tx, Cell cell, String secret) throws SQLException {
+    if (secret == null) {
+      return cell;
+    }
+    for (var one : tx.list("cells/all", Cell.class)) {
+      if (!secret.equals(one.cellSecret()) && cell.brokerUrls().stream().anyMatch(one::hasBroker)) {
+        update(tx, new Cell(null, one.slug(), one.baseUrl(), null, null, null, null, secret));
+      }
+    }
+    return resolve(tx, cell.slug());
   }
 
   /**

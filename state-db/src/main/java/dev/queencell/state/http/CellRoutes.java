@@ -92,7 +92,8 @@ record CellRoutes(TransactionRunner transactions) {
     var url = body.required("url").baseUrl();
     var owner = body.value().has("owner_url") ? body.required("owner_url").baseUrl() : null;
     var former = body.value().has("former_url") ? body.required("former_url").baseUrl() : null;
-    return transactions.write(tx -> Cells.join(tx, slug, url, owner, former));
+    var secret = body.optional("cell_secret").headerSecret();
+    return transactions.write(tx -> Cells.join(tx, slug, url, owner, former, secret));
   }
 
   private Object move(Context ctx) {

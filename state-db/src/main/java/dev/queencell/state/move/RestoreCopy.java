@@ -35,11 +35,12 @@ public final class RestoreCopy {
 
   /**
    * @param brokerUrl of the broker on the backup
+   * @param token of that broker
    * @param tenant the cluster's namespace there
    */
-  public RestoreCopy(String brokerUrl, UUID tenant) {
+  public RestoreCopy(String brokerUrl, String token, UUID tenant) {
     this.backup =
-        new Cells.Cell(null, "of the backup", brokerUrl, List.of(), null, null, null, null);
+        new Cells.Cell(null, "of the backup", brokerUrl, List.of(), null, null, null, token);
     this.tenant = tenant;
   }
 

@@ -196,10 +196,10 @@ class ConsoleFrameIT extends ConsoleFixture {
     try {
       restartBroker(Map.of("JWT_ENABLED", "true", "JWT_SECRET", TOKEN_SECRET));
       page.navigate(queues);
-      field("Access token (JWT)").fill(token("write-only"));
+      field("Access token").fill(token("write-only"));
       press("Sign in");
       sees("no read permission");
-      field("Access token (JWT)").fill(token("read-only"));
+      field("Access token").fill(token("read-only"));
       press("Sign in");
       assertThat(row("direct")).isVisible();
       assertThat(button("Push a message")).hasCount(0);

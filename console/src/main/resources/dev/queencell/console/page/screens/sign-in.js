@@ -8,8 +8,8 @@ const Account = () => html`
   <${Field} label="Password" name="password" type="password" autocomplete="current-password" required />`;
 
 const Token = () => html`
-  <${Field} label="Access token (JWT)" name="token" type="password" required pattern=" *[!-~]+ *"
-    hint="This broker requires a JSON Web Token. The browser keeps it until you close the tab." />`;
+  <${Field} label="Access token" name="token" type="password" required pattern=" *[!-~]+ *"
+    hint="The home's secrets/broker-token, or a JWT if the broker checks those. The browser keeps it until you close the tab." />`;
 
 export default function SignIn({ onDone }) {
   const [needsCode, setNeedsCode] = useState(false);
