@@ -13,7 +13,7 @@ setup() {
   FIRST=$FOLDER/first SECOND=$FOLDER/second CELL_HOME=$FOLDER/first
   declare -gA PORTS=([$FIRST]=$(free_port_base) [$SECOND]=$(free_port_base))
   copy_home "$FIRST"
-  on "$FIRST" './vm-cell.sh up --enforce 1 --targets public'
+  on "$FIRST" './vm-cell.sh up --targets public'
   KEY=$(on "$FIRST" 'tools/tenant.sh create acme --plan bench' | grep -om 1 'qk_[A-Za-z0-9_-]*')
   api configure -d '{"queue":"orders","options":{"encryptionEnabled":true}}'
 }
@@ -71,6 +71,10 @@ register_as_image() (
   run on "$SECOND" "$(page 'Add a cell' | sed -n '/^mkdir/,$p')"
   exits 0
   lacks 'did not get the password'
+  has "2 proxies share the tenants' limits"
+  lacks disagree
+  run on "$SECOND" './vm-cell.sh up --targets off'
+  has 'they disagree: 1 with --enforce 1 --targets off; 1 with --enforce 1 --targets public'
   [[ $(CELL_HOME=$SECOND api sqs/credentials -X POST) == "$(api sqs/credentials -X POST)" ]]
   on "$FIRST" "$(page 'Move a cluster')"
   CELL_HOME=$SECOND push two

@@ -35,7 +35,6 @@ import java.util.stream.Collectors;
  * @param drainMs how long a shutdown tries to report all usage
  * @param reconcileMs the time between two reads of the brokers' inventories (queues and stored
  *     bytes)
- * @param replicas the number of proxies that share their rate limits, including this one
  * @param links whether pushes, pops and acknowledgements go to brokers over multiplexed connections
  */
 record ProxyConfig(
@@ -53,14 +52,12 @@ record ProxyConfig(
     long drainMs,
     long reconcileMs,
     int batchRows,
-    int replicas,
     boolean links,
     int warmUpMs,
     Directory.Times known,
     EdgePolicy policy) {
 
   private static final int PORT_MAX = 65_535;
-  private static final int REPLICAS_MAX = 64;
   private static final long HOUR_MS = 3_600_000;
   private static final long DAY_MS = 24 * HOUR_MS;
   private static final long GIBIBYTE = 1L << 30;
@@ -106,7 +103,6 @@ record ProxyConfig(
             settings.number("QUEEN_PROXY_RECONCILE_MS", 60_000, 10, HOUR_MS),
             settings.integer(
                 "QUEENCELL_PROXY_BATCH_ROWS", Meter.BATCH_ROWS_DEFAULT, 1, Meter.BATCH_ROWS_MAX),
-            settings.integer("QUEENCELL_PROXY_REPLICAS", 1, 1, REPLICAS_MAX),
             settings.flag("QUEENCELL_PROXY_LINK", true),
             WarmUp.readLimitMs(settings),
             known(settings),

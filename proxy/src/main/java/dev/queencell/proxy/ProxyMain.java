@@ -16,6 +16,7 @@ import dev.queencell.platform.process.LogBound;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.LibraryUpload;
+import dev.queencell.proxy.directory.Membership;
 import dev.queencell.proxy.directory.QuotaUse;
 import dev.queencell.proxy.directory.Snapshot;
 import dev.queencell.proxy.directory.StateClient;
@@ -40,6 +41,7 @@ import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -125,11 +127,14 @@ public final class ProxyMain implements AutoCloseable {
     var directory = new Directory(state, config.known(), Ticker.systemTicker());
     var folder = opened(SpoolFolder.take(config.spoolFolder())).path();
     var snapshot = opened(new Snapshot(folder, config.edgeToken(), directory));
-    var shared = config.replicas() == 1 ? null : share(state, config.replicas(), metrics);
-    var cell = new CellUse(System::nanoTime, shared);
+    var cell = new CellUse(System::nanoTime, share(state, directory, metrics));
+    var targets = policy.targets().mode().name().toLowerCase(Locale.ROOT);
+    var membership = new Membership(folder, policy.enforce(), targets);
     // With connections of its own: a revocation never queues behind other calls.
     var follower =
-        opened(new ChangeFollower(new StateClient(opened(new HttpCalls()), state), directory));
+        opened(
+            new ChangeFollower(
+                new StateClient(opened(new HttpCalls()), state), directory, membership));
     var usedKeys = opened(new UsedKeys(state));
     opened(new LibraryUpload(new StateClient(calls, config.state(), config.edgeToken())));
     var brokers = new AsyncClient(config.links());
@@ -168,9 +173,7 @@ public final class ProxyMain implements AutoCloseable {
     int waitingClients = accepted.size();
     tenants = opened(new EdgeApi(socket, accepted, tls, edge, new SqsFront(edge), knowsTenants));
     if (policy.targets().isOn()) {
-      opened(
-          new Deliverer(
-              edge, policy.targets(), tenants.targetRequests(), owners, config.replicas()));
+      opened(new Deliverer(edge, policy.targets(), tenants.targetRequests(), owners));
     }
     // Last, so that its health response also means that the tenants' port serves.
     startAdminAndWarmUp(config, metrics, tls, edge.enforcement, waitingClients);
@@ -248,8 +251,9 @@ public final class ProxyMain implements AutoCloseable {
         () -> directory.isStateFailing() ? 1 : 0);
   }
 
-  private SharedLimits share(StateClient state, int replicas, EdgeMetrics metrics) {
-    var shared = opened(new SharedLimits(state, replicas));
+  private SharedLimits share(StateClient state, Directory directory, EdgeMetrics metrics) {
+    var shared = opened(new SharedLimits(state, directory::proxies));
+    metrics.gauge("replicas", "Live proxies that share the tenants' limits", directory::proxies);
     metrics.gauge(
         "shared_limit_calls",
         "Requests to reserve tokens of shared rate limits",

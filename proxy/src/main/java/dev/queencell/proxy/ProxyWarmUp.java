@@ -108,6 +108,6 @@ record ProxyWarmUp(ProxyConfig config) implements WarmUp.Workload {
     // The deliverer serves only the clusters that are cached.
     var _ = edge.directory.clusterById(SampleCell.ID, true);
     var onLoopback = new EgressPolicy(EgressPolicy.Mode.TRUSTED, null, null);
-    return new Deliverer(edge, onLoopback, api.targetRequests(), owners, 1);
+    return new Deliverer(edge, onLoopback, api.targetRequests(), owners);
   }
 }

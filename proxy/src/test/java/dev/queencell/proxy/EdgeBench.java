@@ -2,12 +2,14 @@ package dev.queencell.proxy;
 
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -136,6 +138,13 @@ final class EdgeBench implements AutoCloseable {
         .filter(line -> line.startsWith(nameAndLabels + " "))
         .mapToDouble(line -> Double.parseDouble(line.substring(nameAndLabels.length() + 1)))
         .sum();
+  }
+
+  /** Waits until each of these proxies counts so many. */
+  static void awaitCount(int count, List<ProxyMain> proxies) {
+    Await.until(
+        "each counts %d proxies".formatted(count),
+        () -> proxies.stream().allMatch(one -> metric(one, "queencell_proxy_replicas") == count));
   }
 
   void closeProxies() {

@@ -7,9 +7,11 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -17,8 +19,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that three proxies together enforce one quota of a tenant. */
+/** Tests that proxies count themselves, and together enforce one quota of a tenant. */
 class SharedLimitIT {
   private static final int PROXIES = 3;
   private static final int RESERVES_PER_BURST = 8;
@@ -33,6 +36,8 @@ class SharedLimitIT {
   @BeforeEach
   void start(TestInfo test) {
     bench = new EdgeBench(DATABASE, test);
+    // A proxy that an earlier test has cut off could not leave.
+    bench.changeUnannounced("DELETE FROM queen_proxy.proxies");
     tenant = bench.state.tenant("bench");
     proxies = new ArrayList<>();
   }
@@ -44,8 +49,9 @@ class SharedLimitIT {
 
   private void startProxies() {
     for (int i = 0; i < PROXIES; i++) {
-      proxies.add(bench.proxy(Map.of("QUEENCELL_PROXY_REPLICAS", Integer.toString(PROXIES))));
+      proxies.add(bench.proxy(Map.of()));
     }
+    EdgeBench.awaitCount(PROXIES, proxies);
   }
 
   private int request(ProxyMain proxy) {
@@ -84,6 +90,49 @@ class SharedLimitIT {
     int reserves = PROXIES * (burst / RESERVES_PER_BURST);
     assertTrue(round.admitted() >= burst - reserves, "at most a reserve each lies idle: " + round);
     assertTrue(round.calls() < round.admitted(), round::toString);
+  }
+
+  @Test
+  void aProxySharesItsLimitsOnlyWhileAnotherRunsAlsoAtAnotherService() {
+    bench.state.overrides(tenant, "{\"max_req_per_sec\": 1, \"req_burst\": 1000}");
+    var first = bench.proxy(Map.of());
+    proxies.add(first);
+    assertEquals(200, request(first));
+    assertEquals(0, sum("calls"));
+    try (var service = TenantState.start(DATABASE);
+        var second = bench.proxy(Map.of("QUEENCELL_STATE_URL", service.url().toString()))) {
+      assertEquals(2, EdgeBench.metric(second, "queencell_proxy_replicas"), "before it serves");
+      EdgeBench.awaitCount(2, proxies);
+      assertEquals(200, request(first));
+      assertTrue(sum("calls") > 0);
+    }
+    EdgeBench.awaitCount(1, proxies);
+    var alone = new EdgeClient(first.port()).get("/health").as(tenant).send().header("ratelimit");
+    assertTrue(alone.matches(".*;r=(999|1000);.*"), "the whole bucket is its own: " + alone);
+  }
+
+  @Test
+  void aProxyThatWasKilledCountsOnceAfterItsRestart(@TempDir Path spool) {
+    var settings = Map.of("QUEEN_PROXY_SPOOL_DIR", spool.toString());
+    bench.proxy(settings);
+    bench.changeUnannounced("CREATE TABLE public.killed AS TABLE queen_proxy.proxies");
+    bench.closeProxies();
+    // What a process leaves that had no time to say goodbye.
+    bench.changeUnannounced(
+        "INSERT INTO queen_proxy.proxies TABLE public.killed ON CONFLICT DO NOTHING");
+    assertEquals(1, EdgeBench.metric(bench.proxy(settings), "queencell_proxy_replicas"));
+  }
+
+  @Test
+  void aProxyThatIsCutOffKeepsItsNumberThroughARestart(@TempDir Path spool) {
+    bench.proxy(Map.of());
+    var settings = new TreeMap<>(Map.of("QUEEN_PROXY_SPOOL_DIR", spool.toString()));
+    try (var service = TenantState.start(DATABASE)) {
+      settings.put("QUEENCELL_STATE_URL", service.url().toString());
+      assertEquals(200, request(bench.proxy(settings)));
+      bench.closeProxies();
+    }
+    assertEquals(2, EdgeBench.metric(bench.proxy(settings), "queencell_proxy_replicas"));
   }
 
   private record Round(int admitted, double seconds, double calls) {}

@@ -369,9 +369,9 @@ class TargetsIT extends EdgeFixture {
   void twoProxiesDivideAPlansCalls() {
     use("free");
     var settings = settings("trusted");
-    settings.put("QUEENCELL_PROXY_REPLICAS", "2");
     restart(settings);
     var both = List.of(proxy, bench.plainProxy(settings));
+    EdgeBench.awaitCount(2, both);
     endpoint.handle(
         (_, out) -> {
           released.join();

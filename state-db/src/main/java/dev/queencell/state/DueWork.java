@@ -5,9 +5,9 @@ import dev.queencell.state.store.Database;
 
 /**
  * Polls the database for background work with a single query, and wakes the task concerned: the
- * feed of changes for proxies has advanced, an API key has expired, a mail or the purge of a
- * deleted tenant's data is due, or a tenant's queues are moving to another broker. So idle tasks
- * need no queries of their own. Used by one thread.
+ * feed of changes for proxies has advanced or their number has changed, an API key has expired, a
+ * mail or the purge of a deleted tenant's data is due, or a tenant's queues are moving to another
+ * broker. So idle tasks need no queries of their own. Used by one thread.
  */
 final class DueWork {
   private record Found(

@@ -10,6 +10,7 @@ import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
@@ -99,6 +100,21 @@ class EdgeSharingIT {
     assertTrue(page.get("next_after").isNull());
     var rest = state.client().edge("/api/edge/clusters?after=acme").body();
     assertEquals("zeta", rest.at("/clusters/0/slug").stringValue());
+  }
+
+  @Test
+  void aProxyCountsFromItsFirstPollUntilItIsSilent() throws Exception {
+    var start = state.feedStart();
+    var poll =
+        "/api/edge/changes?epoch=%s&after=%s&follower="
+            .formatted(start.get("epoch").asString(), start.get("next"));
+    var first = poll + UUID.randomUUID();
+    assertEquals(1, state.client().edge(first).body().get("proxies").intValue());
+    assertEquals(1, state.client().edge(first).body().get("proxies").intValue());
+    var second = poll + UUID.randomUUID() + "&enforce=true&targets=off";
+    assertEquals(2, state.client().edge(second).body().get("proxies").intValue());
+    DATABASE.execute("UPDATE queen_proxy.proxies SET polled_at = now() - interval '31 seconds'");
+    assertEquals(1, state.client().edge(second).body().get("proxies").intValue());
   }
 
   @Test

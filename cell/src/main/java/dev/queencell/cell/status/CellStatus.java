@@ -1,9 +1,14 @@
 package dev.queencell.cell.status;
 
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.StringJoiner;
+import java.util.TreeMap;
 
 /**
  * A snapshot of the state of a whole cell (a queue installation), which the {@code status} command
@@ -17,6 +22,7 @@ import java.util.StringJoiner;
  * @param isEnforcing whether the proxy refuses requests over a limit, or only counts them
  * @param isBrokerOpen whether the broker serves callers without a token
  * @param targets which HTTP endpoints of tenants the proxy calls
+ * @param proxies all proxies of the tenant state
  * @param pg the PostgreSQL server of the messages
  * @param pgMode embedded, system or external
  * @param statePg the PostgreSQL server of the tenant-state service
@@ -34,6 +40,7 @@ record CellStatus(
     boolean isEnforcing,
     boolean isBrokerOpen,
     Targets targets,
+    Proxies proxies,
     PostgresView pg,
     String pgMode,
     PostgresView statePg,
@@ -57,6 +64,24 @@ record CellStatus(
    * @param waiting the targets that get no call because the mode is off
    */
   record Targets(String mode, boolean trustsStrangers, long waiting) {}
+
+  /**
+   * The live proxies that share the cell's tenant state, on whichever machine.
+   *
+   * @param settings how many have each combination of enforcement and mode of targets
+   */
+  record Proxies(int count, SortedMap<String, Long> settings) {
+    /** From the settings of each proxy; null stands for unknown ones. */
+    static Proxies of(List<String> each) {
+      var known = each.stream().filter(Objects::nonNull);
+      return new Proxies(
+          each.size(), known.collect(groupingBy(one -> one, TreeMap::new, counting())));
+    }
+
+    boolean agree() {
+      return settings.size() <= 1;
+    }
+  }
 
   /** Exit codes of {@code status}, for scripts. */
   static final int EXIT_HEALTHY = 0;

@@ -23,7 +23,10 @@ final class StatusJson {
     json.set("caps", caps(status.caps()));
     var processes = json.putArray("processes");
     status.processes().forEach(one -> processes.add(process(one)));
-    json.putObject("proxy").put("mode", status.isEnforcing() ? "enforce" : "shadow");
+    json.putObject("proxy")
+        .put("mode", status.isEnforcing() ? "enforce" : "shadow")
+        .put("replicas", status.proxies().count())
+        .put("replicasAgree", status.proxies().agree());
     json.put("brokerOpen", status.isBrokerOpen());
     json.put("targets", status.targets().mode());
     json.put("targetsWaiting", status.targets().waiting());

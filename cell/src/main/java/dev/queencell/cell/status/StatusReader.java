@@ -70,6 +70,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
           isEnforcing(processes),
           withoutToken.get().isHealthy(),
           targets(),
+          CellStatus.Proxies.of(ask("STATEPG", "live-proxies.sql", String.class)),
           pg.get(),
           home.get("PG_MODE"),
           statePg.get(),

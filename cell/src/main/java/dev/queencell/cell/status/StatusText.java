@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.StringJoiner;
 
 /** Formats a queue installation's status as text for a terminal. */
 final class StatusText {
@@ -32,6 +33,7 @@ final class StatusText {
     text.append(processes(status)).append('\n');
     text.append("proxy  %s; admin port %d%n".formatted(mode(status), status.proxyAdminPort()));
     text.append(targets(status.targets()));
+    text.append(proxies(status.proxies()));
     text.append(status.isBrokerOpen() ? OPEN_BROKER : "");
     text.append("disk   %s%n".formatted(disk(status.disk())));
     text.append(overPromise(status.disk()));
@@ -154,6 +156,16 @@ final class StatusText {
         };
     var warning = "sign-up is open, so strangers can call into your network; use --targets public";
     return mode + (targets.trustsStrangers() ? line(warning, true) : "");
+  }
+
+  private static String proxies(CellStatus.Proxies proxies) {
+    if (proxies.count() <= 1) {
+      return "";
+    }
+    var text = "proxy  %d proxies share the tenants' limits%n".formatted(proxies.count());
+    var kinds = new StringJoiner("; ", "they disagree: ", "; give all the same options");
+    proxies.settings().forEach((options, count) -> kinds.add(count + " with " + options));
+    return text + (proxies.agree() ? "" : line(kinds.toString(), true));
   }
 
   private static String disk(CellStatus.Disk disk) {

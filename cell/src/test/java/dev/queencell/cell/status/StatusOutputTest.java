@@ -11,6 +11,7 @@ import dev.queencell.cell.status.CellStatus.UnitStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,6 +61,8 @@ class StatusOutputTest {
         true,
         false,
         new CellStatus.Targets("off", false, 2),
+        CellStatus.Proxies.of(
+            Arrays.asList("--enforce 1 --targets off", null, "--enforce 0 --targets off")),
         pg,
         "embedded",
         pg,
@@ -226,6 +229,18 @@ class StatusOutputTest {
     assertTrue(text.contains("pg  PostgreSQL 18.6 (embedded), database 9 MiB"), text);
     assertTrue(text.contains("  shared_buffers=2GB\n"), text);
     assertTrue(text.contains("enforce: requests over a limit are refused"), text);
+  }
+
+  @Test
+  void proxiesThatDisagreeAreMarked() {
+    var status = cell(caps(CAPPED), broker(RUNNING, Health.well("")));
+    var text = StatusText.of(status);
+    assertTrue(text.contains("3 proxies share"), text);
+    assertTrue(
+        text.contains("*** they disagree: 1 with --enforce 0 --targets off; 1 with --enforce 1"),
+        text);
+    assertFalse(StatusJson.of(status).at("/proxy/replicasAgree").booleanValue());
+    assertTrue(CellStatus.Proxies.of(Arrays.asList("same", null, "same")).agree());
   }
 
   @Test

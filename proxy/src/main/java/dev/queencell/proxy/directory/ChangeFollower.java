@@ -5,7 +5,6 @@ import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.DatabaseAges;
 import java.util.HashSet;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -20,7 +19,8 @@ import tools.jackson.databind.JsonNode;
  * revocation waits for one page at most.
  *
  * <p>While the service is unavailable it keeps retrying. The feed retains the changes meanwhile, or
- * else reports a gap. Each poll reports to the service how far the feed is applied.
+ * else reports a gap. Each poll reports to the service how far the feed is applied, and learns the
+ * number of proxies.
  */
 public final class ChangeFollower implements AutoCloseable {
   /**
@@ -63,6 +63,7 @@ public final class ChangeFollower implements AutoCloseable {
   /** A start without clients loads for so long; the rest is loaded beside the requests. */
   private static final long START_LOAD_MS = 3_000;
 
+  /** Well below the silence after which the service stops counting a proxy. */
   private static final long POLL_MS_MAX = 10_000;
 
   private static final long POLL_MS_MIN = 200;
@@ -75,7 +76,7 @@ public final class ChangeFollower implements AutoCloseable {
 
   private final StateClient service;
   private final Directory directory;
-  private final UUID id = UUID.randomUUID();
+  private final Membership membership;
   private final Thread thread = Thread.ofVirtual().name("change-feed").unstarted(this::follow);
   private final Optional<StateClient.Feed> firstPage;
   private Listener listener;
@@ -101,9 +102,10 @@ public final class ChangeFollower implements AutoCloseable {
    *
    * @throws IllegalStateException when the service stays unavailable
    */
-  public ChangeFollower(StateClient service, Directory directory) {
+  public ChangeFollower(StateClient service, Directory directory, Membership membership) {
     this.service = service;
     this.directory = directory;
+    this.membership = membership;
     this.firstPage = awaitService();
   }
 
@@ -111,7 +113,7 @@ public final class ChangeFollower implements AutoCloseable {
     long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(START_WAIT_MS);
     while (true) {
       try {
-        return Optional.of(service.feed(null, directory.position, 0));
+        return Optional.of(service.feed("", directory.position, 0));
       } catch (StateUnavailableException e) {
         directory.recall();
         if (directory.clusters() > 0) {
@@ -181,7 +183,7 @@ public final class ChangeFollower implements AutoCloseable {
     closed = true;
     thread.interrupt();
     if (connected) {
-      service.leaveFeed(id);
+      service.leaveFeed(membership.id);
     }
   }
 
@@ -196,7 +198,7 @@ public final class ChangeFollower implements AutoCloseable {
       if (loads) {
         loadPage();
       }
-      take(service.feed(id, directory.position, 0));
+      poll(0);
     } while ((behind || loads) && System.nanoTime() - deadlineNs < 0);
   }
 
@@ -207,7 +209,7 @@ public final class ChangeFollower implements AutoCloseable {
   }
 
   private void step() {
-    take(service.feed(id, directory.position, pollMs()));
+    poll(pollMs());
     if (!connected) {
       connected = true;
       LOG.info("the tenant-state service is available again; following its changes");
@@ -215,6 +217,19 @@ public final class ChangeFollower implements AutoCloseable {
     if (loading != null) {
       loadPage();
     }
+  }
+
+  private void poll(long waitMs) {
+    boolean introduces = directory.position != null;
+    var page = service.feed(membership.query(directory.proxies), directory.position, waitMs);
+    if (introduces && page.proxies() > 0) {
+      membership.counted();
+      if (page.proxies() != directory.proxies) {
+        LOG.info("proxies that share the tenants' limits: {}", page.proxies());
+        directory.proxies = page.proxies();
+      }
+    }
+    take(page);
   }
 
   /** Short compared with the time to live, since entries age from the feed's last response. */

@@ -68,6 +68,8 @@ public final class Directory {
   /** How far the feed is applied; null while that is not known. */
   volatile StateClient.Position position;
 
+  volatile int proxies = 1;
+
   /** Whether all clusters and keys have been loaded once. */
   volatile boolean isLoaded;
 
@@ -116,6 +118,11 @@ public final class Directory {
     // Its own circuit breaker: a client controls its session's lookup, and can make it fail.
     sessions =
         new LookupCache<>(times, SESSIONS_MAX, clock, new StateOutage(clock, times.retryMs()));
+  }
+
+  /** The number of live proxies with this one, as the tenant-state service last told it. */
+  public int proxies() {
+    return proxies;
   }
 
   /**

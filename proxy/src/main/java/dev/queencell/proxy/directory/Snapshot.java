@@ -31,9 +31,9 @@ import tools.jackson.databind.node.ObjectNode;
  * from there on keep the file up to date. The entries are then read only if the service fails
  * before the cache is loaded.
  *
- * <p>A write appends the changed clusters and keys, and then a record of the feed's position and of
- * when all entries were last known to be valid. The file is rewritten when it has doubled, or when
- * a process could not resume from it. Writes run in the background.
+ * <p>A write appends the changed clusters and keys, and then a record of the feed's position, of
+ * the number of proxies, and of when all entries were last known to be valid. The file is rewritten
+ * when it has doubled, or when a process could not resume from it. Writes run in the background.
  *
  * <p>Thread-safe.
  */
@@ -211,7 +211,7 @@ public final class Snapshot implements AutoCloseable {
 
   private ObjectNode standing() {
     long trueAtMs = System.currentTimeMillis() - directory.freshness.ageOfAllMs();
-    var standing = Json.object().put("true_at_ms", trueAtMs);
+    var standing = Json.object().put("true_at_ms", trueAtMs).put("proxies", directory.proxies);
     var position = directory.position;
     return position == null || directory.freshness.isRenewing()
         ? standing
@@ -288,6 +288,7 @@ public final class Snapshot implements AutoCloseable {
     if (record.has("true_at_ms")) {
       directory.freshness.restored(System.currentTimeMillis() - record.get("true_at_ms").asLong());
       directory.position = record.has("epoch") ? StateClient.Position.of(record) : null;
+      directory.proxies = record.path("proxies").asInt(1);
       rewriteAtBytes = record.path("rewrite_at_bytes").asLong(0);
     }
   }

@@ -69,6 +69,7 @@ public final class StateClient {
    *
    * @param complete whether the service publishes every change at present; an older service never
    *     does
+   * @param proxies the number of live proxies; 0 when the service does not know it
    * @param ages the ages of snapshots and slots in the service's database
    * @param mail the service's counts of sent and failed mails
    * @param backups the age of each cell's last backup, and the muted clusters
@@ -78,6 +79,7 @@ public final class StateClient {
       boolean reset,
       JsonNode changes,
       boolean complete,
+      int proxies,
       DatabaseAges ages,
       JsonNode mail,
       long purgeAgeSeconds,
@@ -232,14 +234,15 @@ public final class StateClient {
   /**
    * Long-polls for the changes after a position.
    *
-   * @param follower confirms that this proxy has applied the feed up to the position; or null
+   * @param follower the {@link Membership#query}, which confirms that this proxy has applied the
+   *     feed up to the position; or empty
    * @param after null to get only the current position
    */
-  Feed feed(UUID follower, Position after, long waitMs) {
+  Feed feed(String follower, Position after, long waitMs) {
     var path = "/api/edge/changes";
     if (after != null) {
       path += "?epoch=%s&after=%d&waitMs=%d".formatted(encode(after.epoch()), after.next(), waitMs);
-      path += follower == null ? "" : "&follower=" + follower;
+      path += follower;
     }
     try {
       var page =
@@ -254,6 +257,7 @@ public final class StateClient {
           page.get("reset").booleanValue(),
           page.get("changes"),
           page.path("complete").asBoolean(false),
+          page.path("proxies").intValue(0),
           DatabaseAges.of(page.path("ages")),
           page.path("mail"),
           page.path("purge_age_seconds").asLong(0),
@@ -272,7 +276,7 @@ public final class StateClient {
     return feedResponds.get() ? 0 : System.nanoTime() - feedLostNanos.get();
   }
 
-  /** Unregisters a follower that stops, so that no change waits for it. */
+  /** Unregisters a follower that stops, so that it is not counted, and no change waits for it. */
   void leaveFeed(UUID follower) {
     try {
       carry("DELETE", "/api/edge/followers/" + follower, List.of(), new byte[0], LEAVE_TIMEOUT_MS);

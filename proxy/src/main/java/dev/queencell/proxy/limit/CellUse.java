@@ -30,7 +30,7 @@ public final class CellUse {
   private final AtomicLong lastSweepNs;
 
   /**
-   * @param shared where several proxies share their limits, or null when this one is alone
+   * @param shared where several proxies share their limits, or null when this one is always alone
    */
   public CellUse(LongSupplier clock, SharedLimits shared) {
     this.clock = clock;
@@ -52,7 +52,7 @@ public final class CellUse {
   /** True when taking a token may have to wait for the tenant state. */
   public boolean mayBlock(ClusterView cluster) {
     var limits = cluster.limits();
-    return shared != null
+    return proxies() > 1
         && (limits.has(PlanLimit.MAX_REQ_PER_SEC) || limits.has(PlanLimit.MAX_MSGS_PER_SEC));
   }
 
@@ -81,10 +81,12 @@ public final class CellUse {
     return shared == null ? rate : shared.share(rate);
   }
 
-  Limit newLimit(String clusterId, String bucket, Limit.Rate rate) {
-    return shared == null
-        ? new LocalLimit(rate, clock)
-        : new SharedLimit(shared, clock, clusterId, bucket, rate);
+  int proxies() {
+    return shared == null ? 1 : shared.proxies();
+  }
+
+  Limit newSharedLimit(String clusterId, String bucket, Limit.Rate rate) {
+    return new SharedLimit(shared, clock, clusterId, bucket, rate);
   }
 
   private void sweepNowAndThen() {

@@ -57,6 +57,7 @@ public final class ClusterUse {
   private final UUID uuid;
   private volatile ClusterView cluster;
   private volatile ClusterLimits limits;
+  private volatile int proxies;
   private volatile Limit requests;
   private volatile Limit messages;
   private volatile ProducerShare requestShare;
@@ -82,11 +83,11 @@ public final class ClusterUse {
     use(cluster);
   }
 
-  /** Records a use, and updates the buckets to the current limits. */
+  /** Records a use, and updates the buckets to the current limits and number of proxies. */
   void use(ClusterView current) {
     lastUsedNs = cell.clock.getAsLong();
     cluster = current;
-    if (!current.limits().equals(limits)) {
+    if (!current.limits().equals(limits) || cell.proxies() != proxies) {
       apply(current.limits());
     }
   }
@@ -393,12 +394,13 @@ public final class ClusterUse {
   private synchronized void apply(ClusterLimits wanted) {
     var ofRequests = rate(wanted.get(PlanLimit.MAX_REQ_PER_SEC), wanted.get(PlanLimit.REQ_BURST));
     var ofMessages = rate(wanted.get(PlanLimit.MAX_MSGS_PER_SEC), wanted.get(PlanLimit.MSGS_BURST));
+    int count = cell.proxies();
     // A share is set before its bucket and never removed, so a thread that sees the bucket finds
     // it.
     requestShare = changed(requestShare, ofRequests);
     messageShare = changed(messageShare, ofMessages);
-    requests = changed(requests, SharedLimits.REQUESTS, ofRequests);
-    messages = changed(messages, SharedLimits.MESSAGES, ofMessages);
+    requests = changed(requests, SharedLimits.REQUESTS, ofRequests, count > 1);
+    messages = changed(messages, SharedLimits.MESSAGES, ofMessages, count > 1);
     policy = header(ClusterUse::appendPolicy);
     long bytesPerSecond = wanted.get(PlanLimit.MAX_BYTES_PER_SEC);
     if (bytesPerSecond <= 0) {
@@ -408,6 +410,7 @@ public final class ClusterUse {
       bytes = new LocalLimit(ofBytes, cell.clock);
     }
     limits = wanted;
+    proxies = count;
   }
 
   private ProducerShare changed(ProducerShare share, Limit.Rate rate) {
@@ -421,12 +424,15 @@ public final class ClusterUse {
     return share;
   }
 
-  private Limit changed(Limit bucket, String name, Limit.Rate rate) {
+  /** A proxy that is alone keeps its buckets to itself, and never waits for a token. */
+  private Limit changed(Limit bucket, String name, Limit.Rate rate, boolean isShared) {
     if (rate == null) {
       return null;
     }
-    if (bucket == null) {
-      return cell.newLimit(cluster.id(), name, rate);
+    if (bucket == null || (bucket instanceof SharedLimit) != isShared) {
+      return isShared
+          ? cell.newSharedLimit(cluster.id(), name, rate)
+          : new LocalLimit(rate, cell.clock);
     }
     bucket.change(rate);
     return bucket;

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +58,7 @@ public final class SharedLimits implements AutoCloseable {
   private static final long RESPONSE_MS = 500;
 
   private final StateClient client;
-  private final int proxies;
+  private final IntSupplier proxies;
   private final Set<SharedLimit> limits = ConcurrentHashMap.newKeySet();
   private final AtomicLong fallbacks = new AtomicLong();
   private final AtomicLong roundTrips = new AtomicLong();
@@ -68,7 +69,7 @@ public final class SharedLimits implements AutoCloseable {
    * @param proxies the number of proxies; while the tenant state is unavailable, each allows an
    *     equal share of a limit
    */
-  public SharedLimits(StateClient client, int proxies) {
+  public SharedLimits(StateClient client, IntSupplier proxies) {
     this.client = client;
     this.proxies = proxies;
     settling.every("settle shared limits", SETTLE_MS, SETTLE_MS, () -> settle(false));
@@ -91,6 +92,10 @@ public final class SharedLimits implements AutoCloseable {
     // A tenant state that hangs must not hold up the stop.
     var last = Thread.startVirtualThread(() -> settle(true));
     Interrupts.await(() -> last.join(Duration.ofSeconds(2)));
+  }
+
+  int proxies() {
+    return proxies.getAsInt();
   }
 
   /** This proxy's share of a limit; at least one token. */
@@ -145,7 +150,7 @@ public final class SharedLimits implements AutoCloseable {
   }
 
   private long share(long whole) {
-    return whole <= 0 ? 0 : Math.max(1, whole / proxies);
+    return whole <= 0 ? 0 : Math.max(1, whole / proxies());
   }
 
   private void settle(boolean everything) {

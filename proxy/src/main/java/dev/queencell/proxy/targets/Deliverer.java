@@ -67,11 +67,9 @@ public final class Deliverer implements AutoCloseable {
   /**
    * Starts delivering.
    *
-   * @param replicas the number of proxies, which divide a plan's calls among them
    * @throws IllegalStateException when the operator's certificates can't be read
    */
-  public Deliverer(
-      Edge edge, EgressPolicy policy, TargetRequests broker, Owners owners, int replicas) {
+  public Deliverer(Edge edge, EgressPolicy policy, TargetRequests broker, Owners owners) {
     int callsMax = ProxyHeapPlan.OWN.targetCallsMax();
     this.edge = edge;
     this.policy = policy;
@@ -80,7 +78,9 @@ public final class Deliverer implements AutoCloseable {
     endpoints = new Endpoints(policy, callsMax);
     consent = new Consent(endpoints, clock);
     counts = new CallCounts(edge.metrics);
-    slots = new Slots(callsMax, replicas, this::slotsOf, turn -> start(() -> take(turn)));
+    slots =
+        new Slots(
+            callsMax, edge.directory::proxies, this::slotsOf, turn -> start(() -> take(turn)));
     edge.metrics.budget("target_calls", slots::use);
     edge.metrics.gauge("targets_waiting", "Due targets that wait for a call", slots::queued);
     edge.metrics.gauge(

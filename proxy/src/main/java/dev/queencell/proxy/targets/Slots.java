@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.ToLongFunction;
 
 /**
@@ -215,7 +216,7 @@ final class Slots {
     }
   }
 
-  private final int proxies;
+  private final IntSupplier proxies;
   private final ToLongFunction<UUID> slotsOfPlan;
   private final Consumer<Turn> begin;
 
@@ -230,7 +231,7 @@ final class Slots {
    * @param slotsOfPlan a tenant's limit; 0 for one whose targets may not be called
    * @param begin starts a turn. Like the limit, it is called under the lock and must not block
    */
-  Slots(int slotsMax, int proxies, ToLongFunction<UUID> slotsOfPlan, Consumer<Turn> begin) {
+  Slots(int slotsMax, IntSupplier proxies, ToLongFunction<UUID> slotsOfPlan, Consumer<Turn> begin) {
     this.budget = new Budget<>(slotsMax);
     this.proxies = proxies;
     this.slotsOfPlan = slotsOfPlan;
@@ -299,7 +300,7 @@ final class Slots {
   private long available(UUID tenant, int factor) {
     long ofCell = Math.max(budget.available(tenant), budget.allows(tenant, 1) ? 1 : 0);
     long ofPlan = factor * Math.min(slotsOfPlan.applyAsLong(tenant), Integer.MAX_VALUE);
-    return Math.min(ofCell, Math.ceilDiv(ofPlan, proxies) - budget.held(tenant));
+    return Math.min(ofCell, Math.ceilDiv(ofPlan, proxies.getAsInt()) - budget.held(tenant));
   }
 
   /** Whether a target of the tenant waits for a slot, or another tenant's soon may. */

@@ -19,7 +19,7 @@ class SlotsTest {
   private static final int OF_CELL = 64;
 
   private final ArrayDeque<Slots.Turn> turns = new ArrayDeque<>();
-  private Slots slots = new Slots(OF_CELL, 1, _ -> this.ofPlan, turns::add);
+  private Slots slots = new Slots(OF_CELL, () -> 1, _ -> this.ofPlan, turns::add);
   private long ofPlan = 10;
 
   private void list(int tenant, String queue, int free) {
@@ -55,7 +55,7 @@ class SlotsTest {
   @CsvSource({"1, 10, 20", "2, 5, 10", "3, 4, 7"})
   void eachTargetWithoutACallGetsOneSlotUpToTwiceTheProxysPartOfThePlan(
       int proxies, int part, int twice) {
-    slots = new Slots(OF_CELL, proxies, _ -> ofPlan, turns::add);
+    slots = new Slots(OF_CELL, () -> proxies, _ -> ofPlan, turns::add);
     list(1, "reports", 100);
     assertEquals(part, filled().slots());
     for (int queue = part; queue < twice; queue++) {

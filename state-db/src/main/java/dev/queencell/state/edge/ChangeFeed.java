@@ -1,5 +1,6 @@
 package dev.queencell.state.edge;
 
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.MailHealth;
@@ -14,6 +15,8 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -22,6 +25,9 @@ import tools.jackson.databind.node.ObjectNode;
  * Proxies (the followers) long-poll it to invalidate their caches. A commit in this process wakes
  * them at once ({@link #committed}); a change made by another process or by hand is found by the
  * next {@link #wake}.
+ *
+ * <p>Each poll also renews its proxy's row in the database, so every process that serves the feed
+ * can tell its followers how many proxies share the tenants' limits.
  *
  * <p>Thread-safe.
  */
@@ -35,6 +41,8 @@ public final class ChangeFeed implements AutoCloseable {
    *     cache
    * @param changes the entries to invalidate, each with its number {@code seq}
    * @param complete false while the database can't commit: expired keys are not announced then
+   * @param proxies the number of live proxies; null without any, and while the database can't
+   *     record their polls
    * @param ages the database's ages, for the proxy's metrics
    * @param mail the counts of sent and failed mails, for the same metrics
    * @param purgeAgeSeconds the age of the oldest unfinished purge, likewise; 0 without one
@@ -46,12 +54,26 @@ public final class ChangeFeed implements AutoCloseable {
       boolean reset,
       List<ObjectNode> changes,
       boolean complete,
+      Integer proxies,
       JsonNode ages,
       JsonNode mail,
       long purgeAgeSeconds,
       JsonNode backups) {}
 
-  private record Position(UUID epoch, long firstSeq, long lastSeq) {}
+  /**
+   * What a proxy says of itself in a poll; all but the id may be missing.
+   *
+   * @param id of its process
+   * @param replaces the id of the process before it, which may have ended without leaving
+   * @param proxies the number of proxies that it knows, or 0; another number ends the wait
+   * @param enforce its own setting for the enforcement of limits
+   * @param targets its mode of targets
+   */
+  public record Follower(UUID id, UUID replaces, long proxies, Boolean enforce, String targets) {}
+
+  private record Position(UUID epoch, long firstSeq, long lastSeq, Integer proxies) {}
+
+  private static final Logger LOG = LoggerFactory.getLogger(ChangeFeed.class);
 
   public static final int PAGE_ROWS_MAX = 1000;
   public static final long WAIT_MAX_MS = 30_000;
@@ -93,16 +115,33 @@ public final class ChangeFeed implements AutoCloseable {
   }
 
   /** {@link #after} for a proxy that has applied the feed up to that position. */
-  public Page follow(UUID follower, UUID epoch, long seq, long waitMs) throws InterruptedException {
-    followers.polled(follower, seq);
+  public Page follow(Follower follower, UUID epoch, long seq, long waitMs)
+      throws InterruptedException {
+    if (follower.replaces() != null) {
+      leave(follower.replaces());
+    }
+    followers.polled(follower.id(), seq);
+    record("edge/note_proxy", follower.id(), follower.enforce(), follower.targets());
     long gatherMs = Math.min(waitMs, GATHER_MS);
     followers.gather(seq, gatherMs);
-    return after(epoch, seq, waitMs - gatherMs);
+    return await(epoch, seq, waitMs - gatherMs, follower.proxies());
   }
 
-  /** Unregisters a proxy that is stopping, so that no change waits for it any more. */
+  /** Unregisters a proxy that has stopped: it is not counted, and no change waits for it. */
   public void leave(UUID follower) {
     followers.left(follower);
+    record("edge/forget_proxy", follower);
+  }
+
+  /** A database that only reads must still serve the feed, which carries revocations. */
+  private void record(String statement, Object... parameters) {
+    try {
+      if (database.primary().unwritable() == null) {
+        database.transaction(tx -> tx.change(statement, parameters));
+      }
+    } catch (HttpProblem e) {
+      LOG.debug("can't count the proxies: {}", e.getMessage());
+    }
   }
 
   /** Announces the beginning of a month, once: the monthly blocks end with it. */
@@ -124,13 +163,20 @@ public final class ChangeFeed implements AutoCloseable {
    * @param waitMs at most this long, and at most {@link #WAIT_MAX_MS}
    */
   public Page after(UUID epoch, long seq, long waitMs) throws InterruptedException {
+    return await(epoch, seq, waitMs, 0);
+  }
+
+  private Page await(UUID epoch, long seq, long waitMs, long knownProxies)
+      throws InterruptedException {
     long deadline =
         System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(waitMs, WAIT_MAX_MS));
     while (true) {
       var wake = nextWake.get();
       var page = database.transaction(tx -> look(tx, epoch, seq));
       long leftMs = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
-      if (page.reset() || !page.changes().isEmpty() || leftMs <= 0) {
+      boolean recounted =
+          knownProxies > 0 && page.proxies() != null && page.proxies() != knownProxies;
+      if (page.reset() || !page.changes().isEmpty() || recounted || leftMs <= 0) {
         return page;
       }
       if (closed) {
@@ -147,8 +193,12 @@ public final class ChangeFeed implements AutoCloseable {
     wake();
   }
 
-  /** Deletes old rows that every live follower has read; returns their number. */
+  /**
+   * Deletes old rows that every live follower has read, and dead proxies; returns the number of the
+   * former.
+   */
   public int prune() {
+    record("edge/prune_proxies");
     return database.transaction(tx -> tx.change("edge/prune_changes", (double) KEPT.toSeconds()));
   }
 
@@ -161,15 +211,15 @@ public final class ChangeFeed implements AutoCloseable {
     var backups = backupGauges.read(tx);
     var now = tx.one("edge/feed_position", Position.class).orElseThrow();
     var current = sqsPairs.feedEpoch(now.epoch());
-    if (!current.equals(epoch) || seq > now.lastSeq() || seq < now.firstSeq() - 1) {
-      return new Page(
-          current, now.lastSeq(), true, List.of(), complete, ages, mail, purgeAge, backups);
-    }
-    if (seq == now.lastSeq()) {
-      return new Page(current, seq, false, List.of(), complete, ages, mail, purgeAge, backups);
-    }
-    var changes = tx.list("edge/changes_after", ObjectNode.class, seq, PAGE_ROWS_MAX);
-    long next = changes.isEmpty() ? seq : changes.getLast().get("seq").longValue();
-    return new Page(current, next, false, changes, complete, ages, mail, purgeAge, backups);
+    boolean reset = !current.equals(epoch) || seq > now.lastSeq() || seq < now.firstSeq() - 1;
+    List<ObjectNode> changes =
+        reset || seq == now.lastSeq()
+            ? List.of()
+            : tx.list("edge/changes_after", ObjectNode.class, seq, PAGE_ROWS_MAX);
+    long last = changes.isEmpty() ? seq : changes.getLast().get("seq").longValue();
+    long next = reset ? now.lastSeq() : last;
+    var proxies = complete ? now.proxies() : null;
+    return new Page(
+        current, next, reset, changes, complete, proxies, ages, mail, purgeAge, backups);
   }
 }

@@ -113,7 +113,17 @@ record EdgeRoutes(
     long waitMs = number(ctx, "waitMs");
     return follower == null
         ? feed.after(epoch, after, waitMs)
-        : feed.follow(follower, epoch, after, waitMs);
+        : feed.follow(follower(ctx, follower), epoch, after, waitMs);
+  }
+
+  private static ChangeFeed.Follower follower(Context ctx, UUID id) {
+    var enforce = Field.query(ctx, "enforce").choice(List.of("true", "false"));
+    return new ChangeFeed.Follower(
+        id,
+        Field.query(ctx, "replaces").uuid(),
+        number(ctx, "proxies"),
+        enforce == null ? null : Boolean.valueOf(enforce),
+        Field.query(ctx, "targets").choice(List.of("off", "public", "trusted")));
   }
 
   private Object leave(Context ctx) {

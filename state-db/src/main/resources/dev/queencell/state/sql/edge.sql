@@ -38,13 +38,15 @@ LIMIT ?;
 -- name: feed_position
 SELECT f.epoch,
        coalesce((SELECT max(seq) FROM queen_proxy.changes), 0) AS last_seq,
-       coalesce((SELECT min(seq) FROM queen_proxy.changes), 1) AS first_seq
+       coalesce((SELECT min(seq) FROM queen_proxy.changes), 1) AS first_seq,
+       (SELECT nullif(count(*), 0)::integer FROM queen_proxy.live_proxies) AS proxies
 FROM queen_proxy.feed f;
 
 -- name: due_work
 -- The end of the changes' primary key, and the beginnings of api_keys_expiring, purges_due, moves_due and
--- outbox_mail.
-SELECT concat(f.epoch, ':', (SELECT max(seq) FROM queen_proxy.changes)) AS feed_position,
+-- outbox_mail; and the few rows of proxies.
+SELECT concat(f.epoch, ':', (SELECT max(seq) FROM queen_proxy.changes),
+              ':', (SELECT count(*) FROM queen_proxy.live_proxies)) AS feed_position,
        coalesce((SELECT min(expires_at) FROM queen_proxy.api_keys
                  WHERE expires_at IS NOT NULL AND revoked_at IS NULL) <= now(), false) AS keys,
        EXISTS (SELECT FROM queen_proxy.purges WHERE finished_at IS NULL AND next_attempt_at <= now()) AS purges,
@@ -77,6 +79,18 @@ WHERE seq >= (SELECT min(seq) FROM queen_proxy.changes)
   AND seq < coalesce(
     (SELECT seq FROM queen_proxy.changes WHERE at >= now() - make_interval(secs => ?) ORDER BY seq LIMIT 1),
     (SELECT max(seq) FROM queen_proxy.changes));
+
+-- name: note_proxy
+-- Locks the proxy's own row, by the primary key.
+INSERT INTO queen_proxy.proxies (id, polled_at, enforce, targets) VALUES (?, now(), ?, ?)
+ON CONFLICT (id) DO UPDATE SET polled_at = excluded.polled_at;
+
+-- name: forget_proxy
+DELETE FROM queen_proxy.proxies WHERE id = ?;
+
+-- name: prune_proxies
+-- Reads the whole table: a row for each proxy that runs, or has died since the last round.
+DELETE FROM queen_proxy.proxies WHERE polled_at < now() - interval '10 minutes';
 
 -- name: alive
 SELECT 1;

@@ -61,6 +61,7 @@ INSERT INTO queen_proxy.plans (id, code, cell_class, max_retained_bytes, monthly
 UPDATE queen_proxy.plans SET max_idle_days = 7;
 INSERT INTO queen_proxy.cells (id, slug, base_url, capacity_slots) VALUES (id(7), '7', '7', 10000);
 INSERT INTO queen_proxy.removed_cells VALUES ('removed') ON CONFLICT DO NOTHING;
+INSERT INTO queen_proxy.proxies VALUES (id(7), now() + interval '1 day', true, 'off');
 -- What the migrations have announced would expire while the test runs.
 DELETE FROM queen_proxy.changes;
 INSERT INTO queen_proxy.changes (kind, at) VALUES ('all', now() - interval '1 day');
