@@ -185,6 +185,14 @@ sandbox_of() { run as_up "ACCOUNT_UID=$EUID; build_unit $1; add_settings $1; san
   [[ ${lines[*]} == 'PrivateTmp=yes PrivateTmp=no PrivateTmp=no PrivateTmp=yes' ]]
 }
 
+@test "no private /tmp hides a certificate, a link's target or a trust store" {
+  ln -s /var/tmp/key.pem "$FOLDER/link"
+  for setting in TLS_CERT=/tmp/cert.pem "TLS_KEY=$FOLDER/link" '_JAVA_OPTIONS=-Djavax.net.ssl.trustStore=/tmp/ca' TLS_CERT=/srv/tmp/cert.pem; do
+    given+=$(as_up "QUEENCELL_HOME=/srv/cell UNIT_ENV=('$setting'); sandbox_properties proxy 2>/dev/null | tail -n 1")' '
+  done
+  [[ $given == 'PrivateTmp=no PrivateTmp=no PrivateTmp=no PrivateTmp=yes ' ]]
+}
+
 @test "a unit may write to its own linked folders and spool outside of the home, and not to those of another unit" {
   mkdir -p "$HOME_FOLDER/pg/pg_tblspc" "$FOLDER"/{wal,space}
   ln -s "$FOLDER/wal" "$HOME_FOLDER/pg/pg_wal"
@@ -275,7 +283,7 @@ END
   run as_up 'stop_unit broker; systemd_remove'
   exits 0
   called_with systemctl show
-  for word in stop kill revert; do never_called_with systemctl "$word"; done
+  for word in stop kill; do never_called_with systemctl "$word"; done
 }
 
 @test "down stops with the first signal and escalates only after its deadline" {

@@ -12,12 +12,22 @@ sandbox_properties() {
     printf '%s\n' ProtectSystem=strict ProtectHome=read-only
   fi
   while IFS= read -r folder; do
-    # A private /tmp would hide the folder.
-    if [[ $folder/ == ?(/var)/tmp/* ]]; then private_tmp=no; fi
+    if names_tmp "$folder"; then private_tmp=no; fi
     folder=${folder//\\/\\\\}
     printf 'ReadWritePaths="%s"\n' "${folder//\"/\\\"}"
   done < <(say "$QUEENCELL_HOME" && outside_folders "$1")
+  if names_tmp "${UNIT_ARGV[@]}" "${UNIT_ENV[@]#*=}"; then private_tmp=no; fi
   printf 'PrivateTmp=%s\n' "$private_tmp"
+}
+
+# names_tmp WORD…: whether a word has a path in /tmp or /var/tmp, or is a link into them. A private /tmp would hide that file.
+names_tmp() {
+  local word
+  for word in "$@"; do
+    if [[ $word == /* ]]; then word+=" $(realpath -m -- "$word" 2>/dev/null || true)"; fi
+    if [[ $word/ =~ (^|[ =:])(/var)?/tmp/ ]]; then return 0; fi
+  done
+  return 1
 }
 
 # uses_archive NAME: whether the server reads or writes a WAL archive. Its program also knows what ALTER SYSTEM has set.
