@@ -10,5 +10,5 @@ install -d /var/lib/queencell
 if [[ -d /run/systemd/system ]]; then systemctl daemon-reload; fi
 if [[ -z ${2:-} ]]; then echo 'To start a cell now and at every boot: systemctl enable --now queencell@default'; fi
 for home in /var/lib/queencell/*; do
-  if [[ -e $home/up ]]; then echo "The cell in $home runs the former release until: systemctl reload queencell@${home##*/}"; fi
+  if [[ -e $home/up ]]; then echo "The cell in $home runs the former release until: systemctl reload-or-restart queencell@${home##*/}"; fi
 done

@@ -132,6 +132,31 @@ another() { local pid && pid=$(shown MainPID) && [[ $pid != 0 && $pid != "$1" ]]
   [[ $(tr '\0' ' ' <"/proc/$(shown MainPID)/cmdline") == '/bin/sleep 601 ' ]]
 }
 
+@test "backend: removing the slice leaves the operator's drop-ins" {
+  as_up 'systemd_apply_caps'
+  systemctl set-property "$SLICE" TasksMax=2000
+  systemctl set-property --runtime "$SLICE" CPUWeight=70
+  as_up 'systemd_remove'
+  left=$(find /{etc,run}/systemd/system.control/"$SLICE.d" -type f -printf '%f ' || true)
+  systemctl revert "$SLICE"
+  [[ $left == '50-TasksMax.conf 50-CPUWeight.conf ' ]]
+}
+
+@test "backend: a server stops before the mounts of its archive, also of one that it gets while its unit stays loaded" {
+  local UNIT=queencell29000-pg.service
+  archiving() {
+    as_up "QUEENCELL_ARCHIVE='$1/wal' QUEENCELL_ARCHIVE_MOUNT='$1' QUEENCELL_PG_ARCHIVE=pg-1 UNIT_ENV=() UNIT_SYSTEMD=() UNIT_ARGV=(sleep 600)
+      UNIT_STOP_STEPS=TERM:5; systemd_stop pg; systemd_start pg"
+  }
+  archiving /mnt/my-share
+  first=$(shown After)
+  as_up 'start_unit broker'
+  archiving '/srv/other share'
+  second=$(shown After)
+  systemctl stop "$UNIT"
+  [[ $first == *remote-fs.target* && $first == *'mnt-my\\x2dshare.mount'* && $second == *'srv-other\\x20share.mount'* ]]
+}
+
 @test "backend: a secret among the settings reaches the unit unchanged, and systemctl does not show it" {
   secret='PG_PASSWORD=sesame "a" ${b}\c %n `d` ü'\'
   printf '%s\n' "$secret" HOME=/mine >"$HOME_FOLDER/conf/broker.local.env"
@@ -163,8 +188,18 @@ another() { local pid && pid=$(shown MainPID) && [[ $pid != 0 && $pid != "$1" ]]
   PROGRAM='exec perl -e "while (accept(C, STDIN)) { syswrite(C, q(next 100% \$HOME)); close(C) }"' held 127.0.0.1 'unit_paused proxy; start_unit proxy'
   [[ $(timeout 60 cat <&5) == 'next 100% $HOME' ]]
   exec 5<&-
-  # Somebody stops the service alone, and `up` starts it again.
+  before=$(shown MainPID)
+  socket=$(ss -Hltne 'sport = 29004' | grep -o 'ino:[0-9]*')
+  systemctl restart "$UNIT"
+  another "$before"
+  [[ $(ss -Hltne 'sport = 29004') == *"$socket "* ]]
+  # Somebody stops the service alone while a client waits, and only `up` starts it again.
+  PROGRAM='exec sleep 600' held 127.0.0.1 'pause_unit proxy; start_unit proxy'
+  exec 5</dev/tcp/127.0.0.1/29004
   systemctl stop "$UNIT"
+  timeout 60 cat <&5 || (($? != 124))
+  run answer
+  has 'Connection refused'
   held 0.0.0.0 'unit_stopped proxy; start_unit proxy'
   [[ $(answer) == "$(shown MainPID)" ]]
   held 0.0.0.0 'stop_unit proxy; unit_stopped proxy'

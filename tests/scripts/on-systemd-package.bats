@@ -131,6 +131,24 @@ signal_and_await() {
 }
 
 # bats test_tags=rebooted
+@test "package: a down by hand stops the unit, and a wrong option or setting fails it for good" {
+  queencell down
+  [[ $(systemctl is-active "$UNIT") == inactive ]]
+  cp /etc/queencell/default.env "$BATS_TEST_TMPDIR/"
+  for options in '--cell-cpu 1' '--tls-cert /none/cert.pem --tls-key /none/key.pem' '--cell other'; do
+    echo "OPTIONS=$options" >>/etc/queencell/default.env
+    run systemctl start "$UNIT"
+    [[ $(systemctl is-active "$UNIT") == failed ]]
+  done
+  cp "$BATS_TEST_TMPDIR/default.env" /etc/queencell/
+  echo 'no setting' >"$CELL_HOME/conf/pg.local.env"
+  run systemctl start "$UNIT"
+  rm "$CELL_HOME/conf/pg.local.env"
+  [[ $(systemctl is-active "$UNIT") == failed ]]
+  systemctl start "$UNIT"
+}
+
+# bats test_tags=rebooted
 @test "package: its removal stops the cell and keeps the data" {
   dpkg --purge queen-cell
   no_groups queencell.slice

@@ -21,6 +21,8 @@ SYSTEMD_AS_ROOT=(
   ProtectControlGroups=yes ProtectClock=yes ProtectHostname=yes RestrictNamespaces=yes
   "RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK"
 )
+# What the kit sets on the slice; systemd keeps each in a drop-in named after it.
+SYSTEMD_SLICE_SETTINGS=(CPUAccounting MemoryAccounting IOAccounting CPUQuota MemoryMax MemorySwapMax)
 declare -gA SYSTEMD_AFTER=([state]=statepg [broker]=pg [proxy]='state broker')
 
 sd() {
@@ -67,6 +69,20 @@ systemd_apply_caps() {
     die "systemd refuses the caps: $out" "$(quoted systemctl status "$(systemd_slice)")"
 }
 
+# systemd_order NAME: the units that outlast this one at a shutdown, one a line: the services that it needs, the network, and
+# the mounts that it writes to. remote-fs.target does not wait for a mount with `nofail`, so each possible mount point is named.
+systemd_order() {
+  local one
+  local -a points=()
+  for one in ${SYSTEMD_AFTER[$1]:-}; do say "$(systemd_unit "$one")"; done
+  if ((EUID != 0)); then return 0; fi
+  printf '%s\n' network.target remote-fs.target
+  while IFS= read -r one; do
+    while [[ $one == /?* ]]; do points=("$one" "${points[@]}") one=${one%/*}; done
+  done < <(outside_folders "$1" && if has_archive_folder "$1"; then printf '%s\n' "$QUEENCELL_ARCHIVE" "$QUEENCELL_ARCHIVE_MOUNT"; fi)
+  for one in "${points[@]}"; do systemd-escape --path --suffix=mount -- "$one" 2>/dev/null || true; done
+}
+
 # systemd_start NAME: starts what build_unit described. Returns when its program was executed.
 systemd_start() {
   local name=$1 needed listen
@@ -83,8 +99,7 @@ systemd_start() {
     "StandardOutput=append:$(unit_log "$name")" "StandardError=append:$(unit_log "$name")"
   )
   if ((EUID == 0)); then properties+=("${SYSTEMD_AS_ROOT[@]}"); fi
-  # When the machine shuts down, a service ends before those that it needs.
-  for needed in ${SYSTEMD_AFTER[$name]:-}; do properties+=("After=$(systemd_unit "$needed")"); done
+  for needed in $(systemd_order "$name"); do properties+=("After=${needed//\\/\\\\}"); done
   # Every user can read the properties of a unit, and its environment may hold secrets.
   printf '%s\n' "${UNIT_ENV[@]}" | sed 's/["\$`]/\\&/g; s/=/="/; s/$/"/' |
     write_file "$(systemd_environment_file "$name")" 0600 || return 1
@@ -96,7 +111,9 @@ systemd_start() {
   if [[ -n $listen ]]; then
     if ! systemd_is_others "$name"; then systemd_close_socket "$name"; fi
     run+=("--socket-property=ListenStream=$listen" --socket-property={BindIPv6Only=both,Backlog=65535,TriggerLimitIntervalSec=0})
-    properties+=(StandardInput=socket)
+    # The socket lasts through restarts, and ends with a stopped service; otherwise the next client would start that again.
+    run+=(--socket-property={"Wants=$(systemd_unit "$name")",StopWhenUnneeded=yes})
+    properties+=(StandardInput=socket "Wants=$(systemd_socket "$name")")
   fi
   sd reset-failed "$(systemd_unit "$name")" 2>/dev/null || true
   rm -f -- "$QUEENCELL_HOME/run/$name".{backoff,wait,paused}
@@ -107,7 +124,7 @@ systemd_start() {
   fi
   {
     "${run[@]}" "${properties[@]/#/--property=}" -- "${UNIT_ARGV[@]}" &&
-      # With a socket, systemd-run starts only the socket.
+      # With a socket, systemd-run waits only for the socket.
       if [[ -n $listen ]]; then sd start "$(systemd_unit "$name")"; fi
   } >>"$(unit_log "$name")" 2>&1 9>&-
 }
@@ -130,7 +147,8 @@ systemd_resume() {
     command+=" \"${word//\$/\$\$}\""
   done
   [[ $file == /* ]] && mkdir -p -- "$file.d" &&
-    printf '%s\n' '[Service]' ExecStart= "ExecStart=${command# }" ReadWritePaths= "${properties[@]//%/%%}" | write_file "$file.d/command.conf" 0644 &&
+    printf '%s\n' '[Unit]' "After=$(systemd_order "$1" | paste -sd ' ')" '[Service]' ExecStart= "ExecStart=${command# }" ReadWritePaths= "${properties[@]//%/%%}" |
+    write_file "$file.d/command.conf" 0644 &&
     sd daemon-reload && sd reset-failed "$(systemd_unit "$1")" &&
     rm -f -- "$(pause_mark "$1")" && sd start "$(systemd_unit "$1")"
 }
@@ -219,9 +237,27 @@ systemd_is_others() {
   [[ $place == /* && -d $place && ! $place -ef $QUEENCELL_HOME ]]
 }
 
-# systemd_remove: the empty slice goes, and what set-property left. With a slice ends all that is in it.
+# systemd_remove: the empty slice goes, and the kit's drop-ins; the operator's stay. With a slice ends all that is in it.
 systemd_remove() {
+  local name folder=/run/systemd/system.control
   if systemd_is_shutting_down || any systemd_is_others "${UNITS[@]}"; then return 0; fi
   sd stop "$(systemd_slice)" 2>/dev/null || true
-  sd revert "$(systemd_slice)" >/dev/null 2>&1 || true
+  if ((EUID != 0)); then folder=${XDG_RUNTIME_DIR:-/run/user/$EUID}/systemd/user.control; fi
+  folder+=/$(systemd_slice).d
+  for name in "${SYSTEMD_SLICE_SETTINGS[@]}"; do rm -f -- "$folder/50-$name.conf"; done
+  rmdir -- "$folder" 2>/dev/null || true
+}
+
+# systemd_stop_package_unit: the Debian package's unit has no process of its own, and would stay active after a `down` by hand.
+# Stopping it runs `down` again, which takes the lock.
+systemd_stop_package_unit() {
+  local unit name
+  if ((EUID != 0)) || systemd_is_shutting_down; then return 0; fi
+  while read -r unit _; do
+    name=${unit#*@} name=${name%.service}
+    if [[ ! /var/lib/queencell/$name -ef $QUEENCELL_HOME ]]; then continue; fi
+    exec 9>&-
+    step "stop $unit" sd stop "$unit"
+    lock_home
+  done < <(sd list-units --state=active,auto-restart --plain --no-legend 'queencell@*.service' 2>/dev/null)
 }

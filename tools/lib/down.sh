@@ -26,6 +26,7 @@ cmd_down() {
   if [[ -n $(left_scratch_cell) ]]; then step 'remove the scratch cell of a killed restore' remove_source "$(scratch_of_restore)"; fi
   # Whoever takes a cell down may restore its databases.
   if ! is_copy; then rm -f -- "$QUEENCELL_HOME"/run/{pg,statepg}.identity; fi
+  systemd_stop_package_unit
   if [[ -n $OPT_PURGE ]]; then step 'remove the data' purge_home; fi
 }
 
