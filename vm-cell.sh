@@ -42,6 +42,9 @@ Options
                      a new address beyond loopback needs TLS or --no-tls
   --tls-cert FILE, --tls-key FILE, --no-tls
                      TLS at the proxy, in PEM; renewed files are picked up       (up; default none)
+  --public-url URL   where tenants reach the cell: the base of links in emails,  (up; default none)
+                     and a host name that all tenants share
+  --capacity N       the number of clusters at which the cell takes no new ones  (up; default no limit)
   --listen-broker ADDRESS
                      where the broker listens, without TLS                       (up; default 127.0.0.1)
   --broker-auth 0|1  1: the broker's port needs secrets/broker-token; 0: open    (up; default 1)
@@ -89,7 +92,7 @@ parse_options() {
   local names='' words_max=0
   COMMAND=${1:-}
   case $COMMAND in
-    up | try) names='cell-cpus= cell-mem= enforce= targets= cap= pg= state-pg= listen= listen-broker= broker-auth= tls-cert= tls-key= no-tls cell= replace-brokers archive= restore= until= from-archive= source-of= without-key port-base= build no-build no-way-back warm force' ;;
+    up | try) names='cell-cpus= cell-mem= enforce= targets= cap= pg= state-pg= listen= listen-broker= broker-auth= tls-cert= tls-key= no-tls public-url= capacity= cell= replace-brokers archive= restore= until= from-archive= source-of= without-key port-base= build no-build no-way-back warm force' ;;
     dev) names='plan= port-base= listen= build no-build prepare --' AFTER_HINT='a command comes' ;;
     down) names='purge force' ;;
     rollback) ;;

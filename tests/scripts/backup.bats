@@ -258,7 +258,7 @@ is_restored() {
   run own up --tls-cert "$FOLDER/cert.pem"
   exits 2
   run own up --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/none"
-  exits 1
+  exits 2
   has "can't read $FOLDER/none"
 }
 

@@ -144,6 +144,16 @@ teardown() {
   [[ $(pid_of broker) == "$broker" ]]
 }
 
+@test "--capacity limits the home's own cell, and restarts nothing" {
+  proxy=$(pid_of proxy)
+  kit up --capacity 1
+  run "$ROOT/tools/tenant.sh" --home "$CELL_HOME" create one-too-many --plan free
+  kit up --capacity 1000000
+  exits 1
+  has 'is full'
+  [[ $(pid_of proxy) == "$proxy" ]]
+}
+
 @test "the caps change while it runs, no process is restarted, and the kernel has the new ones" {
   if ! capped; then skip 'there is no cap here to change'; fi
   broker=$(pid_of broker) proxy=$(pid_of proxy)

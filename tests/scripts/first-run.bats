@@ -66,6 +66,17 @@ END
   for script in "$ROOT"/*.sh "$ROOT"/tools/*.sh; do [[ $("$script" --version) == "Queen Cell $version" ]]; done
 }
 
+@test "--public-url replaces the URL, adds its host to the shared ones once, and keeps the other settings" {
+  cd "$BATS_TEST_TMPDIR"
+  mkdir conf
+  printf '# mail\r\nexport QUEEN_PROXY_PUBLIC_URL = https://old.example\r\nQUEENCELL_SMTP_HOST=smtp' >conf/state.local.env
+  for url in HTTPS://Q.example:6711/ https://new.example https://q.example; do
+    kit_shell "QUEENCELL_HOME=\$PWD OPT_PUBLIC_URL=$url; check_public_options; set_public_url"
+  done
+  diff conf/state.local.env <(printf '%s\n' '# mail' QUEENCELL_SMTP_HOST=smtp "QUEEN_PROXY_PUBLIC_URL='https://q.example'")
+  [[ $(<conf/proxy.local.env) == "QUEEN_PROXY_SHARED_HOSTS='q.example,new.example'" ]]
+}
+
 @test "up names the public URL once that is set" {
   cd "$BATS_TEST_TMPDIR"
   mkdir conf

@@ -157,6 +157,15 @@ ends_with() {
   kit_shell 'OPT_TARGETS=public; check_targets'
 }
 
+@test "--public-url takes a URL without a path, and --capacity a whole number" {
+  for url in queues.example.com https://queues.example.com/q https://a@queues.example.com https://queues.example.com:70000 "https://a'b"; do
+    refused up --public-url "$url"
+    has 'it takes a URL without a path'
+  done
+  refused up --capacity many
+  has "--capacity is 'many'; it takes a whole number from 0"
+}
+
 @test "a new --listen beyond loopback needs TLS or --no-tls" {
   listen() { kit_shell "OPT_LISTEN=0.0.0.0 $1; check_network_options; refuse_plain_text"; }
   for refused in '' QUEENCELL_LISTEN=10.0.0.1 OPT_LISTEN=::; do

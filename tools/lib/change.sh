@@ -10,6 +10,7 @@ change_running_cell() {
   local changed=''
   refuse_what_needs_a_restart
   adopt_applied_settings
+  set_public_url
   # Before anything stops, so that a refusal leaves the cell running with its key.
   if was_applied queue-key; then check_queue_key; fi
   if [[ -n $(newer_jars) ]]; then
@@ -37,7 +38,11 @@ change_running_cell() {
   fi
   change_caps
   change_settings
-  if [[ -z $changed ]]; then say "the cell in $QUEENCELL_HOME is up already; nothing differs"; fi
+  if [[ -n ${OPT_CAPACITY:-} ]]; then
+    step 'set the capacity' set_capacity
+  elif [[ -z $changed ]]; then
+    say "the cell in $QUEENCELL_HOME is up already; nothing differs"
+  fi
 }
 
 # is_change GIVEN RUNNING: an option that was not given changes nothing.

@@ -51,7 +51,7 @@ url_host() {
 take_network() {
   FORMER_BROKER_URL=${QUEENCELL_BROKER_URL:-}
   QUEENCELL_CELL_SLUG=${QUEENCELL_CELL_SLUG:-${OPT_CELL:-$CELL_SLUG_DEFAULT}}
-  if [[ ${OPT_CELL:-$QUEENCELL_CELL_SLUG} != "$QUEENCELL_CELL_SLUG" ]]; then die "this cell is called $QUEENCELL_CELL_SLUG, and its clusters refer to that name; --cell names a new cell"; fi
+  if [[ ${OPT_CELL:-$QUEENCELL_CELL_SLUG} != "$QUEENCELL_CELL_SLUG" ]]; then wrong_use "this cell is called $QUEENCELL_CELL_SLUG, and its clusters refer to that name; --cell names a new cell"; fi
   QUEENCELL_LISTEN=${OPT_LISTEN:-${QUEENCELL_LISTEN:-$LOOPBACK}}
   # Other machines' proxies may not know the token of a home from before there was one.
   if [[ ${QUEENCELL_LISTEN_BROKER:-$LOOPBACK} != "$LOOPBACK" ]]; then : "${QUEENCELL_BROKER_AUTH:=0}"; fi
@@ -63,23 +63,11 @@ take_network() {
   QUEENCELL_PROXY_URL=http${QUEENCELL_TLS_CERT:+s}://$(url_host "$QUEENCELL_LISTEN"):$QUEENCELL_PORT_PROXY
 }
 
-# public_url: where tenants reach the cell.
-public_url() {
-  local i url=''
-  if [[ -e $(own_settings state) ]]; then
-    read_settings "$(own_settings state)"
-    for i in "${!SETTING_NAMES[@]}"; do
-      if [[ ${SETTING_NAMES[i]} == QUEEN_PROXY_PUBLIC_URL ]]; then url=${SETTING_VALUES[i]%/}; fi
-    done
-  fi
-  printf '%s' "${url:-$QUEENCELL_PROXY_URL}"
-}
-
 # check_network: refuses files that the proxy could not read, and warns of what the network can see.
 check_network() {
   local file
   for file in "$QUEENCELL_TLS_CERT" "$QUEENCELL_TLS_KEY"; do
-    if [[ -n $file ]] && ! as_account test -r "$file"; then die "the services' user '$ACCOUNT' can't read $file" "$(quoted namei -l "$file")"; fi
+    if [[ -n $file ]] && ! as_account test -r "$file"; then SAID_STATUS=2 die "the services' user '$ACCOUNT' can't read $file" "$(quoted namei -l "$file")"; fi
   done
   if ! is_loopback "$QUEENCELL_LISTEN" && [[ -z $QUEENCELL_TLS_CERT$DEV ]]; then
     note "the proxy listens on $QUEENCELL_LISTEN without TLS: API keys and passwords cross the network in plain text"

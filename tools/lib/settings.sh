@@ -68,14 +68,31 @@ without_retired() {
   done
 }
 
-# retire_settings FILE: after read_settings. A link, the owner and the mode stay.
+# retire_settings FILE: after read_settings.
 retire_settings() {
-  local text file problem
+  local text problem
   if [[ ! " ${SETTING_NAMES[*]} " =~ \ ($RETIRED_SETTINGS)\  ]]; then return 0; fi
   problem="$1 sets ${BASH_REMATCH[1]}, which is retired, and can't be written; remove that line"
   text=$(text_of "$1" | without_retired "conf/${1##*/}")
+  rewrite_settings "$1" "$text" || die "$problem"
+}
+
+# put_setting FILE NAME VALUE: in place of the lines that set NAME.
+put_setting() {
+  local line text=''
+  if [[ $(fact_in "$1" "$2") == "$3" ]]; then return 0; fi
+  if [[ ! -e $1 ]]; then write_file "$1" 0600 </dev/null; fi
+  while IFS= read -r line; do
+    if [[ -n $text$line && ! $line =~ ^[[:blank:]]*(export[[:blank:]]+)?$2[[:blank:]]*= ]]; then text+=$line$'\n'; fi
+  done < <(text_of "$1")
+  rewrite_settings "$1" "$text$(print_setting "$2" "$3")" || die "can't write $2 into $1"
+}
+
+# rewrite_settings FILE TEXT: a link, the owner and the mode stay.
+rewrite_settings() {
+  local file
   file=$(readlink -f -- "$1")
-  { cp -p -- "$file" "$file.draft" && printf '%s\n' "$text" >"$file.draft" && mv -f -- "$file.draft" "$file"; } || die "$problem"
+  cp -p -- "$file" "$file.draft" && printf '%s\n' "$2" >"$file.draft" && mv -f -- "$file.draft" "$file"
 }
 
 # print_setting NAME VALUE: a line that read_settings and a shell read back. A control character becomes a blank,

@@ -94,7 +94,7 @@ start_cell() {
   QUEENCELL_SERVICE_USER=$ACCOUNT
   own_home
   check_account_access
-  check_settings
+  SAID_STATUS=2 check_settings
   if [[ -d $(unfinished_up) ]]; then step 'stop what an unfinished up had started' stop_unfinished_up; fi
   resume_restore
   if [[ -n ${OPT_RESTORE:-} ]]; then check_restore; fi
@@ -116,6 +116,7 @@ check_up_options() {
   OPT_PG=${OPT_PG:-${QUEENCELL_PG:-}} OPT_STATE_PG=${OPT_STATE_PG:-${QUEENCELL_STATE_PG:-}}
   unset QUEENCELL_PG QUEENCELL_STATE_PG
   check_network_options
+  check_public_options
   number_in "${OPT_CELL_CPUS:-0}" "$CELL_CPUS_MIN" "$CELL_CPUS_MAX" ||
     wrong_use "--cell-cpus is '$OPT_CELL_CPUS'; it takes a number of CPUs from $CELL_CPUS_MIN to $CELL_CPUS_MAX, fractions allowed, or 0 for no cap"
   take_whole_machine
@@ -214,6 +215,7 @@ bring_up() {
   step 'check ports and disk' check_room
   step 'copy the jars' install_jars
   if [[ -n ${OPT_RESTORE:-} ]]; then step 'copy the backup' restore_files; fi
+  set_public_url
   make_secrets
   keep_external_password
   : >"$QUEENCELL_HOME/up"
@@ -267,6 +269,7 @@ start_services() {
   start_state_and_broker
   if [[ -e $(restored_mark) ]]; then CHECKS_PLACEMENTS=1; fi
   step 'register the cell' register_cell
+  if [[ -n ${OPT_CAPACITY:-} ]]; then step 'set the capacity' set_capacity; fi
   step 'create the operator'\''s account' make_operator
   step 'start queencell-proxy' start_proxy
 }
@@ -417,5 +420,5 @@ undo_failed_up() {
   if ((${#STARTED_UNITS[@]} > 0)); then note "stopped what this call had started: ${STARTED_UNITS[*]}"; fi
   rm -rf -- "$(way_back).draft"
   if [[ -n $FRESH ]]; then note_failed_upgrade; fi
-  exit "$((status == 130 ? 130 : 1))"
+  exit "$((status == 2 || status == 130 ? status : 1))"
 }

@@ -122,7 +122,7 @@ final class CapacityText {
                     "With more CPU, the next limit would be %s, at about %,d tenants."
                         .formatted(bound.name(), bound.tenants())));
     lines.add(
-        "Register the cell with 20%% headroom: tools/tenant.sh cell NAME URL --capacity %d"
+        "Limit the cell with 20%% headroom: vm-cell.sh up --capacity %d"
             .formatted(capacity(costs)));
     return lines;
   }
