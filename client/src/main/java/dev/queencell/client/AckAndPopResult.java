@@ -16,7 +16,7 @@ import java.util.List;
  */
 public record AckAndPopResult(
     AckResult acked, boolean repeated, PopResult popped, String popRefused) {
-  /** The acks were sent alone, because this server or this pop can't be combined with them. */
+  /** The acks were sent alone, because this pop can't be combined with them. */
   public static final String NOT_SENT = "not_sent";
 
   private static final byte[][] FIELDS = Rows.columns("acknowledged", "popRefused");

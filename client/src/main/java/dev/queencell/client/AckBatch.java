@@ -102,8 +102,7 @@ public final class AckBatch extends Batch {
 
   /**
    * Gives back a message whose processing has not started, which costs it no retry and no backoff.
-   * In a {@code span} queue the later messages of its partition go back too. A server that lacks
-   * this treats it as {@link AckStatus#RETRY}.
+   * In a {@code span} queue the later messages of its partition go back too.
    */
   public AckBatch giveBack(PoppedMessage message) {
     var json = next();
@@ -114,14 +113,12 @@ public final class AckBatch extends Batch {
 
   /**
    * Has a message delivered again after a delay of at least a second, which costs it no retry. In a
-   * {@code span} or {@code ordered} queue its partition waits too. A server that lacks this treats
-   * it as {@link AckStatus#RETRY} with that delay.
+   * {@code span} or {@code ordered} queue its partition waits too.
    */
   public AckBatch postpone(PoppedMessage message, Duration delay) {
     var json = next();
     writeItem(json, message, AckStatus.RETRY, null);
-    int ms = millis(delay);
-    json.asciiText(",\"postponeMs\":" + ms + ",\"retryDelay\":" + ms).raw(PER_MESSAGE).raw('}');
+    json.asciiText(",\"postponeMs\":" + millis(delay)).raw(PER_MESSAGE).raw('}');
     return this;
   }
 

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -593,10 +593,7 @@ public final class Consumption implements AutoCloseable {
     return modes.size() == 1 ? modes.getFirst() : DeliveryMode.SPAN;
   }
 
-  /**
-   * Handles whole partitions of a pop; returns the pop that carries their acks, or null. Acks that
-   * are sent alone name every message, because earlier servers count only those as processed.
-   */
+  /** Handles whole partitions of a pop; returns the pop that carries their acks, or null. */
   private JobScheduler.Pop workAndAckTogether(List<PoppedMessage> part, Renewal lease) {
     var hold = heldAcks.begin(lease);
     var ends = endOfWork(lease);
@@ -614,12 +611,12 @@ public final class Consumption implements AutoCloseable {
     }
     var batch = new AckBatch(group);
     boolean allCompleted = verdicts.stream().allMatch(each -> each.status() == AckStatus.COMPLETED);
-    var next = allCompleted ? popWith(batch.complete(part)) : null;
-    if (next == null) {
-      batch.clear();
+    if (allCompleted) {
+      batch.complete(verdicts.stream().map(HandlerVerdict::message).toList());
+    } else {
       verdicts.forEach(each -> each.addTo(batch));
-      next = popWith(batch);
     }
+    var next = popWith(batch);
     if (next == null && (splitsPops || isStopped())) {
       // At a stop, earlier acks of this part may be in flight.
       ackSender.put(new AckSender.Acks(verdicts, lease, 0, !isStopped()));
@@ -667,7 +664,7 @@ public final class Consumption implements AutoCloseable {
 
   private Renewal renew(PopResult popped, long sentNanos) {
     int seconds = settings.leaseSeconds();
-    Supplier<LeaseExtension> extend = () -> client.extendLease(popped.leaseId(), seconds);
+    IntSupplier extend = () -> client.extendLease(popped.leaseId(), seconds);
     return new Renewal(
         extend, popped, sentNanos, seconds, renewals, System::nanoTime, this::report);
   }

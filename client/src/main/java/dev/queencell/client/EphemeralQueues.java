@@ -53,10 +53,6 @@ public final class EphemeralQueues {
     public Message {
       headers = headers == null ? Map.of() : headers;
     }
-
-    public Message(String id, String partition, int attempts, byte[] payload) {
-      this(id, partition, attempts, payload, Map.of());
-    }
   }
 
   /**

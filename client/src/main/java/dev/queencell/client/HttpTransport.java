@@ -43,9 +43,6 @@ final class HttpTransport implements AutoCloseable {
   private final ConnectionPool pool;
   final Warnings warnings = new Warnings();
 
-  /** Whether this server takes acks in the body of a pop. */
-  final OptionalRoute ackAndPop = new OptionalRoute();
-
   /** Request headers that are encoded once and reused for many requests. */
   static final class Headers {
     private final JsonBytes lines = new JsonBytes(0);

@@ -20,9 +20,6 @@ public final class OffsetReads {
    */
   public record From(
       String queue, String partition, long offset, int maxBytes, @Nullable String partitionId) {
-    public From(String queue, String partition, long offset, int maxBytes) {
-      this(queue, partition, offset, maxBytes, null);
-    }
 
     /**
      * The same position, with the error {@code PARTITION_RECREATED} if the partition has another
@@ -33,7 +30,7 @@ public final class OffsetReads {
     }
 
     public From(String queue, String partition, long offset) {
-      this(queue, partition, offset, 1024 * 1024);
+      this(queue, partition, offset, 1024 * 1024, null);
     }
   }
 
@@ -43,10 +40,6 @@ public final class OffsetReads {
     @JsonCreator
     public Message {
       headers = headers == null ? Map.of() : headers;
-    }
-
-    public Message(long offset, String transactionId, byte[] payload, Instant ts) {
-      this(offset, transactionId, payload, ts, Map.of());
     }
   }
 
@@ -66,17 +59,7 @@ public final class OffsetReads {
       long highWatermark,
       long logStartOffset,
       @Nullable String error,
-      @Nullable String partitionId) {
-    public Fetched(
-        String queue,
-        String partition,
-        List<Message> records,
-        long highWatermark,
-        long logStartOffset,
-        @Nullable String error) {
-      this(queue, partition, records, highWatermark, logStartOffset, error, null);
-    }
-  }
+      @Nullable String partitionId) {}
 
   /** A partition in a listing, with its first and last offset and the time of its last write. */
   public record Partition(String name, long lastOffset, long logStart, Instant lastWriteAt) {}

@@ -80,8 +80,7 @@ public final class PushResult {
     var rows = new Rows("push", body, Rows.Shape.ARRAY, Rows.columns("code", "error"));
     var errors = new ArrayList<Failure>(size());
     for (int i = 0; i < size(); i++) {
-      var text = rows.string(i, 1);
-      errors.add(new Failure(Codes.ofItem(rows.string(i, 0), text), text));
+      errors.add(new Failure(rows.string(i, 0), rows.string(i, 1)));
     }
     return errors;
   }

@@ -257,9 +257,8 @@ public final class QueenClient implements Sender, JobStates {
    * Acks a batch and pops the next messages, in one request and one commit. The acks are durable
    * before the pop waits, and a refused ack ends the wait. A refusal of the pop is in the result.
    *
-   * <p>The acks are sent alone, and nothing is popped, when the server does not support the
-   * request, when the pop is by namespace or acks itself, and when the batch is empty or large:
-   * above 2 KiB for a pop that waits, else above 64 KiB.
+   * <p>The acks are sent alone, and nothing is popped, when the pop is by namespace or acks itself,
+   * and when the batch is empty or large: above 2 KiB for a pop that waits, else above 64 KiB.
    *
    * @throws QueenException when the acks are not confirmed; sending them again is harmless
    */
@@ -269,24 +268,14 @@ public final class QueenClient implements Sender, JobStates {
 
   AckAndPopResult ackAndPop(AckBatch acks, PopRequest next, Hangup hangup) {
     if (!combines(acks, next)) {
-      return ackAlone(acks);
+      return new AckAndPopResult(ack(acks), false, PopResult.EMPTY, AckAndPopResult.NOT_SENT);
     }
     long waitMs = timeoutMs(next.waitMs());
     Function<JsonBytes, byte[]> post =
         body ->
             call("POST", next.target(), headers, body.buffer(), body.length(), waitMs, hangup)
                 .body();
-    try {
-      return AckAndPopResult.parse(acks.send(post), acks.size(), next.queue());
-    } catch (QueenException e) {
-      if (!OptionalRoute.mayBeMissing(e)) {
-        throw e;
-      }
-      // If the plain ack fails too, the caller was refused, and not the route.
-      var alone = ackAlone(acks);
-      http.ackAndPop.noteMissing();
-      return alone;
-    }
+    return AckAndPopResult.parse(acks.send(post), acks.size(), next.queue());
   }
 
   /** Whether {@link #ackAndPop} would send the pop. */
@@ -294,12 +283,7 @@ public final class QueenClient implements Sender, JobStates {
     return acks.size() > 0
         && acks.sizeBytes() <= (next.waitMs() > 0 ? WAITING_POP_BODY_BYTES_MAX : POP_BODY_BYTES_MAX)
         && !next.queue().isEmpty()
-        && !next.isAutoAck()
-        && http.ackAndPop.isWorthTrying();
-  }
-
-  private AckAndPopResult ackAlone(AckBatch acks) {
-    return new AckAndPopResult(ack(acks), false, PopResult.EMPTY, AckAndPopResult.NOT_SENT);
+        && !next.isAutoAck();
   }
 
   /** Acks one message that was popped without a consumer group. */
@@ -371,11 +355,15 @@ public final class QueenClient implements Sender, JobStates {
     return new Streams(new Documents(this::request));
   }
 
-  /** Renews a lease: it ends no earlier than this many seconds from now. */
-  public LeaseExtension extendLease(String leaseId, int seconds) {
+  /**
+   * Renews a lease: it ends no earlier than this many seconds from now.
+   *
+   * @return how many partitions or single messages, whichever their queue leases, were renewed; 0
+   *     when the lease is gone
+   */
+  public int extendLease(String leaseId, int seconds) {
     var path = "/api/v1/lease/" + PopRequest.encode(leaseId) + "/extend";
-    var node = document("POST", path, Map.of("seconds", seconds));
-    return new LeaseExtension(node.path("renewed").asInt(0), node.path("newExpiresAt").asText(""));
+    return document("POST", path, Map.of("seconds", seconds)).path("renewed").asInt(0);
   }
 
   /**

@@ -35,7 +35,7 @@ public final class QueenStatusException extends QueenException {
         null);
     this.status = status;
     this.code = code;
-    this.reason = Codes.reason(reason, status, error);
+    this.reason = reason;
     this.retryAfterSeconds = retryAfterSeconds;
     this.differingOptions = differingOptions.toArray(String[]::new);
   }

@@ -6,8 +6,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /**
  * Renews a pop's lease every third of its length, until the renewal is closed. In a queue that
@@ -35,7 +35,7 @@ final class Renewal implements AutoCloseable {
   private volatile boolean broken;
 
   Renewal(
-      Supplier<LeaseExtension> extend,
+      IntSupplier extend,
       PopResult popped,
       long popSentNanos,
       int leaseSeconds,
@@ -52,7 +52,7 @@ final class Renewal implements AutoCloseable {
         () -> {
           try {
             long sentNanos = nanoTime.getAsLong();
-            int renewed = lost ? 0 : extend.get().renewed();
+            int renewed = lost ? 0 : extend.getAsInt();
             if (renewed == 0) {
               lost = true;
             } else if (renewed < parts(popped.messages()) - judged.get()) {

@@ -77,9 +77,7 @@ public final class TargetReceiver {
       handler.handle(new Message<>(message.decode(codec), message));
       return new Response(204, Map.of(), "");
     } catch (PostponeException e) {
-      // A cell that does not know the first header takes this as a failure with the same delay.
-      var seconds = wholeSeconds(e.delay());
-      return new Response(500, Map.of("queen-postpone", seconds, "queen-retry-after", seconds), "");
+      return new Response(500, Map.of("queen-postpone", wholeSeconds(e.delay())), "");
     } catch (Exception e) {
       LOG.warn("a job of queue {} failed", call.header("queen-queue"), e);
       return failure(e);

@@ -50,18 +50,6 @@ public final class Timers {
     public Pending {
       headers = headers == null ? Map.of() : headers;
     }
-
-    public Pending(
-        String timerKey,
-        String partition,
-        String deliverAt,
-        String txn,
-        String messageId,
-        @Nullable String payload,
-        boolean encrypted,
-        int attempts) {
-      this(timerKey, partition, deliverAt, txn, messageId, payload, encrypted, attempts, Map.of());
-    }
   }
 
   /** A page of pending timers, ordered by key. */

@@ -70,7 +70,7 @@ class ClientAgainstBrokerIT {
       assertEquals(List.of("{\"a\": [1, \"é\"]}", "null"), texts(popped));
       assertEquals("tx \"1\"", popped.message(1).transactionId());
       assertEquals(1, popped.message(0).deliveryAttempt());
-      assertTrue(client.extendLease(popped.leaseId(), 60).alive());
+      assertEquals(1, client.extendLease(popped.leaseId(), 60));
       assertTrue(client.pop(all).isEmpty(), "a leased partition was handed out twice");
 
       assertEquals(2, client.depth("orders", "g").pendingByPartition().get("p0"));
@@ -81,7 +81,7 @@ class ClientAgainstBrokerIT {
 
       var late = client.ack("g", popped.message(0), AckStatus.COMPLETED, null);
       assertEquals(AckResult.LEASE_EXPIRED, late.refused().getFirst().error());
-      assertFalse(client.extendLease(popped.leaseId(), 60).alive());
+      assertEquals(0, client.extendLease(popped.leaseId(), 60));
 
       var rest = client.pop(PopRequest.fromQueue("orders").autoAck().partitions(0));
       assertEquals(3, rest.size(), "queue mode is a group of its own");

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.ScriptedServer.Reply;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -29,7 +28,7 @@ class ConsumptionTest {
   private final CountDownLatch never = new CountDownLatch(1);
   private final AtomicInteger pops = new AtomicInteger();
 
-  /** One batch, then a poll that parks. Like Queen MQ, the server takes no acks with a pop. */
+  /** One batch, then a poll that parks. A pop with acks fails, so they are sent alone. */
   private Reply serve(ScriptedServer.Seen request) throws InterruptedException {
     if (request.method().equals("GET")) {
       if (pops.getAndIncrement() == 0) {
@@ -143,33 +142,6 @@ class ConsumptionTest {
       own.complete(transport.client(Caller.ANONYMOUS).consume(settings, _ -> own.get().stop()));
       own.get().await();
       assertEquals(2, attempts.get());
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {403, 404, 405, 200})
-  void aServerThatTakesNoAcksWithAPopIsAskedOnce(int status) throws Exception {
-    var failures = new ConcurrentLinkedQueue<RuntimeException>();
-    var handled = new CountDownLatch(4);
-    ScriptedServer.Script script =
-        request -> {
-          if (request.method().equals("GET")) {
-            return Reply.json(200, BATCH);
-          }
-          return request.target().contains("/pop/") ? Reply.json(status, "{}") : serve(request);
-        };
-    try (var server = new ScriptedServer(script);
-        var transport = new QueenTransport(server.url())) {
-      var settings = new Consumption.Settings(PopRequest.fromQueue("q"), 1, 60, failures::add);
-      try (var _ = transport.client(Caller.ANONYMOUS).consume(settings, _ -> handled.countDown())) {
-        assertTrue(handled.await(20, TimeUnit.SECONDS));
-      }
-      var pop = "/api/v1/pop/queue/q?leaseSeconds=60";
-      var ack = "POST /api/v1/ack/batch";
-      assertEquals(
-          List.of("GET " + pop, "POST " + pop, ack, "GET " + pop, ack, "GET " + pop, ack),
-          server.seen().stream().map(ScriptedServer.Seen::line).limit(7).toList());
-      assertEquals(List.of(), List.copyOf(failures));
     }
   }
 

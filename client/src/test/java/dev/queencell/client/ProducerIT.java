@@ -152,7 +152,7 @@ class ProducerIT {
                       .path("items")
                       .size()
                   > 12) {
-                return Reply.json(429, "{\"error\":\"more than msgs_burst ever holds\"}");
+                return Reply.json(413, "{\"reason\":\"too_many_messages\"}");
               }
               return switch (count.incrementAndGet() % 9) {
                 case 1 -> new Reply(429, "{}", Map.of("Retry-After", "0"));
@@ -274,10 +274,7 @@ class ProducerIT {
 
   @Test
   void aMessageThatTheSpoolRefusesIsSentAgain() throws Exception {
-    var full =
-        Reply.json(
-            201,
-            "[{\"index\":0,\"status\":\"failed\",\"error\":\"the spool is full or can't be written\"}]");
+    var full = Reply.json(201, "[{\"index\":0,\"status\":\"failed\",\"code\":\"spool_full\"}]");
     var count = new AtomicInteger();
     try (var gate =
             new ScriptedServer(request -> count.getAndIncrement() == 0 ? full : forward(request));

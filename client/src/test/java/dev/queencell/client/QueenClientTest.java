@@ -243,7 +243,7 @@ class QueenClientTest {
       assertEquals(9, detail.options().get("leaseTime"));
       assertTrue(client.deleteQueue("q"));
       assertEquals(new QueueDepth(5, 2, Map.of("p0", 5L)), client.depth("q", "g"));
-      assertEquals(new LeaseExtension(1, "2026-01-01T00:00:00Z"), client.extendLease("L1", 30));
+      assertEquals(1, client.extendLease("L1", 30));
       assertEquals(
           404, assertThrows(QueenStatusException.class, () -> client.get("/nope")).status());
     }

@@ -17,10 +17,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that the client classifies an error by its code, and by its text only if the server sends
- * no code.
- */
+/** Tests that the client classifies an error by its code, whatever its text. */
 @Timeout(30)
 class RefusalCodesTest {
   private static final ProducerOptions UNTIL_FLUSH =
@@ -53,16 +50,12 @@ class RefusalCodesTest {
     assertEquals(PushStatus.QUEUED, last.join().status());
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {413, 429})
-  void aProducerLearnsTheBurstOnce(int status) throws Exception {
-    var refusal =
-        status == 413
-            ? "{'error':'no','code':'payload_too_large','reason':'too_many_messages'}"
-            : "{'error':'more than msgs_burst ever holds','code':'rate_limited'}";
+  @Test
+  void aProducerLearnsTheBurstOnce() throws Exception {
+    var refusal = "{'error':'no','code':'payload_too_large','reason':'too_many_messages'}";
     try (var server =
             new ScriptedServer(
-                push -> items(push) > 2 ? reply(status, refusal) : eachItem(push, QUEUED));
+                push -> items(push) > 2 ? reply(413, refusal) : eachItem(push, QUEUED));
         var transport = new QueenTransport(server.url());
         var producer = transport.client(Caller.ANONYMOUS).producer(UNTIL_FLUSH)) {
       sendEight(producer);
@@ -87,10 +80,9 @@ class RefusalCodesTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {"'error':'other words','code':'in_doubt'", "'error':'its commit is in doubt'"})
-  void aSendReportsThatItsOutcomeIsUnknown(String fields) {
+  @Test
+  void aSendReportsThatItsOutcomeIsUnknown() {
+    var fields = "'error':'other words','code':'in_doubt'";
     try (var server = new ScriptedServer(_ -> reply(201, "[{'status':'failed'," + fields + "}]"));
         var transport = new QueenTransport(server.url())) {
       var client = transport.client(Caller.ANONYMOUS);

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -37,7 +37,7 @@ class RenewalTest {
     nowNanos += TimeUnit.SECONDS.toNanos(seconds);
   }
 
-  private Renewal respondedAfter(int seconds, Supplier<LeaseExtension> extend) {
+  private Renewal respondedAfter(int seconds, IntSupplier extend) {
     long sentNanos = nowNanos;
     pass(seconds);
     return new Renewal(extend, POPPED, sentNanos, 60, timer, () -> nowNanos, _ -> {});
@@ -67,7 +67,7 @@ class RenewalTest {
             0,
             () -> {
               pass(5);
-              return new LeaseExtension(1, "");
+              return 1;
             });
     pass(20);
     renew.run();
@@ -76,7 +76,7 @@ class RenewalTest {
 
   @Test
   void aRenewalThatFindsNothingEndsTheLeaseAtOnce() {
-    var lease = respondedAfter(0, () -> new LeaseExtension(0, ""));
+    var lease = respondedAfter(0, () -> 0);
     renew.run();
     assertTrue(lease.isLost());
   }

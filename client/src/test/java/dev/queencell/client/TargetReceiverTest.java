@@ -123,7 +123,7 @@ class TargetReceiverTest {
     assertEquals(
         new Response(500, Map.of("queen-retry-after", "2"), later.toString()), failWith(later));
     assertEquals(
-        new Response(500, Map.of("queen-postpone", "1", "queen-retry-after", "1"), ""),
+        new Response(500, Map.of("queen-postpone", "1"), ""),
         failWith(new PostponeException(Duration.ZERO)));
   }
 

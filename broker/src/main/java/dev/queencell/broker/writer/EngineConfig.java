@@ -40,34 +40,6 @@ public record EngineConfig(
     Shares shares,
     Host host) {
 
-  /** The settings with {@link TargetBackoff#PRODUCTION}, for an engine that has no targets. */
-  public EngineConfig(
-      Database database,
-      String ownUrl,
-      long tailCacheBytes,
-      long dedupBytes,
-      PayloadCipher cipher,
-      RetentionConfig retention,
-      CommitWatch watch,
-      Consumer<Runnable> responding,
-      PaceConfig pace,
-      Shares shares,
-      Host host) {
-    this(
-        database,
-        ownUrl,
-        tailCacheBytes,
-        dedupBytes,
-        cipher,
-        retention,
-        watch,
-        responding,
-        pace,
-        TargetBackoff.PRODUCTION,
-        shares,
-        host);
-  }
-
   /** The time of all decisions. */
   public Clock clock() {
     return host.clock();

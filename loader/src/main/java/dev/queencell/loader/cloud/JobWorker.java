@@ -74,7 +74,7 @@ final class JobWorker extends PollingWorker {
       pause(TimeUnit.NANOSECONDS.toMillis(renewEveryNanos));
       long sentNanos = bench.now();
       try {
-        if (!member.client().extendLease(message.leaseId(), leaseSeconds).alive()) {
+        if (member.client().extendLease(message.leaseId(), leaseSeconds) == 0) {
           return false;
         }
         lease.renewed(sentNanos + leaseNanos);
