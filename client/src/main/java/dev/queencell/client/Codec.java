@@ -62,7 +62,10 @@ public interface Codec<T extends @Nullable Object> {
     };
   }
 
-  /** Records and beans through Jackson. Times are ISO-8601, and unknown fields are ignored. */
+  /**
+   * Records and beans through Jackson. Times are ISO-8601, and keep their offsets and zones.
+   * Unknown fields are ignored, and a number that its field can't hold is an error.
+   */
   static <T> Codec<T> json(Class<T> type) {
     return ofType(type);
   }

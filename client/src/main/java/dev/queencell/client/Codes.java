@@ -1,6 +1,5 @@
 package dev.queencell.client;
 
-
 /** The error codes by which the library distinguishes refusals. */
 final class Codes {
   static final String IN_DOUBT = "in_doubt";

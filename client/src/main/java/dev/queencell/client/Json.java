@@ -18,7 +18,14 @@ final class Json {
   /**
    * For payloads, where an enum is its name: stored messages outlive a changed {@code toString}.
    */
-  static final JsonMapper PAYLOADS = plain().build();
+  static final JsonMapper PAYLOADS =
+      plain()
+          .addModule(ExactNumbers.module())
+          .disable(
+              DeserializationFeature.ACCEPT_FLOAT_AS_INT,
+              DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+          .enable(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
+          .build();
 
   private Json() {}
 
