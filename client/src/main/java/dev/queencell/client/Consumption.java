@@ -164,7 +164,10 @@ public final class Consumption implements AutoCloseable {
     this.oneByOne = oneByOne;
     var request = settings.request().leaseSeconds(settings.leaseSeconds());
     splitsPops = oneByOne && !request.isAutoAck();
-    dispatcher = new JobScheduler(request, splitsPops);
+    boolean isUnsized = oneByOne && !splitsPops;
+    dispatcher =
+        new JobScheduler(
+            isUnsized ? request.withDefaultBatch(JobScheduler.BATCH) : request, splitsPops);
     acks = new AckRetries(client::ack, settings.leaseSeconds(), stopped, this::report);
     ackSender =
         new AckSender(group, acks, task -> new LoopThread(task, "queen-acks"), this::ackPauseMs);

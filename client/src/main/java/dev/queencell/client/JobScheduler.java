@@ -20,6 +20,12 @@ import java.util.function.Supplier;
  * Thread-safe.
  */
 final class JobScheduler {
+  /**
+   * The default size of a pop whose messages are handled one by one, unless more threads are idle.
+   * A crash repeats that many, and other partitions wait for them.
+   */
+  static final int BATCH = 10;
+
   /** The next step of a consume loop's thread: a pop or a job. */
   sealed interface Turn {}
 
@@ -210,10 +216,12 @@ final class JobScheduler {
     if (mode == null) {
       return new Pop(request.atMost("batch", 1), true, acks);
     }
+    var sized =
+        mode != DeliveryMode.SHARED ? request.withDefaultBatch(Math.max(threads, BATCH)) : request;
     if (mode == DeliveryMode.SPAN) {
-      return new Pop(request.atLeast("partitions", threads), true, acks);
+      return new Pop(sized.atLeast("partitions", threads), true, acks);
     }
-    var narrowed = request.atMost("partitions", threads);
+    var narrowed = sized.atMost("partitions", threads);
     return new Pop(
         mode == DeliveryMode.SHARED ? narrowed.atMost("batch", threads) : narrowed, true, acks);
   }

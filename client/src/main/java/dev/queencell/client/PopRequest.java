@@ -104,6 +104,11 @@ public final class PopRequest {
     return "true".equals(value("autoAck"));
   }
 
+  /** The same pop with this batch size, unless it has its own. */
+  PopRequest withDefaultBatch(int messages) {
+    return value("batch") == null ? batch(messages) : this;
+  }
+
   /** The same pop with a number lowered to a bound, or set to it where the pop has none. */
   PopRequest atMost(String name, int bound) {
     int own = value(name) == null ? 0 : Integer.parseInt(value(name));

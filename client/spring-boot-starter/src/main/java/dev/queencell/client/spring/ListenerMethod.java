@@ -73,10 +73,10 @@ record ListenerMethod(
         GenericTypeResolver.resolveType(
             method.getGenericParameterTypes()[0], AopUtils.getTargetClass(bean));
     boolean takesMessage = method.getParameterTypes()[0] == Message.class;
-    var pop =
-        PopRequest.fromQueue(resolve.apply(listener.queue()))
-            .batch(listener.batch())
-            .waitUpTo(WAIT_MS);
+    var pop = PopRequest.fromQueue(resolve.apply(listener.queue())).waitUpTo(WAIT_MS);
+    if (listener.batch() != 0) {
+      pop = pop.batch(listener.batch());
+    }
     var group = resolve.apply(listener.group());
     if (!group.isEmpty()) {
       pop = pop.group(group).subscriptionMode(resolve.apply(listener.subscriptionMode()));

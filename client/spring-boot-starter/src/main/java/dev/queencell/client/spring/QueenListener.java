@@ -37,9 +37,10 @@ public @interface QueenListener {
 
   /**
    * The most messages that one pop takes. On a {@code span} queue their acks are sent together, so
-   * a crash repeats up to this many.
+   * a crash repeats up to this many. With 0 it takes 10, or one for each idle thread if those are
+   * more.
    */
-  int batch() default 50;
+  int batch() default 0;
 
   /** How long the messages of a dead process stay leased. A live one renews its leases. */
   int leaseSeconds() default 60;
