@@ -23,7 +23,7 @@ public record AckAndPopResult(
   private static final int ACKNOWLEDGED = 0;
   private static final int POP_REFUSED = 1;
 
-  static AckAndPopResult parse(byte[] body, int expected, String queue) {
+  static AckAndPopResult parse(byte[] body, int expected, PopOrigin origin) {
     var rows = new Rows("pop", body, PoppedMessage.COLUMNS, FIELDS);
     var acknowledged = rows.field(ACKNOWLEDGED);
     var refused = new ArrayList<AckResult.Refused>();
@@ -40,7 +40,7 @@ public record AckAndPopResult(
     return new AckAndPopResult(
         new AckResult(succeeded, acknowledged.path("deadLettered").asInt(), List.copyOf(refused)),
         acknowledged.path("repeated").asBoolean(),
-        new PopResult(rows, queue),
+        new PopResult(rows, origin),
         rows.field(POP_REFUSED).asText(""));
   }
 }

@@ -253,10 +253,13 @@ final class BatchSender {
 
   private void pause(List<Message> batch, int attempt, int retryAfterSeconds)
       throws InterruptedException {
+    Thread.sleep(Math.clamp(leftMs(batch), 0, waitMs(attempt, retryAfterSeconds)));
+  }
+
+  /** The wait after a failed attempt, of which the first is 1. */
+  static long waitMs(int attempt, int retryAfterSeconds) {
     long backoffMs = FIRST_WAIT_MS << Math.min(attempt - 1, DOUBLINGS_MAX);
-    long waitMs =
-        Math.max(0, retryAfterSeconds * 1000L)
-            + ThreadLocalRandom.current().nextLong(backoffMs / 2, backoffMs);
-    Thread.sleep(Math.clamp(leftMs(batch), 0, waitMs));
+    return Math.max(0, retryAfterSeconds * 1000L)
+        + ThreadLocalRandom.current().nextLong(backoffMs / 2, backoffMs);
   }
 }

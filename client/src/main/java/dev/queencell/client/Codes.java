@@ -10,6 +10,9 @@ final class Codes {
   static final String SPOOL_FULL = "spool_full";
   static final String DATABASE_REFUSED = "database_refused";
   static final String LEASE_EXPIRED = "lease_expired";
+  static final String DUPLICATE = "duplicate";
+  static final String ALREADY_COMMITTED = "already_committed";
+  static final String MAYBE_COMMITTED = "maybe_committed";
   static final String TARGET_NOT_FOUND = "target_not_found";
   static final String TOO_MANY_MESSAGES = "too_many_messages";
 

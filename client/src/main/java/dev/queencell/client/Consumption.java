@@ -3,6 +3,7 @@ package dev.queencell.client;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -16,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,7 +51,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A handler that ignores its time limit is overdue. It holds its partition in this loop for a
  * while, though not in other processes, and too many such handlers cost the loop its threads; see
- * {@link QueenClient#consume(Settings, Duration, int, Handler)}.
+ * {@link Settings#withMaxOverdue}.
  */
 public final class Consumption implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
@@ -70,11 +72,26 @@ public final class Consumption implements AutoCloseable {
    *     empty response
    * @param threads the number of handlers that run at the same time
    * @param leaseSeconds the lease length that pops and renewals request
-   * @param onFailure called for every failed request and handler
+   * @param onFailure called for every failed request, and with a {@link JobFailedException} for
+   *     every failed handler
+   * @param timeLimit for each call of the handler; null for none
+   * @param maxOverdue see {@link #withMaxOverdue}; null for the number of threads
    */
   public record Settings(
-      PopRequest request, int threads, int leaseSeconds, Consumer<RuntimeException> onFailure) {
+      PopRequest request,
+      int threads,
+      int leaseSeconds,
+      Consumer<RuntimeException> onFailure,
+      @Nullable Duration timeLimit,
+      @Nullable Integer maxOverdue) {
     public Settings {
+      if (timeLimit != null && !timeLimit.isPositive()) {
+        throw new IllegalArgumentException(
+            "the time limit is " + timeLimit + "; it must be positive");
+      }
+      if (maxOverdue != null && maxOverdue < 0) {
+        throw new IllegalArgumentException("maxOverdue is " + maxOverdue + "; it must be ≥ 0");
+      }
       if (threads < 1 || leaseSeconds < 1) {
         throw new IllegalArgumentException(
             "threads and leaseSeconds must be ≥ 1, got %d, %d".formatted(threads, leaseSeconds));
@@ -83,7 +100,7 @@ public final class Consumption implements AutoCloseable {
 
     /** One thread, failures logged. */
     public static Settings of(PopRequest request, int leaseSeconds) {
-      return new Settings(request, 1, leaseSeconds, Settings::log);
+      return new Settings(request, 1, leaseSeconds, e -> log(request.queue(), e), null, null);
     }
 
     /**
@@ -96,23 +113,55 @@ public final class Consumption implements AutoCloseable {
     }
 
     /** What a handler threw comes with its stack trace; a failed request needs none. */
-    private static void log(RuntimeException e) {
-      if (QueenException.isRateLimit(e)) {
-        // The loop logs it once.
-        return;
+    private static void log(String queue, RuntimeException e) {
+      if (e instanceof JobFailedException) {
+        LOG.warn("{}", e.getMessage(), e.getCause());
+      } else if (!QueenException.isRateLimit(e)) { // The loop logs that once.
+        LOG.warn(
+            "consuming queue {} failed: {}",
+            queue,
+            e.getMessage(),
+            e instanceof QueenException ? null : e.getCause());
       }
-      LOG.warn(
-          "consuming failed: {}",
-          e.getMessage(),
-          e instanceof QueenException ? null : e.getCause());
     }
 
     public Settings withOnFailure(Consumer<RuntimeException> listener) {
-      return new Settings(request, threads, leaseSeconds, listener);
+      return new Settings(request, threads, leaseSeconds, listener, timeLimit, maxOverdue);
     }
 
     public Settings withThreads(int count) {
-      return new Settings(request, count, leaseSeconds, onFailure);
+      return new Settings(request, count, leaseSeconds, onFailure, timeLimit, maxOverdue);
+    }
+
+    /** How long the jobs of a dead process stay leased. A live one renews its leases. */
+    public Settings withLeaseSeconds(int seconds) {
+      return new Settings(request, threads, seconds, onFailure, timeLimit, maxOverdue);
+    }
+
+    /**
+     * The most messages that one pop takes. On a {@code span} queue their acks are sent together,
+     * so a crash repeats up to this many. For a handler of single messages the default is 10, or
+     * one for each idle thread if those are more.
+     */
+    public Settings withBatch(int messages) {
+      return new Settings(
+          request.batch(messages), threads, leaseSeconds, onFailure, timeLimit, maxOverdue);
+    }
+
+    /**
+     * A handler that runs longer is interrupted, and its job fails. If it ignores the interrupt, it
+     * is overdue; in a queue that keeps order it then holds its partition for one more time limit.
+     */
+    public Settings withTimeLimit(@Nullable Duration limit) {
+      return new Settings(request, threads, leaseSeconds, onFailure, limit, maxOverdue);
+    }
+
+    /**
+     * How many overdue handlers may run beside the loop's threads; each further one counts as one
+     * of those threads. With 0 an overdue handler keeps its thread and its partition until it ends.
+     */
+    public Settings withMaxOverdue(int handlers) {
+      return new Settings(request, threads, leaseSeconds, onFailure, timeLimit, handlers);
     }
   }
 
@@ -150,16 +199,15 @@ public final class Consumption implements AutoCloseable {
 
   private volatile boolean hasPopped;
 
-  Consumption(
-      QueenClient client,
-      Settings settings,
-      TimedHandler.Limit timeLimit,
-      Handler handler,
-      boolean oneByOne) {
+  Consumption(QueenClient client, Settings settings, Handler handler, boolean oneByOne) {
+
     this.client = client;
     this.settings = settings;
     this.group = settings.request().groupName();
-    this.handler = new TimedHandler(handler, timeLimit, task -> new LoopThread(task, "queen-job"));
+    int maxOverdue = Objects.requireNonNullElse(settings.maxOverdue(), settings.threads());
+    this.handler =
+        new TimedHandler(
+            handler, settings.timeLimit(), maxOverdue, task -> new LoopThread(task, "queen-job"));
     overdue = this.handler.overdue;
     this.oneByOne = oneByOne;
     var request = settings.request().leaseSeconds(settings.leaseSeconds());
@@ -263,8 +311,8 @@ public final class Consumption implements AutoCloseable {
 
   /**
    * Stops, and waits until all handlers have finished and acked. An interrupt is passed on to the
-   * handlers. A handler or a listener that calls this does not wait, since it might wait for
-   * itself.
+   * handlers, as at the end of {@link #close(Duration)}. A handler or a listener that calls this
+   * does not wait, since it might wait for itself.
    */
   @Override
   public void close() {
@@ -275,7 +323,7 @@ public final class Consumption implements AutoCloseable {
         await();
       } catch (InterruptedException e) {
         interrupted = true;
-        workers.forEach(worker -> worker.thread.interrupt());
+        handler.cancel();
       }
     }
     if (interrupted) {
@@ -285,7 +333,8 @@ public final class Consumption implements AutoCloseable {
 
   /**
    * Stops, and gives the running handlers this long. Then it interrupts them and waits up to 5 s
-   * more. The messages of a handler that throws or still runs are given back, which costs no retry.
+   * more. The messages of a handler that throws, returns with its interrupt flag set, or still runs
+   * are given back, which costs no retry.
    *
    * @return false when the loop still runs
    */
@@ -385,7 +434,11 @@ public final class Consumption implements AutoCloseable {
         if (!popped.isEmpty()) {
           mode = splitsPops ? modeOf(popped) : DeliveryMode.SPAN;
           warnOfIdleThreads(popped.message(0));
-          jobs = jobsOf(popped.ofLoop(Consumption.this::isStopped), mode, renew(popped, sentNanos));
+          jobs =
+              jobsOf(
+                  popped.handledBy(client.completions, Consumption.this::isStopped),
+                  mode,
+                  renew(popped, sentNanos));
         }
       } catch (RuntimeException | Error e) {
         if (!isStopped()) {
@@ -581,10 +634,11 @@ public final class Consumption implements AutoCloseable {
   }
 
   private void handleAndAck(List<PoppedMessage> messages, BooleanSupplier givesBack) {
-    var batch = new AckBatch(group);
+    var verdicts = new ArrayList<HandlerVerdict>();
     if (!messages.isEmpty()) {
-      delivery(messages, each -> each.addTo(batch)).oneByOne(givesBack);
+      delivery(messages, verdicts::add).oneByOne(givesBack);
     }
+    var batch = HandlerVerdict.acksOf(group, verdicts);
     if (batch.size() > 0) {
       acks.send(batch, false);
     }
@@ -635,6 +689,10 @@ public final class Consumption implements AutoCloseable {
     Consumer<HandlerVerdict> ack =
         verdict -> {
           lease.messageJudged();
+          if (!verdict.needsAck()) {
+            lease.settled(1);
+            return;
+          }
           if (verdict.message().equals(part.getLast())) {
             var batch = new AckBatch(group);
             verdict.addTo(batch);

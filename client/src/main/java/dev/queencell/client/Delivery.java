@@ -74,7 +74,8 @@ final class Delivery {
   private void retryAll(Throwable failure) {
     var partitions = new HashSet<String>();
     for (var message : messages) {
-      if (partitions.add(message.partitionId()) || message.delivery() != DeliveryMode.SPAN) {
+      if (!message.isCompleted()
+          && (partitions.add(message.partitionId()) || message.delivery() != DeliveryMode.SPAN)) {
         report(message, AckStatus.RETRY, failure);
       }
     }
@@ -102,18 +103,25 @@ final class Delivery {
     var spans = new HashSet<>(ended);
     for (var message : messages.subList(judged, messages.size())) {
       // In a span, one ack returns the later messages, and a second would complete the earlier.
-      if (leased && (message.delivery() != DeliveryMode.SPAN || spans.add(message.partitionId()))) {
+      if (leased
+          && !message.isCompleted()
+          && (message.delivery() != DeliveryMode.SPAN || spans.add(message.partitionId()))) {
         acks.giveBack(message);
       }
     }
   }
 
   private boolean completes(PoppedMessage message, BooleanSupplier stopped) {
-    if (stopped.getAsBoolean()) {
+    if (!message.isCompleted() && stopped.getAsBoolean()) {
       report(message, AckStatus.RETRY, null);
       return false;
     }
-    var failure = failureOf(List.of(message));
+    var failure = message.isCompleted() ? null : failureOf(List.of(message));
+    if (message.isCompleted()) {
+      // Whatever its handler did afterwards, its partition goes on.
+      report(message, AckStatus.COMPLETED, null);
+      return true;
+    }
     if (failure instanceof CancelledException) {
       report(message, AckStatus.RETRY, null);
     } else if (failure instanceof PostponeException) {
@@ -138,11 +146,11 @@ final class Delivery {
     } catch (CancelledException e) {
       return e;
     } catch (Throwable e) {
-      if (!(leased && e instanceof PostponeException)) {
-        var named = PermanentFailureException.unwrapped(e);
-        onFailure.accept(new IllegalStateException("handler failed: " + named, named));
+      var thrown = HandlerVerdict.unwrapped(e);
+      if (!(leased && thrown instanceof PostponeException)) {
+        onFailure.accept(new JobFailedException(some, PermanentFailureException.unwrapped(thrown)));
       }
-      return e;
+      return thrown;
     } finally {
       // An interrupt that the handler left behind would fail the next handler, and the ack.
       var ignored = Thread.interrupted();

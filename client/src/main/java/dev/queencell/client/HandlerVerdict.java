@@ -3,7 +3,10 @@ package dev.queencell.client;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 
 /**
@@ -13,6 +16,25 @@ import java.util.stream.Collectors;
  */
 record HandlerVerdict(PoppedMessage message, AckStatus status, Throwable error) {
   private static final int FRAMES_MAX = 5;
+
+  /** What a handler has thrown, without the wrappers that futures put around it. */
+  static Throwable unwrapped(Throwable thrown) {
+    boolean isWrapper =
+        thrown instanceof CompletionException || thrown instanceof ExecutionException;
+    return isWrapper && thrown.getCause() != null ? unwrapped(thrown.getCause()) : thrown;
+  }
+
+  /** The acks for these verdicts, which may be none. */
+  static AckBatch acksOf(String group, List<HandlerVerdict> verdicts) {
+    var acks = new AckBatch(group);
+    verdicts.stream().filter(HandlerVerdict::needsAck).forEach(each -> each.addTo(acks));
+    return acks;
+  }
+
+  /** False if the handler has completed the message itself. */
+  boolean needsAck() {
+    return !message.isCompleted();
+  }
 
   void addTo(AckBatch acks) {
     if (status == AckStatus.RETRY && error == null) {

@@ -33,7 +33,7 @@ final class HeldAcks {
   /** The held-back acks for some messages of one pop. */
   final class Hold {
     private final Renewal lease;
-    private List<HandlerVerdict> verdicts = new ArrayList<>();
+    private final List<HandlerVerdict> verdicts = new ArrayList<>();
 
     private Hold(Renewal lease) {
       this.lease = lease;
@@ -56,14 +56,15 @@ final class HeldAcks {
     }
 
     private synchronized void flush() {
-      if (!verdicts.isEmpty()) {
-        sender.add(new AckSender.Acks(take(), lease, 0, false));
+      var taken = take();
+      if (!taken.isEmpty()) {
+        sender.add(new AckSender.Acks(taken, lease, 0, false));
       }
     }
 
     private synchronized List<HandlerVerdict> take() {
-      var taken = verdicts;
-      verdicts = new ArrayList<>();
+      var taken = verdicts.stream().filter(HandlerVerdict::needsAck).toList();
+      verdicts.clear();
       return taken;
     }
   }

@@ -2,11 +2,12 @@ package dev.queencell.client;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumed message with its decoded payload.
+ * A job: a consumed message with its decoded payload.
  *
  * @param popped the message as it came, for acks in transactions and for its other fields
  * @param <T> the type of the payload
@@ -25,18 +26,29 @@ public record Message<T extends @Nullable Object>(T payload, PoppedMessage poppe
 
   /**
    * Makes a message by hand, to test a handler without a broker. It has no lease, and the offset 0.
+   * {@link #complete} discards its follow-ups; to see them, take the message from a {@link
+   * RecordingSender}.
    *
    * @param attempt 1 for a first delivery
    * @throws UncheckedIOException when the codec can't read the payload
    */
   public static <T extends @Nullable Object> Message<T> of(
       NewMessage sent, Codec<T> codec, int attempt) {
+    return of(sent, codec, attempt, new RecordingSender());
+  }
+
+  /** The same for a message whose follow-ups go to this sender. */
+  static <T extends @Nullable Object> Message<T> of(
+      NewMessage sent, Codec<T> codec, int attempt, Sender followUps) {
     var json = new JsonBytes(sent.payload.length).asciiText("{\"messages\":[{\"partition\":");
     json.string(Lane.Key.of(sent.queue, sent.partition).partition());
     json.asciiText(",\"transactionId\":").string(sent.identified().transactionId);
     json.asciiText(",\"deliveryAttempt\":" + attempt).raw(sent.optionalFields());
     json.asciiText(",\"data\":").raw(sent.payload).asciiText("}]}");
-    var popped = PopResult.parse(json.toArray(), sent.queue).message(0);
+    var popped =
+        PopResult.parse(json.toArray(), new PopOrigin(sent.queue, ""))
+            .handledBy((job, next, state) -> followUps.sendAll(next), () -> false)
+            .message(0);
     try {
       return new Message<>(popped.decode(codec), popped);
     } catch (IOException e) {
@@ -59,6 +71,39 @@ public record Message<T extends @Nullable Object>(T payload, PoppedMessage poppe
 
   public String transactionId() {
     return popped.transactionId();
+  }
+
+  /** 1 on its first delivery. A {@code span} queue counts the deliveries of the whole batch. */
+  public int attempt() {
+    return popped.deliveryAttempt();
+  }
+
+  /** Completes the job and sends these follow-ups, as {@link #complete(List, Riders)} does. */
+  public void complete(NewMessage... followUps) {
+    complete(List.of(followUps));
+  }
+
+  /** The same with key-value operations. */
+  public void complete(List<NewMessage> followUps, KvOperation... state) {
+    var riders = new Riders();
+    List.of(state).forEach(riders::add);
+    complete(followUps, riders);
+  }
+
+  /**
+   * Completes the job, sends its follow-ups and changes state, all in one transaction. So they take
+   * effect once, however often the job runs. Temporary errors are retried for a minute. After this
+   * call has returned, the job stays completed whatever its handler does.
+   *
+   * <p>Let an exception propagate: then either the transaction has committed, or the job fails as
+   * usual. A handler that catches it and returns completes the job without the follow-ups.
+   *
+   * @throws RolledBackException when the cell refuses the transaction
+   * @throws QueenException when the request fails for good
+   * @throws IllegalStateException at a second call, and for a job that has no lease
+   */
+  public void complete(List<NewMessage> followUps, Riders state) {
+    popped.complete(followUps, state);
   }
 
   /**

@@ -12,6 +12,7 @@ public final class NewMessage {
   private static final byte[] HEADERS = JsonBytes.ascii(",\"headers\":");
   private static final byte[] DELAY = JsonBytes.ascii(",\"delaySeconds\":");
   private static final Duration DELAY_MAX = Duration.ofDays(365);
+  private static final Codec<Object> ANY_VALUE = Codec.json(Object.class);
 
   final String queue;
   final byte[] payload;
@@ -38,6 +39,11 @@ public final class NewMessage {
   /** A message whose payload is a text, as {@link Codec#TEXT} writes it. */
   public static NewMessage of(String queue, String text) {
     return of(queue, Codec.TEXT, text);
+  }
+
+  /** A message whose payload is a value, as {@link Codec#json(Class)} writes it. */
+  public static NewMessage of(String queue, Object value) {
+    return of(queue, ANY_VALUE, value);
   }
 
   /**
@@ -99,8 +105,11 @@ public final class NewMessage {
 
   /** The message with a generated transaction id, unless it has one. */
   public NewMessage identified() {
-    boolean hasId = transactionId != null && !transactionId.isEmpty();
-    return hasId ? this : transactionId(new TransactionIds().next());
+    return hasId() ? this : transactionId(new TransactionIds().next());
+  }
+
+  boolean hasId() {
+    return transactionId != null && !transactionId.isEmpty();
   }
 
   /** The fields for headers and delay in a pushed item, each after a comma. */

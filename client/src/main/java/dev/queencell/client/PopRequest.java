@@ -131,6 +131,10 @@ public final class PopRequest {
     return target.substring(at + name.length() + 2, end < 0 ? target.length() : end);
   }
 
+  PopOrigin origin() {
+    return new PopOrigin(queue, group);
+  }
+
   String target() {
     return target;
   }

@@ -14,33 +14,27 @@ public final class PopResult {
 
   private final Rows rows;
 
-  private final String queue;
+  private final PopOrigin origin;
 
-  private final BooleanSupplier stopping;
-
-  PopResult(Rows rows, String queue) {
-    this(rows, queue, () -> false);
-  }
-
-  private PopResult(Rows rows, String queue, BooleanSupplier stopping) {
-    this.stopping = stopping;
-    this.queue = queue;
+  PopResult(Rows rows, PopOrigin origin) {
     this.rows = rows;
+    this.origin = origin;
   }
 
   static PopResult parse(byte[] body) {
-    return parse(body, "");
+    return parse(body, new PopOrigin("", ""));
   }
 
-  /** Reads the response to a pop of a queue; the name is empty for a pop by namespace or task. */
-  static PopResult parse(byte[] body, String queue) {
+  static PopResult parse(byte[] body, PopOrigin origin) {
     return new PopResult(
-        new Rows("pop", body, Rows.Shape.UNDER_MESSAGES, PoppedMessage.COLUMNS), queue);
+        new Rows("pop", body, Rows.Shape.UNDER_MESSAGES, PoppedMessage.COLUMNS), origin);
   }
 
-  /** The same messages, which tell their handlers when the consume loop stops. */
-  PopResult ofLoop(BooleanSupplier isStopped) {
-    return new PopResult(rows, queue, isStopped);
+  /**
+   * The same messages, through which handlers complete their jobs and see that the worker stops.
+   */
+  PopResult handledBy(PopOrigin.Completer completer, BooleanSupplier stopping) {
+    return new PopResult(rows, origin.handledBy(completer, stopping));
   }
 
   public int size() {
@@ -56,7 +50,7 @@ public final class PopResult {
     if (index < 0 || index >= size()) {
       throw new IndexOutOfBoundsException("message " + index + " of " + size());
     }
-    return new PoppedMessage(rows, index, queue, stopping);
+    return new PoppedMessage(rows, index, origin);
   }
 
   /** All messages, views on this result. */

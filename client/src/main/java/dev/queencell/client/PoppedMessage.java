@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A view on one message of a {@link PopResult}; holds no bytes of its own. Immutable. */
@@ -45,12 +45,10 @@ public final class PoppedMessage {
 
   private final Rows rows;
   private final int row;
-  private final String poppedQueue;
-  private final BooleanSupplier stopping;
+  private final PopOrigin origin;
 
-  PoppedMessage(Rows rows, int row, String poppedQueue, BooleanSupplier stopping) {
-    this.stopping = stopping;
-    this.poppedQueue = poppedQueue;
+  PoppedMessage(Rows rows, int row, PopOrigin origin) {
+    this.origin = origin;
     this.rows = rows;
     this.row = row;
   }
@@ -64,7 +62,12 @@ public final class PoppedMessage {
   }
 
   public String queue() {
-    return poppedQueue.isEmpty() ? rows.string(row, QUEUE) : poppedQueue;
+    return origin.queue().isEmpty() ? rows.string(row, QUEUE) : origin.queue();
+  }
+
+  /** The consumer group that has popped it; empty for none. */
+  public String group() {
+    return origin.group();
   }
 
   /** Its position in its partition. */
@@ -121,7 +124,38 @@ public final class PoppedMessage {
 
   /** Whether the consume loop that popped it has begun to stop; false without such a loop. */
   public boolean stopping() {
-    return stopping.getAsBoolean();
+    return origin.worker() != null && origin.worker().stopping().getAsBoolean();
+  }
+
+  void complete(List<NewMessage> followUps, Riders state) {
+    if (origin.worker() == null) {
+      throw new IllegalStateException(
+          "only a worker's handler can complete its job; a target's job has no lease");
+    }
+    if (isCompleted()) {
+      throw new IllegalStateException("job " + transactionId() + " is completed already");
+    }
+    origin.worker().completer().complete(this, followUps, state);
+    noteCompleted();
+  }
+
+  /**
+   * Tells its worker that the handler has completed it. In a {@code span} queue, that has completed
+   * the earlier messages of its partition too.
+   */
+  void noteCompleted() {
+    if (origin.worker() == null) {
+      return;
+    }
+    for (int i = delivery() == DeliveryMode.SPAN ? 0 : row; i <= row; i++) {
+      if (samePartition(new PoppedMessage(rows, i, origin))) {
+        origin.worker().completedRows().add(i);
+      }
+    }
+  }
+
+  boolean isCompleted() {
+    return origin.worker() != null && origin.worker().completedRows().contains(row);
   }
 
   /** The bytes that hold the payload, shared with the other messages: never change them. */

@@ -1,13 +1,17 @@
 package dev.queencell.client;
 
 import dev.queencell.client.Lane.Message;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -144,6 +148,34 @@ public final class Producer implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw message.withdraw(SendException.Reason.ABORTED, sent.queue + ": interrupted");
     }
+  }
+
+  /** Sends these messages and no further ones; see {@link QueenClient#sendAll}. */
+  List<Receipt> sendAllAndClose(List<NewMessage> messages) {
+    var identified = messages.stream().map(NewMessage::identified).toList();
+    var futures = new ArrayList<CompletableFuture<Receipt>>();
+    SendException failure;
+    try {
+      for (var message : identified) {
+        futures.add(send(message));
+      }
+      flush();
+      return futures.stream().map(CompletableFuture::join).toList();
+    } catch (CompletionException e) {
+      failure = (SendException) e.getCause().fillInStackTrace();
+    } catch (SendException e) {
+      failure = e;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      failure = new SendException(SendException.Reason.ABORTED, "interrupted", null, null, true);
+    } finally {
+      close();
+    }
+    throw failure.leaving(
+        IntStream.range(0, identified.size())
+            .filter(i -> i >= futures.size() || futures.get(i).state() != Future.State.SUCCESS)
+            .mapToObj(identified::get)
+            .toList());
   }
 
   private static Receipt awaitReceipt(Message message)

@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,24 +14,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The client that pushes, pops and acks messages for one caller. Lightweight: it adds the caller's
- * headers to requests over its transport's pool. A plain call blocks until its response, and is not
- * retried except with {@link #retrying}. Producers, consume loops, and sends with a timeout or
- * through {@link #gathering} do retry. Thread-safe.
+ * The client that sends and handles jobs for one caller. Start with {@link #fromEnvironment},
+ * {@link #send(String, Object)} and {@link #work(String, String, Class, Message.Handler)}.
+ * Lightweight: it adds the caller's headers to requests over its transport's pool. Calls block.
+ * Sends, producers and workers retry temporary errors; any other call is retried only as {@link
+ * #retrying} says. Thread-safe.
  *
  * <p>A request fails with a {@link QueenStatusException} when the server refused, and a {@link
  * QueenTransportException} when no valid response arrived. A send may also throw a {@link
- * SendException}.
+ * SendException}. {@link QueenClientException} catches them all.
  */
 public final class QueenClient implements Sender, JobStates {
   /** A long poll's HTTP timeout is its wait plus this margin. */
   static final long POP_MARGIN_MS = 5_000;
+
+  /** How long temporary errors are retried, unless the caller gives a time. */
+  static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private static final Logger LOG = LoggerFactory.getLogger(QueenClient.class);
   private static final String PUSH = "/api/v1/push";
   private static final String TRANSACTION = "/api/v1/transaction";
   private static final String ACK = "/api/v1/ack";
   private static final String ACK_BATCH = "/api/v1/ack/batch";
+  private static final String REPLAY = "/api/v1/dlq/replay";
   private static final String QUEUES = "/api/v1/resources/queues";
 
   /** Stands for the queue in the observation of a batch, which may name many. */
@@ -46,13 +52,11 @@ public final class QueenClient implements Sender, JobStates {
   private static final ProducerOptions TIMED_SENDS =
       ProducerOptions.DEFAULTS.withLingerMs(0).withPushesMax(1);
 
-  /** A pop that does not wait may miss messages that the broker has yet to read. */
-  private static final long DRAIN_WAIT_MS = 500;
-
-  private static final RetryOn429 DRAIN_RETRIES = new RetryOn429(10);
+  private static final RetryOn429 PATIENT = new RetryOn429(10);
 
   final RatePace pace;
   final Warnings warnings;
+  final Completions completions;
   private final HttpTransport http;
   private final long timeoutMs;
   private final Caller caller;
@@ -60,11 +64,11 @@ public final class QueenClient implements Sender, JobStates {
   private final HttpTransport.Headers headers;
   private final Instrumentation instrumentation;
 
-  /** Made by the first send with a timeout. */
+  /** Made by the first send. */
   private Producer timedSends;
 
   static {
-    QueenException.initialiseSubclasses();
+    QueenClientException.initialiseSubclasses(QueenClientException.class);
   }
 
   QueenClient(HttpTransport http, long timeoutMs, Caller caller, RetryOn429 retry) {
@@ -81,6 +85,7 @@ public final class QueenClient implements Sender, JobStates {
     this.http = http;
     this.warnings = http.warnings;
     this.pace = new RatePace(warnings);
+    this.completions = new Completions(body -> sendWatched(TRANSACTION, body, body.length), pace);
     this.timeoutMs = timeoutMs;
     this.caller = caller;
     this.retry = retry;
@@ -89,6 +94,37 @@ public final class QueenClient implements Sender, JobStates {
             .with("Host", caller.host())
             .with("Authorization", caller.apiKey().isEmpty() ? "" : "Bearer " + caller.apiKey())
             .with("x-queen-tenant", caller.tenant());
+  }
+
+  /**
+   * A client for the cell at {@code QUEEN_URL}, with the API key in {@code QUEEN_KEY}. All of its
+   * calls wait at the plan's rate limit. It has a pool of its own and needs no closing, so make one
+   * for the whole program.
+   *
+   * @throws IllegalStateException when one of the variables is not set, or holds no URL
+   */
+  public static QueenClient fromEnvironment() {
+    return fromEnvironment(System.getenv());
+  }
+
+  static QueenClient fromEnvironment(Map<String, String> environment) {
+    URI url;
+    try {
+      url = QueenTransport.baseUrl(variable(environment, "QUEEN_URL", "your cell's URL"));
+    } catch (IllegalArgumentException e) {
+      throw new IllegalStateException("the environment variable QUEEN_URL: " + e.getMessage(), e);
+    }
+    var caller = Caller.withApiKey(variable(environment, "QUEEN_KEY", "your API key"));
+    return new QueenTransport(url).client(caller).retrying(PATIENT);
+  }
+
+  private static String variable(Map<String, String> environment, String name, String meaning) {
+    var value = environment.getOrDefault(name, "");
+    if (Caller.unquoted(value).isEmpty()) {
+      throw new IllegalStateException(
+          "the environment variable %s is not set; it takes %s".formatted(name, meaning));
+    }
+    return value;
   }
 
   /** The same client with retries of 429. */
@@ -101,32 +137,30 @@ public final class QueenClient implements Sender, JobStates {
   }
 
   /**
-   * Sends one message in a request of its own; a {@link #producer()} gathers many. A message
-   * without a transaction id gets one, so that the proxy can repeat the request after a restart of
-   * the broker.
+   * Sends one message, as {@link #gathering} does with a patience of a minute. A message without a
+   * transaction id gets one, so that its retries store it once.
    *
    * @return once the message is durable
-   * @throws SendException when the queue does not take the message
+   * @throws QueenException when its request fails for good
+   * @throws SendException when the queue does not take the message, or the time has passed
    */
   @Override
   public Receipt send(NewMessage message) {
-    var identified = message.identified();
-    return watched(
-        message.queue,
-        context -> {
-          var result = pushUnwatched(new PushBatch().add(identified.headers(context)));
-          var item = result.items().getFirst();
-          if (item.status() == PushStatus.FAILED) {
-            var error = result.errors().getFirst();
-            throw new SendException(
-                SendException.Reason.REFUSED,
-                message.queue + ": refused: " + error.text(),
-                null,
-                item.transactionId(),
-                error.inDoubt());
-          }
-          return new Receipt(item.transactionId(), item.status());
-        });
+    return sendPatiently(message, PATIENCE);
+  }
+
+  /**
+   * Sends messages in as few requests as the plan allows, and retries as a {@link #producer()}
+   * does. Each partition keeps their order. It is not atomic: a message that fails for good stops
+   * the later ones of its partition, and the others are stored.
+   *
+   * @return a receipt for each message, once all are durable
+   * @throws SendException of the first message that has failed, with all that are {@linkplain
+   *     SendException#unsent unsent}
+   */
+  @Override
+  public List<Receipt> sendAll(List<NewMessage> messages) {
+    return producer().sendAllAndClose(messages);
   }
 
   /**
@@ -143,23 +177,20 @@ public final class QueenClient implements Sender, JobStates {
   }
 
   /**
-   * A sender whose sends share pushes and retry also without a timeout. Such a send gives up when
-   * this client has stored no message for {@code patience}, or its own queue has held it back for
-   * that long. It throws as {@link #send(NewMessage)} does, or a {@link SendException}.
+   * A sender whose sends share pushes, and retry temporary errors. A send without a timeout gives
+   * up when this client has stored no message for {@code patience}, or its own queue has held it
+   * back for that long. It throws as {@link #send(NewMessage)} does.
    */
   public Sender gathering(Duration patience) {
     return new Sender() {
       @Override
       public Receipt send(NewMessage message) {
-        try {
-          return sendAndWait(message, patience, true);
-        } catch (SendException e) {
-          // The last request's failure can't stand for the send if an earlier one is in doubt.
-          throw e.getCause() instanceof QueenException last
-                  && last.outcomeUnknown() == e.outcomeUnknown()
-              ? last
-              : e;
-        }
+        return sendPatiently(message, patience);
+      }
+
+      @Override
+      public List<Receipt> sendAll(List<NewMessage> messages) {
+        return QueenClient.this.sendAll(messages);
       }
 
       @Override
@@ -167,6 +198,18 @@ public final class QueenClient implements Sender, JobStates {
         return sendAndWait(message, timeout, false);
       }
     };
+  }
+
+  private Receipt sendPatiently(NewMessage message, Duration patience) {
+    try {
+      return sendAndWait(message, patience, true);
+    } catch (SendException e) {
+      // The last request's failure can't stand for the send if an earlier one is in doubt.
+      throw e.getCause() instanceof QueenException last
+              && last.outcomeUnknown() == e.outcomeUnknown()
+          ? last
+          : e;
+    }
   }
 
   private Receipt sendAndWait(NewMessage message, Duration timeout, boolean isDefault) {
@@ -219,10 +262,6 @@ public final class QueenClient implements Sender, JobStates {
         batch.send(body -> sendWatched(PUSH, body.buffer(), body.length())), batch.size());
   }
 
-  private PushResult pushUnwatched(PushBatch batch) {
-    return PushResult.parse(send(PUSH, batch), batch.size());
-  }
-
   /**
    * Starts a producer, whose {@code send} gathers single messages. Close it before the transport.
    */
@@ -245,7 +284,7 @@ public final class QueenClient implements Sender, JobStates {
         call("GET", request.target(), headers, null, 0, timeoutMs(request.waitMs()), hangup);
     return response.status() == 204
         ? PopResult.EMPTY
-        : PopResult.parse(response.body(), request.queue());
+        : PopResult.parse(response.body(), request.origin());
   }
 
   /** Acks a batch. Refusals of single acks are in the result, not thrown. */
@@ -275,7 +314,7 @@ public final class QueenClient implements Sender, JobStates {
         body ->
             call("POST", next.target(), headers, body.buffer(), body.length(), waitMs, hangup)
                 .body();
-    return AckAndPopResult.parse(acks.send(post), acks.size(), next.queue());
+    return AckAndPopResult.parse(acks.send(post), acks.size(), next.origin());
   }
 
   /** Whether {@link #ackAndPop} would send the pop. */
@@ -286,9 +325,9 @@ public final class QueenClient implements Sender, JobStates {
         && !next.isAutoAck();
   }
 
-  /** Acks one message that was popped without a consumer group. */
+  /** Acks one message, for the consumer group that has popped it. A refusal is in the result. */
   public AckResult ack(PoppedMessage message, AckStatus status) {
-    return ack("", message, status);
+    return ack(message.group(), message, status);
   }
 
   /** Acks one message that this consumer group has popped. */
@@ -311,24 +350,33 @@ public final class QueenClient implements Sender, JobStates {
     }
     json.raw('}');
     var response = call("POST", ACK, json.buffer(), json.length(), timeoutMs);
-    return AckResult.parse(response.body(), 1);
+    var result = AckResult.parse(response.body(), 1);
+    if (status == AckStatus.COMPLETED && result.allSucceeded()) {
+      message.noteCompleted();
+    }
+    return result;
   }
 
   /** Acks and pushes, all or nothing. A rollback is in the result, not thrown. */
   public TransactionResult transaction(TransactionBatch batch) {
-    return TransactionResult.parse(
-        batch.send(body -> sendWatched(TRANSACTION, body.buffer(), body.length())));
+    var result =
+        TransactionResult.parse(
+            batch.send(body -> sendWatched(TRANSACTION, body.buffer(), body.length())));
+    batch.ended(result);
+    return result;
   }
 
   /** The same with operations on state and timers, in the same commit. The batch may be empty. */
   public Riders.Result transaction(TransactionBatch batch, Riders riders) {
-    return riders.parse(
+    var response =
         batch.send(
             body -> {
               var whole = riders.addTo(body);
               return sendWatched(TRANSACTION, whole, whole.length);
-            }),
-        batch.size());
+            });
+    var result = riders.parse(response, batch.size());
+    batch.ended(result.transaction());
+    return result;
   }
 
   public KeyValues kv() {
@@ -461,93 +509,111 @@ public final class QueenClient implements Sender, JobStates {
     return new Documents(this::request).get(query.path(), JobState.Response.class).toState();
   }
 
+  /**
+   * Starts to send dead letters again, as new messages at the end of their partitions. Needs the
+   * scope {@code admin}.
+   *
+   * @throws QueenStatusException with status 409 if a group that has not failed a message would get
+   *     it again, unless the replay has {@link Replay#toQueue} or {@link Replay#allGroups}
+   */
+  public Replay.Status replay(Replay replay) {
+    return new Documents(this::request).post(REPLAY, replay.fields(), Replay.Status.class);
+  }
+
+  /** The progress of the replay with this {@linkplain Replay.Status#id id}. */
+  public Replay.Status replayStatus(String id) {
+    return new Documents(this::request)
+        .get(REPLAY + "/" + PopRequest.encode(id), Replay.Status.class);
+  }
+
   /** The server's own document at a path, such as {@code /health}, as JSON text. */
   public byte[] get(String path) {
     return call("GET", path, null, 0, timeoutMs).body();
   }
 
-  /** Starts consuming batches in the background, until the returned handle is closed. */
-  public Consumption consume(Consumption.Settings settings, Consumption.Handler handler) {
-    return consume(settings, (Duration) null, handler);
+  /**
+   * Starts a worker in the background, which passes each job of a queue to the handler, until the
+   * returned handle is closed. A handler that returns completes its job, and one that throws fails
+   * it.
+   *
+   * @param group the workers of one group share the jobs, and each group gets all of them
+   * @param type what {@link Codec#json(Class)} reads the payloads as
+   */
+  public <T> Consumption work(
+      String queue, String group, Class<T> type, Message.Handler<T> handler) {
+    return work(Consumption.Settings.of(queue, group), type, handler);
+  }
+
+  /** The same with settings, such as more threads or a time limit. */
+  public <T> Consumption work(
+      Consumption.Settings settings, Class<T> type, Message.Handler<T> handler) {
+    return consume(settings, Codec.json(type), handler);
   }
 
   /**
-   * The same with a time limit for each call of the handler, or null for none. At the limit the
-   * handler is interrupted and counts as failed. {@code maxOverdue} is the number of threads.
+   * Starts a worker with any codec. A payload that the codec can't read fails like a handler, and
+   * is retried: during a rolling deployment, a newer instance may read it.
    */
+  public <T extends @Nullable Object> Consumption consume(
+      Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
+    return new Consumption(this, settings, watched(settings, decoding(codec, handler)), true);
+  }
+
+  /** The same with a {@linkplain Consumption.Settings#withTimeLimit time limit}. */
+  public <T extends @Nullable Object> Consumption consume(
+      Consumption.Settings settings,
+      @Nullable Duration timeLimit,
+      Codec<T> codec,
+      Message.Handler<T> handler) {
+    return consume(settings.withTimeLimit(timeLimit), codec, handler);
+  }
+
+  /** The same with a {@linkplain Consumption.Settings#withMaxOverdue bound on overdue handlers}. */
+  public <T extends @Nullable Object> Consumption consume(
+      Consumption.Settings settings,
+      @Nullable Duration timeLimit,
+      int maxOverdue,
+      Codec<T> codec,
+      Message.Handler<T> handler) {
+    return consume(settings.withMaxOverdue(maxOverdue), timeLimit, codec, handler);
+  }
+
+  /** Starts a worker whose handler takes the messages of a pop together. */
+  public Consumption consume(Consumption.Settings settings, Consumption.Handler handler) {
+    return new Consumption(this, settings, watched(settings, handler), false);
+  }
+
+  /** The same with a time limit for each batch. */
   public Consumption consume(
       Consumption.Settings settings, @Nullable Duration timeLimit, Consumption.Handler handler) {
-    return consume(settings, timeLimit, settings.threads(), handler);
+    return consume(settings.withTimeLimit(timeLimit), handler);
   }
 
-  /**
-   * The same with a bound on overdue handlers: those that ignore the interrupt at their time limit.
-   * In a queue that keeps order, such a handler holds its partition for one more time limit.
-   *
-   * @param maxOverdue how many may run beside the loop's threads; each further one counts as one of
-   *     those threads. With 0 an overdue handler keeps its thread and its partition until it ends
-   */
+  /** The same with a bound on overdue handlers. */
   public Consumption consume(
       Consumption.Settings settings,
       @Nullable Duration timeLimit,
       int maxOverdue,
       Consumption.Handler handler) {
-    var limit = TimedHandler.Limit.of(timeLimit, maxOverdue);
-    return new Consumption(this, settings, limit, watched(settings, handler), false);
+    return consume(settings.withMaxOverdue(maxOverdue), timeLimit, handler);
   }
 
   /**
-   * Consumes message by message. A payload that the codec can't read fails like a handler, and is
-   * retried: during a rolling deployment, a newer instance may read it.
-   */
-  public <T extends @Nullable Object> Consumption consume(
-      Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
-    return consume(settings, null, codec, handler);
-  }
-
-  /** Consumes message by message, with a time limit for each, or null for none. */
-  public <T extends @Nullable Object> Consumption consume(
-      Consumption.Settings settings,
-      @Nullable Duration timeLimit,
-      Codec<T> codec,
-      Message.Handler<T> handler) {
-    return consume(settings, timeLimit, settings.threads(), codec, handler);
-  }
-
-  /**
-   * The same with {@linkplain #consume(Consumption.Settings, Duration, int, Consumption.Handler) a
-   * bound on overdue handlers}.
-   */
-  public <T extends @Nullable Object> Consumption consume(
-      Consumption.Settings settings,
-      @Nullable Duration timeLimit,
-      int maxOverdue,
-      Codec<T> codec,
-      Message.Handler<T> handler) {
-    var limit = TimedHandler.Limit.of(timeLimit, maxOverdue);
-    return new Consumption(
-        this, settings, limit, watched(settings, decoding(codec, handler)), true);
-  }
-
-  /**
-   * Handles messages one by one on the calling thread until none is due, for a test. It renews no
-   * lease, and does not wait for delays and backoffs.
+   * Handles jobs one by one on the calling thread until none is due, for a test. It renews no
+   * lease, and does not wait for delays and backoffs. A handler's exception fails its job, as in a
+   * worker.
    *
+   * @throws AssertionError of the handler; the remaining jobs stay in the queue
    * @throws QueenException when a request fails
    */
+  public <T> void drain(String queue, String group, Class<T> type, Message.Handler<T> handler) {
+    drain(Consumption.Settings.of(queue, group), Codec.json(type), handler);
+  }
+
+  /** The same with settings and any codec. */
   public <T extends @Nullable Object> void drain(
       Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
-    var patient = retrying(DRAIN_RETRIES);
-    var pop = settings.request().leaseSeconds(settings.leaseSeconds()).waitUpTo(DRAIN_WAIT_MS);
-    var one = watched(settings, decoding(codec, handler));
-    for (var popped = patient.pop(pop); !popped.isEmpty(); popped = patient.pop(pop)) {
-      var acks = new AckBatch(pop.groupName());
-      new Delivery(popped.messages(), one, settings.onFailure(), verdict -> verdict.addTo(acks))
-          .oneByOne(() -> false);
-      if (acks.size() > 0 && !patient.ack(acks).allSucceeded()) {
-        throw new IllegalStateException("a lease ended before its messages were handled");
-      }
-    }
+    Drain.run(retrying(PATIENT), settings, watched(settings, decoding(codec, handler)));
   }
 
   private static <T> Consumption.Handler decoding(Codec<T> codec, Message.Handler<T> handler) {

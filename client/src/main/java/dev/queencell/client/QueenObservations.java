@@ -48,13 +48,26 @@ public final class QueenObservations {
       var context = new ReceiverContext<Map<String, String>>(Map::get, Kind.CONSUMER);
       context.setCarrier(first.headers());
       context.setRemoteServiceName(SYSTEM);
-      named("consume", first.queue(), context)
-          .lowCardinalityKeyValue("messaging.consumer.group.name", group)
-          .highCardinalityKeyValue("messaging.destination.partition.id", first.partition())
-          .highCardinalityKeyValue("messaging.message.id", first.id())
-          .highCardinalityKeyValue(
-              "messaging.batch.message_count", Integer.toString(messages.size()))
-          .observeChecked(() -> handler.handle(messages));
+      var observation =
+          named("consume", first.queue(), context)
+              .lowCardinalityKeyValue("messaging.consumer.group.name", group)
+              .highCardinalityKeyValue("messaging.destination.partition.id", first.partition())
+              .highCardinalityKeyValue("messaging.message.id", first.id())
+              .highCardinalityKeyValue(
+                  "messaging.batch.message_count", Integer.toString(messages.size()))
+              .start();
+      var scope = observation.openScope();
+      try (scope) {
+        handler.handle(messages);
+      } catch (Exception | Error e) {
+        var thrown = HandlerVerdict.unwrapped(e);
+        if (!(thrown instanceof PostponeException)) {
+          observation.error(thrown);
+        }
+        throw e;
+      } finally {
+        observation.stop();
+      }
     }
 
     private Observation named(String operation, String queue, Observation.Context context) {

@@ -132,7 +132,7 @@ public final class QueenTransport implements AutoCloseable {
     return "http".equals(scheme) || "https".equals(scheme);
   }
 
-  /** A client that sends requests as one caller, and never retries. */
+  /** A client that sends requests as one caller. Only its sends, producers and workers retry. */
   public QueenClient client(Caller caller) {
     return new QueenClient(http, options.responseTimeoutMs(), caller, RetryOn429.NEVER);
   }

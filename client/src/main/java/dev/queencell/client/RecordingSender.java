@@ -1,23 +1,26 @@
 package dev.queencell.client;
 
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fake {@link Sender} that records the sent messages, for a test without a broker. Nothing is
- * deduplicated. Thread-safe.
+ * A fake {@link Sender} that records the sent messages, for a test without a broker. Like a queue,
+ * it stores a transaction id once in each partition. Thread-safe.
  */
 public final class RecordingSender implements Sender, JobStates {
-  private final Queue<NewMessage> sent = new ConcurrentLinkedQueue<>();
+  private record Id(Lane.Key partition, String transactionId) {}
+
+  private final Map<Id, NewMessage> sent = new LinkedHashMap<>();
 
   @Override
-  public Receipt send(NewMessage message) {
+  public synchronized Receipt send(NewMessage message) {
     var identified = message.identified();
-    sent.add(identified);
-    return new Receipt(identified.transactionId, PushStatus.QUEUED);
+    var id = new Id(Lane.Key.of(message.queue, message.partition), identified.transactionId);
+    boolean isNew = sent.putIfAbsent(id, identified) == null;
+    return new Receipt(identified.transactionId, isNew ? PushStatus.QUEUED : PushStatus.DUPLICATE);
   }
 
   @Override
@@ -27,26 +30,25 @@ public final class RecordingSender implements Sender, JobStates {
 
   /** {@code WAITING} for a message that was sent here, and {@code UNKNOWN} for any other. */
   @Override
-  public JobState job(JobQuery query) {
-    boolean wasSent =
-        sent.stream()
-            .anyMatch(
-                message ->
-                    message.queue.equals(query.queue)
-                        && message.transactionId.equals(query.transactionId)
-                        && orDefault(message.partition).equals(orDefault(query.partition)));
-    return JobState.of(wasSent ? JobState.State.WAITING : JobState.State.UNKNOWN);
+  public synchronized JobState job(JobQuery query) {
+    var id = new Id(Lane.Key.of(query.queue, query.partition), query.transactionId);
+    return JobState.of(sent.containsKey(id) ? JobState.State.WAITING : JobState.State.UNKNOWN);
   }
 
-  private static String orDefault(@Nullable String partition) {
-    return partition == null || partition.isEmpty() ? "Default" : partition;
+  /**
+   * The messages sent to a queue so far, in order, as a handler would get them. The follow-ups of
+   * their {@link Message#complete} are recorded here too; its operations on state are not applied.
+   */
+  public <T> List<Message<T>> sent(String queue, Class<T> type) {
+    return sent(queue, Codec.json(type));
   }
 
-  /** The messages sent to a queue so far, in order, as a handler would get them. */
-  public <T extends @Nullable Object> List<Message<T>> sent(String queue, Codec<T> codec) {
-    return sent.stream()
+  /** The same with any codec. */
+  public synchronized <T extends @Nullable Object> List<Message<T>> sent(
+      String queue, Codec<T> codec) {
+    return sent.values().stream()
         .filter(message -> message.queue.equals(queue))
-        .map(message -> Message.of(message, codec, 1))
+        .map(message -> Message.of(message, codec, 1, this))
         .toList();
   }
 }

@@ -1,13 +1,14 @@
 package dev.queencell.client;
 
 import java.io.Serial;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reports that a producer or a client has given up sending a message. The cause, if any, is the
  * failed request, or the failure of an earlier message of the partition.
  */
-public final class SendException extends RuntimeException {
+public final class SendException extends QueenClientException {
   @Serial private static final long serialVersionUID = 1;
 
   /** The reasons why a producer gives up sending a message. */
@@ -25,10 +26,11 @@ public final class SendException extends RuntimeException {
   private final Reason reason;
   private final String transactionId;
   private final boolean outcomeUnknown;
+  private transient List<NewMessage> unsent;
 
   SendException(
       Reason reason, String text, Throwable cause, String transactionId, boolean outcomeUnknown) {
-    super(cause == null ? text : text + ": " + cause.getMessage(), cause, false, true);
+    super(cause == null ? text : text + ": " + cause.getMessage(), cause);
     this.reason = reason;
     this.transactionId = transactionId;
     this.outcomeUnknown = outcomeUnknown;
@@ -44,7 +46,21 @@ public final class SendException extends RuntimeException {
   }
 
   /** Whether one of the attempts may have stored the message. */
+  @Override
   public boolean outcomeUnknown() {
     return outcomeUnknown;
+  }
+
+  /**
+   * The messages of a {@link Sender#sendAll} that are not confirmed, in their order; empty for any
+   * other send. They have transaction ids, so sending them again stores none twice.
+   */
+  public List<NewMessage> unsent() {
+    return unsent == null ? List.of() : unsent;
+  }
+
+  SendException leaving(List<NewMessage> messages) {
+    unsent = List.copyOf(messages);
+    return this;
   }
 }

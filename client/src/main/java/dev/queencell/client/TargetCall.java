@@ -84,7 +84,8 @@ final class TargetCall {
     json.asciiText(",\"deliveryAttempt\":" + (attempt.matches("[0-9]{1,9}") ? attempt : "1"));
     json.asciiText(",\"headers\":").raw(Json.bytes(own));
     json.asciiText(",\"data\":").raw(body).asciiText("}]}");
-    return PopResult.parse(json.toArray(), decoded(header("queen-queue"))).message(0);
+    return PopResult.parse(json.toArray(), new PopOrigin(decoded(header("queen-queue")), ""))
+        .message(0);
   }
 
   private static String decoded(String text) {

@@ -75,17 +75,31 @@ public final class TargetReceiver {
     try {
       var message = call.message();
       handler.handle(new Message<>(message.decode(codec), message));
-      return new Response(204, Map.of(), "");
-    } catch (PostponeException e) {
-      return new Response(500, Map.of("queen-postpone", wholeSeconds(e.delay())), "");
+      // A server that shuts down interrupts its handlers, and one that returns then is not done.
+      return Thread.currentThread().isInterrupted()
+          ? postponed(Duration.ofSeconds(1))
+          : new Response(204, Map.of(), "");
     } catch (Exception e) {
-      LOG.warn("a job of queue {} failed", call.header("queen-queue"), e);
-      return failure(e);
+      var thrown = HandlerVerdict.unwrapped(e);
+      if (thrown instanceof PostponeException postponement) {
+        return postponed(postponement.delay());
+      }
+      LOG.warn(
+          "job {} of queue {} failed on attempt {}",
+          call.header("queen-transaction-id"),
+          call.header("queen-queue"),
+          call.header("queen-attempt"),
+          thrown);
+      return failure(thrown);
     }
   }
 
+  private static Response postponed(Duration delay) {
+    return new Response(500, Map.of("queen-postpone", wholeSeconds(delay)), "");
+  }
+
   /** Not 429 or 503, which would slow the whole target. */
-  private static Response failure(Exception thrown) {
+  private static Response failure(Throwable thrown) {
     var text = PermanentFailureException.unwrapped(thrown).toString();
     return switch (thrown) {
       case PermanentFailureException e ->

@@ -37,28 +37,11 @@ final class TimedHandler implements Consumption.Handler {
 
   private record Call(PoppedMessage first, long sinceNanos, boolean isLogged) {}
 
-  /** The time limit of a call, and the allowance of {@link OverdueCalls}. */
-  record Limit(Duration time, int maxOverdue) {
-    Limit {
-      if (!time.isPositive()) {
-        throw new IllegalArgumentException("the time limit is " + time + "; it must be positive");
-      }
-      if (maxOverdue < 0) {
-        throw new IllegalArgumentException("maxOverdue is " + maxOverdue + "; it must be ≥ 0");
-      }
-    }
-
-    /** Null without a time. */
-    static Limit of(Duration time, int maxOverdue) {
-      return time == null ? null : new Limit(time, maxOverdue);
-    }
-  }
-
   /** Takes a null limit for none. */
-  TimedHandler(Consumption.Handler handler, Limit limit, ThreadFactory threads) {
+  TimedHandler(Consumption.Handler handler, Duration limit, int maxOverdue, ThreadFactory threads) {
     this.handler = handler;
-    this.limit = limit == null ? null : limit.time;
-    this.overdue = new OverdueCalls(limit == null ? 0 : limit.maxOverdue);
+    this.limit = limit;
+    this.overdue = new OverdueCalls(maxOverdue);
     this.threads = threads;
   }
 
@@ -74,6 +57,10 @@ final class TimedHandler implements Consumption.Handler {
         handler.handle(batch);
       } else {
         handleInTime(batch);
+      }
+      // A handler that restores its interrupt flag and returns has not finished.
+      if (cancelled && Thread.interrupted()) {
+        throw new InterruptedException();
       }
     } catch (Exception e) {
       throw cancelled ? new Delivery.CancelledException() : e;
@@ -137,7 +124,10 @@ final class TimedHandler implements Consumption.Handler {
         });
   }
 
-  /** Interrupts the running calls. One that throws from now on gives its messages back. */
+  /**
+   * Interrupts the running calls. One that throws from now on, or returns with its interrupt flag
+   * set, gives its messages back.
+   */
   void cancel() {
     cancelled = true;
     for (var thread : running.keySet()) {

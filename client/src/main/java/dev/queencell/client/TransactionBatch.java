@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,13 +14,16 @@ public final class TransactionBatch extends Batch {
   private static final byte[] GROUP = JsonBytes.ascii(",\"consumerGroup\":");
   private static final byte[] PUSH = JsonBytes.ascii("{\"type\":\"push\",\"queue\":");
 
+  /** The messages that the transaction completes. */
+  private final List<PoppedMessage> completing = new ArrayList<>();
+
   public TransactionBatch() {
     super(OPEN);
   }
 
-  /** Adds the ack of a message that was popped without a consumer group. */
+  /** Adds an ack for the consumer group that has popped the message. */
   public TransactionBatch ack(PoppedMessage message, AckStatus status) {
-    return ack("", message, status);
+    return ack(message.group(), message, status);
   }
 
   /**
@@ -27,6 +32,9 @@ public final class TransactionBatch extends Batch {
    * @param group the consumer group that popped; empty means queue mode
    */
   public TransactionBatch ack(String group, PoppedMessage message, AckStatus status) {
+    if (status == AckStatus.COMPLETED) {
+      completing.add(message);
+    }
     var json = next();
     AckBatch.writeItem(json, message, status, null);
     if (!group.isEmpty()) {
@@ -65,8 +73,16 @@ public final class TransactionBatch extends Batch {
     return this;
   }
 
+  /** After a commit, the worker of a message that it has completed sends no ack of its own. */
+  void ended(TransactionResult result) {
+    if (result.committed()) {
+      completing.forEach(PoppedMessage::noteCompleted);
+    }
+  }
+
   /** Empties it for the next request. */
   public TransactionBatch clear() {
+    completing.clear();
     empty();
     return this;
   }

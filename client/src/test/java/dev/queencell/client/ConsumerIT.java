@@ -53,8 +53,8 @@ class ConsumerIT {
   private final QueenClient queen = transport.client(Caller.withTenant(tenant));
   private final List<RuntimeException> failures = new CopyOnWriteArrayList<>();
   private final Consumption.Settings settings =
-      new Consumption.Settings(
-          PopRequest.fromQueue("q").partitions(4).waitUpTo(20_000), 1, 600, failures::add);
+      Consumption.Settings.of(PopRequest.fromQueue("q").partitions(4).waitUpTo(20_000), 600)
+          .withOnFailure(failures::add);
 
   record Order(int number, Instant at) {}
 
@@ -172,7 +172,10 @@ class ConsumerIT {
     configure(mode);
     pushNumbers(2_000);
     var handled = ConcurrentHashMap.<Integer>newKeySet();
-    var oneAPop = new Consumption.Settings(settings.request().batch(1), 2, 600, failures::add);
+    var oneAPop =
+        Consumption.Settings.of(settings.request().batch(1), 600)
+            .withThreads(2)
+            .withOnFailure(failures::add);
     for (int i = 0; i < 15; i++) {
       var running = new CountDownLatch(3);
       Message.Handler<Integer> handler =

@@ -74,8 +74,8 @@ class ConsumptionTest {
     try (var server = new ScriptedServer(this::serve);
         var transport = new QueenTransport(server.url())) {
       var settings =
-          new Consumption.Settings(
-              PopRequest.fromQueue("q").waitUpTo(20_000), 1, 60, e -> failures.add(e.getMessage()));
+          Consumption.Settings.of(PopRequest.fromQueue("q").waitUpTo(20_000), 60)
+              .withOnFailure(e -> failures.add(e.getMessage()));
       try (var _ =
           transport
               .client(Caller.ANONYMOUS)
@@ -112,13 +112,11 @@ class ConsumptionTest {
                         : serve(request));
         var transport = new QueenTransport(server.url())) {
       var settings =
-          new Consumption.Settings(
-              PopRequest.fromQueue("q").waitUpTo(20_000),
-              1,
-              60,
-              e -> {
-                throw e;
-              });
+          Consumption.Settings.of(PopRequest.fromQueue("q").waitUpTo(20_000), 60)
+              .withOnFailure(
+                  e -> {
+                    throw e;
+                  });
       try (var _ = transport.client(Caller.ANONYMOUS).consume(settings, _ -> {})) {
         assertTrue(parked.await(20, TimeUnit.SECONDS), "the loop goes on");
         never.countDown();
@@ -156,8 +154,8 @@ class ConsumptionTest {
     try (var server = new ScriptedServer(script);
         var transport = new QueenTransport(server.url())) {
       var settings =
-          new Consumption.Settings(
-              PopRequest.fromQueue("q"), 1, 60, e -> failures.add(e.getMessage()));
+          Consumption.Settings.of(PopRequest.fromQueue("q"), 60)
+              .withOnFailure(e -> failures.add(e.getMessage()));
       try (var _ = transport.client(Caller.ANONYMOUS).consume(settings, _ -> {})) {
         assertTrue(parked.await(20, TimeUnit.SECONDS));
         never.countDown();
@@ -209,8 +207,8 @@ class ConsumptionTest {
                         : serve(request));
         var transport = new QueenTransport(server.url())) {
       var settings =
-          new Consumption.Settings(
-              PopRequest.fromQueue("q"), 1, 1, _ -> failedRenewals.countDown());
+          Consumption.Settings.of(PopRequest.fromQueue("q"), 1)
+              .withOnFailure(_ -> failedRenewals.countDown());
       Message.Handler<String> handler =
           _ -> {
             handled.incrementAndGet();
@@ -230,7 +228,8 @@ class ConsumptionTest {
     try (var server = new ScriptedServer(_ -> Reply.json(500, "{\"error\":\"pool\"}"));
         var transport = new QueenTransport(server.url())) {
       var settings =
-          new Consumption.Settings(PopRequest.fromQueue("q"), 1, 60, _ -> failures.countDown());
+          Consumption.Settings.of(PopRequest.fromQueue("q"), 60)
+              .withOnFailure(_ -> failures.countDown());
       try (var _ = transport.client(Caller.ANONYMOUS).consume(settings, _ -> {})) {
         assertTrue(failures.await(20, TimeUnit.SECONDS));
       }

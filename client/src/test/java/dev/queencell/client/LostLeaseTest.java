@@ -47,7 +47,8 @@ class LostLeaseTest {
   private void consume(ScriptedServer.Script script, int leaseSeconds, Message.Handler<String> work)
       throws InterruptedException {
     var settings =
-        new Consumption.Settings(PopRequest.fromQueue("q"), 1, leaseSeconds, _ -> told.countDown());
+        Consumption.Settings.of(PopRequest.fromQueue("q"), leaseSeconds)
+            .withOnFailure(_ -> told.countDown());
     try (var server = new ScriptedServer(script);
         var transport = new QueenTransport(server.url());
         var _ = transport.client(Caller.ANONYMOUS).consume(settings, Codec.TEXT, work)) {

@@ -41,7 +41,8 @@ class MisbehavingJobIT {
   private final QueenTransport transport = new QueenTransport(BROKER.get().awaitReady());
   private final QueenClient queen =
       transport.client(Caller.withTenant(UUID.randomUUID().toString()));
-  private final Consumption.Settings settings = new Consumption.Settings(POP, 1, 600, _ -> {});
+  private final Consumption.Settings settings =
+      Consumption.Settings.of(POP, 600).withOnFailure(_ -> {});
   private final Semaphore never = new Semaphore(0);
 
   @AfterEach
@@ -346,7 +347,7 @@ class MisbehavingJobIT {
   void aHungJobOfADeadWorkerDoesNotStopTheOtherThreadsForGood() {
     queue(SHARED.retryLimit(100).with("retryLimitCounts", "deliveries"), "a", "b");
     crashTwiceWith("a", "b");
-    var shortLeases = new Consumption.Settings(POP, 2, 1, _ -> {});
+    var shortLeases = Consumption.Settings.of(POP, 1).withThreads(2).withOnFailure(_ -> {});
     try (var _ = queen.consume(shortLeases, Codec.TEXT, _ -> never.acquire())) {
       try {
         Await.until(
@@ -385,7 +386,8 @@ class MisbehavingJobIT {
           }
         };
     try (var _ =
-        queen.consume(new Consumption.Settings(POP.batch(2), 1, 600, failures::add), handler)) {
+        queen.consume(
+            Consumption.Settings.of(POP.batch(2), 600).withOnFailure(failures::add), handler)) {
       assertEquals(List.of(), errorsAtTheEnd());
     }
     assertEquals(List.of(1, 1, 1, 1), attempts);

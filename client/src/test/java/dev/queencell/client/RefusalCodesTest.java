@@ -81,13 +81,20 @@ class RefusalCodesTest {
   }
 
   @Test
-  void aSendReportsThatItsOutcomeIsUnknown() {
-    var fields = "'error':'other words','code':'in_doubt'";
-    try (var server = new ScriptedServer(_ -> reply(201, "[{'status':'failed'," + fields + "}]"));
+  void aSendOutlastsTheRateLimitAndReportsThatItsOutcomeIsUnknown() {
+    var replies =
+        new ArrayDeque<>(
+            List.of(
+                reply(429, "{'code':'rate_limited'}"),
+                reply(201, "[{'status':'failed','code':'in_doubt'}]"),
+                reply(403, "{}")));
+    try (var server = new ScriptedServer(_ -> replies.remove());
         var transport = new QueenTransport(server.url())) {
       var client = transport.client(Caller.ANONYMOUS);
-      var message = NewMessage.of("q", "text");
-      assertTrue(assertThrows(SendException.class, () -> client.send(message)).outcomeUnknown());
+      assertTrue(
+          assertThrows(SendException.class, () -> client.send("q", "text")).outcomeUnknown());
+      assertEquals(1, server.seen().stream().map(ScriptedServer.Seen::body).distinct().count());
+      assertTrue(replies.isEmpty());
     }
   }
 
@@ -120,6 +127,8 @@ class RefusalCodesTest {
     var expired = new AckResult.Refused(0, AckResult.LEASE_EXPIRED);
     assertEquals(expired, AckResult.parse(json("[" + row + "]"), 1).refused().getFirst());
     var withPop = json("{'messages':[],'acknowledged':{'refused':[" + row + "]}}");
-    assertEquals(expired, AckAndPopResult.parse(withPop, 1, "q").acked().refused().getFirst());
+    assertEquals(
+        expired,
+        AckAndPopResult.parse(withPop, 1, new PopOrigin("q", "")).acked().refused().getFirst());
   }
 }

@@ -96,7 +96,9 @@ final class ScenarioDriver {
     int leaseSeconds = Integer.parseInt(seconds.getFirst());
     var revoked = new CompletableFuture<Void>();
     var settings =
-        Consumption.Settings.of(Consumption.Settings.of("jobs", "workers").request(), leaseSeconds)
+        Consumption.Settings.of("jobs", "workers")
+            .withLeaseSeconds(leaseSeconds)
+            .withTimeLimit(limit(seconds, 1, null))
             .withThreads(threads)
             .withOnFailure(
                 failure -> {
@@ -108,7 +110,7 @@ final class ScenarioDriver {
     int maxOverdue = seconds.size() > 3 ? Integer.parseInt(seconds.get(3)) : threads;
     try (var worker =
         queen
-            .consume(settings, limit(seconds, 1, null), maxOverdue, Codec.TEXT, this::handle)
+            .consume(settings.withMaxOverdue(maxOverdue), Codec.TEXT, this::handle)
             .keepAlive(limit(seconds, 2, Duration.ofSeconds(leaseSeconds)))) {
       // Shutdown hooks run in any order, and "stopping" must not be printed before the stop.
       Runnable announceStop =
@@ -142,7 +144,7 @@ final class ScenarioDriver {
     if (name.equals("poison") || (name.equals("flaky") && flakyRuns.incrementAndGet() <= 2)) {
       throw new IllegalStateException("card declined");
     }
-    if (name.equals("later") && job.popped().deliveryAttempt() == 1) {
+    if (name.equals("later") && job.attempt() == 1) {
       throw new RetryLaterException(Duration.ofSeconds(1), "busy");
     }
     if (name.equals("busy") && busyRuns.incrementAndGet() <= 2) {
@@ -153,6 +155,9 @@ final class ScenarioDriver {
     }
     while (name.startsWith("stuck") && !Files.exists(Path.of("release"))) {
       pauseDespiteInterrupt();
+    }
+    if (name.equals("chain")) {
+      job.complete(NewMessage.of("results", name));
     }
     System.out.println("end " + name);
   }

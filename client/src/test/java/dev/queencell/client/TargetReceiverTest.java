@@ -15,6 +15,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -124,7 +125,19 @@ class TargetReceiverTest {
         new Response(500, Map.of("queen-retry-after", "2"), later.toString()), failWith(later));
     assertEquals(
         new Response(500, Map.of("queen-postpone", "1"), ""),
-        failWith(new PostponeException(Duration.ZERO)));
+        failWith(new CompletionException(new PostponeException(Duration.ZERO))));
+  }
+
+  @Test
+  void aHandlerThatReturnsInterruptedPostponesItsJob() throws Exception {
+    var response =
+        receiver.receive(
+            signed("1", 0, NEW),
+            "1".getBytes(UTF_8),
+            Codec.TEXT,
+            _ -> Thread.currentThread().interrupt());
+    assertTrue(Thread.interrupted());
+    assertEquals(new Response(500, Map.of("queen-postpone", "1"), ""), response);
   }
 
   @ParameterizedTest

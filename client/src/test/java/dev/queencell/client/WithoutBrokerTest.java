@@ -1,6 +1,8 @@
 package dev.queencell.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.URI;
 import java.time.Duration;
@@ -31,6 +33,40 @@ class WithoutBrokerTest {
   }
 
   @Test
+  void aRecordingSenderDeduplicatesInEachPartitionAndRecordsFollowUps() {
+    var sender = new RecordingSender();
+    var order = NewMessage.of("orders", new Order(7)).transactionId("order-7");
+    var receipts = sender.sendAll(List.of(order, order, order.partition("ann")));
+    assertEquals(
+        List.of(PushStatus.QUEUED, PushStatus.DUPLICATE, PushStatus.QUEUED),
+        receipts.stream().map(Receipt::status).toList());
+    for (var job : sender.sent("orders", Order.class)) {
+      job.complete(NewMessage.of("mails", job.partition()));
+    }
+    assertEquals(
+        List.of("Default", "ann"),
+        sender.sent("mails", String.class).stream().map(Message::payload).toList());
+  }
+
+  @Test
+  void aMissingOrMalformedVariableIsNamed() {
+    Map.of(
+            Map.of("QUEEN_KEY", "k"),
+            "QUEEN_URL is not set",
+            Map.of("QUEEN_URL", "http://127.0.0.1:1", "QUEEN_KEY", " "),
+            "QUEEN_KEY is not set",
+            Map.of("QUEEN_URL", "cell", "QUEEN_KEY", "k"),
+            "QUEEN_URL: 'cell' is not a base URL")
+        .forEach(
+            (environment, text) -> {
+              var refusal =
+                  assertThrows(
+                      IllegalStateException.class, () -> QueenClient.fromEnvironment(environment));
+              assertTrue(refusal.getMessage().contains(text), refusal::getMessage);
+            });
+  }
+
+  @Test
   void pastedValuesAreCleaned() {
     assertEquals("qk_1", Caller.withApiKey(" \"Bearer qk_1\"\r\n").apiKey());
     for (var url :
@@ -51,7 +87,7 @@ class WithoutBrokerTest {
             own.get().logLongCalls(0);
             own.get().logLongCalls(0);
           };
-      own.complete(new TimedHandler(job, null, Thread::new));
+      own.complete(new TimedHandler(job, null, 0, Thread::new));
       own.get().handle(List.of(Message.of(NewMessage.of("q", "a"), Codec.TEXT, 1).popped()));
       assertEquals(1, log.count("without a time limit"));
     }

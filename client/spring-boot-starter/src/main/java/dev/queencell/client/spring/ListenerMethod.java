@@ -32,9 +32,7 @@ record ListenerMethod(
     Method method,
     boolean takesMessage,
     Codec<Object> codec,
-    Consumption.Settings settings,
-    Duration timeLimit,
-    int maxOverdue) {
+    Consumption.Settings settings) {
   private static final long WAIT_MS = 20_000;
 
   /** The listeners of a class, with the inherited ones. */
@@ -95,9 +93,13 @@ record ListenerMethod(
         invocable,
         takesMessage,
         codecs.of(takesMessage ? payloadOf(type) : type),
-        settings,
-        listener.timeoutSeconds() == 0 ? null : Duration.ofSeconds(listener.timeoutSeconds()),
-        maxOverdue(resolve.apply(listener.maxOverdue()), settings.threads(), method));
+        settings
+            .withTimeLimit(
+                listener.timeoutSeconds() == 0
+                    ? null
+                    : Duration.ofSeconds(listener.timeoutSeconds()))
+            .withMaxOverdue(
+                maxOverdue(resolve.apply(listener.maxOverdue()), settings.threads(), method)));
   }
 
   private static int maxOverdue(String given, int threads, Method method) {
@@ -128,7 +130,7 @@ record ListenerMethod(
   }
 
   Consumption start(QueenClient client) {
-    return client.consume(settings, timeLimit, maxOverdue, codec, this::call);
+    return client.consume(settings, codec, this::call);
   }
 
   private void call(Message<Object> message) throws Exception {

@@ -5,13 +5,14 @@ import dev.queencell.client.QueenClient;
 import dev.queencell.client.Receipt;
 import dev.queencell.client.Sender;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The Spring bean that sends objects as messages. A send returns when the message is durable.
  * Concurrent sends share requests, and retry temporary errors until no message has been stored for
- * a minute; see {@link QueenClient#gathering}. Thread-safe.
+ * a minute; see {@link QueenClient#send(NewMessage)}. Thread-safe.
  */
 public class QueenTemplate {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -22,17 +23,13 @@ public class QueenTemplate {
   /** Waits at most the given time until a send may begin, and returns the remaining time. */
   private final UnaryOperator<Duration> gate;
 
-  public QueenTemplate(QueenClient client, PayloadCodecs codecs) {
-    this((Sender) client, codecs);
-  }
-
   /** Sends through any sender, such as a test's {@link dev.queencell.client.RecordingSender}. */
   public QueenTemplate(Sender client, PayloadCodecs codecs) {
     this(client, codecs, UnaryOperator.identity());
   }
 
   QueenTemplate(Sender client, PayloadCodecs codecs, UnaryOperator<Duration> gate) {
-    this.client = client instanceof QueenClient queen ? queen.gathering(PATIENCE) : client;
+    this.client = client;
     this.codecs = codecs;
     this.gate = gate;
   }
@@ -54,6 +51,14 @@ public class QueenTemplate {
   /** Retries until a deadline, as {@link QueenClient#send(NewMessage, Duration)} does. */
   public Receipt send(NewMessage message, Duration timeout) {
     return client.send(message, gate.apply(timeout));
+  }
+
+  /** Sends many messages in order, as {@link QueenClient#sendAll} does. */
+  public List<Receipt> sendAll(List<NewMessage> messages) {
+    var left = gate.apply(PATIENCE);
+    return left.isPositive()
+        ? client.sendAll(messages)
+        : messages.stream().map(message -> client.send(message, left)).toList();
   }
 
   /**

@@ -1,0 +1,92 @@
+package dev.queencell.client;
+
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.UnaryOperator;
+
+/**
+ * Commits the transactions of {@link Message#complete}. Only one transaction can commit for a
+ * delivery, so each is repeated until the cell has decided. Near the rate limit they take turns,
+ * which leaves requests to producers. Thread-safe.
+ */
+final class Completions implements PopOrigin.Completer {
+  private static final long TURN_MS_MAX = 1_000;
+
+  /** Posts the body of a transaction once, and returns the response's. */
+  private final UnaryOperator<byte[]> post;
+
+  private final RatePace pace;
+  private final ReentrantLock turn = new ReentrantLock(true);
+
+  Completions(UnaryOperator<byte[]> post, RatePace pace) {
+    this.post = post;
+    this.pace = pace;
+  }
+
+  @Override
+  public void complete(PoppedMessage job, List<NewMessage> followUps, Riders state) {
+    if (job.leaseId().isEmpty()) {
+      throw new IllegalStateException("a job that was popped with auto-ack is completed already");
+    }
+    var batch = new TransactionBatch().ack(job, AckStatus.COMPLETED);
+    followUps.forEach(each -> batch.push(each.identified()));
+    var body = batch.send(state::addTo);
+    try {
+      awaitTurn(job);
+      commit(body, followUps);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new QueenTransportException("complete", QueenTransportException.Failure.INTERRUPTED, e);
+    }
+  }
+
+  private void awaitTurn(PoppedMessage job) throws InterruptedException {
+    turn.lockInterruptibly();
+    try {
+      Thread.sleep(job.stopping() ? 0 : Math.min(TURN_MS_MAX, pace.shortfallMs()));
+    } finally {
+      turn.unlock();
+    }
+  }
+
+  private void commit(byte[] body, List<NewMessage> followUps) throws InterruptedException {
+    long deadline = System.nanoTime() + QueenClient.PATIENCE.toNanos();
+    QueenException doubt = null;
+    for (int attempt = 1; ; attempt++) {
+      try {
+        var response = post.apply(body);
+        var result = TransactionResult.parse(response);
+        if (!result.committed() && !isOwnCommit(response, followUps, doubt != null)) {
+          throw new RolledBackException(result, doubt != null);
+        }
+        return;
+      } catch (QueenException e) {
+        doubt = e.outcomeUnknown() ? e : doubt;
+        if (!AckRetries.mayPass(e) || System.nanoTime() - deadline > 0) {
+          throw doubt == null ? e : doubt;
+        }
+        Thread.sleep(
+            BatchSender.waitMs(
+                attempt,
+                e instanceof QueenStatusException refusal ? refusal.retryAfterSeconds() : 0));
+      }
+    }
+  }
+
+  /**
+   * Whether a repeat was rolled back only because an earlier attempt, ours or the proxy's, has
+   * committed.
+   */
+  private static boolean isOwnCommit(
+      byte[] response, List<NewMessage> followUps, boolean isInDoubt) {
+    var rollback = Json.tree("transaction", response);
+    if (rollback.path("reason").asText().equals(Codes.DUPLICATE)) {
+      // Nobody else can have stored an id that was generated here. Operation 0 is the ack.
+      int index = rollback.path("failedIndex").asInt() - 1;
+      return index >= 0 && index < followUps.size() && !followUps.get(index).hasId();
+    }
+    var code = rollback.path("code").asText();
+    return code.equals(Codes.ALREADY_COMMITTED)
+        || (isInDoubt && code.equals(Codes.MAYBE_COMMITTED));
+  }
+}
