@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.Serial;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
@@ -46,7 +47,7 @@ final class Connection {
 
   private static final byte[] EMPTY = new byte[0];
 
-  /** Null behind a SOCKS proxy, which only a plain socket can use. */
+  /** Null behind a proxy, which only a plain socket can use. */
   private final SocketChannel channel;
 
   private final Socket tcp;
@@ -82,9 +83,9 @@ final class Connection {
     }
   }
 
-  Connection(boolean throughSocks) throws IOException {
-    channel = throughSocks ? null : SocketChannel.open();
-    tcp = throughSocks ? new Socket() : channel.socket();
+  Connection(Proxy proxy) throws IOException {
+    channel = proxy.type() == Proxy.Type.DIRECT ? SocketChannel.open() : null;
+    tcp = channel == null ? new Socket(proxy) : channel.socket();
   }
 
   /** Takes a local port before {@link #open}, if one is free. */
@@ -110,6 +111,8 @@ final class Connection {
       tcp.setTcpNoDelay(true);
       tcp.setKeepAlive(true);
       tcp.connect(address, Math.clamp(options.connectTimeoutMs(), 1, Integer.MAX_VALUE));
+      // A tunnel keeps the timeout with which it was made.
+      tcp.setSoTimeout(0);
       if (tls != null) {
         allowSilence(TimeUnit.MILLISECONDS.toNanos(options.responseTimeoutMs()));
         socket = tls.handshake(tcp, host, address.getPort());

@@ -10,11 +10,13 @@ import java.net.URI;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
 
 /**
@@ -152,34 +154,47 @@ final class ConnectionPool {
 
   /** Tries the host's addresses in turn. */
   private Connection connect(long timeoutMs) throws IOException {
-    var addresses = InetAddress.getAllByName(host);
+    var proxy = proxy();
+    var addresses = addresses(proxy);
     for (int i = 0; ; i++) {
-      var connection = owner.watched(new Connection(hasSocksProxy()));
+      var connection = owner.watched(new Connection(proxy));
       try {
         if (owner.isCrowded()) {
           connection.bind();
         }
-        connection.open(
-            new InetSocketAddress(addresses[i], port),
-            host,
-            tls,
-            options.withResponseTimeoutMs(timeoutMs));
+        connection.open(addresses.get(i), host, tls, options.withResponseTimeoutMs(timeoutMs));
         return connection;
       } catch (IOException | RuntimeException e) {
         discard(connection);
-        if (i == addresses.length - 1) {
+        if (i == addresses.size() - 1) {
           throw e;
         }
       }
     }
   }
 
-  /** Checks the JVM's proxy settings, as a plain socket does when it connects. */
-  private boolean hasSocksProxy() {
-    var selector = ProxySelector.getDefault();
-    return selector != null
-        && selector.select(URI.create("socket://" + host + ":" + port)).stream()
-            .anyMatch(proxy -> proxy.type() == Proxy.Type.SOCKS);
+  /** The HTTP proxy of the JVM's settings, or else their SOCKS proxy. */
+  private Proxy proxy() {
+    return proxy(tls == null ? "http" : "https", Proxy.Type.HTTP)
+        .or(() -> proxy("socket", Proxy.Type.SOCKS))
+        .orElse(Proxy.NO_PROXY);
+  }
+
+  private Optional<Proxy> proxy(String scheme, Proxy.Type type) {
+    var server = URI.create(scheme + "://" + host + ":" + port);
+    return Stream.ofNullable(ProxySelector.getDefault())
+        .flatMap(selector -> selector.select(server).stream())
+        .filter(proxy -> proxy.type() == type)
+        .findFirst();
+  }
+
+  /** Behind an HTTP proxy, only the proxy may be able to resolve the host's name. */
+  private List<InetSocketAddress> addresses(Proxy proxy) throws IOException {
+    return proxy.type() == Proxy.Type.HTTP
+        ? List.of(InetSocketAddress.createUnresolved(host, port))
+        : Stream.of(InetAddress.getAllByName(host))
+            .map(each -> new InetSocketAddress(each, port))
+            .toList();
   }
 
   private synchronized Connection watched(Connection connection) {

@@ -20,6 +20,9 @@ import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
  * class, its {@link ConnectionPool}, {@link Connection} and {@link ResponseHead} use the HTTP
  * library, which decodes responses.
  *
+ * <p>The JDK's client takes several times the CPU for a request, and can't half-close a long poll
+ * (see {@link Hangup}).
+ *
  * <p>There are no cookies, redirects, compression or retries. Thread-safe; blocks the calling
  * thread, which should be a virtual one.
  */

@@ -14,10 +14,11 @@ import javax.net.ssl.SSLSocket;
  *
  * <p>Calls block: run them on virtual threads. Thread-safe.
  *
- * <p>Uses the JVM's SOCKS proxy ({@code socksProxyHost}) if one is set, but resolves host names
- * locally. Idle connections that the server has closed are discarded. If it closes one just as a
- * request is sent, the request fails with an unknown outcome. A field or option that the server
- * ignores is logged once per transport.
+ * <p>Obeys the JVM's proxy settings: it tunnels through an HTTP proxy ({@code https.proxyHost})
+ * with {@code CONNECT}, or else uses a SOCKS proxy ({@code socksProxyHost}), for which it resolves
+ * host names locally. Idle connections that the server has closed are discarded. If it closes one
+ * just as a request is sent, the request fails with an unknown outcome. A field or option that the
+ * server ignores is logged once per transport.
  */
 public final class QueenTransport implements AutoCloseable {
   /**

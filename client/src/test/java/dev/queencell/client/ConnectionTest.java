@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.BufferedReader;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.SocketException;
 import java.net.URI;
@@ -132,7 +134,7 @@ class ConnectionTest {
   @Test
   void aBoundConnectionCarriesRequestsAndLeavesItsPortFree() throws IOException {
     try (var listener = new ServerSocket(0, 0, LOOPBACK)) {
-      var connection = new Connection(false);
+      var connection = new Connection(Proxy.NO_PROXY);
       connection.bind();
       var address = new InetSocketAddress(LOOPBACK, listener.getLocalPort());
       connection.open(address, "127.0.0.1", null, QueenTransport.Options.DEFAULTS);
@@ -187,6 +189,34 @@ class ConnectionTest {
       }
     } finally {
       List.of("socksProxyHost", "socksProxyPort", "socksNonProxyHosts")
+          .forEach(System::clearProperty);
+    }
+  }
+
+  @Test
+  void theHttpProxyOfTheJvmIsAskedForOneTunnelByName() throws Exception {
+    try (var proxy = new ServerSocket(0, 0, LOOPBACK);
+        var transport =
+            new QueenTransport(URI.create("http://localhost:" + proxy.getLocalPort()))) {
+      System.setProperty("http.proxyHost", "127.0.0.1");
+      System.setProperty("http.proxyPort", Integer.toString(proxy.getLocalPort()));
+      System.setProperty("http.nonProxyHosts", "");
+      var responses =
+          CompletableFuture.supplyAsync(
+              () -> get(transport) + get(transport), Thread::startVirtualThread);
+      try (var socket = proxy.accept()) {
+        var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
+        assertEquals(
+            "CONNECT localhost:%d HTTP/1.1".formatted(proxy.getLocalPort()), in.readLine());
+        for (var rest :
+            List.of("\r\n", "Content-Length: 1\r\n\r\n1", "Content-Length: 1\r\n\r\n2")) {
+          assertTrue(in.lines().anyMatch(String::isEmpty), "a request has ended");
+          socket.getOutputStream().write(("HTTP/1.1 200 OK\r\n" + rest).getBytes(UTF_8));
+        }
+        assertEquals("12", responses.get());
+      }
+    } finally {
+      List.of("http.proxyHost", "http.proxyPort", "http.nonProxyHosts")
           .forEach(System::clearProperty);
     }
   }
