@@ -14,6 +14,7 @@ import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.calls.QueueCalls;
+import dev.queencell.broker.writer.state.GroupCursor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,6 +110,37 @@ class OpenMessagesBoundsTest {
         largestStep(
             openMessages(),
             () -> assertEquals(5_000, purges.purge(queue.tenant(), "q", null).orElseThrow()));
+
+    assertEquals(2_000, step);
+  }
+
+  @Test
+  void aPurgeMovesTheCursorsOfManyGroupsInSeveralCommits() {
+    simulation.skipInvariants();
+    queue.pushToPartitions(50, "a");
+    var cursors =
+        simulation
+            .engine()
+            .calls()
+            .onWriter(
+                queue.tenant(),
+                writer -> {
+                  var stored = writer.directory.find(queue.tenant(), "q");
+                  var added = new ArrayList<GroupCursor>();
+                  for (int i = 0; i < 100; i++) {
+                    var group = writer.directory.group(stored, "group-" + i);
+                    stored
+                        .partitions
+                        .values()
+                        .forEach(one -> added.add(writer.cursors.add(group, one, -1)));
+                  }
+                  return added;
+                });
+
+    int step =
+        largestStep(
+            () -> (int) cursors.stream().filter(cursor -> cursor.committed() < 0).count(),
+            () -> new QueueCalls(simulation.engine().calls()).purge(queue.tenant(), "q", null));
 
     assertEquals(2_000, step);
   }

@@ -162,8 +162,8 @@ public record QueueAdmin(
     var queue = directory.find(tenant, queueName);
     long deleted = 0;
     int taken = 0;
-    for (int ended = 0;
-        taken < names.size() && ended < MessageTimeouts.COMMIT_MESSAGES_MAX;
+    for (int rows = 0;
+        taken < names.size() && rows < MessageTimeouts.COMMIT_MESSAGES_MAX;
         taken++) {
       var partition = queue == null ? null : queue.partitions.get(names.get(taken));
       if (partition == null) {
@@ -175,9 +175,9 @@ public record QueueAdmin(
         retention.purge(partition);
       }
       for (var cursor : partition.cursors()) {
-        ended += cursor.openCount();
         // A straggler outlives the segments of its partition.
         if (kept > 0 || cursor.openCount() > 0) {
+          rows += 1 + cursor.openCount();
           cursors.move(cursor, partition.nextOffset() - 1, Seek.TO_THE_END);
         }
       }

@@ -31,8 +31,8 @@ public final class MessageTimeouts {
   static final long STRAGGLER_MICROS = 300 * MessageCursor.MICROS;
 
   /**
-   * Open messages that one commit expires, or ends for a seek or a purge. Each is a row, and all
-   * tenants wait for that commit.
+   * Open messages that one commit expires, or ends for a seek or a purge; a purge counts the
+   * cursors that it moves too. Each is a row, and all tenants wait for that commit.
    */
   public static final int COMMIT_MESSAGES_MAX = 2_000;
 
