@@ -83,7 +83,7 @@ final class SegmentWalk {
     if (ascends) {
       return stored.forward(source, from, to, stepSegments, bytesMax);
     }
-    var step = stored.backward(source, from, to, 0, stepSegments, bytesMax);
+    var step = stored.backward(source, from, to, stepSegments, bytesMax);
     // After a purge the first offset may lie inside a segment, which only a forward read finds.
     return step.isEmpty() ? stored.forward(source, from, from + 1, 1, bytesMax) : step;
   }

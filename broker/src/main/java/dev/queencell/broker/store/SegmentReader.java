@@ -71,8 +71,7 @@ public final class SegmentReader implements StoredSegments {
 
   @Override
   public List<Segment> backward(
-      Source source, long first, long before, long notBeforeMicros, int segmentsMax, long bytesMax)
-      throws SQLException {
+      Source source, long first, long before, int segmentsMax, long bytesMax) throws SQLException {
     var found = new Found(segmentsMax, bytesMax);
     long below = before;
     while (below > first && found.wantsMore()) {
@@ -83,7 +82,6 @@ public final class SegmentReader implements StoredSegments {
           source.slotMax(),
           first,
           below,
-          notBeforeMicros,
           found.segmentsLeft(),
           found.nextPackedBytes());
       below = found.segments.isEmpty() ? first : found.segments.getLast().base();

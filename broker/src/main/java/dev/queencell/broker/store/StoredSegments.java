@@ -18,9 +18,8 @@ public interface StoredSegments {
   List<Segment> forward(Source source, long from, long to, int segmentsMax, long bytesMax)
       throws SQLException;
 
-  /** Like {@link #forward} for {@code [first, before)}, newest first, and none older than given. */
-  List<Segment> backward(
-      Source source, long first, long before, long notBeforeMicros, int segmentsMax, long bytesMax)
+  /** Like {@link #forward} for {@code [first, before)}, newest first. */
+  List<Segment> backward(Source source, long first, long before, int segmentsMax, long bytesMax)
       throws SQLException;
 
   /** The newest segment that begins below {@code before} and is not younger than given. */

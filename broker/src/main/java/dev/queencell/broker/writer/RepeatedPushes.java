@@ -214,7 +214,7 @@ public final class RepeatedPushes implements PushCommand.Attempts {
           end == tail.end && newest.at(tail.last()).isPresent()
               ? newest.at(tail.last()).stream().toList()
               : calls.readSegments(
-                  reader -> reader.backward(tail.source, 0, before, 0, PAGE_SEGMENTS, PAGE_BYTES));
+                  reader -> reader.backward(tail.source, 0, before, PAGE_SEGMENTS, PAGE_BYTES));
       end = page.isEmpty() ? 0 : page.getLast().base();
       for (var segment : page) {
         ageMicros += Math.clamp(laterMicros - segment.createdAtMicros(), 0, GAP_MICROS_MAX);

@@ -1,12 +1,11 @@
--- Segments in a range of offsets, newest first, no older than an instant; by primary key range. Stops at a number of
--- rows and after the segment that exceeds a number of bytes (sizes need no read of the frames). Reads only buckets that
--- its queue has written.
+-- Segments in a range of offsets, newest first; by primary key range. Stops at a number of rows and after the segment
+-- that exceeds a number of bytes (sizes need no read of the frames). Reads only buckets that its queue has written.
 SELECT base_offset, message_count, codec, created_at_micros, frames
 FROM (
   SELECT base_offset, message_count, codec, created_at_micros, frames,
     sum(octet_length(frames)) OVER (ORDER BY base_offset DESC) - octet_length(frames) AS bytes_before
   FROM queen.segments
-  WHERE partition_id = ? AND bucket BETWEEN 0 AND ? AND base_offset >= ? AND base_offset < ? AND created_at_micros >= ?
+  WHERE partition_id = ? AND bucket BETWEEN 0 AND ? AND base_offset >= ? AND base_offset < ?
   ORDER BY base_offset DESC
   LIMIT ?
 ) s

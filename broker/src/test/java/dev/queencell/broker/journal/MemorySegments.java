@@ -30,15 +30,8 @@ record MemorySegments(MemoryTables tables) implements StoredSegments {
 
   @Override
   public List<Segment> backward(
-      Source source,
-      long first,
-      long before,
-      long notBeforeMicros,
-      int segmentsMax,
-      long bytesMax) {
-    var rows =
-        newestFirst(source.partitionId(), before)
-            .filter(row -> row.base() >= first && row.createdAtMicros() >= notBeforeMicros);
+      Source source, long first, long before, int segmentsMax, long bytesMax) {
+    var rows = newestFirst(source.partitionId(), before).filter(row -> row.base() >= first);
     return bounded(source, rows, segmentsMax, bytesMax);
   }
 

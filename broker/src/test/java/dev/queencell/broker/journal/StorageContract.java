@@ -437,10 +437,9 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(List.of(), bases(segments.forward(source, 3, 3, 9, 1_000)));
     assertEquals(List.of(), bases(segments.forward(new Source(id, (short) 0), 0, 6, 9, 1_000)));
     assertEquals(List.of(), bases(segments.forward(Source.of(neighbour), 0, 6, 9, 1_000)));
-    assertEquals(List.of(4L, 2L, 0L), bases(segments.backward(source, 0, 6, 0, 9, 1_000)));
-    assertEquals(List.of(2L), bases(segments.backward(source, 2, 4, 0, 9, 1_000)));
-    assertEquals(List.of(4L, 2L), bases(segments.backward(source, 0, 6, start + 20, 9, 1_000)));
-    assertEquals(List.of(4L), bases(segments.backward(source, 0, 6, 0, 9, 1)));
+    assertEquals(List.of(4L, 2L, 0L), bases(segments.backward(source, 0, 6, 9, 1_000)));
+    assertEquals(List.of(2L), bases(segments.backward(source, 2, 4, 9, 1_000)));
+    assertEquals(List.of(4L), bases(segments.backward(source, 0, 6, 9, 1)));
   }
 
   /** PostgreSQL gets one segment as values, several as arrays, and very many by COPY. */

@@ -159,7 +159,7 @@ class HotStatementsIT {
         statement,
         "read_segments",
         "1, 0, 1, 0, %d, %d, 10, 1000000".formatted(middle, middle + 20));
-    explain(statement, "read_segments_back", "1, 0, 0, %d, 0, 10, 1000000".formatted(middle));
+    explain(statement, "read_segments_back", "1, 0, 0, %d, 10, 1000000".formatted(middle));
     explain(statement, "segment_at", "1, 0, 0, " + middle);
     explain(
         statement,

@@ -65,7 +65,7 @@ final class AckLookup {
 
   /** Reads some more segments on both sides; true when the search is over. */
   boolean step(StoredSegments reader) throws SQLException {
-    var below = reader.backward(source, firstOffset, from, 0, STEP_SEGMENTS, STEP_BYTES);
+    var below = reader.backward(source, firstOffset, from, STEP_SEGMENTS, STEP_BYTES);
     below.forEach(this::scan);
     seenBelow += below.size();
     from = below.isEmpty() || seenBelow >= SEGMENTS_MAX ? firstOffset : below.getLast().base();
