@@ -17,6 +17,8 @@ import dev.queencell.broker.writer.admin.GroupStates.Detail;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.targets.TargetGroup;
+import dev.queencell.platform.HttpProblem;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -194,11 +196,20 @@ public record GroupCalls(WriterCalls calls) {
    * @param queue null: on all queues
    * @param deleteMetadata removes its subscriptions too; else they decide where it starts anew
    * @return the number of cursors
+   * @throws HttpProblem 409 if a queue's target reads as this group; nothing is deleted
    */
   public int delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
     var wait = new PagerWait(calls, tenant);
     while (true) {
       var attempt = tryToDelete(tenant, name, queue, deleteMetadata);
+      if (attempt.queueOfTarget != null) {
+        throw new HttpProblem(
+            409,
+            ("the target of queue %s reads as this group, and would get every finished job again;"
+                    + " remove the target first, or seek")
+                .formatted(attempt.queueOfTarget),
+            "group_has_target");
+      }
       if (attempt.deleted.isPresent()) {
         attempt.counting.forEach(wait::untilCounted);
         return attempt.deleted.getAsInt();
@@ -219,8 +230,9 @@ public record GroupCalls(WriterCalls calls) {
    *
    * @param deleted empty if its messages must be requeued first
    * @param counting the group's queues whose totals are being recounted
+   * @param queueOfTarget a queue whose target reads as the group, which therefore stays; or null
    */
-  private record Attempt(OptionalInt deleted, List<String> counting) {}
+  private record Attempt(OptionalInt deleted, List<String> counting, String queueOfTarget) {}
 
   private Attempt tryToDelete(UUID tenant, String name, String queue, boolean deleteMetadata) {
     WriterTask.Body<Attempt> body =
@@ -228,10 +240,14 @@ public record GroupCalls(WriterCalls calls) {
           // What was decided before is committed first: a group's row must be there to go.
           writer.committer.flush();
           var groups = writer.groupAdmin.named(tenant, name, queue);
+          var ofTarget = groups.stream().filter(TargetGroup::is).findAny();
+          if (ofTarget.isPresent()) {
+            return new Attempt(OptionalInt.empty(), List.of(), ofTarget.get().queue.key.name());
+          }
           var deleted = writer.groupAdmin.delete(tenant, name, queue, deleteMetadata);
           var counting =
               groups.stream().map(group -> group.queue).filter(one -> one.pagedOut().isCounting());
-          return new Attempt(deleted, counting.map(one -> one.key.name()).toList());
+          return new Attempt(deleted, counting.map(one -> one.key.name()).toList(), null);
         };
     return calls.run(tenant, () -> WriterTask.of(tenant, body).flushing());
   }
