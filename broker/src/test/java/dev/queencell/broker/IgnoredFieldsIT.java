@@ -93,7 +93,8 @@ class IgnoredFieldsIT extends StateCase {
 
   @Test
   void configureSaysHowManyWaitingJobsItDiscards() {
-    client.postOk("push", "{'items':[{'queue':'q','payload':1,'delaySeconds':7200}]}");
+    client.postOk(
+        "push", "{'items':[{'queue':'q','partition':'p','payload':1,'delaySeconds':7200}]}");
     var response = client.postOk("configure", "{'queue':'q','maxWaitTimeSeconds':3600}");
     assertEquals(1, response.get("expiringMessages").intValue());
   }

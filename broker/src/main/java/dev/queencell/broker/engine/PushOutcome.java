@@ -53,6 +53,11 @@ public record PushOutcome(Status status, UUID messageId, Slice transactionId, Fa
     public static Failure refused(String text) {
       return new Failure(Cause.REFUSED, "refused", text);
     }
+
+    /** The producer has to change the item, or its queue. */
+    public static Failure badRequest(String text) {
+      return new Failure(Cause.REFUSED, "bad_request", text);
+    }
   }
 
   public PushOutcome(Status status, UUID messageId, Slice transactionId) {

@@ -61,6 +61,8 @@ public interface Transactions {
   enum Reason {
     DUPLICATE,
     ACK_REJECTED,
+    /** Its sender has to change one of its messages, or that message's queue. */
+    BAD_REQUEST,
     DB_ERROR,
     /** Pushes to one of its queues are paused. */
     QUEUE_PAUSED,

@@ -243,6 +243,7 @@ public record TransactionRoutes(
     return switch (reason) {
       case DUPLICATE -> "duplicate";
       case ACK_REJECTED -> "ack_rejected";
+      case BAD_REQUEST -> "bad_request";
       case PARTICIPANT -> "kv_precondition";
       case DB_ERROR, QUEUE_PAUSED -> "db_error";
     };

@@ -4,6 +4,7 @@ import static dev.queencell.broker.engine.OptionRefusedException.require;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.OptionRefusedException;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.store.QueueOptions;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -76,6 +77,24 @@ public final class DeliveryOptions {
         ("delayedProcessing must be less than %d seconds, or options.%s more than %d:"
                 + " messages would be too old before they are delivered")
             .formatted(endSeconds, ending, delaySeconds));
+  }
+
+  /**
+   * Why a queue refuses an item whose delay would stop all messages that name no partition; null
+   * when it takes the item.
+   *
+   * @param options null for a missing queue, which a push would create with delivery "span"
+   */
+  public static String delayRefusal(QueueOptions options, PushItem item) {
+    boolean blocks =
+        item.delaySeconds() > 0
+            && item.partition().equals(PushItem.DEFAULT_PARTITION)
+            && (options == null || options.leasesSpans());
+    return blocks
+        ? "a delayed message would block all later ones in the partition Default; declare the queue"
+            + " with delivery \"shared\", name a partition, set a timer, or delay all messages with"
+            + " the option delayedProcessing"
+        : null;
   }
 
   /** Why a group of a queue can't conflate; null when it can. */

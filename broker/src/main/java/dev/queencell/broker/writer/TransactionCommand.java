@@ -19,6 +19,7 @@ import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.engine.Transactions.Result;
 import dev.queencell.broker.rule.AckRules.AckVerdict;
+import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Disk;
@@ -306,6 +307,24 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       }
     }
     context.requireCapacity(List.of(), pushes().toList());
+    return checkDelays(context);
+  }
+
+  /**
+   * Follows the search for duplicates, by which a repeated transaction learns that it is stored.
+   */
+  private Step checkDelays(ParticipantContext context) {
+    for (int i = 0; i < items.length; i++) {
+      if (items[i] != null && items[i].delaySeconds() > 0) {
+        var queue = context.queue(items[i].queue());
+        var problem =
+            DeliveryOptions.delayRefusal(queue == null ? null : queue.options(), items[i]);
+        if (problem != null) {
+          refusal = new Outcome(Reason.BAD_REQUEST, problem, i, List.of(), null);
+          return Step.REFUSED;
+        }
+      }
+    }
     return Step.READY;
   }
 

@@ -105,6 +105,7 @@ class PopWaitingIT extends PopsOverHttp {
     items.addObject().put("queue", queue).put("payload", "now");
     items.addObject().put("queue", queue).put("payload", "later").put("delaySeconds", 600);
     items.addObject().put("queue", queue).put("payload", "behind");
+    items.forEach(item -> item.asObject().put("partition", "p"));
     assertEquals(201, client.post("push", body).status());
     var now = popResponse(GROUP + "&batch=10");
     assertEquals(List.of("now"), data(now));

@@ -186,6 +186,17 @@ class SpoolIT {
     assertEquals(List.of("buffered", "buffered", "buffered", "failed", "buffered"), statuses);
   }
 
+  @Test
+  void aSpooledDelayIsStoredAlsoWhereAPushWouldBeRefused() {
+    assertEquals(200, api.post("system/maintenance", "{\"enabled\":true}").status());
+    var item = "{'queue':'q','payload':1,'delaySeconds':3600}";
+    var spooled = ann.postOk("push", "{'items':[" + item + "," + item + "]}");
+    assertEquals(200, api.post("system/maintenance", "{\"enabled\":false}").status());
+    assertEquals("buffered", status(spooled));
+    Await.until("all is replayed", () -> pending() == 0);
+    assertEquals(2, ann.getOk("resources/queues/q").at("/totals/total").intValue());
+  }
+
   private int pending() {
     return api.get("status/buffers").json().get("pending").intValue();
   }

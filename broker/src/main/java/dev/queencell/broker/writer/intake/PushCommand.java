@@ -10,6 +10,7 @@ import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
@@ -133,8 +134,9 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     int run = 0;
     for (int i = 0; i < outcomes.length; i++) {
       var item = items.get(i);
-      if (checksEachItem && !fits(growth, item)) {
-        outcomes[i] = PushOutcome.failed(item.transactionId(), PushOutcome.MEMORY_FULL);
+      var refusal = refusalToCreate(directory, growth, item);
+      if (refusal != null) {
+        outcomes[i] = PushOutcome.failed(item.transactionId(), refusal);
         continue;
       }
       var partition = directory.partition(tenant, item, previous);
@@ -154,6 +156,15 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     }
 
     finish(Arrays.asList(outcomes));
+  }
+
+  /** Why an item's queue or partition is not created; null when it is, or exists. */
+  private Failure refusalToCreate(QueueDirectory directory, GrowthLimits growth, PushItem item) {
+    var blocking = item.wasSpooled() ? null : DeliveryOptions.delayRefusal(null, item);
+    if (blocking != null && directory.find(tenant, item.queue()) == null) {
+      return Failure.badRequest(blocking);
+    }
+    return checksEachItem && !fits(growth, item) ? PushOutcome.MEMORY_FULL : null;
   }
 
   private boolean fits(GrowthLimits growth, PushItem item) {
@@ -202,6 +213,10 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
 
   /** Why a queue refuses an item now; null when the queue accepts it. */
   private static Failure refusalOf(Appends appends, Queue queue, PushItem item) {
+    var blocking = DeliveryOptions.delayRefusal(queue.options(), item);
+    if (blocking != null) {
+      return Failure.badRequest(blocking);
+    }
     var tooLate = queue.retention().delayRefusal(item.delaySeconds());
     if (tooLate != null) {
       return Failure.refused(tooLate);
