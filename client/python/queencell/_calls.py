@@ -54,8 +54,6 @@ class Calls:
                 raise
             names, result = ", ".join(error.differing_options), {}
             self.transport.warn_once(f"queue {queue} keeps its options, because changing {names} needs the scope admin")
-        if options.get("delivery"):
-            self._producer.mark_checked(queue)
         if ignored := result.get("ignoredOptions"):
             self.transport.warn_once(f"the cell ignores these queue options: {', '.join(ignored)}")
 

@@ -82,8 +82,8 @@ class Queen(_Client):
         a full queue delays no other queue. Sends of more than 50 messages or 1 MiB go separately, so smaller ones can
         overtake them. Near the rate limit, pushes are spaced by up to a second.
 
-        A message carries its caller's OpenTelemetry context. With another tracer, put `traceparent` in `headers`. With
-        the scope `read`, the client warns once if a delay blocks the default partition of a `span` queue.
+        A message carries its caller's OpenTelemetry context. With another tracer, put `traceparent` in `headers`.
+        A delayed message needs a `partition`, or a queue that is declared as "shared" or "ordered".
         """
         return self.send_many([Message(queue, data, **options)], timeout_seconds=timeout_seconds)[0]
 

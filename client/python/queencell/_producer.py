@@ -1,25 +1,19 @@
 """Prepares a call's messages, and chooses their push queue."""
 
-import asyncio
 import sys
 import time
 import uuid
 from collections.abc import Iterable
-from contextlib import suppress
 from dataclasses import replace
-from urllib.parse import quote
 
 from ._messages import Encoder, Message, Receipt, encode, push_item
 from ._push_queue import Entry, PushQueue
-from ._transport import SILENCE_SECONDS_MAX, WARNINGS_MAX, Transport
+from ._transport import SILENCE_SECONDS_MAX, Transport
 
 SMALL_SEND_MESSAGES_MAX = 50
 SMALL_SEND_BYTES_MAX = 1 << 20
 # All small sends wait behind a push on a dead connection, so it is repeated early.
 SMALL_SILENCE_SECONDS_MAX = 10
-MODE_LOOKUP_SECONDS = 5
-# A send waits this long for the lookup, so that a short script gets its warning too.
-MODE_WAIT_SECONDS = 0.25
 
 
 def prepare(messages: Iterable[Message], encoder: Encoder | None) -> list[Entry]:
@@ -44,40 +38,15 @@ class Producer:
         self._transport = transport
         self._small = PushQueue(transport, silence_seconds_max=SMALL_SILENCE_SECONDS_MAX, takes_turns=False)
         self._large = PushQueue(transport, silence_seconds_max=SILENCE_SECONDS_MAX, takes_turns=True)
-        self._checked_queues: set[str] = set()
-        self._lookups: list[asyncio.Task[None]] = []
 
     async def send(self, entries: list[Entry], timeout_seconds: float | None) -> list[Receipt]:
         if not entries:
             return []
         seconds = self._transport.retry_seconds if timeout_seconds is None else float(timeout_seconds)
-        deadline = time.monotonic() + seconds
         size_bytes = sum(len(entry.json) for entry in entries)
         is_small = len(entries) <= SMALL_SEND_MESSAGES_MAX and size_bytes <= SMALL_SEND_BYTES_MAX
         await (self._small if is_small else self._large).send(entries, seconds, is_strict=timeout_seconds is not None)
-        delayed = (each.message for each in entries if each.message.delay_seconds and not each.message.partition)
-        if (message := next(delayed, None)) and self.mark_checked(message.queue):
-            lookup = asyncio.create_task(self._warn_if_delay_blocks(message.queue))
-            self._lookups.append(lookup)  # The event loop holds a task only weakly.
-            await asyncio.wait([lookup], timeout=min(deadline - time.monotonic(), MODE_WAIT_SECONDS))
         return [entry.receipt for entry in entries if entry.receipt]
-
-    def mark_checked(self, queue: str) -> bool:
-        """Returns whether the queue's delivery mode was still to be checked."""
-        is_new = queue not in self._checked_queues and len(self._checked_queues) < WARNINGS_MAX
-        if is_new:
-            self._checked_queues.add(queue)
-        return is_new
-
-    async def _warn_if_delay_blocks(self, queue: str) -> None:
-        path = f"resources/queues/{quote(queue, safe='')}?partitionLimit=1"
-        # The key may lack the scope `read`, and the client may be closed meanwhile.
-        with suppress(Exception):
-            found = await self._transport.attempt("GET", path, seconds=MODE_LOOKUP_SECONDS)
-            if found["options"].get("delivery", "span") == "span":
-                self._transport.warn_once(
-                    f'a delayed job holds back all later jobs of queue {queue}; declare it with delivery="shared"'
-                )
 
 
 def uuid7() -> str:

@@ -20,8 +20,8 @@ export class Queen {
    * and keep their order.
    *
    * A message carries its caller's OpenTelemetry context. With another tracer, put `traceparent` in
-   * `headers`. With the scope `read`, the client warns once if a delay blocks the default partition
-   * of a `span` queue.
+   * `headers`. A delayed message needs a `partition`, or a queue that is declared as "shared" or
+   * "ordered".
    */
   send<T>(
     queue: string,

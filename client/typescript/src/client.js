@@ -79,7 +79,6 @@ class Queen {
         );
         return {};
       });
-    if (options?.delivery) this.#producer.markChecked(queue);
     if (ignoredOptions?.length > 0) {
       this.#transport.warnOnce(
         `the cell ignores these queue options: ${ignoredOptions.join(", ")}`,

@@ -4,15 +4,12 @@
 /** @import { Transport } from "./transport.js" */
 import { checkNames, pushItem } from "./messages.js";
 import { PushQueue } from "./push-queue.js";
-import { WARNINGS_MAX, isolatesRequests, sleep } from "./transport.js";
+import { isolatesRequests } from "./transport.js";
 
 const SMALL_SEND_MESSAGES_MAX = 50;
 const SMALL_SEND_CHARS_MAX = 1 << 20;
 // All small sends wait behind a push on a dead connection, so it is repeated early.
 const SMALL_SILENCE_MS_MAX = 10_000;
-const MODE_LOOKUP_MS = 5000;
-// A send waits this long for the lookup, so that a short script gets its warning too.
-const MODE_WAIT_MS = 250;
 // All copies of @opentelemetry/api 1.x share their state under this name.
 const OPENTELEMETRY = Symbol.for("opentelemetry.js.api.1");
 
@@ -45,8 +42,6 @@ class Producer {
   #transport;
   #small;
   #large;
-  /** @type {Set<string>} */
-  #checkedQueues = new Set();
 
   /** @param {Transport} transport */
   constructor(transport) {
@@ -65,7 +60,6 @@ class Producer {
   async send(messages, options) {
     checkNames(options, ["timeoutSeconds", "signal"]);
     const seconds = Number(options.timeoutSeconds ?? this.#transport.retrySeconds);
-    const deadline = performance.now() + seconds * 1000;
     const entries = prepare(messages);
     if (entries.length === 0) return [];
     const chars = entries.reduce((sum, entry) => sum + entry.json.length, 0);
@@ -73,16 +67,6 @@ class Producer {
     const limit = { seconds, isStrict: options.timeoutSeconds != null };
     if (isolatesRequests()) queueMicrotask(() => this.#forkQueues());
     await (isSmall ? this.#small : this.#large).send(entries, limit, options.signal);
-    const delayed = entries.find(({ message }) => message.delaySeconds && !message.partition);
-    if (delayed) {
-      const ended = new AbortController();
-      const end = () => ended.abort();
-      // The lookup may fail, as when the key lacks the scope `read`.
-      this.#warnIfDelayBlocks(delayed.message.queue).then(end, end);
-      options.signal?.addEventListener("abort", end);
-      await sleep(Math.min(deadline - performance.now(), MODE_WAIT_MS), ended.signal);
-      options.signal?.removeEventListener("abort", end);
-    }
     return entries.flatMap((entry) => entry.receipt ?? []);
   }
 
@@ -90,28 +74,6 @@ class Producer {
   #forkQueues() {
     this.#small = this.#small.fork();
     this.#large = this.#large.fork();
-  }
-
-  /**
-   * Returns whether the queue's delivery mode was still to be checked.
-   * @param {string} queue
-   */
-  markChecked(queue) {
-    const isNew = !this.#checkedQueues.has(queue) && this.#checkedQueues.size < WARNINGS_MAX;
-    if (isNew) this.#checkedQueues.add(queue);
-    return isNew;
-  }
-
-  /** @param {string} queue */
-  async #warnIfDelayBlocks(queue) {
-    if (!this.markChecked(queue)) return;
-    const path = `resources/queues/${encodeURIComponent(queue)}?partitionLimit=1`;
-    const found = await this.#transport.attempt("GET", path, null, { timeoutMs: MODE_LOOKUP_MS });
-    if (found?.options && (found.options.delivery ?? "span") === "span") {
-      this.#transport.warnOnce(
-        `a delayed job holds back all later jobs of queue ${queue}; declare it with delivery: "shared"`,
-      );
-    }
   }
 }
 

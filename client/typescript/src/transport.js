@@ -322,7 +322,6 @@ export {
   JsonText,
   RESPONSE_MS,
   Transport,
-  WARNINGS_MAX,
   isolatesRequests,
   nextTurn,
   sleep,

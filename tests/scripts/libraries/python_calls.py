@@ -174,10 +174,12 @@ class Calls(unittest.TestCase):
             for _ in range(2):
                 self.queen.schedule("reports", "k", "*/120 * * * *", 1)
                 self.queen.work("jobs", id, concurrency=2, max_jobs=1)
-                self.queen.send("later", 1, delay_seconds=60)
-            eventually(lambda: "holds back" in str(logs.output), "the mode is looked up")
-        for text in ("every hour", "no effect", "holds back"):
+        for text in ("every hour", "no effect"):
             self.assertEqual(sum(text in line for line in logs.output), 1, text)
+
+    def test_a_delayed_job_that_would_block_its_queue_is_refused(self):
+        with self.assertRaisesRegex(queencell.InvalidRequest, "name a partition"):
+            self.queen.send("later", 1, delay_seconds=60)
 
     def test_a_full_queue_holds_back_no_other_and_a_cancelled_send_is_withdrawn(self):
         async def main():
