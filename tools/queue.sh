@@ -31,9 +31,10 @@ Usage: tools/queue.sh COMMAND … [--json]
                              all dead letters, counted by cause
   letters QUEUE [--cause TEXT] [--contains TEXT] [--group NAME] [--limit N]
                              the newest dead letters (20)
-  replay QUEUE [--cause TEXT] [--group NAME] [--before TIME] [--limit N] [--to QUEUE]
-         [--per-second N] [--wait]
-                             start a job that replays dead letters (100 per second);
+  replay QUEUE [--cause TEXT] [--group NAME] [--before TIME] [--limit N]
+         [--to QUEUE | --all-groups] [--per-second N] [--wait]
+                             start a job that replays dead letters (100 per second). If groups that
+                             have not failed them read the queue, it needs --to or --all-groups;
                              --wait follows it, and Ctrl-C leaves it running
   jobs [QUEUE]               replay jobs and their progress
   stop JOB                   stop a replay job; the remaining dead letters stay
@@ -66,7 +67,7 @@ Example: tools/queue.sh replay orders --cause 'timeout after <n> ms' --per-secon
 END
 }
 
-take_options 'home= cluster= key-file= tenant= url= ca-file= json partition= group= contains= id= limit= offset= lease= cause= before= to= per-second= payload= options= status= error= secret-file= headers-file= timeout= concurrency= from= wait pops pushes yes' 2 "$@"
+take_options 'home= cluster= key-file= tenant= url= ca-file= json partition= group= contains= id= limit= offset= lease= cause= before= to= per-second= payload= options= status= error= secret-file= headers-file= timeout= concurrency= from= all-groups wait pops pushes yes' 2 "$@"
 if ((${#WORDS[@]} == 0)); then
   usage >&2
   exit 2

@@ -113,6 +113,18 @@ metrics() {
   lacks Grüße
 }
 
+@test "queue.sh replays to a group that has not failed the message only when it is asked to" {
+  bury broker shared failed
+  broker 'pop/queue/shared?consumerGroup=billing&autoAck=true'
+  run queue replay shared
+  exits 1
+  has 'would get it again: billing'
+  has 'add --to QUEUE or --all-groups'
+  queue replay shared --all-groups --wait
+  run queue pop shared --group billing
+  has letter
+}
+
 has_series() { grep -qE "^$1" <<<"$(metrics)"; }
 
 @test "each budget in the manual has a capacity, and the cell has no other budget" {

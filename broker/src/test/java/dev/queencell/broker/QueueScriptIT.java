@@ -94,8 +94,10 @@ class QueueScriptIT {
         "done orders 2 2 0",
         queue(client, "replay", "orders", "--cause", "timeout <n> at Worker", "--wait"));
 
+    client.pop("orders", "consumerGroup=audit&subscriptionMode=new");
     queue(client, "pause", "orders", "--pops", "--pushes");
-    var job = JsonMapper.shared().readTree(queue(client, "replay", "orders", "--json"));
+    var started = queue(client, "replay", "orders", "--all-groups", "--json");
+    var job = JsonMapper.shared().readTree(started);
     queue(client, "stop", job.get("job").stringValue());
     assertHas("stopped orders 1 0 0", queue(client, "jobs"));
     var letters = queue(client, "letters", "orders");

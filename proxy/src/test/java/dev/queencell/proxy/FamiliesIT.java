@@ -192,9 +192,10 @@ class FamiliesIT extends EdgeFixture {
   private List<Supplier<EdgeClient.Response>> creatingCalls() {
     // One dead letter for each kind of replay.
     deadLetter();
+    deadLetter();
     var partition = deadLetter();
     var query = done(post("/streams/v1/queries", QUERY)).get("query_id");
-    var letter = done(get(tenant, "/api/v1/dlq?queue=orders")).at("/messages/0/id").asString();
+    var letters = done(get(tenant, "/api/v1/dlq?queue=orders")).findValuesAsString("id");
     var cycle =
         "{'query_id':%s,'partition_id':%s,'push_items':[{'queue':'f','data':1}]}"
             .formatted(query, partition);
@@ -205,7 +206,8 @@ class FamiliesIT extends EdgeFixture {
         () -> batch("timers", SCHEDULE.replace("'q'", "'d'")),
         () -> riders("", YEARLY.replace("'q'", "'e'")),
         () -> post("/streams/v1/cycle", cycle),
-        () -> post("dlq/" + letter + "/replay", "{'queue':'g','partition':'p'}"),
+        () -> post("dlq/" + letters.get(0) + "/replay", "{'queue':'g','partition':'p'}"),
+        () -> post("dlq/" + letters.get(1) + "/replay", "{'toQueue':'i'}"),
         () -> post("dlq/replay", "{'queue':'orders','toQueue':'h'}"));
   }
 

@@ -2,6 +2,7 @@ package dev.queencell.broker.deadletters;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.deadletters.DeadLetters.DeadLetter;
+import dev.queencell.broker.deadletters.DeadLetters.Destination;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
@@ -158,8 +159,10 @@ public record DeadLetterRoutes(
     } catch (IllegalStateException e) {
       throw new HttpProblem(500, "dlq lookup failed: " + e.getMessage(), null);
     }
+    // Queen MQ's retry reaches all groups, and its libraries can't ask for that.
+    var toAllGroups = new Destination(null, null, true);
     return newest
-        .flatMap(id -> deadLetters.replay(tenant, id, null, null, QueueCaps.NONE))
+        .flatMap(id -> deadLetters.replay(tenant, id, toAllGroups, QueueCaps.NONE))
         .orElseGet(() -> notFound(address(request), NO_ROW_AT_ADDRESS));
   }
 
@@ -169,17 +172,30 @@ public record DeadLetterRoutes(
       return paused();
     }
     var destination =
-        request.body(
-            body ->
-                Slice.of(body).text().isBlank()
-                    ? Json.object()
-                    : ApiRequest.agreed(body, Json.readObject(body)));
-    var queue = destinationName(destination, "queue");
-    var partition = destinationName(destination, "partition");
+        destination(
+            request.body(
+                body ->
+                    Slice.of(body).text().isBlank()
+                        ? Json.object()
+                        : ApiRequest.agreed(body, Json.readObject(body))));
     var text = request.path("id");
     return Optional.ofNullable(Uuids.parse(text))
-        .flatMap(id -> deadLetters.replay(tenant, id, queue, partition, request.exchange.caps()))
+        .flatMap(id -> deadLetters.replay(tenant, id, destination, request.exchange.caps()))
         .orElseGet(() -> notFound(Document.of("result", "gone").put("dlqId", text), NO_ROW));
+  }
+
+  /** Queen MQ calls the destination {@code queue}, and a replay job calls it {@code toQueue}. */
+  private static Destination destination(ObjectNode body) {
+    var queue = destinationName(body, "queue");
+    var toQueue = destinationName(body, "toQueue");
+    if (queue != null && toQueue != null) {
+      throw HttpProblem.badRequest(
+          "bad body: queue and toQueue both name the destination; send one");
+    }
+    return new Destination(
+        queue == null ? toQueue : queue,
+        destinationName(body, "partition"),
+        Bystanders.areAccepted(body));
   }
 
   /** The queue or the partition of a destination, trimmed; null when it is not given. */

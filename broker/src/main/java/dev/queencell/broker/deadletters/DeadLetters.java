@@ -203,18 +203,25 @@ public record DeadLetters(WriterCalls calls) {
   }
 
   /**
+   * Where a dead letter is replayed to.
+   *
+   * @param queue null for the dead letter's own queue; likewise the partition
+   * @param allGroups the replay may have {@link Bystanders}
+   */
+  record Destination(String queue, String partition, boolean allGroups) {}
+
+  /**
    * Atomically appends the dead letter's message to a partition, under a new id, and removes its
    * row.
    *
-   * @param queue null for the dead letter's own queue; likewise the partition
    * @return the response, also of a failure; empty when there is no such row
    */
-  Optional<Document> replay(UUID tenant, UUID id, String queue, String partition, QueueCaps caps) {
+  Optional<Document> replay(UUID tenant, UUID id, Destination to, QueueCaps caps) {
     Supplier<Optional<DeadLetter>> read = () -> read(tenant, List.of(id)).stream().findFirst();
     try {
       var writer = new DeadLetterCalls(calls.term());
       return writer.inTurn(
-          tenant, () -> read.get().map(row -> move(writer, tenant, row, queue, partition, caps)));
+          tenant, () -> read.get().map(row -> move(writer, tenant, row, to, caps)));
     } catch (EngineUnavailableException e) {
       if (!e.inDoubt()) {
         throw e;
@@ -225,20 +232,18 @@ public record DeadLetters(WriterCalls calls) {
 
   /** Replays a dead letter; null when it was deleted with its queue. */
   private Document move(
-      DeadLetterCalls writer,
-      UUID tenant,
-      DeadLetter row,
-      String toQueue,
-      String toPartition,
-      QueueCaps caps) {
+      DeadLetterCalls writer, UUID tenant, DeadLetter row, Destination to, QueueCaps caps) {
     if (row.group.equals(DeadLetterCommands.TIMER_GROUP)) {
       throw HttpProblem.badRequest(
           "a timer that could not fire can't be replayed; schedule it again");
     }
-    var queue = toQueue == null ? row.queue : toQueue;
-    var partition = toPartition == null ? row.partition : toPartition;
+    var queue = to.queue == null ? row.queue : to.queue;
+    var partition = to.partition == null ? row.partition : to.partition;
     if (partition == null) {
       return notMoved(row.id, "its partition is gone; name a destination");
+    }
+    if (!to.allGroups) {
+      new Bystanders(calls).requireNone(row, queue, partition);
     }
 
     var payload = writer.opened(row.payload);

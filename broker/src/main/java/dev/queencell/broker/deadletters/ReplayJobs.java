@@ -44,9 +44,11 @@ record ReplayJobs(WriterCalls calls) {
   /**
    * Starts a job over the oldest dead letters that match now.
    *
-   * @throws HttpProblem 404 without the queue, 409 for an overlapping job or too many jobs
+   * @param allGroups the job may have {@link Bystanders}
+   * @throws HttpProblem 404 without the queue, 409 for bystanders, an overlapping job or too many
+   *     jobs
    */
-  ReplayJob start(UUID tenant, Order order, int limit, QueueCaps caps) {
+  ReplayJob start(UUID tenant, Order order, int limit, boolean allGroups, QueueCaps caps) {
     long queueId =
         new QueueCalls(calls)
             .idOf(tenant, order.queue())
@@ -64,6 +66,9 @@ record ReplayJobs(WriterCalls calls) {
                     order.before(),
                     limit));
     var job = ReplayJob.begin(tenant, queueId, order, extent.orElse(Extent.NONE));
+    if (!allGroups && job.isRunning()) {
+      new Bystanders(calls).requireNone(job);
+    }
     // A term that ended without a response may have written the job.
     return inTurn(
         tenant, writer -> find(tenant, job.id()).orElseGet(() -> admit(writer, job, caps)));

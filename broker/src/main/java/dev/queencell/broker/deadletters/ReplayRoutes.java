@@ -44,8 +44,9 @@ public record ReplayRoutes(ReplayRunner runner) {
   private Document start(UUID tenant, ObjectNode request, QueueCaps caps) {
     var order = order(request);
     int limit = number(request, "limit", Integer.MAX_VALUE, Integer.MAX_VALUE);
+    boolean allGroups = Bystanders.areAccepted(request);
     try {
-      return document(runner.jobs.start(tenant, order, limit, caps)).withStatus(202);
+      return document(runner.jobs.start(tenant, order, limit, allGroups, caps)).withStatus(202);
     } finally {
       // A start whose commit is in doubt may have succeeded too.
       runner.wake();

@@ -9,6 +9,7 @@ import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -239,6 +242,74 @@ class ReplayJobsIT extends BrokerCase {
     }
     assertEquals(List.of("a", "b"), texts(client.pop("q", "batch=9&consumerGroup=billing")));
     assertEquals(List.of("a", "b"), texts(client.pop("q", "batch=9&consumerGroup=mail")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplayReachesAGroupThatHasNotFailedTheMessageOnlyWhenAsked(boolean isJob) {
+    client.push("q", "p", "a", "b");
+    for (int i = 0; i < 2; i++) {
+      end("q", "billing", "completed");
+      end("q/partition/p", "by-name", "completed");
+      end("q", "mail", "dlq");
+    }
+    client.pop("q/partition/elsewhere", "consumerGroup=another-region");
+
+    for (var unasked : List.of(Json.object(), Json.object().put("toQueue", "q"))) {
+      var refusal = replayOldest(isJob, unasked);
+      assertEquals(409, refusal.status());
+      assertEquals("replay_reaches_others", refusal.json().get("code").stringValue());
+      assertTrue(refusal.body().contains(": billing, by-name; "), refusal.body());
+    }
+    assertEquals(400, replayOldest(isJob, Json.object().put("allGroups", "yes")).status());
+    assertEquals(List.of("b", "a"), letters(""));
+
+    int accepted = isJob ? 202 : 200;
+    replayOldest(isJob, Json.object().put("toQueue", "to")).expect(accepted);
+    assertEquals(List.of("a"), texts(client.pop("to/partition/p", "wait=true")));
+    replayOldest(isJob, Json.object().put("allGroups", true)).expect(accepted);
+    assertEquals(List.of("b"), texts(client.pop("q", "wait=true&consumerGroup=billing")));
+  }
+
+  @Test
+  void onlyTheLettersAndTheDestinationOfAReplayDecideWhomItReaches() {
+    client.push("q", "p", "both fail", "one fails");
+    end("q", "mail", "dlq");
+    end("q/partition/p", "billing", "dlq");
+    end("q", "mail", "dlq");
+    end("q/partition/p", "billing", "completed");
+    client.pop("q/partition/read", "consumerGroup=audit");
+
+    assertEquals(409, client.post(JOBS, order()).status());
+    assertEquals("done 1 0 0", progress(ended(start(order().put("limit", 1)))));
+    // The copy has reached both groups, and only billing has a dead letter of the original left.
+    assertTrue(replayOldest(false, Json.object()).body().contains(": mail; "));
+
+    var letter = "dlq/" + client.get("dlq").json().at("/messages/0/id").stringValue() + "/replay";
+    assertTrue(client.post(letter, "{\"partition\":\"read\"}").body().contains(": audit; "));
+    assertEquals(200, client.post(letter, "{\"partition\":\"unread\"}").status());
+  }
+
+  @Test
+  void queenMqsRetryReachesAllGroups() {
+    client.push("q", "p", "a");
+    end("q", "billing", "completed");
+    end("q", "mail", "dlq");
+    var partition = client.get("dlq").json().at("/messages/0/partitionId").stringValue();
+    client.post("messages/" + partition + "/a/retry", Json.object()).ok();
+    assertEquals(List.of("a"), texts(client.pop("q", "consumerGroup=billing")));
+  }
+
+  private void end(String source, String group, String status) {
+    var got = client.pop(source, "batch=1&wait=true&consumerGroup=" + group).getFirst();
+    client.post("ack", got.ids().put("consumerGroup", group).put("status", status));
+  }
+
+  private ApiResponse replayOldest(boolean isJob, ObjectNode fields) {
+    var oldest = client.get("dlq?queue=q").json().findValuesAsString("id").getLast();
+    return isJob
+        ? client.post(JOBS, order().put("limit", 1).setAll(fields))
+        : client.post("dlq/" + oldest + "/replay", fields);
   }
 
   @Test

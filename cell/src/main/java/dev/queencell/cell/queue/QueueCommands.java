@@ -294,6 +294,9 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   private void replay() throws InterruptedException {
     var body = body("queue", options.name, "signature", cause(), "consumerGroup", options.group);
     body.setAll(body("before", options.before, "toQueue", options.toQueue));
+    if (options.allGroups) {
+      body.put("allGroups", true);
+    }
     if (!options.limit.isEmpty()) {
       body.put("limit", Integer.parseInt(options.limit));
     }
@@ -435,7 +438,11 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
       return response;
     }
     var reason = json.path("error").asString("no JSON from " + api.url());
-    throw new IllegalStateException("%s (HTTP %d)".formatted(reason, response.status()));
+    var hint =
+        text(json, "code").equals("replay_reaches_others")
+            ? "; add --to QUEUE or --all-groups"
+            : "";
+    throw new IllegalStateException("%s (HTTP %d)%s".formatted(reason, response.status(), hint));
   }
 
   /** An object of those names and values whose value is not empty. */

@@ -47,7 +47,14 @@ final class QueueOptions {
           Map.entry(
               "replay",
               Set.of(
-                  "--cause", "--group", "--before", "--limit", "--to", "--per-second", "--wait")),
+                  "--cause",
+                  "--group",
+                  "--before",
+                  "--limit",
+                  "--to",
+                  "--all-groups",
+                  "--per-second",
+                  "--wait")),
           Map.entry("jobs", Set.of()),
           Map.entry("stop", Set.of()),
           Map.entry("pause", Set.of("--pops", "--pushes")),
@@ -106,6 +113,9 @@ final class QueueOptions {
   /** A queue; for {@code set-target} a URL. */
   @Option(names = "--to")
   String toQueue = "";
+
+  @Option(names = "--all-groups")
+  boolean allGroups;
 
   @Option(names = "--per-second")
   String perSecond = "";

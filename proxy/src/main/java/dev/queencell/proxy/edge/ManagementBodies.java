@@ -13,8 +13,8 @@ import tools.jackson.databind.node.MissingNode;
 /**
  * Validates the bodies of two management requests. {@code /configure} may not set a retention or a
  * deduplication window above the plan's maximum, and a dead-letter replay must name both queue and
- * partition of its destination, or neither. A body that is not a JSON object passes, and the broker
- * rejects it.
+ * partition of its destination, or neither, unless it has {@code toQueue}. A body that is not a
+ * JSON object passes, and the broker rejects it.
  */
 record ManagementBodies(Allowance quota) {
 
@@ -41,10 +41,10 @@ record ManagementBodies(Allowance quota) {
   }
 
   void replay(byte[] bytes) {
-    var body = Members.of(bytes, "queue", "partition");
+    var body = Members.of(bytes, "queue", "partition", "toQueue");
     var queue = nameOrNull(body.text("queue"));
     var partition = nameOrNull(body.text("partition"));
-    if ((queue == null) != (partition == null)) {
+    if ((queue == null) != (partition == null) && nameOrNull(body.text("toQueue")) == null) {
       quota.deny(
           new Denial(
               Denial.Reason.REPLAY_DEST,

@@ -48,7 +48,10 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     look("dead-letters");
     letters().first().click();
     look("dead-letter");
+    cluster.pop("orders", "billing");
     press("Replay message");
+    press("Replay");
+    sees("would get it again: billing");
     field("Destination queue").fill("repairs");
     press("Replay");
     assertThat(letters()).hasCount(4);
@@ -61,6 +64,11 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     field("Type the queue's name").fill("orders");
     press("Delete");
     sees("42 dead letters, 1 cause");
+    open(ADMIN, "dead-letters");
+    press("Replay 42");
+    field("Replay to all groups").check();
+    press("Start the replay");
+    sees("Replay done: 42 of 42");
   }
 
   @Test

@@ -15,12 +15,13 @@ import {
 } from "../kit.js";
 import { QueueField } from "./cluster.js";
 import { MessageHeaders, MessagePayload } from "./payload.js";
-import { AS_NEW } from "./replay.js";
+import { AllGroups } from "./replay.js";
 import { groupName } from "./standing.js";
 
 function Replay({ letter }) {
-  async function replay(place) {
-    const { result, queue } = await post(route`/api/v1/dlq/${letter.id}/replay`, place);
+  async function replay({ allGroups, ...place }) {
+    const body = { ...place, allGroups: Boolean(allGroups) };
+    const { result, queue } = await post(route`/api/v1/dlq/${letter.id}/replay`, body);
     if (result !== "moved")
       throw new Error(`${queue} already has this message. The dead letter was kept.`);
     return `Replayed to ${queue}.`;
@@ -31,7 +32,7 @@ function Replay({ letter }) {
         <${QueueField} label="Destination queue" value=${letter.queue} required />
         <${Field} label="Destination partition" name="partition" value=${letter.partition} required />
       </div>
-      <p>${AS_NEW}</p>
+      <${AllGroups} />
     <//>`;
 }
 

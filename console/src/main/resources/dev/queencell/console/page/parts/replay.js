@@ -32,19 +32,21 @@ const ENDED_SHOWN_MS = 24 * 3_600_000;
 export const causeText = (signature) =>
   signature == null ? "All causes" : signature || "No error message";
 
-export const AS_NEW =
-  "A replayed message is appended to its partition, and every consumer group of the queue receives it.";
+export const AllGroups = () => html`
+  <${Field} type="checkbox" name="allGroups" label="Replay to all groups"
+    hint="Groups that have not failed a message process it again. To spare them, choose another queue." />`;
 
 /** `filter` is { queue, consumerGroup, signature }, and `n` letters match it. */
 export function ReplayAll({ filter, n }) {
   const [{ perSecond, limit }, setValues] = useState({ perSecond: PER_SECOND });
   const wanted = Math.min(n, Number(limit) || n);
-  const start = ({ perSecond, limit, toQueue }) =>
+  const start = ({ perSecond, limit, toQueue, allGroups }) =>
     post(JOBS, {
       ...filter,
       perSecond: Number(perSecond),
       limit: Number(limit) || undefined,
       toQueue: toQueue || undefined,
+      allGroups: Boolean(allGroups),
     });
   return html`
     <${Dialog} title="Replay ${some(wanted, "dead letter")}" action="Start the replay" onSubmit=${start} onInput=${setValues}>
@@ -55,7 +57,8 @@ export function ReplayAll({ filter, n }) {
         <${Field} label="Maximum messages to replay" name="limit" type="number" min="1" placeholder="All"
           hint="Replay a few first, to check that they now succeed." />
       </div>
-      <${QueueField} label="Destination queue" name="toQueue" placeholder=${filter.queue} hint=${AS_NEW} />
+      <${QueueField} label="Destination queue" name="toQueue" placeholder=${filter.queue} />
+      <${AllGroups} />
       <p>The replay continues if you close this page. Stopping it neither loses nor duplicates messages.</p>
     <//>`;
 }

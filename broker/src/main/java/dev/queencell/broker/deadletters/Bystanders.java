@@ -1,0 +1,95 @@
+package dev.queencell.broker.deadletters;
+
+import dev.queencell.broker.deadletters.DeadLetters.DeadLetter;
+import dev.queencell.broker.json.BodyScan;
+import dev.queencell.broker.store.ReplayJob;
+import dev.queencell.broker.store.ReplayJob.Mark;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.sql.Statements;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Refuses a replay that would repeat the work of <em>bystanders</em>: the consumer groups that read
+ * the destination partition in the dead letter's own queue, and have no dead letter of the message.
+ * They would get it under a new id, which no idempotency marker recognises. A job is checked once,
+ * before it starts. Thread-safe.
+ */
+record Bystanders(WriterCalls calls) {
+  private static final Statements SQL = Statements.beside(Bystanders.class);
+  private static final int NAMED_MAX = 20;
+
+  /** Whether a request asks for the replay although it has bystanders. */
+  static boolean areAccepted(ObjectNode request) {
+    if (request.hasNonNull("allGroups") && !request.get("allGroups").isBoolean()) {
+      throw BodyScan.bad("allGroups must be true or false");
+    }
+    return request.path("allGroups").booleanValue(false);
+  }
+
+  /**
+   * @throws HttpProblem 409 if one of the job's dead letters has bystanders
+   */
+  void requireNone(ReplayJob job) {
+    var order = job.order();
+    if (order.destination().equals(order.queue())) {
+      refuse(
+          find(
+              job.queueId(),
+              order.group(),
+              order.signature(),
+              Mark.START,
+              job.extent().last(),
+              null));
+    }
+  }
+
+  /**
+   * @throws HttpProblem 409 if the dead letter has bystanders in this destination
+   */
+  void requireNone(DeadLetter letter, String queue, String partition) {
+    if (queue.equals(letter.queue())) {
+      var failedAt = Instant.EPOCH.plus(letter.failedAtMicros(), ChronoUnit.MICROS);
+      var mark = new Mark(failedAt.atOffset(ZoneOffset.UTC), letter.id());
+      refuse(find(letter.partitionId().queue(), null, null, mark, mark, partition));
+    }
+  }
+
+  private List<String> find(
+      long queueId, String group, String signature, Mark first, Mark last, String partition) {
+    return calls.read(
+        SQL,
+        tx ->
+            tx.list(
+                "replay_bystanders",
+                row -> row.getString("name"),
+                queueId,
+                group,
+                signature,
+                first.failedAt(),
+                first.id(),
+                last.failedAt(),
+                last.id(),
+                partition));
+  }
+
+  private static void refuse(List<String> groups) {
+    if (groups.isEmpty()) {
+      return;
+    }
+    int unnamed = Math.max(0, groups.size() - NAMED_MAX);
+    var names =
+        String.join(", ", groups.subList(0, groups.size() - unnamed))
+            + (unnamed == 0 ? "" : " and %d more".formatted(unnamed));
+    throw new HttpProblem(
+        409,
+        ("groups that have not failed a message would get it again: %s; replay to another queue"
+                + " (toQueue), or to all groups (allGroups)")
+            .formatted(names),
+        "replay_reaches_others");
+  }
+}
