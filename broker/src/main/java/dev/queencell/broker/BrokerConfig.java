@@ -124,7 +124,7 @@ record BrokerConfig(
     int popTimeoutMs =
         settings.integer("POP_DEFAULT_TIMEOUT_MS", POP_TIMEOUT_MS, 0, (int) Limits.WAIT_MS_MAX);
     popTimeoutMs = settings.integer("DEFAULT_TIMEOUT", popTimeoutMs, 0, (int) Limits.WAIT_MS_MAX);
-    var mode = settings.choice("DEFAULT_SUBSCRIPTION_MODE", "new", "new", "all");
+    var mode = settings.choice("DEFAULT_SUBSCRIPTION_MODE", "all", "all", "new");
     var corsOrigin = settings.text("QUEENCELL_CORS_ORIGIN", null);
     var browserHosts = settings.text("QUEENCELL_BROWSER_HOSTS", "");
     return new ApiConfig(

@@ -95,7 +95,7 @@ public final class ApiFixture extends ApiClient {
                 bodyBytesMax,
                 budgetBytes,
                 30_000,
-                true,
+                false,
                 corsOrigin,
                 Set.of("listed.example"),
                 new ApiConfig.Autopilot(mode, ApiConfig.Autopilot.DEFAULT.batch()),

@@ -95,10 +95,9 @@ class BrokerApiTest {
     "New_Only, true",
     "latest, true",
     "ALL, false",
-    ", true"
+    ", false"
   })
   void onlyAModeForNewMessagesSkipsWhatIsThere(String word, boolean fromNew) throws Exception {
-    // Where none is sent, the setting counts, which is for new ones here.
     var mode = word == null ? "" : "&subscriptionMode=" + word;
     assertEquals(fromNew, popped("/api/v1/pop/queue/q?consumerGroup=g" + mode).fromNew());
   }
@@ -201,7 +200,7 @@ class BrokerApiTest {
             false,
             0,
             0,
-            true,
+            false,
             null,
             PopRequest.Width.DEFAULT,
             false,

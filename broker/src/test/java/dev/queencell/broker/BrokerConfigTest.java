@@ -21,6 +21,7 @@ class BrokerConfigTest {
     assertEquals(6632, config.api().port());
     assertEquals("http://127.0.0.1:6632", config.engine().ownUrl());
     assertFalse(config.api().tenancyHeader());
+    assertFalse(config.api().subscribeFromNew());
     assertNull(config.api().corsOrigin());
     assertEquals(
         "jdbc:postgresql://127.0.0.1:5466/queencell",

@@ -109,7 +109,8 @@ class GroupsIT extends BrokerCase {
   @Test
   void aGroupThatNeverConsumedIsDeadAndOneThatOnlyPinnedHasNoSubscription() {
     client.push(queue, "p", "1");
-    client.popPath("pop/queue/%s/partition/p?consumerGroup=pinned".formatted(queue));
+    client.popPath(
+        "pop/queue/%s/partition/p?consumerGroup=pinned&subscriptionMode=new".formatted(queue));
     var entry = listed(client, "pinned");
     assertEquals("Dead", entry.get("state").stringValue());
     assertTrue(entry.get("subscriptionMode").isNull());
@@ -265,6 +266,17 @@ class GroupsIT extends BrokerCase {
       assertEquals(404, partition.status());
       assertEquals("Partition not found", partition.json().get("error").stringValue());
     }
+  }
+
+  @Test
+  void aNewGroupStartsAtTheOldestMessageOfThePartitionsThatItReads() {
+    client.push(queue, "eu", "1", "2");
+    client.push(queue, "us", "3");
+    var all = client.pop(queue, "consumerGroup=whole&partitions=2");
+    assertEquals(List.of("1", "2", "3"), texts(all).stream().sorted().toList());
+    var byName = "pop/queue/%s/partition/us?consumerGroup=named&autoAck=true".formatted(queue);
+    assertEquals(List.of("3"), texts(client.popPath(byName)));
+    assertEquals(0, listed(client, "named").get("totalLag").intValue());
   }
 
   @Test

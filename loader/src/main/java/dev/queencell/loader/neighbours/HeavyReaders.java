@@ -105,7 +105,8 @@ final class HeavyReaders {
         () -> {
           tenant.store(1, push);
           int made = 0;
-          while (made < 3000 && tenant.api.get(POP + "?consumerGroup=g" + made).isOk()) {
+          var pop = POP + "?subscriptionMode=new&consumerGroup=g";
+          while (made < 3000 && tenant.api.get(pop + made).isOk()) {
             made++;
           }
         });

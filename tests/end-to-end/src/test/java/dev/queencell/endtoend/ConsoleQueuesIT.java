@@ -61,7 +61,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     cluster.post(
         "/api/v1/consumer-groups/archive/queues/orders/seek",
         Map.of("timestamp", "2000-01-01T00:00:00Z"));
-    cluster.get("/api/v1/pop/queue/orders?consumerGroup=latecomer");
+    cluster.get("/api/v1/pop/queue/orders?consumerGroup=latecomer&subscriptionMode=new");
     cluster.pop("odrers", "mistyped");
     cluster.pop("reminders", "notifier");
     cluster.ack("sender", cluster.pop("mails", "sender"), "retry", null);
@@ -216,7 +216,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   @Breadth
   void aGroupThatPopsByNameIsOfferedTheResetOfOnePartition() {
     List.of("eu", "eu", "asia").forEach(partition -> cluster.push("orders", partition, 1));
-    cluster.get("/api/v1/pop/queue/orders/partition/eu?consumerGroup=eu");
+    cluster.get("/api/v1/pop/queue/orders/partition/eu?consumerGroup=eu&subscriptionMode=new");
     open(OPERATOR, "group?queue=orders&group=eu");
     press("Reset offsets");
     sees("makes it read every partition");

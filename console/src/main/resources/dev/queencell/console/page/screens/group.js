@@ -79,7 +79,7 @@ function Delete({ group }) {
   return html`
     <${Dialog} title="Delete ${groupName(group.name)} on ${group.queueName}" action="Delete" danger onSubmit=${remove}>
       <p>The group loses its offsets and its leases. Messages that no group has completed stay in the queue.</p>
-      <p>The next pop recreates the group. A named group then skips the backlog, unless it pops with <code>subscriptionMode=all</code>. The only group of a shared queue keeps its scheduled jobs.</p>
+      <p>The next pop recreates the group, which then gets every stored message, including completed ones. Stop its consumers first.</p>
     <//>`;
 }
 

@@ -37,7 +37,7 @@ export const GroupTable = ({ groups, empty }) =>
 
 export const NoGroups = ({ queue = "orders" }) => html`
   <${Empty} title="No consumer groups yet"
-    command=${curl(route`/api/v1/pop/queue/${queue}?consumerGroup=workers&subscriptionMode=all`)}>
+    command=${curl(route`/api/v1/pop/queue/${queue}?consumerGroup=workers`)}>
     If a consumer is running, check its URL, API key and queue name. The first pop creates the group:
   <//>`;
 
