@@ -46,24 +46,22 @@ public final class StreamCycle {
 
   /**
    * Completes the whole leased batch of the partition. The cycle fails when the lease has ended.
-   *
-   * @param group the consumer group that popped; empty means queue mode
    */
-  public StreamCycle complete(String group, List<PoppedMessage> batch) {
-    return ack(group, batch, true);
+  public StreamCycle complete(List<PoppedMessage> batch) {
+    return ack(batch, true);
   }
 
   /** Completes the first messages of the leased batch, and keeps the lease on the rest. */
-  public StreamCycle completeFirst(String group, List<PoppedMessage> first) {
-    return ack(group, first, false);
+  public StreamCycle completeFirst(List<PoppedMessage> first) {
+    return ack(first, false);
   }
 
-  private StreamCycle ack(String group, List<PoppedMessage> messages, boolean release) {
+  private StreamCycle ack(List<PoppedMessage> messages, boolean release) {
     var last = messages.getLast();
     fields.put("ack", new Ack(last.transactionId(), last.leaseId(), messages.size()));
     fields.put("release_lease", release);
-    if (!group.isEmpty()) {
-      fields.put("consumer_group", group);
+    if (!last.group().isEmpty()) {
+      fields.put("consumer_group", last.group());
     }
     return this;
   }

@@ -288,7 +288,7 @@ class FamiliesAgainstBrokerIT {
         new StreamCycle(query, partition)
             .put("w1", json("{\"windowEnd\":5}"))
             .put("w2", json("{\"windowEnd\":9}"));
-    assertTrue(streams.commit(first.completeFirst("g", batch.subList(0, 2))).committed());
+    assertTrue(streams.commit(first.completeFirst(batch.subList(0, 2))).committed());
     assertEquals(3, client.depth("in", "g").pending());
     assertEquals(
         List.of("w1"),
@@ -297,7 +297,7 @@ class FamiliesAgainstBrokerIT {
         new StreamCycle(query, partition)
             .delete("w1")
             .push("out", null, json("1"))
-            .complete("g", batch.subList(2, 5));
+            .complete(batch.subList(2, 5));
     assertTrue(streams.commit(rest).committed());
     assertFalse(streams.commit(rest).committed());
     assertEquals(1, client.pop(PopRequest.fromQueue("out").batch(9)).messages().size());
