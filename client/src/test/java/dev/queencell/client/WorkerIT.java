@@ -228,6 +228,29 @@ class WorkerIT {
   }
 
   @Test
+  void aReplayThatAnotherGroupWouldGetNeedsAQueueOrConsent() {
+    orders(DeliveryMode.SHARED, 2);
+    assertEquals(List.of(0, 1), drained("orders"));
+    queen.drain(
+        settings,
+        Codec.json(Order.class),
+        _ -> {
+          throw new PermanentFailureException("no card");
+        });
+    var replay = Replay.of("orders").group("billing").limit(1);
+    assertEquals(
+        409, assertThrows(QueenStatusException.class, () -> queen.replay(replay)).status());
+    for (var allowed : List.of(replay.toQueue("again"), replay.allGroups())) {
+      var id = queen.replay(allowed).id();
+      var status =
+          Await.value("it is done", () -> queen.replayStatus(id), it -> it.state().equals("done"));
+      assertEquals(1, status.moved());
+    }
+    assertEquals(List.of(0), drained("again"));
+    assertEquals(List.of(1), drained("orders"));
+  }
+
+  @Test
   void sendAllNamesWhatIsUnsentAndSendingThatAgainStoresEachOnce() {
     queen.configure("paused", QueueOptions.UNCHANGED.with("paused", Map.of("pushes", true)));
     var messages =
