@@ -173,6 +173,8 @@ class SharesIT {
     heavy.push("q", "Default", "first");
     var first = heavy.pop("q", "autoAck=true").getFirst();
     store(20, 4, LARGE);
+    // The search begins at the cursor.
+    heavy.postOk("consumer-groups/__QUEUE_MODE__/queues/q/seek", "{'toEnd':true}");
     long before = cell.engine.stats().coldReads();
     var outcome = heavy.ack(first.transactionId(), first.partitionId(), null, "completed");
     assertTrue(outcome.findValue("success").asBoolean(), outcome.toString());
