@@ -125,7 +125,7 @@ class AckAndPopIT {
 
   private void configure(String queue, String delivery) {
     var body =
-        "{\"queue\":\"%s\",\"options\":{\"delivery\":\"%s\",\"leaseTime\":3600}}"
+        "{\"queue\":\"%s\",\"options\":{\"delivery\":\"%s\",\"leaseTime\":3600,\"retryDelay\":0}}"
             .formatted(decoded(queue), delivery);
     var response = call(tenant, "POST", "/api/v1/configure").body(body).send();
     assertEquals(200, response.status(), response::text);
@@ -295,18 +295,20 @@ class AckAndPopIT {
   @CsvSource({"span,completed", "shared,completed", "ordered,completed", "shared,failed"})
   void aRepeatedTryBringsTheSameMessageAndLosesNone(String delivery, String status) {
     configure("q", delivery);
+    // A failed message would take turns with new ones.
+    boolean fails = status.equals("failed");
     var request =
         atBroker
             .post(POP + ONE)
             .host("127.0.0.1")
             .header("x-queen-tenant", tenant.brokerTenantUuid())
             .header("x-queen-lease", UUID.randomUUID().toString())
-            .body(acks(firstOf("q", 3), status));
+            .body(acks(firstOf("q", fails ? 1 : 3), status));
     var first = request.send();
     var second = request.send();
     assertAcknowledged(first);
     assertEquals(messageOf(first).path("id"), messageOf(second).path("id"));
-    awaitPending("q", status.equals("completed") ? 2 : 3);
+    awaitPending("q", fails ? 1 : 2);
   }
 
   @Test
