@@ -7,7 +7,7 @@ setup() {
   open_folder
   BACKUPS=$FOLDER/backups HOME_FOLDER=$FOLDER/home
   mkdir -p "$BACKUPS" "$HOME_FOLDER"/{conf,secrets}
-  touch "$HOME_FOLDER"/{.lock,cell.env,secrets/admin-token}
+  touch "$HOME_FOLDER"/{.lock,cell.env,secrets/{admin-token,pg-external-password,queue-key},conf/secrets.unit.applied}
 }
 
 # backups YEAR[:ID:MARK[:HOME]]…: one without an id and a mark is of 0.8.
@@ -79,7 +79,7 @@ chosen() {
   rmdir "$BACKUPS/.draft"
   command -p chmod 0700 "$BACKUPS"
   in_home 'make_private_draft; copy_settings'
-  [[ -e $BACKUPS/.draft/secrets/admin-token ]]
+  [[ $(cd "$BACKUPS/.draft" && echo secrets/* conf/*) == 'secrets/queue-key conf/*' ]]
 }
 
 @test "a dangling link in conf/ is named" {

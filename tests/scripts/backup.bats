@@ -88,9 +88,14 @@ is_restored() {
 }
 
 @test "a dump is restored into a new cell" {
+  mkdir -p "$OWN_HOME/secrets"
+  cp "$CELL_HOME/secrets/session-secret" "$OWN_HOME/secrets/"
   back_up 'Back up' statepg.dump
+  [[ $(cd "$MADE/secrets" && echo *) == 'queue-key sqs-secret' ]]
   run page Restore
   is_restored
+  kept=$(cd "$CELL_HOME/secrets" && for one in *; do if cmp -s "$one" "$OWN_HOME/secrets/$one"; then echo "$one"; fi; done | paste -sd ' ')
+  [[ $kept == 'queue-key session-secret sqs-secret' ]]
 }
 
 @test "a failed backup leaves nothing; a good one dumps the messages first, is quiet, and prunes only this home's backups" {
@@ -142,12 +147,12 @@ is_restored() {
   # A key of its own does not exempt a new home.
   run follow "$(grep -v ^find <<<"$steps")"
   exits 1
-  has 'has payloads that no configured key decrypts; copy session-secret, sqs-secret, queue-key and operator-password'
+  has 'has payloads that no configured key decrypts; copy queue-key and sqs-secret'
   has conf/broker.local.env
   has --without-key
 
   rm "$OWN_HOME/secrets/sqs-secret"
-  run follow "${steps/sqs-secret,/}"
+  run follow "${steps/\{sqs-secret,queue-key\}/queue-key}"
   exits 0
   has 'the database has tenants, and this home has generated a new secrets/sqs-secret'
   cp "$FROM/secrets/sqs-secret" "$OWN_HOME/secrets/"

@@ -134,7 +134,7 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
   has 'was restored before'
 }
 
-@test "up refuses to go on without a secret that data depends on, and all eight can be replaced" {
+@test "up refuses to go on without a secret that data depends on, and all nine can be replaced" {
   need_programs
   encrypt sealed
   push sealed before

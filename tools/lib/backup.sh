@@ -31,7 +31,6 @@ cmd_backup() {
   done
   if is_archiving; then
     take_service_user || true
-    DRAFT_SECRETS=$(QUEENCELL_HOME=$DRAFT secrets_digest)
     (take_base_backups) || drop_base_backups
   elif [[ -n ${QUEENCELL_ARCHIVE:-} ]]; then
     note "WAL archiving is off, so this backup has only dumps; switch it on with: $(cell_command up --archive "$QUEENCELL_ARCHIVE")"
@@ -100,6 +99,7 @@ write_draft() {
   BACKUP_AT=$EPOCHSECONDS
   make_private_draft
   copy_settings
+  if is_archiving; then DRAFT_SECRETS=$(secrets_digest); fi
   # The messages come first, so that the tenant state knows every cluster that has some.
   step 'dump the messages' dump_database PG queen "${tool[PG]}"
   step 'dump the tenant state' dump_database STATEPG queen_proxy "${tool[STATEPG]}"
@@ -117,13 +117,18 @@ make_private_draft() {
 }
 
 # copy_settings: with the files that links lead to. One that is missing may be a key, so the backup would not be whole.
+# What opens the running cell is never written there, and neither are the kit's own files, which have checksums of it.
 copy_settings() {
   local one said
+  local -a files=(cell.env)
   for one in "$QUEENCELL_HOME"/{secrets,conf}/{*,.[!.]*}; do
     if [[ -L $one && ! -e $one ]]; then die "$one is a link to $(readlink -- "$one"), which does not exist; mend or remove the link"; fi
+    if [[ -e $one && $one != "$QUEENCELL_HOME"/@(secrets/$ACCESS_SECRETS|conf/*.unit.*) ]]; then files+=("${one#"$QUEENCELL_HOME"/}"); fi
   done
-  said=$(umask 077 && cp -RL -- "$QUEENCELL_HOME"/{cell.env,secrets,conf} "$DRAFT/" 2>&1) || die "can't copy the secrets and settings: $said"
-  rm -f -- "$DRAFT/conf/backup.unit.mark"
+  (umask 077 && mkdir -- "$DRAFT"/{secrets,conf})
+  for one in "${files[@]}"; do
+    said=$(umask 077 && cp -RL -- "$QUEENCELL_HOME/$one" "$DRAFT/$one" 2>&1) || die "can't copy the keys and settings: $said"
+  done
 }
 
 # publish_draft: sets MADE. Another cell's backup may have begun in the same second.

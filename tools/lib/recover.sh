@@ -237,6 +237,6 @@ note_archive_limits() {
   markers=$(markers_of "$folder") || return 0
   mapfile -t newest < <(on_share cat -- "$folder/markers/${markers##*$'\n'}" 2>/dev/null)
   if [[ -n ${newest[1]:-} && ${newest[1]} != "$(backup_fact "$OPT_RESTORE" SECRETS_DIGEST)" ]]; then
-    note "this cell gets the secrets and keys of $OPT_RESTORE, and the newest backup has other ones: ${newest[0]}"
+    note "this cell gets the keys of $OPT_RESTORE, and a key or a secret has changed before the newest backup: ${newest[0]}"
   fi
 }

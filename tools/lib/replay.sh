@@ -75,7 +75,7 @@ read_replay_log() {
   done
 }
 
-# reset_replayed_password NAME: the WAL may have set a password that is newer than the backup's secrets.
+# reset_replayed_password NAME: the WAL may have set a password that is newer than the one in the data directory.
 reset_replayed_password() {
   local password
   password=$(secret_text "$(secret_file "$1-password")")

@@ -50,7 +50,7 @@ check_restore() {
   for name in pg statepg; do
     if [[ ! -r $OPT_RESTORE/$name.dump && ! -r $OPT_RESTORE/$name/backup_manifest ]]; then die "$OPT_RESTORE has neither $name.dump nor a whole base backup in $name/"; fi
   done
-  for name in cell.env secrets/{pg,statepg}-password; do
+  for name in cell.env secrets; do
     if [[ ! -r $OPT_RESTORE/$name ]]; then die "can't read $OPT_RESTORE/$name, which belongs to a backup"; fi
   done
   for name in "${RESTORED_SETTINGS[@]}"; do printf -v "QUEENCELL_$name" '%s' "$(setting_of "$OPT_RESTORE" "$name")"; done
@@ -98,7 +98,7 @@ restore_files() {
   local name file
   tell_progress size_text "$QUEENCELL_HOME"
   for file in "$OPT_RESTORE"/secrets/*; do
-    if [[ -f $file && $file != *-external-password ]]; then write_secret "$(secret_file "${file##*/}")" <"$file"; fi
+    if [[ -f $file ]] && restores_secret "${file##*/}"; then write_secret "$(secret_file "${file##*/}")" <"$file"; fi
   done
   for file in "$OPT_RESTORE"/conf/*; do
     if [[ -f $file && ${file##*/} != @(*.plan.env|*.jvm|*.unit.*|cgroup.join) ]]; then restore_conf "$file"; fi
@@ -112,6 +112,17 @@ restore_files() {
       note "conf/$name.local.env has a restore_command, but no WAL is replayed: that needs a base backup, and $name.dump is a dump"
     fi
   done
+}
+
+# restores_secret NAME: a backup that was made by hand, or by release 1.0, has more than the keys. A password of PostgreSQL
+# belongs to the backup's data; for the rest, a file that the new home has already wins.
+restores_secret() {
+  case $1 in
+    broker-token | *-external-password) return 1 ;;
+    pg-password | statepg-password) return 0 ;;
+  esac
+  # shellcheck disable=SC2053 # a pattern
+  [[ $1 != $ACCESS_SECRETS || ! -s $(secret_file "$1") ]]
 }
 
 restore_base_backup() {

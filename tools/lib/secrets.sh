@@ -2,6 +2,8 @@
 # nobody else. docs/operators/secrets.md says what replacing each one ends.
 
 SECRET_NAMES=(admin-token edge-token broker-token session-secret sqs-secret pg-password statepg-password operator-password)
+# A pattern for those that open a running cell, and that no data needs: a backup leaves them out.
+ACCESS_SECRETS='@(@(admin|edge|broker)-token|session-secret|@(operator|pg|statepg|pg-external|statepg-external)-password)'
 SECRET_BYTES=32
 # Exit statuses of RestoreCheck.java.
 LACKS_KEY=3
@@ -65,7 +67,7 @@ refuse_lost_secrets() {
   fi
   for name in pg statepg; do
     if [[ ! -s $(secret_file "$name-password") && -f $QUEENCELL_HOME/$name/PG_VERSION && ! -s $(present_password "$name") && $(pg_get "${name^^}" MODE) != external ]]; then
-      die "$(secret_file "$name-password") is missing, and only it opens the database in $QUEENCELL_HOME/$name; copy it from a backup"
+      die "$(secret_file "$name-password") is missing, and only it opens the database in $QUEENCELL_HOME/$name; put it back, or restore a backup"
     fi
   done
 }
@@ -130,7 +132,7 @@ require_keys_of_former_home() {
   case $use in
     empty) STEP_NOTE='there is none' ;;
     served) STEP_NOTE='skipped, since another broker serves it' ;;
-    *) require_keys usual "copy session-secret, sqs-secret, queue-key and operator-password from the secrets/ of the former home or its backup to $QUEENCELL_HOME/secrets, and its conf/broker.local.env, which may hold further keys, to $QUEENCELL_HOME/conf (docs/operators/backup.md)" ;;
+    *) require_keys usual "copy queue-key and sqs-secret from the secrets/ of the former home or its backup to $QUEENCELL_HOME/secrets, and its conf/broker.local.env, which may hold further keys, to $QUEENCELL_HOME/conf (docs/operators/backup.md)" ;;
   esac
 }
 

@@ -148,8 +148,8 @@ refuse_foreign_home() {
   if [[ -e $QUEENCELL_HOME/cell.env || -e $QUEENCELL_HOME/.lock ]] || is_dev_home; then return 0; fi
   for one in "${PURGED[@]}"; do
     if is_unused "$QUEENCELL_HOME/$one"; then continue; fi
-    # A machine that joins a cell brings these along.
-    if [[ $one == secrets && $(ls -A -- "$QUEENCELL_HOME/secrets") == operator-password$'\n'?(queue-key$'\n')session-secret?($'\n'sqs-secret) ]]; then continue; fi
+    # A machine that joins a cell, or replaces one, brings these along.
+    if [[ $one == secrets && $(ls -A -- "$QUEENCELL_HOME/secrets")$'\n' == +(@($ACCESS_SECRETS|queue-key|sqs-secret)$'\n') ]]; then continue; fi
     # Settings may be there before the first `up`.
     if [[ $one == conf && -z $(find "$QUEENCELL_HOME/conf" -type f ! -name '*.local.env*' 2>/dev/null) ]]; then continue; fi
     die "$QUEENCELL_HOME is not a cell's home and has a '$one' already, which a cell would take for its own; choose another --home"
