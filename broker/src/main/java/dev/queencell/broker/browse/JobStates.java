@@ -10,7 +10,9 @@ import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.calls.LogCalls;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -90,6 +92,11 @@ record JobStates(JobState undelivered, Map<String, Entry> byGroup) {
   /** Whether a group keeps the job without its segment, as a copy or a dead letter. */
   private boolean isHeld() {
     return byGroup.values().stream().anyMatch(entry -> !entry.state.equals(JobState.FINISHED));
+  }
+
+  /** Each group's newest dead letter of the job. */
+  List<Letter> letters() {
+    return byGroup.values().stream().map(Entry::letter).filter(Objects::nonNull).toList();
   }
 
   /** The state for a group; for null, that of the group whose {@link JobState.Stage} is first. */

@@ -99,7 +99,7 @@ final class MessageBrowser {
     partitionName = query.text("partition");
     status = status(query, "status");
     overallStatus = status(query, "overallStatus");
-    search = new PayloadSearch(query.text("contains"), query.text("transactionId"), cipher);
+    search = new PayloadSearch(query.text("contains"), WantedId.of(query), cipher);
   }
 
   private static String status(Query query, String name) {

@@ -58,6 +58,10 @@ record MessageLookup(
             "consumerGroups",
             readers.positions(),
             group -> message.seenBy(group).putAll(states.of(group.group()).document(timeline)))
+        .rows(
+            "deadLetters",
+            states.letters(),
+            letter -> Document.of("consumerGroup", letter.group()).put("error", letter.error()))
         .put("mode", readers.mode())
         .put("queueConfig", OptionsDocument.of(partition.options()));
   }

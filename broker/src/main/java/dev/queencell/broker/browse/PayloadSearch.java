@@ -2,28 +2,20 @@ package dev.queencell.broker.browse;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PartitionState;
-import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.ReadAhead;
 import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Statements;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
-import tools.jackson.core.JacksonException;
 
 /**
- * Searches stored messages for a text in their payloads or for a transaction id (the producer's id
- * for a message), for one list request and within a budget of bytes and time. A payload matches
- * when its JSON contains the text as it was sent, or when one of its strings does after unescaping.
- * Used by one thread.
+ * Searches stored messages for a text in their payloads or for an id, for one list request and
+ * within a budget of bytes and time. Used by one thread.
  */
 final class PayloadSearch {
   private static final Statements SQL = Statements.beside(PayloadSearch.class);
@@ -37,9 +29,8 @@ final class PayloadSearch {
    */
   private static final long SHORT_MESSAGES_MAX = 32;
 
-  private final String text;
-  private final String transactionId;
-  private final TransactionKey key;
+  private final JsonText text;
+  private final WantedId id;
   private final PayloadCipher cipher;
   private long readBytes;
   private long spentNanos;
@@ -57,16 +48,15 @@ final class PayloadSearch {
    * Begins a search.
    *
    * @param text null: every payload matches
-   * @param transactionId null: every id matches; without both, no segment is read
+   * @param id null: every id matches; without both, no segment is read
    */
-  PayloadSearch(String text, String transactionId, PayloadCipher cipher) {
+  PayloadSearch(String text, WantedId id, PayloadCipher cipher) {
     if (text != null && Utf8.encodedLength(text) > TEXT_BYTES_MAX) {
       throw HttpProblem.badRequest(
           "bad query: contains takes at most %d UTF-8 bytes".formatted(TEXT_BYTES_MAX));
     }
-    this.text = text;
-    this.transactionId = transactionId;
-    this.key = transactionId == null ? null : TransactionKey.of(Slice.utf8(transactionId));
+    this.text = text == null ? null : new JsonText(text);
+    this.id = id;
     this.cipher = cipher;
   }
 
@@ -80,16 +70,13 @@ final class PayloadSearch {
     return readBytes >= READ_BYTES_MAX || spentNanos >= NANOS_MAX;
   }
 
-  /** Leaves out the partitions for which one statement can rule out the transaction id. */
+  /** Leaves out the partitions for which one statement can rule out the id. */
   List<PartitionState> mayHoldId(WriterCalls calls, List<PartitionState> partitions) {
     var ids =
         partitions.stream().filter(PayloadSearch::isShort).mapToLong(PartitionState::id).toArray();
-    if (key == null || ids.length == 0) {
+    if (id == null || ids.length == 0) {
       return partitions;
     }
-    var asText = transactionId.getBytes(StandardCharsets.UTF_8);
-    var asId =
-        ByteBuffer.allocate(TransactionKey.BYTES).putLong(key.high()).putLong(key.low()).array();
     var holding =
         Set.copyOf(
             calls.read(
@@ -100,8 +87,8 @@ final class PayloadSearch {
                         row -> row.getLong(1),
                         ids,
                         SHORT_MESSAGES_MAX,
-                        asText,
-                        asId)));
+                        id.asText(),
+                        id.asBytes())));
     return partitions.stream().filter(one -> !isShort(one) || holding.contains(one.id())).toList();
   }
 
@@ -119,7 +106,7 @@ final class PayloadSearch {
   }
 
   boolean fits(SegmentHead head, long offset) {
-    if (text == null && key == null) {
+    if (text == null && id == null) {
       return true;
     }
     if (!head.equals(current)) {
@@ -136,29 +123,10 @@ final class PayloadSearch {
     var found = new BitSet();
     var frame = new Frames.Reader(segment.frames());
     for (int i = 0; frame.next(); i++) {
-      boolean hasId = key == null || key.equals(TransactionKey.of(frame));
-      found.set(i, hasId && (text == null || isIn(frame.payload())));
+      boolean hasId = id == null || id.isOf(frame);
+      found.set(i, hasId && (text == null || text.isIn(cipher.opened(frame.payload()).text())));
     }
     spentNanos += System.nanoTime() - startNanos;
     return new Searched(found, segment.frames().length);
-  }
-
-  private boolean isIn(Slice stored) {
-    var json = cipher.opened(stored).text();
-    return json.contains(text) || (json.indexOf('\\') >= 0 && isInAString(json));
-  }
-
-  private boolean isInAString(String json) {
-    try (var parser = Json.mapper().createParser(json)) {
-      while (parser.nextToken() != null) {
-        if (parser.getString().contains(text)) {
-          return true;
-        }
-      }
-      return false;
-    } catch (JacksonException e) {
-      // The payload exceeds the parser's limits; it has been searched as it was sent.
-      return false;
-    }
   }
 }

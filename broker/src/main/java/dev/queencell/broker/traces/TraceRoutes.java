@@ -99,17 +99,31 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
         new Document());
   }
 
-  /** The traces under a name, newest first. */
+  /** The traces under a name, newest first unless {@code order=oldest}. */
   private StoredPage byName(ApiRequest request) {
     var tenant = request.tenant();
     var page = Page.of(request.query(), BY_NAME_DEFAULT);
     var name = request.path("traceName");
-    var keys = find("find_traces_by_name", tenant, name, page.limit(), page.offset());
+    var keys =
+        find(
+            statementByName(request.query().text("order")),
+            tenant,
+            name,
+            page.limit(),
+            page.offset());
     long total = calls.read(SQL, tx -> tx.number("count_traces_by_name", tenant, name));
     return page(
         keys,
         ids -> calls.read(SQL, tx -> addressed(tx, tenant, ids)),
         Document.of("total", total).put("pagination", page));
+  }
+
+  private static String statementByName(String order) {
+    return switch (order == null ? "newest" : order) {
+      case "newest" -> "find_traces_by_name";
+      case "oldest" -> "find_oldest_traces_by_name";
+      default -> throw HttpProblem.badRequest("bad query: order takes newest or oldest");
+    };
   }
 
   private List<RowsById.Key> find(String statement, Object... parameters) {

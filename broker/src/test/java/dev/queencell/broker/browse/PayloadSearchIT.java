@@ -11,6 +11,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.SharedService;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -49,6 +50,31 @@ class PayloadSearchIT {
     push("plain", "\"München\"");
     assertEquals(List.of("plain", "escaped"), found("M%C3%BCnchen"));
     assertEquals(List.of("escaped"), found("%22n%22:7"));
+  }
+
+  @Test
+  void whiteSpaceBesidePunctuationMakesNoDifference() {
+    push("python", "{\"city\": \"M\\u00fcnchen\", \"n\": [7, 8], \"say\": \"a b\\n\\\\u0041\"}");
+    push("compact", "{\"city\":\"München\",\"n\":[7,8]}");
+    assertEquals(List.of("compact", "python"), found("nchen%22,%22n%22:%5B7,8"));
+    assertEquals(List.of("compact", "python"), found("%22city%22+:+%22M%C3%BCnchen"));
+    assertEquals(List.of("python"), found("a+b%0A%5Cu0041"));
+    assertEquals(List.of(), found("ab"));
+    assertEquals(List.of(), found("8,7"));
+  }
+
+  @Test
+  void aPastedIdFindsAMessageByEitherOfItsIds() {
+    List.of("a", "b ", "c").forEach(id -> push(id, "1"));
+    var messageId = client.get("messages?transactionId=c").json().at("/messages/0/id").asString();
+    Map.of("id=a+", "a", "id=b+", "b ", "id=+" + messageId, "c")
+        .forEach(
+            (query, id) ->
+                assertEquals(
+                    List.of(id),
+                    client.get("messages?" + query).json().findValuesAsString("transactionId")));
+    assertEquals(0, client.get("messages?transactionId=a+").json().get("messages").size());
+    assertEquals(400, client.get("messages?transactionId=a&id=a").status());
   }
 
   @Test
