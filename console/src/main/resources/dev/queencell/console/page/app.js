@@ -101,6 +101,8 @@ function Frame({ path, query }) {
     cluster.error?.code === "cluster_suspended" &&
     screen?.section !== "Cell" &&
     !screen?.whileSuspended;
+  // The plan decides which screens there are, and a menu must not move under the pointer.
+  const isKnown = Boolean(cluster.data || cluster.error);
   const main = useRef();
   useLayoutEffect(() => {
     main.current.focus({ preventScroll: true });
@@ -112,7 +114,7 @@ function Frame({ path, query }) {
     <//>`;
   return html`
     <div class="frame">
-      <${Menu} screens=${screens} current=${screen?.under ?? screen?.path ?? ""} />
+      ${isKnown ? html`<${Menu} screens=${screens} current=${screen?.under ?? screen?.path ?? ""} />` : html`<aside />`}
       <main ref=${main} tabindex="-1">
         <${ClusterNotices} from=${cluster} ofCell=${screen?.section === "Cell"} />
         ${

@@ -7,6 +7,7 @@ export * from "./kit/chart.js";
 export * from "./kit/dialog.js";
 export * from "./kit/form.js";
 export * from "./kit/format.js";
+export * from "./kit/json.js";
 export * from "./kit/layout.js";
 export * from "./kit/load.js";
 export * from "./kit/session.js";

@@ -4,12 +4,13 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.token.Sha256;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -189,6 +190,46 @@ class ConsoleAccountIT extends ConsoleFixture {
     pressIn(ADMIN, "Remove");
     press("Remove member");
     sees("cannot remove the last admin");
+  }
+
+  @Test
+  void theMenuWaitsForThePlanAndListsFollowChangesThatThePageDidNotSee() {
+    openBrowser();
+    var held = new ArrayList<Route>();
+    page.route("**/api/console/overview", held::add);
+    open(ADMIN, "keys");
+    sees("No API keys yet");
+    assertThat(named(AriaRole.NAVIGATION, "Screens")).hasCount(0);
+    held.getFirst().resume();
+    page.unrouteAll();
+
+    // The server makes the key, and its response is lost.
+    expectLostResponse();
+    press("New API key");
+    field("Name").fill("lost");
+    page.route(
+        "**/api/console/keys",
+        route -> {
+          if (route.request().method().equals("POST")) {
+            cluster.send("POST", "/api/console/keys", route.request().postData()).ok();
+            route.abort();
+          } else {
+            route.resume();
+          }
+        });
+    press("Create API key");
+    assertThat(error()).containsText("may have succeeded");
+    press("Cancel");
+    assertThat(row("lost")).isVisible();
+    cluster.post("/api/console/keys", Map.of("name", "of another", "scopes", List.of("read")));
+    assertThat(row("of another")).isVisible();
+
+    follow("Members");
+    assertThat(row("can view queues")).isVisible();
+    cluster.post("/api/console/members", Map.of("email", VIEWER, "role", "consumer"));
+    assertThat(row("can view, pop")).containsText(VIEWER);
+    open(VIEWER, "timers");
+    assertThat(button("New timer")).isVisible();
   }
 
   @Test

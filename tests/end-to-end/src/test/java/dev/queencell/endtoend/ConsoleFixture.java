@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.assertions.LocatorAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
 import com.microsoft.playwright.options.Cookie;
@@ -61,6 +62,10 @@ abstract class ConsoleFixture {
   /** The browser logs every refused call; this test provokes one. */
   void expectRefusal(int status) {
     expected.add("responded with a status of " + status);
+  }
+
+  void expectLostResponse() {
+    expected.add("net::ERR_FAILED");
   }
 
   /** A window that knows nobody. */
@@ -145,6 +150,13 @@ abstract class ConsoleFixture {
 
   void sees(String text) {
     assertThat(front()).containsText(text);
+  }
+
+  /** Checks that a form's error is within the window, and returns it. */
+  Locator error() {
+    var error = front().locator("form [role=alert]");
+    assertThat(error).isInViewport(new LocatorAssertions.IsInViewportOptions().setRatio(0.99));
+    return error;
   }
 
   /** Checks a screen narrow and wide: nothing may scroll sideways. */

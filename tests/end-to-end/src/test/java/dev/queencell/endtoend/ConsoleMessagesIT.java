@@ -7,7 +7,9 @@ import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** Tests pushing and viewing messages and their traces in the web console. */
 class ConsoleMessagesIT extends ConsoleFixture {
@@ -28,8 +30,9 @@ class ConsoleMessagesIT extends ConsoleFixture {
   }
 
   @Test
-  void aPushSaysWhatBecameOfItAndNumbersKeepTheirDigits() {
-    var payload = "{\"id\":12345678901234567890123,\"price\":1.10,\"by\":\"O'Neil\"}";
+  void aPushSaysWhatBecameOfItAndThePayloadKeepsItsText() {
+    var payload =
+        "{\"20\": 1.10,\"10\":\"O'Neil\",\"id\":12345678901234567890123,\"id\":[{\"data\":\"]\\\"\"}]}";
     open(ADMIN, "messages");
     press("Push a message");
     field("Queue").fill("orders");
@@ -43,7 +46,9 @@ class ConsoleMessagesIT extends ConsoleFixture {
     press("Push");
     sees("Queued");
     row(payload).getByRole(AriaRole.BUTTON).click();
-    sees("id: 12345678901234567890123");
+    sees("20: 1.1010: \"O'Neil\"id: 12345678901234567890123id: [1]");
+    press("Show raw");
+    assertThat(page.locator(".json")).hasText(payload);
     page.context().grantPermissions(List.of("clipboard-read", "clipboard-write"));
     press("Copy");
     sees("Copied");
@@ -91,9 +96,10 @@ class ConsoleMessagesIT extends ConsoleFixture {
     assertThat(row("")).containsText(new String[] {"done"});
     assertThat(row("done").locator("[data-title=Status]")).hasText("Finished");
     assertThat(row("")).hasCount(1);
+    sees("Finished does not mean success");
     var id = cluster.get("/api/v1/messages").at("/messages/0/transactionId").stringValue();
     field("Status").selectOption("");
-    field("Deduplication id").fill(id);
+    field("Message or deduplication id").fill(id + " ");
     press("Search");
     assertThat(row("open").locator("[data-title=Offset]")).hasText("1");
     assertThat(row("")).hasCount(1);
@@ -103,6 +109,24 @@ class ConsoleMessagesIT extends ConsoleFixture {
     sees(id);
     assertThat(row("billing").locator("[data-title=State]")).hasText("Waiting");
     look("message-address");
+
+    var item = "{\"queue\":\"orders\",\"transactionId\":\"own\",\"payload\":{\"order_id\": 4711}}";
+    cluster.send("POST", "/api/v1/push", "{\"items\":[" + item + "]}").ok();
+    cluster.ack("billing", cluster.pop("orders", "billing"), "dlq", "card declined");
+    cluster.ack("mail", cluster.pop("orders", "mail"), "dlq", "no mailbox");
+    cluster.ack("archive", cluster.pop("orders", "archive"), "completed", null);
+    open(VIEWER, "messages");
+    field("Payload contains").fill("\"order_id\":4711");
+    press("Search");
+    assertThat(row("")).hasCount(1);
+    row("4711").getByRole(AriaRole.BUTTON).click();
+    sees("A dead letter of billingcard declined");
+    sees("A dead letter of mailno mailbox");
+    sees("Finished does not mean success");
+    look("message-failures");
+    var messageId = front().locator("dt:text-is('Message id') + dd").textContent();
+    open(VIEWER, "messages?id=" + messageId);
+    assertThat(row("")).hasText(new Pattern[] {Pattern.compile("4711")});
   }
 
   @Test
@@ -126,18 +150,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
     var queues = new String[] {"orders", "payments", "parcels"};
     for (var queue : queues) {
       cluster.push(queue, "eu", 1);
-      var message = cluster.pop(queue, "workers").get(0);
-      cluster.post(
-          "/api/v1/traces",
-          Map.of(
-              "partitionId",
-              message.get("partitionId"),
-              "transactionId",
-              message.get("transactionId"),
-              "traceNames",
-              "order-17",
-              "data",
-              Map.of("done", queue)));
+      trace(cluster.pop(queue, "workers").get(0), "order-17", Map.of("done", queue));
     }
     open(VIEWER, "traces");
     follow("order-17");
@@ -146,5 +159,33 @@ class ConsoleMessagesIT extends ConsoleFixture {
     follow("Messages");
     named(AriaRole.TABLE, "Messages").getByRole(AriaRole.BUTTON).first().click();
     assertThat(named(AriaRole.TABLE, "Trace events")).containsText("parcels");
+
+    cluster.push("steps", "eu", 1);
+    var message = cluster.pop("steps", "workers").get(0);
+    for (int step = 0; step <= 100; step++) {
+      trace(message, "long", Map.of("step", step));
+    }
+    open(VIEWER, "traces?name=long");
+    assertThat(row("step").last()).containsText("{\"step\":99}");
+    follow("Next page");
+    page.reload();
+    assertThat(row("step")).containsText(new String[] {"{\"step\":100}"});
+    follow("Previous page");
+    assertThat(row("step").first()).containsText("{\"step\":0}");
+    assertThat(named(AriaRole.LINK, "Previous page")).hasCount(0);
+  }
+
+  private void trace(JsonNode message, String name, Map<String, ?> data) {
+    cluster.post(
+        "/api/v1/traces",
+        Map.of(
+            "partitionId",
+            message.get("partitionId"),
+            "transactionId",
+            message.get("transactionId"),
+            "traceNames",
+            name,
+            "data",
+            data));
   }
 }

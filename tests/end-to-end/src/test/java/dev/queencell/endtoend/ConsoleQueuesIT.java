@@ -73,7 +73,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
         .containsText(Pattern.compile("12 stored.*peak [1-9]"));
     look("overview");
     follow("See why");
-    assertThat(row("billing")).containsText("failed once. The next attempt is in");
+    assertThat(row("billing")).containsText("failed once. The next attempt is due in");
     assertThat(row("billing")).containsText("card declined");
     assertThat(row("shipping"))
         .containsText("The lease holder is " + ADMIN + " at 127.0.0.1 (Java-http-client");
@@ -155,6 +155,17 @@ class ConsoleQueuesIT extends ConsoleFixture {
     press("Delete");
     confirm(name, "Delete");
     sees("No queues yet");
+
+    for (var buttons :
+        Map.of("Pause", "Pause selected operations", "Push a message", "Push").entrySet()) {
+      cluster.configure("gone", Map.of());
+      open(ADMIN, "queue?queue=gone");
+      press(buttons.getKey());
+      cluster.send("DELETE", "/api/v1/resources/queues/gone", "").ok();
+      press(buttons.getValue());
+      assertThat(error()).containsText("has been deleted");
+      assertEquals(0, cluster.get("/api/v1/resources/queues").get("queues").size());
+    }
   }
 
   @Test
@@ -207,7 +218,11 @@ class ConsoleQueuesIT extends ConsoleFixture {
     press("Reset offsets");
     assertThat(backlog).hasText("3");
     press("Delete");
-    sees("loses its offsets");
+    sees("0 finished messages would run again");
+    cluster.ack("billing", cluster.pop("orders", "billing"), "completed", null);
+    sees("3 finished messages would run again");
+    sees("Its consumers are active");
+    look("delete-group");
     press("Delete");
     sees("No consumer groups yet");
   }

@@ -3,11 +3,13 @@ package dev.queencell.endtoend;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Breadth;
 import java.io.IOException;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the web console's screens for key-values, timers, ephemeral queues and streams. */
@@ -36,61 +38,89 @@ class ConsoleStateIT extends ConsoleFixture {
   }
 
   @Test
-  void keysAreFoundByTheirPrefix() {
-    for (var key : List.of("cart/1", "cart/2", "session/1")) {
-      var put =
-          Map.of(
-              "op",
-              "put",
-              "ns",
-              "shop",
-              "key",
-              key,
-              "value",
-              Map.of("id", Long.MAX_VALUE),
-              "forever",
-              true);
-      cluster.post("/api/v1/kv", Map.of("operations", List.of(put)));
-    }
+  void pairsAreFoundPagedEditedAndDeleted() {
+    put(List.of("cart/1", "cart/2"), Map.of("id", Long.MAX_VALUE));
+    put(IntStream.rangeClosed(100, 200).mapToObj(n -> "session/" + n).toList(), 1);
     open(VIEWER, "key-values");
+    press("Next page");
+    assertThat(row("session/200")).isVisible();
+    press("Previous page");
+    assertThat(row("cart/1")).isVisible();
+    assertThat(button("Edit")).hasCount(0);
+
+    open(ADMIN, "key-values");
     field("Key prefix").fill("cart/");
     press("Show");
     assertThat(row("never")).hasCount(2);
     look("key-values");
     press("cart/2");
     sees("id: " + Long.MAX_VALUE);
+    press("Close");
+    pressIn("cart/2", "Edit");
+    put(List.of("cart/2"), "of another");
+    press("Save");
+    assertThat(error()).containsText("has changed");
+    press("Cancel");
+    pressIn("of another", "Edit");
+    field("Value").fill("{\"2\": 1.10, \"1\": 0}");
+    field("Expires").fill(soon());
+    look("edit-pair");
+    confirm("Save");
+    assertThat(row("{\"2\": 1.10, \"1\": 0}")).containsText(soon().replace('T', ' '));
+    pressIn("cart/1", "Delete");
+    confirm("Delete");
+    assertThat(row("cart/")).hasCount(1);
+  }
+
+  private void put(List<String> keys, Object value) {
+    var puts =
+        keys.stream()
+            .map(
+                key ->
+                    Map.of("op", "put", "ns", "shop", "key", key, "value", value, "forever", true));
+    cluster.post("/api/v1/kv", Map.of("operations", puts.toList()));
+  }
+
+  private static String soon() {
+    return LocalDate.now(ZoneOffset.UTC).plusDays(2) + "T12:00";
   }
 
   @Test
-  void aTimerIsLookedAtAndCancelled() {
-    var timer =
-        Map.of(
-            "op",
-            "schedule",
-            "queue",
-            "mails",
-            "timerKey",
-            "trial/7",
-            "delayMs",
-            86_400_000,
-            "txn",
-            "t",
-            "payload",
-            Json.bytes(Json.object().put("say", "Grüße")));
-    cluster.post("/api/v1/timers", Map.of("operations", List.of(timer)));
+  void aTimerIsSetLookedAtAndCancelledAloneOrWithItsQueue() {
+    cluster.configure("mails", Map.of());
     open(ADMIN, "timers");
-    follow("mails");
+    for (var key : List.of("trial/7", "trial/8")) {
+      press("New timer");
+      field("Queue").fill("mails");
+      field("Timer key").fill(key);
+      field("Fires at").fill("2000-01-01T00:00");
+      press("Save timer");
+      assertThat(error()).containsText("“Fires at”");
+      field("Fires at").fill(soon());
+      field("Payload").fill("{\"say\": \"Grüße\"}");
+      confirm("Save timer");
+    }
+    assertThat(row("trial/7")).containsText(soon().replace('T', ' '));
     press("trial/7");
     sees("Grüße");
     press("Close");
     look("timers");
     press("Cancel");
-    press("Cancel the timer");
-    sees("No timers for mails");
+    confirm("Cancel the timer");
+    assertThat(row("trial/")).hasCount(1);
+
+    open(ADMIN, "queue?queue=mails");
+    press("Delete");
+    assertThat(field("Cancel its 1 timer")).isChecked();
+    field("Type the queue's name").fill("mails");
+    look("delete-queue");
+    confirm("Delete");
+    follow("Timers");
+    sees("No queue has timers");
   }
 
   @Test
-  void aScheduleIsSetLookedAtAndCancelled() {
+  void aScheduleIsSetEditedAndCancelled() {
     open(VIEWER, "timers");
     sees("No queue has timers");
     assertThat(button("New schedule")).hasCount(0);
@@ -105,7 +135,9 @@ class ConsoleStateIT extends ConsoleFixture {
     field("Payload").fill("{\"say\": \"Grüße\"}");
     expectRefusal(400);
     press("Save schedule");
-    assertThat(front().locator("[role=alert]")).containsText("cron");
+    assertThat(error()).containsText("“Cron expression”");
+    field("Partition").fill("eu");
+    field("Headers").fill("{\"type\":\"report\"}");
     field("Cron expression").fill("0 12 29 2 *");
     look("new-schedule");
     confirm("Save schedule");
@@ -116,9 +148,29 @@ class ConsoleStateIT extends ConsoleFixture {
     look("schedules");
     press("leap day");
     assertThat(front().locator("dt:text-is('Next runs') + dd div")).hasCount(3);
-    List.of("Grüße", "up to 90 s", "Skip the run").forEach(this::sees);
+    List.of("Grüße", "up to 90 s", "Skip the run", "-02-29 12:00:00 Europe/Berlin")
+        .forEach(this::sees);
     look("schedule");
     press("Close");
+
+    press("New schedule");
+    field("Timer key").fill("leap day");
+    press("Save schedule");
+    assertThat(error()).containsText("Choose Edit");
+    press("Cancel");
+    var path = "/api/v1/timers/reports/leap%20day";
+    var before = cluster.get(path);
+    press("Edit");
+    field("Cron expression").fill("*/90 12 29 2 *");
+    look("edit-schedule");
+    confirm("Save schedule");
+    sees("Warning: ");
+    var after = cluster.get(path);
+    assertEquals("*/90 12 29 2 *", after.get("cron").stringValue());
+    for (var kept :
+        List.of("payload", "headers", "timeZone", "partition", "overlap", "jitterSeconds", "txn")) {
+      assertEquals(before.required(kept), after.get(kept), kept);
+    }
     press("Cancel");
     press("Cancel the schedule");
     sees("No timers for reports");

@@ -4,6 +4,8 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -16,6 +18,7 @@ import java.security.GeneralSecurityException;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
@@ -111,6 +114,7 @@ class ConsoleTargetsIT extends ConsoleFixture {
     field("Headers").fill("X-Token: a:b");
     var made = field("Signing secret").inputValue();
     sees("delivery mode becomes shared");
+    sees("the retry limit becomes 12");
     look("target-form");
     confirm("Save");
 
@@ -135,11 +139,54 @@ class ConsoleTargetsIT extends ConsoleFixture {
     sees("The test message was delivered");
     assertEquals("/jobs?token=hidden a:b", lastCall);
     look("target-healthy");
+    press("Change target");
+    field("Remove the URL's query").check();
+    confirm("Save");
+    page.reload();
+    sendTest();
+    sees("The test message was delivered");
+    assertEquals("/jobs a:b", lastCall);
 
     press("Remove target");
     confirm("Remove target");
     sees("This queue has no target");
     look("target-none");
+  }
+
+  @Test
+  void aTestMessageThatIsNotDeliveredSaysWhy() {
+    status = 500;
+    cluster.configure(
+        "mails", Map.of("retryLimit", 0, "deadLetterQueue", false, "dlqAfterMaxRetries", false));
+    setTarget();
+    open(ADMIN, TAB);
+    sendTest();
+    assertThat(result()).containsText("dropped");
+    assertThat(result()).containsText("500");
+    look("target-dropped");
+
+    status = 410;
+    cluster.configure("mails", Map.of("paused", Map.of("pops", true)));
+    sendTest();
+    assertThat(result()).containsText("pops are paused");
+    cluster.configure("mails", Map.of("paused", Map.of("pops", false)));
+    assertThat(result()).containsText("The target is stopped");
+
+    endpoint.stop(0);
+    cluster.configure("mails", Map.of("ttl", 3));
+    sendTest();
+    assertThat(result()).containsText("expired");
+    assertThat(result().locator(".error-text")).isVisible();
+
+    cluster.push("stream", "eu", 1);
+    cluster.pop("stream", "workers");
+    open(ADMIN, "queue?queue=stream&tab=target");
+    sees("can't have a target once it has been popped");
+    assertThat(button("Set a target")).hasCount(0);
+  }
+
+  private Locator result() {
+    return page.locator(".strip", new Page.LocatorOptions().setHasText("The test message"));
   }
 
   @Test
@@ -152,6 +199,7 @@ class ConsoleTargetsIT extends ConsoleFixture {
     open(VIEWER, "queue?queue=mails");
     sees("(default group): Target failing");
     sees("Check that the application is running");
+    assertThat(front()).not().containsText(Pattern.compile("attempt is[^.]* ago"));
     look("target-failing");
     follow("Open target");
     assertThat(named(AriaRole.LINK, "How to receive the calls")).isVisible();

@@ -21,8 +21,9 @@ export const link = (path, query) =>
 export const here = (changes) =>
   link(address().path, { ...address().query, offset: null, after: null, ...changes });
 
-export function go(url, { replace = false } = {}) {
-  history[replace ? "replaceState" : "pushState"](null, "", url);
+/** The `state` stays with this step of the browser's history, also through a reload. */
+export function go(url, { replace = false, state = replace ? history.state : null } = {}) {
+  history[replace ? "replaceState" : "pushState"](state, "", url);
   // Later, because an effect may call this while the page renders.
   queueMicrotask(() => dispatchEvent(new Event("popstate")));
 }
@@ -34,6 +35,6 @@ export function followLink(event) {
   const anchor = event.target.closest('a[href^="/console/"]:not([target])');
   if (anchor && !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey)) {
     event.preventDefault();
-    go(anchor.href);
+    go(anchor.href, { state: anchor.dataset.state });
   }
 }

@@ -1,6 +1,7 @@
 // @ts-nocheck
 // Calls of the HTTP API. A call that fails throws an Error with `status` and `code`.
 import { search } from "./address.js";
+import { parseExact } from "./json.js";
 
 /** Longer than broker and proxy let a request wait. */
 const TIMEOUT_MS = 45_000;
@@ -20,16 +21,8 @@ export function renewingSession(pending) {
 /** A template tag that escapes the names in a path. */
 export const route = (texts, ...names) => String.raw(texts, ...names.map(encodeURIComponent));
 
-/** JSON in which a number keeps its digits where a double would change them. */
-export const parseExact = (text) =>
-  JSON.parse(text, (key, value, context) =>
-    typeof value === "number" && context && String(value) !== context.source
-      ? JSON.rawJSON(context.source)
-      : value,
-  );
-
 /**
- * `body` is a value or JSON text; `exact` is for answers that hold payloads.
+ * `body` is a value or JSON text; `exact` is for answers that hold payloads; see `parseExact`.
  * @param {{ query?: object, body?: object | string, exact?: boolean, headers?: object }} options
  */
 export async function call(method, path, { query, body, exact, headers } = {}) {

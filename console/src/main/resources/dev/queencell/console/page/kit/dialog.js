@@ -35,7 +35,8 @@ export const Opens = ({ dialog, of, children, ...rest }) => html`
 
 /**
  * A modal dialog, at the side with `drawer`, or `wide`. With `onSubmit` it is a `Form`: on success it closes,
- * the page refreshes, and a text that `onSubmit` returns becomes the notice.
+ * and a text that `onSubmit` returns becomes the notice. The page refreshes after a failure too, which may be
+ * a lost response or somebody else's change.
  */
 export function Dialog({ title, drawer, wide, dismiss = "Cancel", onSubmit, children, ...form }) {
   const element = useRef();
@@ -51,14 +52,17 @@ export function Dialog({ title, drawer, wide, dismiss = "Cancel", onSubmit, chil
     };
   }, []);
   async function submit(values) {
-    const said = await onSubmit(values).catch((error) => {
+    try {
+      const said = await onSubmit(values);
+      element.current?.close();
+      if (typeof said === "string") notify(said);
+    } catch (error) {
       // Somebody closed the dialog before the answer came.
       if (!element.current) notify(error.message);
       throw error;
-    });
-    element.current?.close();
-    if (typeof said === "string") notify(said);
-    refresh();
+    } finally {
+      refresh();
+    }
   }
   const cancel = html`<button type="button" onClick=${closeDialog}>${dismiss}</button>`;
   const body = onSubmit

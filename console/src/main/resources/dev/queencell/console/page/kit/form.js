@@ -1,6 +1,6 @@
 // @ts-nocheck
 // Forms keep their values in the browser's own elements, so that a poll disturbs no typing.
-import { html, useState } from "../preact.js";
+import { html, useEffect, useRef, useState } from "../preact.js";
 import { go, here } from "./address.js";
 import { Strip } from "./layout.js";
 import { refresh } from "./load.js";
@@ -9,7 +9,8 @@ export const valuesOf = (form) => Object.fromEntries(new FormData(form));
 
 /**
  * A labelled input; a select with `options` (values, or pairs of value and text); a text area with
- * `rows`. `value` is the first value. `suggestions` are offered while one types.
+ * `rows`. `value` is the first value. `suggestions` are offered while one types. `name` is the
+ * API's name where the API has one, so that a refusal can be shown with the label.
  */
 export function Field({ label, hint, value, options, suggestions, ...rest }) {
   const [id] = useState(() => `field-${Math.random()}`);
@@ -37,29 +38,63 @@ export function Field({ label, hint, value, options, suggestions, ...rest }) {
     </div>`;
 }
 
-/** Runs `onSubmit(values)` once at a time and shows what it throws. `action` names the button. */
+const labelOf = (control) => `“${control.labels[0].textContent}”`;
+
+/** The field that a refusal begins with, and any name in camel case or with an underscore. */
+const API_NAMES = /^(?:bad body: )?(?:\w+\[\d+\]\.)?(\w+):?(?= )|(?<!['"])\b([a-z]+[A-Z_]\w+)/g;
+
+/** A refusal's message with labels in place of the API's names, and the first field that it names. */
+function inLabels(form, { message, status }) {
+  if (!status) return { message };
+  let first;
+  const labelled = message.replace(API_NAMES, (text, leading, other) => {
+    const control = form.elements.namedItem(leading ?? other);
+    if (!control?.labels || (leading && status !== 400)) return text;
+    first ??= control;
+    return labelOf(control);
+  });
+  return { message: labelled, control: first };
+}
+
+/**
+ * Checks the fields, runs `onSubmit(values)` once at a time, and brings what it throws into view.
+ * `action` names the button.
+ */
 export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
-  const [{ busy, error }, setState] = useState({});
+  const [{ busy, fault }, setState] = useState({});
+  const footer = useRef();
+  useEffect(() => {
+    if (!fault) return;
+    fault.control?.focus();
+    fault.control?.scrollIntoView({ block: "center" });
+    footer.current.scrollIntoView({ block: "nearest" });
+  }, [fault]);
   async function submit(event) {
     event.preventDefault();
     if (busy) return;
+    const form = event.target;
+    const control = form.querySelector(":invalid");
+    if (control) {
+      const message = `${labelOf(control)}: ${control.validationMessage} ${control.title}`;
+      return setState({ fault: { message, control } });
+    }
     setState({ busy: true });
     try {
-      await onSubmit(valuesOf(event.target));
+      await onSubmit(valuesOf(form));
       setState({});
     } catch (error) {
-      setState({ error });
+      setState({ fault: inLabels(form, error) });
     }
   }
   function input(event) {
-    if (error) setState({});
+    if (fault) setState({});
     onInput?.(valuesOf(event.currentTarget));
   }
   return html`
-    <form class="stack" onSubmit=${submit} onInput=${input}>
+    <form class="stack" novalidate onSubmit=${submit} onInput=${input}>
       ${children}
-      ${error && html`<${Strip} tone="bad">${error.message}<//>`}
-      <footer class="actions">
+      <footer class="actions" ref=${footer}>
+        ${fault && html`<${Strip} tone="bad">${fault.message}<//>`}
         ${buttons}
         <button class=${danger ? "danger" : "primary"} aria-busy=${busy}>${action}</button>
       </footer>

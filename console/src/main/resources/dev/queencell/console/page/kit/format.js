@@ -34,8 +34,25 @@ export const relative = known((time) => {
   return seconds > 0 ? `in ${duration(seconds)}` : `${duration(Math.abs(seconds))} ago`;
 });
 
+/** "in 20 s" for what has yet to happen, and "now" once its time has come. */
+export const upcoming = known((time) =>
+  new Date(time) - Date.now() < 1_000 ? "now" : relative(time),
+);
+
 /** "2026-11-30 14:05:09", in the browser's time zone. */
 export const dateTime = known((time) => new Date(time).toLocaleString("sv"));
+
+/** "2026-11-30 14:05:09 Europe/Rome"; in UTC if the browser does not know the zone. */
+export function zonedTime(time, timeZone) {
+  try {
+    return `${new Date(time).toLocaleString("sv", { timeZone })} ${timeZone}`;
+  } catch {
+    return zonedTime(time, "UTC");
+  }
+}
+
+/** A time as the value of a `datetime-local` field. */
+export const fieldTime = (time) => dateTime(time).replace(" ", "T");
 
 /** A time; "5 min ago" only with `live`, since it goes stale where nothing polls. */
 export const When = ({ at, live }) =>

@@ -24,6 +24,8 @@ export const session = {
   rights: [],
   /** `right` is "produce", "consume" or "admin". */
   may: (right) => session.rights.includes(right),
+  /** Timers and key-value pairs. */
+  mayWriteState: () => session.may("produce") || session.may("consume"),
 };
 
 /**

@@ -54,9 +54,19 @@ export function Table({
     }`;
 }
 
-/** Links through a list that the server pages. `next` is { offset } or { after }, or false. */
-export const Pager = ({ query, next }) => html`
-  <div class="actions">
-    ${(query.offset > 0 || query.after) && html`<a class="button" href=${here()}>First page</a>`}
-    ${next && html`<a class="button" href=${here(next)}>Next page</a>`}
-  </div>`;
+/**
+ * Links through a list that the server pages. `next` is { offset } or { after }, or false. A cursor
+ * leads only forwards, so the history's state keeps the pages that led here.
+ */
+export function Pager({ query: { offset, after }, next }) {
+  const isFirst = !(offset > 0 || after);
+  const trail = isFirst ? [] : JSON.parse(history.state ?? "[]");
+  const to = (title, page, earlier) =>
+    html`<a class="button" href=${here(page)} data-state=${JSON.stringify(earlier)}>${title}</a>`;
+  return html`
+    <div class="actions">
+      ${!isFirst && to("First page", {}, [])}
+      ${trail.length > 0 && to("Previous page", trail.at(-1), trail.slice(0, -1))}
+      ${next && to("Next page", next, [...trail, { offset, after }])}
+    </div>`;
+}

@@ -9,6 +9,12 @@ import { isOff, troubleOf } from "./target-standing.js";
 
 export const loadQueues = async () => (await get("/api/v1/resources/queues")).queues;
 
+/** Precedes a call that would create its queue, where the person means the one on the screen. */
+export async function requireQueue(queue) {
+  if (!(await loadQueues()).some(({ name }) => name === queue))
+    throw new Error(`The queue ${queue} has been deleted. Nothing was changed.`);
+}
+
 function standingOfQueue({ paused, messages, target }, [worst]) {
   if (paused?.pops || paused?.pushes) return { tone: "warn", word: "Paused" };
   if (target && (target.state !== "healthy" || isOff(target))) return troubleOf(target);

@@ -62,7 +62,7 @@ export function DeadLetter({ letter }) {
       <${Strip} tone="bad" role=${null}><pre>${letter.errorMessage || "No error message"}</pre><//>
       <${Facts} of=${facts} />
       <${MessageHeaders} of=${letter.headers} />
-      <${MessagePayload} queue=${letter.queue} value=${letter.data} />
+      <${MessagePayload} queue=${letter.queue} json=${letter.data} />
       ${
         session.may("admin") &&
         html`

@@ -1,6 +1,17 @@
 // @ts-nocheck
 // Dead letters as a file, which the browser puts together page by page.
-import { Dialog, Field, count, getExact, html, some, useEffect, useRef, useState } from "../kit.js";
+import {
+  Dialog,
+  Field,
+  count,
+  getExact,
+  html,
+  some,
+  stringifyExact,
+  useEffect,
+  useRef,
+  useState,
+} from "../kit.js";
 
 const PAGE = 500;
 /** The API skips no more rows. */
@@ -33,9 +44,10 @@ const FORMATS = {
   csv: {
     // The byte order mark tells a spreadsheet that the file is UTF-8.
     head: `\uFEFF${csvLine([...FIELDS, "data"])}`,
-    line: (letter) => csvLine([...FIELDS.map((name) => letter[name]), JSON.stringify(letter.data)]),
+    line: (letter) => csvLine([...FIELDS.map((name) => letter[name]), letter.data]),
   },
-  jsonl: { head: "", line: (letter) => `${JSON.stringify(letter)}\n` },
+  // In JSON a line break is only white space.
+  jsonl: { head: "", line: (letter) => `${stringifyExact(letter).replace(/[\r\n]/g, " ")}\n` },
 };
 const CHOICES = [
   ["csv", "CSV, for a spreadsheet"],

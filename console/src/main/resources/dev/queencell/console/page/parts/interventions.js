@@ -39,7 +39,7 @@ function SendToDeadLetters(place) {
   const body = { entries, maxWaitMs: 0 };
   const message = useLoad(() => call("POST", "/api/v1/fetch", { body, exact: true }));
   const isSqs = useIsSqs();
-  /** @param {{ entries: { records?: { payload: unknown }[] }[] }} answer */
+  /** @param {{ entries: { records?: { payload: string }[] }[] }} answer */
   const show = ({ entries: [{ records }] }) =>
     records?.[0] &&
     html`<div class="code">${preview(records[0].payload, isSqs(group.queueName))}</div>`;

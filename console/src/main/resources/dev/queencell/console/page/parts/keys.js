@@ -17,7 +17,7 @@ import {
   dateTime,
   html,
   openDialog,
-  useLoad,
+  usePoll,
   useState,
 } from "../kit.js";
 import { GrantsField, QueueFields, accessOf, grantsOf } from "./grants.js";
@@ -145,7 +145,7 @@ function State({ row }) {
 }
 
 export function KeyList({ calls }) {
-  const load = useLoad(calls.list, [calls.cluster]);
+  const load = usePoll(calls.list, [calls.cluster]);
   const buttons = (row) =>
     !row.revoked_at &&
     html`

@@ -12,7 +12,7 @@ import {
   get,
   html,
   session,
-  useLoad,
+  usePoll,
 } from "../kit.js";
 import { RemovalWarning, showRemoval } from "./admin-removal.js";
 import { EmailField } from "./email-field.js";
@@ -73,7 +73,7 @@ const unverified = ({ has_password, link_seen_by }) => html`
   ${link_seen_by.length > 0 && html`<div><small class="quiet">Link seen by ${link_seen_by.join(", ")}</small></div>`}`;
 
 export function MemberList({ calls }) {
-  const load = useLoad(() => get(calls.path), [calls.path]);
+  const load = usePoll(() => get(calls.path), [calls.path]);
   const buttons = (row) => html`
     <${Opens} dialog=${Grant} of=${{ calls, row, members: load.data.members }}>Change role<//>
     ${row.email !== session.email && html`<${Opens} dialog=${Reset} of=${{ path: calls.path, email: row.email }}>Reset password<//>`}

@@ -1,6 +1,21 @@
 // @ts-nocheck
-// Payloads as text and as a tree. Large ones unfold on request.
-import { Code, Copy, Section, count, cut, get, html, useLoad, useState } from "../kit.js";
+// Payloads as a tree, or as they are stored. Each is given as JSON text. Large ones unfold on request.
+import {
+  Code,
+  Copy,
+  Field,
+  Section,
+  count,
+  cut,
+  faultOf,
+  get,
+  hasMembers,
+  html,
+  membersOf,
+  useLoad,
+  useMemo,
+  useState,
+} from "../kit.js";
 
 const PREVIEW_CHARS = 90;
 const STRING_CHARS = 600;
@@ -14,20 +29,30 @@ export function useIsSqs() {
 }
 
 /** The text that was sent to an SQS queue; null for any other payload. */
-const sqsBody = (value, isSqs) => (isSqs && typeof value?.body === "string" ? value.body : null);
+function sqsBody(json, isSqs) {
+  const body = isSqs && JSON.parse(json)?.body;
+  return typeof body === "string" ? body : null;
+}
 
-export const preview = (value, isSqs = false) =>
-  html`<code>${cut(sqsBody(value, isSqs) ?? JSON.stringify(value ?? null), PREVIEW_CHARS)}</code>`;
+/** Many encoders escape every letter beyond ASCII. */
+const readable = (json) =>
+  json.replace(/\\(?:u(?!00[0-9])([0-9a-f]{4})|.)/gi, (escape, hex) =>
+    hex ? String.fromCharCode(parseInt(hex, 16)) : escape,
+  );
 
-function Leaf({ name, value }) {
+const ESCAPE_CHARS = 6;
+
+export function preview(json = "null", isSqs = false) {
+  const text = sqsBody(json, isSqs) ?? readable(json.slice(0, ESCAPE_CHARS * (PREVIEW_CHARS + 1)));
+  return html`<code>${cut(text, PREVIEW_CHARS)}</code>`;
+}
+
+function Text({ name, text, kind }) {
   const [whole, setWhole] = useState(false);
-  const text = JSON.stringify(value);
   return html`
     <div>
       ${name}
-      <span class=${typeof value === "string" ? "string" : "literal"}>
-        ${whole ? text : cut(text, STRING_CHARS)}
-      </span>
+      <span class=${kind}>${whole ? text : cut(text, STRING_CHARS)}</span>
       ${
         !whole &&
         text.length > STRING_CHARS &&
@@ -39,47 +64,69 @@ function Leaf({ name, value }) {
     </div>`;
 }
 
-function Branch({ name, value, depth }) {
+function Branch({ name, json, depth }) {
   const [open, setOpen] = useState(depth < OPEN_DEPTH);
   const [shown, setShown] = useState(ENTRIES_AT_ONCE);
-  const keys = Object.keys(value);
-  const size = Array.isArray(value) ? `[${keys.length}]` : `{${keys.length}}`;
-  const entry = (key) => html`<${Node} name="${key}: " value=${value[key]} depth=${depth + 1} />`;
+  const members = useMemo(() => membersOf(json), [json]);
+  const size = json.trimStart().startsWith("[") ? `[${members.length}]` : `{${members.length}}`;
+  const entry = ([key, text]) => html`<${Node} name="${key}: " json=${text} depth=${depth + 1} />`;
   return html`
     <details open=${open} onToggle=${(event) => setOpen(event.target.open)}>
       <summary>${name}<span class="quiet">${size}</span></summary>
-      ${open && keys.slice(0, shown).map(entry)}
+      ${open && members.slice(0, shown).map(entry)}
       ${
-        keys.length > shown &&
+        members.length > shown &&
         html`
         <button class="link" onClick=${() => setShown(2 * shown)}>Show more</button>`
       }
     </details>`;
 }
 
-function Node(node) {
-  const branches = node.value && typeof node.value === "object" && !JSON.isRawJSON?.(node.value);
-  return html`<${branches ? Branch : Leaf} ...${node} />`;
-}
+const Node = ({ name, json, depth }) =>
+  hasMembers(json)
+    ? html`<${Branch} name=${name} json=${json} depth=${depth} />`
+    : html`<${Text} name=${name} text=${readable(json)} kind=${json.startsWith('"') ? "string" : "literal"} />`;
 
-export const Payload = ({ title = "Payload", value = null, actions }) => html`
-  <${Section} title=${title} actions=${html`<${Copy} text=${JSON.stringify(value)} />${actions}`}>
-    <div class="json"><${Node} value=${value} depth=${0} /></div>
-  <//>`;
+export function Payload({ title = "Payload", json = "null", actions }) {
+  const [isRaw, setRaw] = useState(false);
+  const buttons = html`
+    <button type="button" onClick=${() => setRaw(!isRaw)}>${isRaw ? "Show tree" : "Show raw"}</button>
+    <${Copy} text=${json} />
+    ${actions}`;
+  return html`
+    <${Section} title=${title} actions=${buttons}>
+      <div class="json">${isRaw ? html`<${Text} text=${json} />` : html`<${Node} json=${json} depth=${0} />`}</div>
+    <//>`;
+}
 
 /**
  * A message's payload, and above it the body of an SQS message as text. That message gets no
  * `actions`, because a native push of its payload would arrive with another body.
  */
-export function MessagePayload({ queue, value, actions }) {
-  const body = sqsBody(value, useIsSqs()(queue));
+export function MessagePayload({ queue, json, actions }) {
+  const body = sqsBody(json, useIsSqs()(queue));
   return html`
     ${body !== null && html`<${Section} title="Body"><${Code} text=${body} /><//>`}
-    <${Payload} value=${value} actions=${body === null && actions} />`;
+    <${Payload} json=${json} actions=${body === null && actions} />`;
+}
+
+/** The fields of a message that a form sends. `typed` is the payload as it is in the form now. */
+export const ContentFields = ({ headers, payload, typed, rows }) => html`
+  <${Field} label="Headers" name="headers" value=${headers} placeholder='{"type": "order.paid"}' />
+  <${Field} label="Payload" name="payload" rows=${rows} value=${payload} hint=${faultOf(typed) ?? "Valid JSON."} />`;
+
+/**
+ * Throws unless a form's payload and headers can go into a request as they were typed.
+ * @param {Record<string, string>} values
+ */
+export function requireJson({ payload, headers = "" }) {
+  if (faultOf(payload)) throw new Error("The payload is not JSON. Nothing was sent.");
+  if (headers && (faultOf(headers) || !headers.trim().startsWith("{")))
+    throw new Error("The headers are not a JSON object. Nothing was sent.");
 }
 
 /**
  * A message's headers; nothing for a message without any.
- * @param {{of?: Record<string, string>}} props
+ * @param {{of?: string}} props
  */
-export const MessageHeaders = ({ of }) => of && html`<${Payload} title="Headers" value=${of} />`;
+export const MessageHeaders = ({ of }) => of && html`<${Payload} title="Headers" json=${of} />`;

@@ -1,37 +1,44 @@
 // @ts-nocheck
 // The dialog that pushes a message. It sends the payload as it was typed, digit for digit.
-import { Code, Dialog, Field, Opens, curl, html, post, session, useState } from "../kit.js";
-import { QueueField } from "./cluster.js";
+import {
+  Code,
+  Dialog,
+  Field,
+  Opens,
+  curl,
+  html,
+  post,
+  session,
+  stringifyExact,
+  useState,
+} from "../kit.js";
+import { QueueField, requireQueue } from "./cluster.js";
+import { ContentFields, requireJson } from "./payload.js";
 
 const PUSH = "/api/v1/push";
 
-function bodyOf({ queue = "", partition, id, delay, headers, payload }) {
-  const item = JSON.stringify({
+function bodyOf({ queue = "", partition, transactionId, delaySeconds, headers, payload }) {
+  const item = stringifyExact({
     queue,
     partition: partition || undefined,
-    transactionId: id || undefined,
-    delaySeconds: Number(delay) || undefined,
+    transactionId: transactionId || undefined,
+    delaySeconds: Number(delaySeconds) || undefined,
+    headers: headers || undefined,
+    payload,
   });
-  return `{"items":[${item.slice(0, -1)}${headers ? `,"headers":${headers}` : ""},"payload":${payload}}]}`;
+  return `{"items":[${item}]}`;
 }
 
 export const pushCurl = (message) => curl(PUSH, bodyOf(message));
 
-/** Why a text is not JSON; null when it is. */
-export function faultOf(payload) {
-  try {
-    JSON.parse(payload);
-    return null;
-  } catch (error) {
-    return error.message;
-  }
+/** Checks and pushes what was typed into a form, and returns the item's result. */
+export async function pushTyped(message) {
+  requireJson(message);
+  return (await post(PUSH, bodyOf(message)))[0];
 }
 
 async function push(message) {
-  if (faultOf(message.payload)) throw new Error("The payload is not JSON. Nothing was sent.");
-  if (message.headers && (faultOf(message.headers) || !message.headers.trim().startsWith("{")))
-    throw new Error("The headers are not a JSON object. Nothing was sent.");
-  const [{ status, error, warning }] = await post(PUSH, bodyOf(message));
+  const { status, error, warning } = await pushTyped(message);
   if (status === "queued" && warning) return `Queued, but ${warning}.`;
   if (status === "queued") return `Queued: the message is stored in ${message.queue}.`;
   if (status === "buffered")
@@ -43,19 +50,22 @@ async function push(message) {
   throw new Error(`Failed: ${error ?? "the broker did not store the message"}.`);
 }
 
-function Push({ queue, partition, headers, payload = '{"hello": "world"}' }) {
+/** With `isKnown` the queue has existed, and this push must not create it again. */
+function Push({ queue, isKnown, partition, headers, payload = '{"hello": "world"}' }) {
   const [message, setMessage] = useState({ queue, partition, headers, payload });
+  async function submit(values) {
+    if (isKnown && values.queue === queue) await requireQueue(queue);
+    return push(values);
+  }
   return html`
-    <${Dialog} title="Push a message" action="Push" onSubmit=${push} onInput=${setMessage}>
+    <${Dialog} title="Push a message" action="Push" onSubmit=${submit} onInput=${setMessage}>
       <div class="fields">
         <${QueueField} value=${queue} required />
         <${Field} label="Partition" name="partition" value=${partition} placeholder="Default" />
-        <${Field} label="Deduplication id" name="id" placeholder="Generated" hint="The API calls it transactionId." />
-        <${Field} label="Delay, seconds" name="delay" type="number" min="0" placeholder="0" />
+        <${Field} label="Deduplication id" name="transactionId" placeholder="Generated" hint="The API calls it transactionId." />
+        <${Field} label="Delay, seconds" name="delaySeconds" type="number" min="0" placeholder="0" />
       </div>
-      <${Field} label="Headers" name="headers" value=${headers} placeholder='{"type": "order.paid"}' />
-      <${Field} label="Payload" name="payload" rows="6" value=${payload}
-        hint=${faultOf(message.payload) ?? "Valid JSON."} />
+      <${ContentFields} headers=${headers} payload=${payload} typed=${message.payload} rows="6" />
       <${Code} text=${pushCurl(message)} />
     <//>`;
 }

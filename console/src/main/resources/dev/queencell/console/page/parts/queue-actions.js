@@ -1,8 +1,28 @@
 // @ts-nocheck
 // Pause, purge and delete.
-import { Dialog, Field, del, go, html, link, post, route, some } from "../kit.js";
+import {
+  Dialog,
+  Field,
+  Loaded,
+  del,
+  get,
+  go,
+  html,
+  link,
+  post,
+  route,
+  some,
+  useLoad,
+} from "../kit.js";
+import { requireQueue } from "./cluster.js";
 
-export const configure = (queue, options) => post("/api/v1/configure", { queue, options });
+/** The most operations that one call of the timers takes. */
+const TIMERS_AT_ONCE = 256;
+
+export async function configure(queue, options) {
+  await requireQueue(queue);
+  return post("/api/v1/configure", { queue, options });
+}
 
 export function Pause({ queue }) {
   async function pause({ pops, pushes }) {
@@ -23,14 +43,15 @@ export const Resume = ({ queue }) => html`
   <//>`;
 
 /** A dialog for what can't be undone: it asks for the queue's name. */
-export function Destroy({ queue, onSubmit, children, ...dialog }) {
-  async function submit({ name }) {
+export function Destroy({ queue, onSubmit, fields, children, ...dialog }) {
+  async function submit({ name, ...values }) {
     if (name !== queue) throw new Error(`Type ${queue} to confirm.`);
-    return onSubmit();
+    return onSubmit(values);
   }
   return html`
     <${Dialog} danger onSubmit=${submit} ...${dialog}>
       <p>${children} This can't be undone.</p>
+      ${fields}
       <${Field} label="Type the queue's name" name="name" required hint=${queue} />
     <//>`;
 }
@@ -47,14 +68,36 @@ export function Purge({ queue, partition }) {
     <//>`;
 }
 
-export function Delete({ queue }) {
-  async function remove() {
-    await del(route`/api/v1/resources/queues/${queue}`);
-    go(link("queues"));
-    return `Deleted the queue ${queue}.`;
+async function countTimers(queue) {
+  const { queues } = await get("/api/v1/timers");
+  return queues.find((each) => each.queue === queue)?.timers ?? 0;
+}
+
+async function cancelTimers(queue) {
+  for (let after; after !== null;) {
+    const page = await get(route`/api/v1/timers/${queue}`, { after, limit: TIMERS_AT_ONCE });
+    const operations = page.rows.map(({ timerKey }) => ({ op: "cancel", queue, timerKey }));
+    if (operations.length > 0) await post("/api/v1/timers", { operations });
+    after = page.truncated ? page.nextAfter : null;
   }
+}
+
+export function Delete({ queue, hasTimers }) {
+  const timers = useLoad(() => (hasTimers ? countTimers(queue) : 0));
+  async function remove({ cancelsTimers }) {
+    if (cancelsTimers) await cancelTimers(queue);
+    const { existed } = await del(route`/api/v1/resources/queues/${queue}`);
+    go(link("queues"));
+    return existed ? `Deleted the queue ${queue}.` : `The queue ${queue} was already deleted.`;
+  }
+  const offer = (n) =>
+    n > 0 &&
+    html`
+    <${Field} type="checkbox" name="cancelsTimers" value=${true} label="Cancel its ${some(n, "timer")}"
+      hint="A timer that fires creates the queue again, without its settings. Schedules are cancelled in any case." />`;
   return html`
-    <${Destroy} title="Delete ${queue}" action="Delete" queue=${queue} onSubmit=${remove}>
+    <${Destroy} title="Delete ${queue}" action="Delete" queue=${queue} onSubmit=${remove}
+      fields=${html`<${Loaded} from=${timers}>${offer}<//>`}>
       The queue is deleted with its messages, dead letters, groups and settings.
     <//>`;
 }

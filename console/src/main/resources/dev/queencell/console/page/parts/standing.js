@@ -1,6 +1,6 @@
 // @ts-nocheck
 // Why a group stands still, in a sentence, and what to do about it. The broker decides what is an alarm.
-import { Badge, Strip, duration, html, link, relative, session, some } from "../kit.js";
+import { Badge, Strip, duration, html, link, relative, session, some, upcoming } from "../kit.js";
 import { isWorkQueue, keepsOrder } from "./delivery.js";
 import { Interventions, callerText } from "./interventions.js";
 import { standingOfTarget } from "./target-standing.js";
@@ -8,8 +8,12 @@ import { standingOfTarget } from "./target-standing.js";
 export const QUEUE_MODE = "__QUEUE_MODE__";
 export const groupName = (name) => (name === QUEUE_MODE ? "(default group)" : name);
 
-/** Consumers count as active for so long after an acknowledgement. */
+/** Consumers count as active for so long after a pop or an acknowledgement. */
 const ACTIVE_MS = 60_000;
+const isRecent = (time) => Boolean(time) && Date.now() - new Date(time) < ACTIVE_MS;
+
+export const hasConsumers = ({ waitingConsumers, leasedPartitions, lastPopAt, lastAckAt }) =>
+  waitingConsumers > 0 || leasedPartitions > 0 || isRecent(lastPopAt) || isRecent(lastAckAt);
 
 const LONG_JOB_SECONDS = 300;
 
@@ -41,7 +45,7 @@ function retrying(group) {
   const why = [
     `Consumers have failed to process ${headOf(group)}, ${keepsOrder(group) ? "which blocks the messages behind it" : "which blocks no other message"}.`,
     failures > 0 ? `It failed ${times(failures)}.` : `It was delivered ${times(attempts)}.`,
-    retryAt ? `The next attempt is ${relative(retryAt)}.` : "",
+    retryAt ? `The next attempt is due ${upcoming(retryAt)}.` : "",
     holder ? `It is now leased to ${callerText(holder)}.` : "",
   ].join(" ");
   const advice =
@@ -61,13 +65,13 @@ function retrying(group) {
 }
 
 function leased(group) {
-  const acknowledges = group.lastAckAt && Date.now() - new Date(group.lastAckAt) < ACTIVE_MS;
+  const acknowledges = isRecent(group.lastAckAt);
   const { holder } = group.head;
   if (acknowledges && !group.alarm) return consuming(group);
   return {
     tone: group.alarm ? "warn" : "",
     word: "Awaiting ack",
-    why: `A consumer has leased ${headOf(group)} and has not acknowledged it. The partition is blocked for this group until the lease expires ${relative(group.head.leaseExpiresAt)}.${holder ? ` The lease holder is ${callerText(holder)}.` : ""}`,
+    why: `A consumer has leased ${headOf(group)} and has not acknowledged it. The partition is blocked for this group until the lease expires ${upcoming(group.head.leaseExpiresAt)}.${holder ? ` The lease holder is ${callerText(holder)}.` : ""}`,
     advice: acknowledges
       ? "Other messages are being acknowledged. If this partition stays blocked, its consumer is hung; otherwise the consumers are too slow."
       : "Check whether that consumer is hung, has crashed, or never acknowledges.",
@@ -80,8 +84,8 @@ function leased(group) {
 function underWay(group) {
   const { leaseExpiresAt, retryAt, holder } = group.head;
   const why = leaseExpiresAt
-    ? `A consumer is processing ${headOf(group)}. The lease expires ${relative(leaseExpiresAt)}.${holder ? ` The lease holder is ${callerText(holder)}.` : ""}`
-    : `The first attempt at ${headOf(group)} failed. The retry ${retryAt ? `is ${relative(retryAt)}` : "is due"}.`;
+    ? `A consumer is processing ${headOf(group)}. The lease expires ${upcoming(leaseExpiresAt)}.${holder ? ` The lease holder is ${callerText(holder)}.` : ""}`
+    : `The first attempt at ${headOf(group)} failed. The retry is due ${retryAt ? upcoming(retryAt) : "now"}.`;
   return { word: leaseExpiresAt ? "In flight" : "Retrying", why, showsHead: true, isStuck: true };
 }
 
@@ -138,7 +142,7 @@ const BY_REASON = {
     word: "Delayed",
     why:
       new Date(group.head.dueAt) > Date.now()
-        ? `${group.alarm ? "In addition," : "No message is due:"} ${headOf(group)} is delayed, and becomes due ${relative(group.head.dueAt)}.`
+        ? `${group.alarm ? "In addition," : "No message is due:"} ${headOf(group)} is delayed, and becomes due ${upcoming(group.head.dueAt)}.`
         : `The batching window (windowBuffer) delays ${headOf(group)} to collect a larger batch.`,
     advice: "No action is needed. The delay was set by the push or by the queue's settings.",
     showsHead: true,

@@ -1,10 +1,11 @@
 // Setting, changing and removing a queue's target. The browser makes the secret: no response has it.
 import { Copy, Dialog, Field, del, html, put, route, useState } from "../kit.js";
+import { requireQueue } from "./cluster.js";
 import { isWorkQueue } from "./delivery.js";
 import { QUEUE_MODE } from "./standing.js";
 
 /** @typedef {import("./target-standing.js").Target} Target */
-/** @typedef {{ name: string, delivery?: string, groups: { name: string }[], target?: Target }} Queue */
+/** @typedef {{ name: string, delivery?: string, paused?: { pops: boolean }, groups: { name: string, conflation: boolean, reason: string }[], target?: Target }} Queue */
 
 const SECRET_BYTES = 32;
 
@@ -24,7 +25,7 @@ function SecretField({ hint }) {
   const [made] = useState(newSecret);
   const [secret, setSecret] = useState(made);
   return html`
-    <${Field} label="Signing secret" name="secret" required value=${made} hint=${hint}
+    <${Field} label="Signing secret" name="secrets" required value=${made} hint=${hint}
       onInput=${(/** @type {{ target: HTMLInputElement }} */ event) => setSecret(event.target.value)} />
     <div class="actions"><${Copy} text=${secret}>Copy the secret<//></div>`;
 }
@@ -52,14 +53,29 @@ const hostOf = (url) => (URL.canParse(url) ? new URL(url).hostname : null);
  * @param {Record<string, string>} values
  * @param {Target | undefined} target
  */
-const bodyOf = ({ url, secret, headers, dropsHeaders, timeout, concurrency, from }, target) => ({
-  url: url === target?.url ? undefined : url,
-  secrets: secret ? [secret.trim()] : undefined,
+const bodyOf = (
+  { url, dropsQuery, secrets, headers, dropsHeaders, timeoutSeconds, concurrency, from },
+  target,
+) => ({
+  url: url === target?.url && !dropsQuery ? undefined : url,
+  secrets: secrets ? [secrets.trim()] : undefined,
   headers: headers.trim() || dropsHeaders ? parseHeaders(headers) : undefined,
-  timeoutSeconds: Number(timeout),
+  timeoutSeconds: Number(timeoutSeconds),
   concurrency: Number(concurrency),
   from,
 });
+
+/**
+ * Why the API would refuse a queue's first target; null if it takes one.
+ * @param {Queue} queue
+ */
+export function obstacleTo(queue) {
+  if (!isWorkQueue(queue) && queue.groups.length > 0)
+    return "A span queue can't have a target once it has been popped.";
+  return queue.groups.some((group) => group.conflation)
+    ? "A queue that a consumer group conflates can't have a target."
+    : null;
+}
 
 /** @param {{ queue: Queue }} properties */
 export function SetTarget({ queue: { name, delivery, groups, target } }) {
@@ -71,6 +87,7 @@ export function SetTarget({ queue: { name, delivery, groups, target } }) {
     !target && groups.length > 0 && groups.every((group) => group.name !== QUEUE_MODE);
   /** @param {Record<string, string>} values */
   async function save(values) {
+    await requireQueue(name);
     const { host } = await put(targetPath(name), bodyOf(values, target));
     return `The messages of ${name} go to ${host}.`;
   }
@@ -79,15 +96,17 @@ export function SetTarget({ queue: { name, delivery, groups, target } }) {
       <${Field} label="URL" name="url" type="url" required maxlength="2048" value=${target?.url}
         placeholder="https://shop.example.com/jobs/mail"
         hint=${target?.hasQuery && "The URL's query is hidden. It is kept unless you change the URL."} />
+      ${target?.hasQuery && url === target.url && html`<${Field} type="checkbox" name="dropsQuery" label="Remove the URL's query" />`}
       ${!keeps && html`<${SecretField} hint="Give it to the endpoint as QUEEN_TARGET_SECRET before you save. It is not shown again." />`}
       <${Field} label="Headers" name="headers" rows="2" placeholder="Authorization: Bearer …"
         hint=${keptHeaders ? `Leave it empty to keep ${keptHeaders}.` : "Optional: up to 8, one on each line. Their values are not shown again."} />
       ${keptHeaders && html`<${Field} type="checkbox" name="dropsHeaders" label="Remove the current headers" />`}
       <div class="fields">
-        <${Field} label="Time limit, seconds" name="timeout" type="number" min="1" max="900" required value=${target?.timeoutSeconds ?? 120} />
+        <${Field} label="Time limit, seconds" name="timeoutSeconds" type="number" min="1" max="900" required value=${target?.timeoutSeconds ?? 120} />
         <${Field} label="Concurrent calls" name="concurrency" type="number" min="1" max="1000" required value=${target?.concurrency ?? 10} />
       </div>
       ${needsStart && html`<${Field} label="Deliver" name="from" options=${STARTS} />`}
+      ${!target && html`<p class="quiet">Unless you have set them under Settings, the retry limit becomes 12, and the backoff 5 s, doubling up to an hour.</p>`}
       ${!isWorkQueue({ delivery }) && html`<p class="quiet">The queue's delivery mode becomes shared. To keep each partition in order, first choose ordered under Settings.</p>`}
     <//>`;
 }
@@ -95,8 +114,8 @@ export function SetTarget({ queue: { name, delivery, groups, target } }) {
 /** @param {{ queue: Queue }} properties */
 export function ReplaceSecret({ queue: { name } }) {
   /** @param {Record<string, string>} values */
-  async function save({ secret }) {
-    await put(targetPath(name), { secrets: [secret.trim()] });
+  async function save({ secrets }) {
+    await put(targetPath(name), { secrets: [secrets.trim()] });
     return "Calls are signed with the new secret. Remove the old one from the endpoint.";
   }
   return html`
@@ -112,5 +131,6 @@ export function RemoveTarget({ queue: { name } }) {
   return html`
     <${Dialog} title="Remove the target of ${name}" action="Remove target" danger onSubmit=${remove}>
       <p>The cell stops calling it, and forgets its secret and headers. The messages stay in the queue, for a worker or a new target.</p>
+      <p>The retry limit and the backoff return to the queue's defaults, unless you have set them.</p>
     <//>`;
 }

@@ -1,5 +1,5 @@
 // The state of a queue's target in a sentence, and what to do about its last error.
-import { duration, relative, some } from "../kit.js";
+import { duration, relative, some, upcoming } from "../kit.js";
 
 /**
  * @typedef {object} Target
@@ -57,7 +57,7 @@ export const adviceOn = ({ lastError }) => (lastError ? ADVICE[lastError.kind] :
 
 /** @param {Target} target */
 const nextAttempt = ({ nextAttemptAt }) =>
-  nextAttemptAt ? ` The next attempt is ${relative(nextAttemptAt)}.` : "";
+  nextAttemptAt ? ` The next attempt is due ${upcoming(nextAttemptAt)}.` : "";
 
 /**
  * The state of a target that is stopped, switched off, failing or resting; null while it takes calls.

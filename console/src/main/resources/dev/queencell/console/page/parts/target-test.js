@@ -1,15 +1,43 @@
 // A test message for a target: an ordinary push, which the page follows until it is settled.
-import { Dialog, Field, Strip, get, html, post, put, route, useLoad, useState } from "../kit.js";
-import { faultOf } from "./push.js";
+import {
+  Dialog,
+  Field,
+  Strip,
+  duration,
+  get,
+  html,
+  put,
+  route,
+  useLoad,
+  useState,
+} from "../kit.js";
+import { requireQueue } from "./cluster.js";
+import { requireJson } from "./payload.js";
+import { pushTyped } from "./push.js";
 import { QUEUE_MODE } from "./standing.js";
 import { targetPath } from "./target-dialogs.js";
-import { adviceOn, troubleOf } from "./target-standing.js";
+import { adviceOn, isOff, troubleOf } from "./target-standing.js";
 
 /** @typedef {import("./target-standing.js").Target} Target */
-/** @typedef {{ partitionId: string, transactionId: string }} Sent */
-/** @typedef {{ status: string, createdAt: string, errorMessage?: string, consumerGroups: { name: string, consumed: boolean }[] }} Message */
+/** @typedef {{ partitionId: string, transactionId: string, atMs: number }} Sent */
+/** @typedef {import("./target-dialogs.js").Queue} Queue */
+/** @typedef {{ tone?: string, title: string, why?: string, error?: string, isFinal?: boolean }} Outcome */
+
+/**
+ * @typedef {object} Message
+ * @property {string} createdAt
+ * @property {{ consumerGroup: string, error: string }[]} deadLetters
+ * @property {{ name: string, consumed: boolean }[]} consumerGroups
+ * @property {{ ttl: number, maxWaitTimeSeconds: number, deadLetterQueue: boolean, dlqAfterMaxRetries: boolean }} queueConfig
+ */
 
 const POLL_MS = 1_000;
+
+/** For so long the target's last error also stands for later errors of its kind. */
+const SAME_ERROR_MS = 1_000;
+
+/** The kinds of error that use up a retry. */
+const FAILURES = ["failed", "gateway", "timeout"];
 
 /** In a partition of its own, a test that fails blocks no job of an ordered queue. */
 const PARTITION = "console-test";
@@ -19,16 +47,17 @@ export function SendTest({ target, onSent }) {
   const { queue, host, state } = target;
   /** @param {Record<string, string>} values */
   async function send({ payload }) {
-    if (faultOf(payload)) throw new Error("The payload is not JSON. Nothing was sent.");
+    requireJson({ payload });
+    await requireQueue(queue);
     if (troubleOf(target)) await put(targetPath(queue), { resume: true });
-    const body = `{"items":[{"queue":${JSON.stringify(queue)},"partition":"${PARTITION}","payload":${payload}}]}`;
-    const [pushed] = await post("/api/v1/push", body);
+    const atMs = Date.now();
+    const pushed = await pushTyped({ queue, partition: PARTITION, payload });
     if (pushed.status === "buffered") return "The message is safe, and reaches its queue later.";
     if (pushed.status !== "queued") throw new Error(pushed.error ?? "The message was not stored.");
     const { partitions } = await get(route`/api/v1/resources/queues/${queue}`, {
       partitionName: PARTITION,
     });
-    onSent({ partitionId: partitions[0].id, transactionId: pushed.transaction_id });
+    onSent({ partitionId: partitions[0].id, transactionId: pushed.transaction_id, atMs });
     return undefined;
   }
   return html`
@@ -41,38 +70,83 @@ export function SendTest({ target, onSent }) {
     <//>`;
 }
 
-/** @param {Message} message */
-const isSettled = ({ status, consumerGroups }) =>
-  status === "dead_letter" ||
-  consumerGroups.some(({ name, consumed }) => name === QUEUE_MODE && consumed);
+/**
+ * The cell records no success, so a finished message was delivered unless something else can have ended it.
+ * @param {Message["queueConfig"]} options
+ * @param {Target} target
+ * @param {Target["lastError"]} error since the push
+ * @param {number} ageMs
+ * @returns {Outcome}
+ */
+function finished(options, target, error, ageMs) {
+  const lifeSeconds = Math.min(options.ttl || Infinity, options.maxWaitTimeSeconds || Infinity);
+  if (ageMs >= lifeSeconds * 1000) {
+    const why = `The queue discards a message after ${duration(lifeSeconds)}.`;
+    return { tone: "bad", title: "has probably expired", why, error: error?.message };
+  }
+  if (
+    error &&
+    FAILURES.includes(error.kind) &&
+    !options.deadLetterQueue &&
+    !options.dlqAfterMaxRetries
+  ) {
+    const why = "A call has failed, and the queue keeps no dead letters.";
+    return { tone: "bad", title: "was probably dropped", why, error: error.message };
+  }
+  return { tone: "good", title: "was delivered", why: `${target.host} accepted it.` };
+}
 
-/** @param {{ sent: Sent, target: Target }} properties */
-export function TestResult({ sent: { partitionId, transactionId }, target }) {
-  const [isDone, setDone] = useState(false);
+/**
+ * @param {Message} message
+ * @param {Target} target as it was after the message was read
+ * @param {number} ageMs
+ * @returns {Outcome}
+ */
+function outcomeOf({ createdAt, deadLetters, consumerGroups, queueConfig }, target, ageMs) {
+  const letter = deadLetters.find(({ consumerGroup }) => consumerGroup === QUEUE_MODE);
+  if (letter) return { tone: "bad", title: "is a dead letter", error: letter.error, isFinal: true };
+  const { lastError } = target;
+  const isSincePush = lastError && Date.parse(lastError.at) > Date.parse(createdAt) - SAME_ERROR_MS;
+  const error = isSincePush ? lastError : null;
+  if (consumerGroups.some(({ name, consumed }) => name === QUEUE_MODE && consumed))
+    return { ...finished(queueConfig, target, error, ageMs), isFinal: true };
+  if (target.state === "stopped" || isOff(target)) {
+    const why = isOff(target) ? "Targets are switched off." : "The target is stopped.";
+    return { tone: "warn", title: "is not being sent", why, error: error?.message };
+  }
+  if (!error) return { title: "is queued", why: `Waiting for ${target.host} to respond…` };
+  const why = `${adviceOn(target)} The cell tries again.`;
+  return { tone: "warn", title: "has not been delivered", why, error: error.message };
+}
+
+/** @type {Outcome} */
+const PAUSED = { tone: "warn", title: "is not being sent", why: "The queue's pops are paused." };
+
+/** @param {{ sent: Sent, queue: Queue }} properties */
+export function TestResult({ sent: { partitionId, transactionId, atMs }, queue }) {
+  const [final, setFinal] = useState(/** @type {Outcome | null} */ (null));
   async function load() {
-    const found = await get(route`/api/v1/messages/${partitionId}/${transactionId}`);
-    setDone(isSettled(found));
-    return found;
+    const message = await get(route`/api/v1/messages/${partitionId}/${transactionId}`);
+    const outcome = outcomeOf(message, await get(targetPath(queue.name)), Date.now() - atMs);
+    if (outcome.isFinal) setFinal(outcome);
+    return outcome;
   }
-  /** @type {{ data?: Message, error?: Error }} */
-  const { data: message, error } = useLoad(load, [], isDone ? 0 : POLL_MS);
-  if (!message)
-    return (
-      error &&
-      html`<${Strip} tone="warn" title="The test message can't be followed">${error.message}<//>`
-    );
-  if (message.status === "dead_letter") {
-    return html`<${Strip} tone="bad" title="The test message is a dead letter">${message.errorMessage}<//>`;
-  }
-  if (isSettled(message)) {
-    return html`<${Strip} tone="good" role="status" title="The test message was delivered">${target.host} accepted it.<//>`;
-  }
-  if (target.lastError && Date.parse(target.lastError.at) >= Date.parse(message.createdAt)) {
-    return html`
-      <${Strip} tone="warn" role="status" title="The test message has not been delivered">
-        <pre class="error-text">${target.lastError.message}</pre>
-        <p class="quiet">${adviceOn(target)} The cell tries again.</p>
-      <//>`;
-  }
-  return html`<${Strip} role="status" title="The test message is queued">Waiting for ${target.host} to respond…<//>`;
+  /** @type {{ data?: Outcome, error?: Error }} */
+  const { data, error } = useLoad(
+    async () => final ?? load(),
+    [Boolean(final)],
+    final ? 0 : POLL_MS,
+  );
+  const isPaused = queue.paused?.pops || queue.groups.some(({ reason }) => reason === "paused");
+  /** @type {Outcome | undefined} */
+  const lost = error && { tone: "warn", title: "can't be followed", why: error.message };
+  const shown = final ?? lost ?? (isPaused ? PAUSED : data);
+  return (
+    shown &&
+    html`
+    <${Strip} tone=${shown.tone} role="status" title="The test message ${shown.title}">
+      ${shown.error && html`<pre class="error-text">${shown.error}</pre>`}
+      <p>${shown.why}</p>
+    <//>`
+  );
 }

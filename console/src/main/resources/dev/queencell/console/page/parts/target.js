@@ -12,7 +12,13 @@ import {
   session,
   useState,
 } from "../kit.js";
-import { RemoveTarget, ReplaceSecret, SetTarget, targetPath } from "./target-dialogs.js";
+import {
+  RemoveTarget,
+  ReplaceSecret,
+  SetTarget,
+  obstacleTo,
+  targetPath,
+} from "./target-dialogs.js";
 import { adviceOn, isOff, troubleOf } from "./target-standing.js";
 import { SendTest, TestResult } from "./target-test.js";
 
@@ -22,14 +28,18 @@ import { SendTest, TestResult } from "./target-test.js";
 const MANUAL = html`<a href="/console/docs?page=targets" target="_blank">How to receive the calls</a>`;
 
 /** @param {{ queue: Queue }} properties */
-const NoTarget = ({ queue }) => html`
-  <div class="card empty">
-    <strong>This queue has no target</strong>
-    <p class="quiet">
-      With a target you need no worker: the cell sends each message to your URL as a signed POST, and retries those that fail. ${MANUAL}
-    </p>
-    ${session.may("admin") && html`<div class="actions"><${Opens} class="primary" dialog=${SetTarget} of=${{ queue }}>Set a target<//></div>`}
-  </div>`;
+function NoTarget({ queue }) {
+  const obstacle = obstacleTo(queue);
+  return html`
+    <div class="card empty">
+      <strong>This queue has no target</strong>
+      <p class="quiet">
+        With a target you need no worker: the cell sends each message to your URL as a signed POST, and retries those that fail. ${MANUAL}
+      </p>
+      ${obstacle && html`<p>${obstacle} Set the target on a new queue, and push there.</p>`}
+      ${!obstacle && session.may("admin") && html`<div class="actions"><${Opens} class="primary" dialog=${SetTarget} of=${{ queue }}>Set a target<//></div>`}
+    </div>`;
+}
 
 /** @param {{ target: Target }} properties */
 function Health({ target }) {
@@ -81,7 +91,7 @@ export function TargetTab({ queue, features }) {
   const remove = html`<${Opens} class="destroys" dialog=${RemoveTarget} of=${{ queue }}>Remove target<//>`;
   return html`
     ${isOff ? NOT_IN_PLAN : html`<${Health} target=${target} />`}
-    ${sent && html`<${TestResult} key=${sent.transactionId} sent=${sent} target=${target} />`}
+    ${sent && html`<${TestResult} key=${sent.transactionId} sent=${sent} queue=${queue} />`}
     <div class="card"><${Facts} of=${factsOf(target)} /></div>
     ${session.may("admin") && html`<div class="actions">${!isOff && changes}${remove}</div>`}
     <p>${MANUAL}</p>`;

@@ -35,7 +35,7 @@ function Depth({ queue, options }) {
   const show = ({ groups, partitions }) => html`
     <${Section} title="Consumer groups"><${Table} columns=${GROUP_COLUMNS} rows=${groups} /><//>
     <${Section} title="Partitions"><${Table} columns=${PARTITION_COLUMNS} rows=${partitions} /><//>
-    <${Payload} title="Queue options" value=${options} />`;
+    <${Payload} title="Queue options" json=${JSON.stringify(options)} />`;
   return html`<${Dialog} title=${queue} drawer><${Loaded} from=${depth}>${show}<//><//>`;
 }
 

@@ -34,7 +34,7 @@ import {
 import { PARTITIONS_LISTED, QueueLink, useCluster } from "../parts/cluster.js";
 import { BacklogTiles, isWorkQueue } from "../parts/delivery.js";
 import { Interventions, callerText } from "../parts/interventions.js";
-import { Standing, groupName } from "../parts/standing.js";
+import { Standing, groupName, hasConsumers } from "../parts/standing.js";
 
 const pathOf = (group) => route`/api/v1/consumer-groups/${group.name}/queues/${group.queueName}`;
 
@@ -70,16 +70,30 @@ function Move({ group, partition }) {
     <//>`;
 }
 
+/** What the pop that recreates a deleted group would get, and whether one is to be expected. */
+function Repeats({ group, queue }) {
+  const finished = Math.max(0, queue.messages.total - group.totalLag);
+  const atMost = group.subscriptionMode ? "" : "up to ";
+  return html`
+    <p>The next pop recreates the group at the oldest stored message, so ${atMost}<b>${some(finished, "finished message")} would run again</b>.</p>
+    ${hasConsumers(group) && html`<${Strip} tone="warn">Its consumers are active, and would recreate the group at once. Stop them first.<//>`}`;
+}
+
 function Delete({ group }) {
   async function remove() {
     await del(pathOf(group));
     go(link("groups"));
     return `Deleted the group ${groupName(group.name)}.`;
   }
+  function show({ queues }) {
+    const queue = queues.find(({ name }) => name === group.queueName);
+    const now = queue?.groups.find(({ name }) => name === group.name);
+    return now && html`<${Repeats} group=${now} queue=${queue} />`;
+  }
   return html`
     <${Dialog} title="Delete ${groupName(group.name)} on ${group.queueName}" action="Delete" danger onSubmit=${remove}>
       <p>The group loses its offsets and its leases. Messages that no group has completed stay in the queue.</p>
-      <p>The next pop recreates the group, which then gets every stored message, including completed ones. Stop its consumers first.</p>
+      <${Loaded} from=${useCluster()}>${show}<//>
     <//>`;
 }
 

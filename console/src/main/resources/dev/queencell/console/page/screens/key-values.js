@@ -1,9 +1,7 @@
 // @ts-nocheck
 // Keys may be secret, so that prefix and cursor stay out of the address and out of access logs.
 import {
-  Dialog,
   Empty,
-  Facts,
   Field,
   Loaded,
   Opens,
@@ -12,42 +10,41 @@ import {
   When,
   call,
   curl,
-  dateTime,
   get,
   html,
   refresh,
+  session,
   setQuery,
   some,
   useLoad,
   useState,
   valuesOf,
 } from "../kit.js";
-import { Payload, preview } from "../parts/payload.js";
+import { DeletePair, EditPair, ShowPair, expiry } from "../parts/key-value.js";
+import { preview } from "../parts/payload.js";
 
 const EXAMPLE =
   '{"operations":[{"op":"put","ns":"app","key":"greeting","value":"hello","ttlSeconds":3600}]}';
 
-const expiry = (row) => (row.expiresAt ? html`<${When} at=${row.expiresAt} />` : "never");
+const buttons = (pair) => html`
+  <${Opens} dialog=${EditPair} of=${{ pair }}>Edit<//>
+  <${Opens} class="destroys" dialog=${DeletePair} of=${{ pair }}>Delete<//>`;
 
-const Entry = ({ row }) => html`
-  <${Dialog} title=${row.key} drawer>
-    <${Facts} of=${{ Version: JSON.stringify(row.version), Updated: dateTime(row.updatedAt), Expires: expiry(row) }} />
-    <${Payload} title="Value" value=${row.value} />
-  <//>`;
-
-const COLUMNS = [
+const columns = () => [
   {
     title: "Key",
-    cell: (row) => html`<${Opens} class="link" dialog=${Entry} of=${{ row }}>${row.key}<//>`,
+    cell: (pair) => html`<${Opens} class="link" dialog=${ShowPair} of=${{ pair }}>${pair.key}<//>`,
   },
-  { title: "Value", kind: "wide", cell: (row) => preview(row.value) },
-  { title: "Updated at", cell: (row) => html`<${When} at=${row.updatedAt} />` },
+  { title: "Value", kind: "wide", cell: (pair) => preview(pair.value) },
+  { title: "Updated at", cell: (pair) => html`<${When} at=${pair.updatedAt} />` },
   { title: "Expires", cell: expiry },
+  session.mayWriteState() && { title: "Actions", kind: "buttons", cell: buttons },
 ];
 
 function Entries({ namespaces, namespace = namespaces[0].namespace }) {
-  const [range, setRange] = useState({});
-  const body = { namespace, ...range };
+  const [{ prefix, cursors }, setRange] = useState({ cursors: [] });
+  const turn = (cursors) => setRange({ prefix, cursors });
+  const body = { namespace, prefix, after: cursors.at(-1) };
   const page = useLoad(
     () => call("POST", "/api/v1/resources/kv/list", { body, exact: true }),
     [body],
@@ -55,14 +52,15 @@ function Entries({ namespaces, namespace = namespaces[0].namespace }) {
   function submit(event) {
     event.preventDefault();
     const { namespace, prefix } = valuesOf(event.currentTarget);
-    setRange({ prefix });
+    setRange({ prefix, cursors: [] });
     setQuery({ namespace });
     refresh();
   }
   const show = ({ rows, truncated, nextAfter }) => html`
-    <${Table} label="Key-value pairs" columns=${COLUMNS} rows=${rows} id=${(row) => row.key} />
+    <${Table} label="Key-value pairs" columns=${columns()} rows=${rows.map((row) => ({ ...row, ns: namespace }))} id=${(row) => row.key} />
     <div class="actions">
-      ${truncated && html`<button onClick=${() => setRange({ ...range, after: nextAfter })}>Next page</button>`}
+      ${cursors.length > 0 && html`<button onClick=${() => turn(cursors.slice(0, -1))}>Previous page</button>`}
+      ${truncated && html`<button onClick=${() => turn([...cursors, nextAfter])}>Next page</button>`}
     </div>`;
   return html`
     <form class="filters" onSubmit=${submit}>

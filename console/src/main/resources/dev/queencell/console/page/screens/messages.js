@@ -43,7 +43,8 @@ const STATES = {
   dead: "Dead letter",
   finished: "Finished",
 };
-// A finished message may have been skipped or given up, so it gets no tone of success.
+const FINISHED =
+  "Finished does not mean success: a message is also finished once it was skipped by a reset, has expired or was dropped, or its dead letter was replayed or deleted.";
 const TONES = { retrying: "warn", dead: "bad", dead_letter: "bad" };
 
 /** A message is finished when every group that reads its partition is past it. */
@@ -68,6 +69,9 @@ const GROUP_COLUMNS = [
   { title: "Next attempt", cell: (group) => group.nextAttemptAt && dateTime(group.nextAttemptAt) },
 ];
 
+const failure = ({ consumerGroup, error }) => html`
+  <${Strip} tone="bad" title="A dead letter of ${groupName(consumerGroup)}"><pre>${error || "No error message"}</pre><//>`;
+
 /** The view of one message. A known `offset` finds the message however old it is. */
 export function MessageView({ partitionId, transactionId, offset }) {
   const place = route`${partitionId}/${transactionId}`;
@@ -78,12 +82,11 @@ export function MessageView({ partitionId, transactionId, offset }) {
     ]),
   );
   function show([message, { traces }]) {
-    const { queue, partition } = message;
-    const headers = message.headers && JSON.stringify(message.headers);
-    const copy = { queue, partition, headers, payload: JSON.stringify(message.data) };
+    const { queue, partition, headers, data, deadLetters, consumerGroups } = message;
+    const copy = { queue, partition, headers, payload: data };
     const actions = html`
       <${Copy} text=${pushCurl(copy)}>Copy as curl<//>
-      <${PushButton} ...${copy}>Push a copy<//>`;
+      <${PushButton} ...${copy} isKnown>Push a copy<//>`;
     const own = link("message", { partitionId, transactionId, offset: message.offset });
     const facts = {
       Queue: html`<${QueueLink} queue=${queue} />`,
@@ -96,12 +99,12 @@ export function MessageView({ partitionId, transactionId, offset }) {
       Permalink: html`<a href=${own}>Open message</a> <${Copy} text=${location.origin + own}>Copy URL<//>`,
     };
     return html`
-      ${message.status === "dead_letter" && html`<${Strip} tone="bad" title="A dead letter">${message.errorMessage}<//>`}
+      ${deadLetters.map(failure)}
       <${Facts} of=${facts} />
-      <${MessageHeaders} of=${message.headers} />
-      <${MessagePayload} queue=${queue} value=${message.data} actions=${actions} />
-      <${Section} title="Consumer groups">
-        <${Table} columns=${GROUP_COLUMNS} rows=${message.consumerGroups} id=${(group) => group.name}
+      <${MessageHeaders} of=${headers} />
+      <${MessagePayload} queue=${queue} json=${data} actions=${actions} />
+      <${Section} title="Consumer groups" about=${consumerGroups.some(({ state }) => state === "finished") && FINISHED}>
+        <${Table} columns=${GROUP_COLUMNS} rows=${consumerGroups} id=${(group) => group.name}
           empty=${html`<p class="quiet">No group reads this partition.</p>`} />
       <//>
       ${traces.length > 0 && html`<${Section} title="Traces"><${Steps} traces=${traces} /><//>`}`;
@@ -119,7 +122,7 @@ function loadPage({ queue, partition, status, contains, id, from, to, offset, af
     partition,
     overallStatus: status,
     contains,
-    transactionId: id,
+    id,
     ...span,
     offset,
     after,
@@ -158,6 +161,7 @@ export function MessageList({ queue, query }) {
       }
       <${Table} label="Messages" dense columns=${columns} rows=${messages}
         empty=${html`<${Empty} title=${next ? "No message found yet" : none}>${!next && "Widen the filters, or push a message."}<//>`} />
+      ${messages.some(({ overallStatus }) => overallStatus === "completed") && html`<p class="quiet">${FINISHED}</p>`}
       <${Pager} query=${query} next=${next && { after: next }} />`;
   }
   return html`
@@ -167,7 +171,7 @@ export function MessageList({ queue, query }) {
       <${Field} label="Status" name="status" value=${query.status ?? ""}
         options=${[["", "Any"], ...Object.entries(STATUSES)]} />
       <${Field} label="Payload contains" name="contains" value=${query.contains} />
-      <${Field} label="Deduplication id" name="id" value=${query.id} />
+      <${Field} label="Message or deduplication id" name="id" value=${query.id} />
       <${Field} label="Pushed since" name="from" type="datetime-local" value=${query.from} />
       <${Field} label="Pushed until" name="to" type="datetime-local" value=${query.to} />
     <//>

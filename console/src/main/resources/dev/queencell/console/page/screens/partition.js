@@ -37,7 +37,7 @@ const Record = ({ queue, offset, transactionId, ts, headers, payload }) => html`
   <${Dialog} title="Offset ${offset}" drawer>
     <${Facts} of=${{ Pushed: dateTime(ts), "Deduplication id": transactionId }} />
     <${MessageHeaders} of=${headers} />
-    <${MessagePayload} queue=${queue} value=${payload} />
+    <${MessagePayload} queue=${queue} json=${payload} />
   <//>`;
 
 const columnsOf = (queue, isSqs) => [

@@ -132,7 +132,7 @@ function Found({ queue, queues, query, features }) {
     bytes(queue.retainedBytes),
   ];
   const actions = html`
-    <${PushButton} ...${of} />
+    <${PushButton} ...${of} isKnown />
     ${
       session.may("admin") &&
       html`
@@ -140,7 +140,7 @@ function Found({ queue, queues, query, features }) {
         ${paused ? "Resume" : "Pause"}
       <//>
       <${Opens} class="destroys" dialog=${Purge} of=${of}>Purge<//>
-      <${Opens} class="destroys" dialog=${Delete} of=${of}>Delete<//>`
+      <${Opens} class="destroys" dialog=${Delete} of=${{ ...of, hasTimers: session.atBroker || features.timers }}>Delete<//>`
     }`;
   return html`
     <${Screen} title=${queue.name} about=${about.join(" · ")} actions=${actions}>

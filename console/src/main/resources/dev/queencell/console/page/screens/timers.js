@@ -11,57 +11,58 @@ import {
   Table,
   When,
   curl,
-  dateTime,
   del,
   get,
   html,
   link,
+  notify,
   numbers,
-  parseExact,
-  relative,
   route,
   session,
+  upcoming,
   useLoad,
 } from "../kit.js";
 import { QueueField } from "../parts/cluster.js";
 import { MessageHeaders, Payload } from "../parts/payload.js";
-import { NewScheduleButton, SCHEDULE_COLUMNS, scheduleFacts } from "../parts/schedule.js";
-
-const pathOf = ({ queue, timerKey }) => route`/api/v1/timers/${queue}/${timerKey}`;
+import { SCHEDULE_COLUMNS, scheduleFacts } from "../parts/schedule.js";
+import {
+  NewTimerButtons,
+  editTimer,
+  firingTime,
+  kindOf,
+  payloadText,
+  timerPath,
+} from "../parts/timer-form.js";
 
 /** A payload that is compressed or encrypted is shown as the API gives it. */
-function payloadOf(base64) {
-  try {
-    const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
-    return { value: parseExact(new TextDecoder().decode(bytes)) };
-  } catch {
-    return { title: "Payload, in base64", value: base64 };
-  }
+function payloadOf(timer) {
+  const json = payloadText(timer);
+  return json ? { json } : { title: "Payload, in base64", json: JSON.stringify(timer.payload) };
 }
 
 function Timer(listed) {
   function show(timer) {
     if (!timer.found) return html`<p>The timer has fired or was cancelled.</p>`;
     const facts = {
-      Fires: `${dateTime(timer.deliverAt)}, ${relative(timer.deliverAt)}`,
+      Fires: `${firingTime(timer)}, ${upcoming(timer.deliverAt)}`,
       ...(timer.cron && scheduleFacts(timer)),
       Partition: timer.partition,
       "Deduplication id": timer.txn,
       Attempts: timer.attempts,
       "Last error": timer.lastError ?? "none",
     };
-    return html`<${Facts} of=${facts} /><${MessageHeaders} of=${timer.headers} /><${Payload} ...${payloadOf(timer.payload)} />`;
+    return html`<${Facts} of=${facts} /><${MessageHeaders} of=${JSON.stringify(timer.headers)} /><${Payload} ...${payloadOf(timer)} />`;
   }
   return html`
     <${Dialog} title=${listed.timerKey} drawer>
-      <${Loaded} from=${useLoad(() => get(pathOf(listed)))}>${show}<//>
+      <${Loaded} from=${useLoad(() => get(timerPath(listed)))}>${show}<//>
     <//>`;
 }
 
 function Cancel(timer) {
-  const kind = timer.cron ? "schedule" : "timer";
+  const kind = kindOf(timer);
   async function cancel() {
-    const { status } = await del(pathOf(timer));
+    const { status } = await del(timerPath(timer));
     return status === "cancelled"
       ? `Cancelled the ${kind}.`
       : `The ${kind} no longer exists, and may have fired.`;
@@ -75,22 +76,19 @@ function Cancel(timer) {
 function TimersOf({ query }) {
   const { queue, after } = query;
   const page = useLoad(() => get(route`/api/v1/timers/${queue}`, { after, order: "due" }), [query]);
-  const cancel = (timer) =>
-    html`<${Opens} class="destroys" dialog=${Cancel} of=${timer}>Cancel<//>`;
+  const buttons = (timer) => html`
+    <button onClick=${() => editTimer(timer).catch((error) => notify(error.message))}>Edit</button>
+    <${Opens} class="destroys" dialog=${Cancel} of=${timer}>Cancel<//>`;
   const columns = (rows) => [
     {
       title: "Key",
       cell: (timer) =>
         html`<${Opens} class="link" dialog=${Timer} of=${timer}>${timer.timerKey}<//>`,
     },
-    { title: "Fires at", cell: (timer) => html`<${When} at=${timer.deliverAt} />` },
+    { title: "Fires at", cell: firingTime },
     ...(rows.some((timer) => timer.cron) ? SCHEDULE_COLUMNS : []),
     { title: "Partition", cell: (timer) => timer.partition },
-    (session.may("produce") || session.may("consume")) && {
-      title: "Actions",
-      kind: "buttons",
-      cell: cancel,
-    },
+    session.mayWriteState() && { title: "Actions", kind: "buttons", cell: buttons },
   ];
   const example = {
     op: "schedule",
@@ -135,7 +133,7 @@ function QueuesWithTimers() {
 export default function Timers({ query }) {
   return html`
     <${Screen} title="Timers" about="Messages that the broker will push later, once or on a schedule, next due first."
-      actions=${html`<${NewScheduleButton} queue=${query.queue} />`}>
+      actions=${html`<${NewTimerButtons} queue=${query.queue} />`}>
       <${Filters}><${QueueField} value=${query.queue} /><//>
       ${query.queue ? html`<${TimersOf} query=${query} />` : html`<${QueuesWithTimers} />`}
     <//>`;

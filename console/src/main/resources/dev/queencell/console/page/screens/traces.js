@@ -39,14 +39,13 @@ function Step({ step }) {
     "Deduplication id": step.transaction_id,
   };
   return html`
-    <${Dialog} title="Trace event" drawer><${Facts} of=${facts} /><${Payload} title="Event data" value=${step.data} /><//>`;
+    <${Dialog} title="Trace event" drawer><${Facts} of=${facts} /><${Payload} title="Event data" json=${step.data} /><//>`;
 }
 
-/** Steps on a time line, oldest first. */
-export function Steps({ traces, overQueues }) {
+/** Steps on a time line, oldest first. `first` began the trace, perhaps on an earlier page. */
+export function Steps({ traces: steps, first = steps[0], overQueues }) {
   const timeOf = (step) => Date.parse(step.created_at);
-  const steps = traces.toSorted((a, b) => timeOf(a) - timeOf(b));
-  const since = (step) => timeOf(step) - timeOf(steps[0]);
+  const since = (step) => timeOf(step) - timeOf(first);
   const tone = (step) => (step.event_type === "error" ? "bad" : "");
   const moment = (step) => html`
     +${duration(since(step) / 1000)}
@@ -83,17 +82,21 @@ function Names({ names }) {
   return html`<${Table} label="Trace names" columns=${NAME_COLUMNS} rows=${names} id=${(row) => row.trace_name} empty=${empty} />`;
 }
 
+async function loadTrace(name, page) {
+  const load = (range) =>
+    getExact(route`/api/v1/traces/by-name/${name}`, { order: "oldest", ...range });
+  const found = await load(page);
+  return { ...found, first: (page.offset > 0 ? await load({ limit: 1 }) : found).traces[0] };
+}
+
 export default function Traces({ query }) {
   const page = { limit: PAGE, offset: Number(query.offset ?? 0) };
   const loaded = useLoad(
-    () =>
-      query.name
-        ? getExact(route`/api/v1/traces/by-name/${query.name}`, page)
-        : get("/api/v1/traces/names", page),
+    () => (query.name ? loadTrace(query.name, page) : get("/api/v1/traces/names", page)),
     [query],
   );
-  const show = ({ traces, trace_names, total }) => html`
-    ${traces ? html`<${Steps} traces=${traces} overQueues />` : html`<${Names} names=${trace_names} />`}
+  const show = ({ traces, first, trace_names, total }) => html`
+    ${traces ? html`<${Steps} traces=${traces} first=${first} overQueues />` : html`<${Names} names=${trace_names} />`}
     <${Pager} query=${query} next=${page.offset + PAGE < total && { offset: page.offset + PAGE }} />`;
   return html`
     <${Screen} title="Traces" about="Processing steps that consumers recorded, by trace name, across all queues.">
