@@ -65,7 +65,7 @@ take() { cp -- "$POINTS/$1"[.-]* "$BATS_TEST_TMPDIR/my points/"; }
   exits 0
   grep -q '^ceiling 1000/s, limited by latency$' "my points/report.md"
   grep -q '^| 2,000/s | ✗ achieved 33.0% of offered |' "my points/report.md"
-  grep -q '^### px and br at 2,500/s$' "my points/report.md"
+  grep -q 'no round counts for px against br' "my points/report.md"
   printf '{' >"my points/ladder.json"
   run report "my points"
   exits 0

@@ -36,6 +36,7 @@ class PairedComparisonTest {
 
   private final StringWriter out = new StringWriter();
   @TempDir private Path folder;
+  private int missedSlice = -1;
 
   @Test
   void itEndsInOneSentenceAndSamplesAcrossASlicesEdgeDoNotCount() throws IOException {
@@ -52,16 +53,16 @@ class PairedComparisonTest {
     run("compare show");
     var page = new Page("title", Instant.EPOCH, Measured.read(List.of(folder)));
     var html = page.html();
-    int chart = html.indexOf("data-figure=\"paired-1\"");
+    int chart = html.indexOf("data-figure=\"compare-1\"");
     assertTrue(html.contains(SENTENCE) && html.indexOf(SENTENCE) < chart);
     assertEquals(html.indexOf("data-figure="), chart);
-    assertTrue(chart < html.indexOf("<h1"));
+    assertEquals("x against y — PASS: every message accounted for", page.headline());
     for (var pane : page.figures().getFirst().panes()) {
       var colours = pane.series().stream().map(one -> one.name() + "=" + one.colour());
       assertEquals(List.of("x=proxy", "y=broker"), colours.toList());
     }
     var markdown = page.markdown();
-    assertTrue(markdown.startsWith("## title\n\n**At 100 messages/s"), markdown);
+    assertTrue(markdown.contains("**At 100 messages/s"), markdown);
     assertTrue(markdown.contains("| 2,000 µs | 1,500 µs | +500 ± 0 µs |"), markdown);
   }
 
@@ -88,8 +89,20 @@ class PairedComparisonTest {
   void aRunThatLostAMessageHasNoResult() throws IOException {
     measure("FAIL", "proxy");
     assertEquals(3, run("compare show"));
-    assertTrue(out.toString().contains("4 rounds don't count"), out::toString);
+    assertTrue(out.toString().contains("Left out 4 of 4 rounds: a verdict"), out::toString);
     assertFalse(out.toString().contains("adds"), out::toString);
+  }
+
+  @Test
+  void aRoundWithASliceThatMissedItsRateIsLeftOutOfTheTerminalAndThePageAlike() throws IOException {
+    missedSlice = 3;
+    measure("PASS", "proxy");
+    run("compare show");
+    var html = new Page("title", Instant.EPOCH, Measured.read(List.of(folder))).html();
+    var sentence = SENTENCE.replace("4 rounds", "3 rounds, 1 more left out");
+    for (var text : List.of(out.toString(), html)) {
+      assertTrue(text.contains(sentence) && text.contains("1 of 4 rounds: the rate was not held"));
+    }
   }
 
   /** Slices of 4 s from 1.5 s on, so that every fourth sample mixes both sides. */
@@ -106,6 +119,7 @@ class PairedComparisonTest {
       var slice = record.withArray("slices").addObject().put("side", isA ? "a" : "b");
       slice.put("target", isA ? targetA : "broker").put("deliveredPerSec", 100);
       slice.put("startEpochMs", EPOCH_MS + 1_500 + 4_000L * i).put("seconds", 4);
+      slice.put("rateHeld", i != missedSlice);
       slice.putObject("latencyMs").put("p50", isA ? 5 : 4).put("p99", 20 + i);
     }
     var histograms = record.putObject("histograms").put("end-to-end", histogramOf(1_500));

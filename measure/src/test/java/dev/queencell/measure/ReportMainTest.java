@@ -111,15 +111,14 @@ class ReportMainTest {
   }
 
   @Test
-  void theRoundsOfAComparisonStandInATableWithTheirSpread() throws IOException {
+  void aComparisonWhoseOnlyRoundMissedItsRateGivesNoFigure() throws IOException {
     Files.writeString(folder.resolve("compare.json"), COMPARISON);
     Recorded.copy("px-3000", folder);
     var html = reportOf("br-2000");
-    assertTrue(html.contains("<h2>px and br at 2,500/s</h2>"));
-    assertTrue(html.contains("The proxy costs "));
-    assertTrue(html.contains("a verdict is not PASS: 1."));
-    assertTrue(html.contains("<th class=\"number\" scope=\"col\">px − br</th>"));
-    assertTrue(html.contains("data-figure=\"compare-1\""));
+    assertTrue(html.contains("At 2500 messages/s, no round counts for px against br."));
+    assertTrue(html.contains("Left out 1 of 1 round: the rate was not held"));
+    assertTrue(out.toString().matches("(?s)px against br — PASS.* br at 2500/s.*"), out::toString);
+    assertFalse(html.contains("data-figure=\"compare-1\""));
   }
 
   @Test

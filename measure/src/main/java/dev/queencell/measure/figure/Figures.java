@@ -9,8 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Builds a benchmark report's groups of charts in reading order. {@code PairedSection} charts the
- * comparisons whose two targets alternate within one run.
+ * Builds a benchmark report's groups of charts in reading order. {@code ComparisonSection} charts the comparisons.
  */
 public final class Figures {
   /** With more points than this, only tables, ladders and comparisons are shown. */
@@ -21,11 +20,6 @@ public final class Figures {
   /** The groups that have anything to show. */
   public static List<Group> of(
       List<Point> points, List<Climb> climbs, List<Comparison> comparisons) {
-    var rounds = new ArrayList<Figure>();
-    var unpaired = comparisons.stream().filter(one -> !one.isPaired()).toList();
-    for (int i = 0; i < unpaired.size(); i++) {
-      rounds.add(ComparisonFigure.of(unpaired.get(i), i + 1));
-    }
     var groups = new ArrayList<Group>();
     groups.add(
         new Group(
@@ -33,15 +27,6 @@ public final class Figures {
             "By rate",
             "Where the delivered rate drops below the offered rate (dashed), the cell falls behind.",
             List.of(LadderFigure.of(climbs))));
-    groups.add(
-        new Group(
-            "comparison",
-            unpaired.stream().allMatch(Comparison::isOfProxy)
-                ? "What the proxy costs"
-                : "Differences",
-            "Each bar is the difference between the two points of a round; the dashed line is"
-                + " their median. Differences that change their sign from round to round are noise.",
-            rounds));
     groups.add(
         new Group(
             "percentiles",

@@ -45,15 +45,6 @@ public enum Unit {
     };
   }
 
-  /** A difference with its sign; the minus is a real one. */
-  public String signed(double value) {
-    if (value == 0) {
-      return "±" + text(0);
-    }
-    var sign = value > 0 ? "+" : "−";
-    return Double.isFinite(value) ? sign + text(Math.abs(value)) : UNKNOWN;
-  }
-
   private static String bytes(double value) {
     double left = value;
     int size = 0;

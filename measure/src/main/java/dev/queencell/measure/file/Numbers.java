@@ -2,7 +2,6 @@ package dev.queencell.measure.file;
 
 import java.math.BigDecimal;
 import java.math.RoundingMode;
-import java.util.Arrays;
 
 /**
  * Formats measured numbers: never in scientific notation, and with unknown values marked as such.
@@ -33,11 +32,5 @@ public final class Numbers {
     var number = BigDecimal.valueOf(value).setScale(FILE_DECIMALS, RoundingMode.HALF_UP);
     var stripped = number.stripTrailingZeros();
     return stripped.scale() < 0 ? stripped.setScale(0, RoundingMode.UNNECESSARY) : stripped;
-  }
-
-  /** The median of at least one value. */
-  public static double median(double[] values) {
-    var sorted = Arrays.stream(values).sorted().toArray();
-    return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
   }
 }

@@ -4,10 +4,13 @@ import dev.queencell.measure.figure.Unit;
 import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.point.LoaderVerdict;
 import dev.queencell.measure.point.Point;
+import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Measured;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.function.Function;
 
 /**
  * A report's overall verdict, and the caveats about each benchmark run (point).
@@ -24,7 +27,7 @@ public record Findings(String outcome, String headline, List<Note> notes) {
   private static final String SERIES = "the series";
   private static final int REASONS_SHOWN = 3;
 
-  static Findings of(Measured measured) {
+  static Findings of(Measured measured, List<Comparison> comparisons) {
     var points = measured.points();
     var failed = points.stream().filter(point -> point.verdict() == LoaderVerdict.FAIL).toList();
     var open = points.stream().filter(point -> point.verdict() == LoaderVerdict.NONE).toList();
@@ -51,28 +54,43 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     var unfailed = open.isEmpty() && doubts.isEmpty() ? "pass" : "open";
     var missed = points.stream().filter(point -> point.heldRate().isMissed()).toList();
     var slowRamps = points.stream().filter(point -> point.heldRate().hasSlowRamp()).toList();
+    Function<Point, String> name = point -> sideOf(point, comparisons).orElse(point.label());
     var headline =
-        headline(points, failed, open)
-            + names("; RATE NOT HELD: ", missed)
-            + names("; SLOW RAMP: ", slowRamps)
+        subject(points, comparisons)
+            + headline(points.size(), failed, open, name)
+            + names("; RATE NOT HELD: ", missed, name)
+            + names("; SLOW RAMP: ", slowRamps, name)
             + doubts;
     return new Findings(failed.isEmpty() ? unfailed : "fail", headline, notes);
   }
 
-  private static String headline(List<Point> points, List<Point> failed, List<Point> open) {
-    int passed = points.size() - failed.size() - open.size();
-    if (passed == points.size()) {
+  /** What the sides differ in, for a report that holds nothing but comparisons. */
+  private static String subject(List<Point> points, List<Comparison> comparisons) {
+    if (points.stream().anyMatch(point -> sideOf(point, comparisons).isEmpty())) {
+      return "";
+    }
+    return String.join("; ", comparisons.stream().map(Comparison::title).distinct().toList()) + " — ";
+  }
+
+  private static Optional<String> sideOf(Point point, List<Comparison> comparisons) {
+    return comparisons.stream().flatMap(one -> one.nameOf(point).stream()).findFirst();
+  }
+
+  private static String headline(
+      int points, List<Point> failed, List<Point> open, Function<Point, String> name) {
+    int passed = points - failed.size() - open.size();
+    if (passed == points) {
       // Not "passed": a step of a ladder whose messages all came may still have been too slow.
-      var where = points.size() == 1 ? "" : " at all %d points".formatted(passed);
+      var where = points == 1 ? "" : " at all %d points".formatted(passed);
       return "PASS: every message accounted for" + where;
     }
     var verdict = failed.isEmpty() ? "No verdict" : "FAIL";
-    var others = names("; failed: ", failed) + names("; without a verdict: ", open);
-    return "%s: %d of %d points passed%s".formatted(verdict, passed, points.size(), others);
+    var others = names("; failed: ", failed, name) + names("; without a verdict: ", open, name);
+    return "%s: %d of %d points passed%s".formatted(verdict, passed, points, others);
   }
 
-  private static String names(String title, List<Point> points) {
-    var labels = points.stream().map(Point::label).toList();
+  private static String names(String title, List<Point> points, Function<Point, String> name) {
+    var labels = points.stream().map(name).distinct().toList();
     return labels.isEmpty() ? "" : title + String.join(", ", labels);
   }
 

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -51,14 +52,16 @@ public final class Page {
         ofRates || !measured.comparisons().isEmpty()
             ? Comparisons.in(measured)
             : List.<Comparison>of();
-    findings = Findings.of(measured);
+    findings = Findings.of(measured, comparisons);
     var tenantGroups = Figures.ofTenants(measured);
-    var unpaired = comparisons.stream().filter(one -> !one.isPaired()).toList();
     var pointGroups = Figures.of(points, ladders, comparisons);
-    var paired = PairedSection.of(comparisons);
-    var pairedGroups = paired.stream().map(PairedSection::group).toList();
-    groups = Stream.of(pairedGroups, tenantGroups, pointGroups).flatMap(List::stream).toList();
-    page.put("paired", paired);
+    var compared =
+        IntStream.range(0, comparisons.size())
+            .mapToObj(i -> new ComparisonSection(comparisons.get(i), i + 1))
+            .toList();
+    var comparedGroups = compared.stream().map(ComparisonSection::group).toList();
+    groups = Stream.of(comparedGroups, tenantGroups, pointGroups).flatMap(List::stream).toList();
+    page.put("comparisons", compared);
     page.put("tenantGroups", tenantGroups);
     page.put(
         "tenants",
@@ -73,7 +76,6 @@ public final class Page {
     page.put("points", Tables.points(points));
     page.put("costs", Tables.costs(points));
     page.put("ladders", ladders.stream().filter(Climb::isJudged).map(Page::ladder).toList());
-    page.put("comparisons", unpaired.stream().map(Compared::new).toList());
     page.put("groups", pointGroups);
     page.put("overTime", figures().stream().anyMatch(one -> one.axis() == Figure.Axis.SECONDS));
     page.put("single", points.size() == 1);

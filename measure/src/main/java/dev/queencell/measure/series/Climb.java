@@ -1,10 +1,10 @@
 package dev.queencell.measure.series;
 
 import dev.queencell.measure.point.Point;
+import dev.queencell.measure.point.Setup;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -21,13 +21,6 @@ import tools.jackson.databind.JsonNode;
  */
 public record Climb(
     String folder, String target, String ceiling, double p99LimitMs, List<Rung> rungs) {
-  /** As the loader prints its configuration; 0 is no rate of its own. */
-  private static final Pattern RATE = Pattern.compile("(?:^| )rate=([0-9.]+)(?: |$)");
-
-  /** The options that differ between points of one load. */
-  private static final Pattern OF_A_POINT =
-      Pattern.compile("(?:^| )(?:rate|rate-events|run-id|out|note|duration|drain|ramp-sec)=[^ ]*");
-
   /** Whether a script judged the steps. */
   public boolean isJudged() {
     return !ceiling.isEmpty();
@@ -57,7 +50,7 @@ public record Climb(
   }
 
   private static List<Climb> inferred(String folder, List<Point> points) {
-    var byLoad = new LinkedHashMap<List<String>, Climb>();
+    var byLoad = new LinkedHashMap<Setup, Climb>();
     var rungs = points.stream().map(point -> new Rung(rate(point), point, ""));
     for (var rung : rungs.filter(one -> one.ratePerSec() > 0).sorted(Rung.BY_RATE).toList()) {
       var fresh = new Climb(folder, rung.point().text("target"), "", Double.NaN, new ArrayList<>());
@@ -68,16 +61,17 @@ public record Climb(
         .toList();
   }
 
-  /** The target and the options but for rate and times: the steps of a ladder share them. */
-  private static List<String> load(Point point) {
-    var config = point.record().path("config").asString("");
-    return List.of(point.text("target"), OF_A_POINT.matcher(config).replaceAll(""));
+  /** The set-up but for rate and times: the steps of a ladder share it. */
+  private static Setup load(Point point) {
+    return Setup.of(point).without("rate", "rate-events", "duration", "ramp-sec");
   }
 
   /** The configured rate, else the one that was offered; NaN when neither is known. */
   static double rate(Point point) {
-    var configured = RATE.matcher(point.record().path("config").asString(""));
-    double rate = configured.find() ? Double.parseDouble(configured.group(1)) : 0;
+    var options = Setup.of(point).options();
+    boolean isOverridden = !options.getOrDefault("per-tenant-rate", "0").equals("0");
+    var configured = options.getOrDefault("rate", "");
+    double rate = !isOverridden && configured.matches("\\d+(\\.\\d+)?") ? Double.parseDouble(configured) : 0;
     return rate > 0 ? rate : Math.rint(point.number("offeredPerSec"));
   }
 

@@ -1,12 +1,12 @@
 package dev.queencell.measure.series;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Point;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -23,10 +23,11 @@ import tools.jackson.databind.node.ObjectNode;
     name = "compare",
     description = "Plans a comparison of two sides, chooses the next point, and prints the result.")
 public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
-  static final List<Metric> METRICS =
+  private static final List<Metric> METRICS =
       List.of(
           Metric.DELIVERED,
           Metric.P50,
+          Metric.P90,
           Metric.P99,
           Metric.P999,
           Metric.CELL_CPU,
@@ -69,7 +70,7 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
       int seconds,
       int drainSeconds,
       int warmupSeconds,
-      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean paired) {}
+      boolean paired) {}
 
   @Command(name = "begin", description = "Writes the plan; refuses another one with --resume.")
   void begin(
@@ -129,27 +130,26 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
   void write(SeriesFolder folder, Plan plan) throws IOException {
     var findings = Json.object();
     var results = findings.putArray("results");
-    var csv = new StringBuilder("ratePerSec,metric,side,median,min,max,rounds\n");
+    var csv = new StringBuilder("ratePerSec,metric,a,b,difference,margin,rounds\n");
     for (var one : measured(folder, plan)) {
       var rate = Rates.plain(one.ratePerSec());
       var result = results.addObject().put("ratePerSec", Numbers.exact(one.ratePerSec()));
-      result.put("rounds", one.rounds().size()).put("discardedRounds", one.discarded());
-      result.put("quotaRounds", one.overQuota());
+      result.put("text", CompareText.sentence(one)).put("rounds", one.rounds().size());
+      result.put("discardedRounds", one.measured().size() - one.rounds().size());
+      result.put("quotaRounds", one.leftOut(Comparison.Flaw.QUOTA));
+      result.put("rateNotHeldRounds", one.leftOut(Comparison.Flaw.RATE_NOT_HELD));
       addRuns(result, one);
-      var metrics = result.putObject("metrics");
-      for (var metric : METRICS) {
-        var json = metrics.putObject(metric.key);
-        one.a(metric).writeTo(json.putObject("a"), csv, rate, metric.key, "a");
-        one.b(metric).writeTo(json.putObject("b"), csv, rate, metric.key, "b");
-        one.difference(metric)
-            .writeTo(json.putObject("difference"), csv, rate, metric.key, "difference");
-        if (one.isPaired()) {
-          one.estimate(metric).writeTo(json.putObject("estimate"));
-        }
+      var estimates = new LinkedHashMap<String, PairedEstimate>();
+      METRICS.forEach(metric -> estimates.put(metric.key, one.estimate(metric)));
+      if (one.isOfProxy()) {
+        estimates.put("cellCpuMicrosPerProxyRequest", one.cellCpuPerProxyRequest());
       }
-      var key = "cellCpuMicrosPerProxyRequest";
-      var ofRequest = metrics.putObject(key).putObject("difference");
-      one.cellCpuPerProxyRequest().writeTo(ofRequest, csv, rate, key, "difference");
+      var metrics = result.putObject("metrics");
+      estimates.forEach(
+          (key, estimate) -> {
+            estimate.writeTo(metrics.putObject(key).putObject("estimate"));
+            csv.append(estimate.csvLine(rate, key));
+          });
     }
     folder.write(plan, findings, csv);
   }
@@ -157,12 +157,12 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
   private static void addRuns(ObjectNode result, Comparison sides) {
     var pairs = result.putArray("points");
     if (sides.isPaired()) {
-      result.put("runId", sides.rounds().getFirst().a().runId());
-      result.put("text", PairedText.sentence(sides));
+      result.put("runId", sides.measured().getFirst().a().runId());
       return;
     }
-    for (var round : sides.rounds()) {
-      pairs.addObject().put("a", round.a().runId()).put("b", round.b().runId());
+    for (var round : sides.measured()) {
+      var pair = pairs.addObject().put("a", round.a().runId()).put("b", round.b().runId());
+      pair.put("counts", round.flaw().isEmpty());
     }
   }
 
@@ -183,7 +183,7 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
           rounds.add(new Comparison.Round(a.get(), b.get()));
         }
       }
-      comparisons.add(Comparison.of(rate, plan.a().name(), plan.b().name(), rounds));
+      comparisons.add(new Comparison(rate, plan.a().name(), plan.b().name(), rounds));
     }
     return comparisons;
   }

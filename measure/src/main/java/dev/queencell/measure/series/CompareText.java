@@ -1,73 +1,157 @@
 package dev.queencell.measure.series;
 
 import dev.queencell.cell.output.TextTable;
+import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Doubt;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Formats an A/B comparison for a terminal: a table per rate, and a concluding sentence if it is
- * paired or measures the proxy's cost.
+ * Puts an A/B comparison into words. The terminal and the report share the sentence, the notes, and
+ * the table's rows.
  */
-final class CompareText {
+public final class CompareText {
+  private static final Row CPU = new Row(Metric.CELL_CPU, "CPU per message", " µs");
+  private static final Row MEDIAN = new Row(Metric.P50, "median latency", " ms");
+  private static final Row P99 = new Row(Metric.P99, "p99 latency", " ms");
+
+  public static final List<Row> ROWS =
+      List.of(
+          CPU,
+          new Row(Metric.PROXY_CPU, "of that, the proxy", " µs"),
+          new Row(Metric.BROKER_CPU, "of that, the broker", " µs"),
+          new Row(Metric.PG_CPU, "of that, PostgreSQL", " µs"),
+          MEDIAN,
+          new Row(Metric.P90, "p90 latency", " ms"),
+          P99,
+          new Row(Metric.COMMITS, "commits per message", ""),
+          new Row(Metric.WAL_BYTES, "WAL per message", " B"),
+          new Row(Metric.FSYNC, "mean WAL sync", " µs"));
+
   private CompareText() {}
 
-  /** Renders the result of {@code rounds} planned rounds. */
-  static String render(int rounds, List<Comparison> comparisons) {
+  /** A metric of the table; {@code unit} follows each of its numbers. */
+  public record Row(Metric metric, String name, String unit) {}
+
+  /** For a terminal: a table for each rate, and then each rate's sentence. */
+  static String render(int plannedRounds, List<Comparison> comparisons) {
     var text = new StringBuilder();
     for (var one : comparisons) {
       text.append(
-          "%s/s, %d of %d rounds, %s%s%n"
+          "%s/s, %d of %d rounds, %s ± 95%% confidence%s%n"
               .formatted(
                   Rates.plain(one.ratePerSec()),
                   one.rounds().size(),
-                  rounds,
-                  one.isPaired() ? "trimmed mean ± 95% confidence" : "median (least..most)",
+                  plannedRounds,
+                  estimator(one),
                   Doubt.warning("; ", one.points())));
       if (!one.rounds().isEmpty()) {
-        text.append(one.isPaired() ? PairedText.table(one) : table(one));
+        text.append(table(one));
       }
-      if (one.unverified() > 0) {
-        text.append("%d rounds don't count: a verdict is not PASS%n".formatted(one.unverified()));
-      }
-      if (one.overQuota() > 0) {
-        text.append(
-            ("%d rounds don't count: a quota refused requests at the proxy, and direct"
-                    + " requests to the broker have no quota. `loader.sh -mode provision -plan bench`"
-                    + " with -tenants lifts the tenants' quotas%n")
-                .formatted(one.overQuota()));
-      }
+      notes(one).forEach(note -> text.append(note).append('\n'));
       text.append('\n');
     }
-    for (var one : comparisons) {
-      if (one.isPaired()) {
-        text.append(PairedText.sentence(one)).append('\n');
-      } else if (one.isOfProxy()) {
-        text.append(proxyCost(one));
-      }
-    }
+    comparisons.forEach(one -> text.append(sentence(one)).append('\n'));
     return text.toString();
   }
 
-  private static String table(Comparison one) {
-    var difference = one.nameA() + " − " + one.nameB() + " within a round";
-    var table = new TextTable("", one.nameA(), one.nameB(), difference);
-    for (var metric : CompareCommand.METRICS) {
+  public static String estimator(Comparison sides) {
+    return sides.estimate(Metric.CELL_CPU).isTrimmed() ? "trimmed mean" : "mean";
+  }
+
+  private static String table(Comparison sides) {
+    var table = new TextTable("", sides.nameA(), sides.nameB(), "difference", "");
+    for (var row : ROWS) {
+      var one = sides.estimate(row.metric());
       table.row(
-          metric.title,
-          one.a(metric).text(metric),
-          one.b(metric).text(metric),
-          one.difference(metric).text(metric));
+          row.name(),
+          one.text(one.a(), row.unit()),
+          one.text(one.b(), row.unit()),
+          one.differenceText(row.unit()),
+          one.remark());
     }
     return table.render();
   }
 
-  private static String proxyCost(Comparison one) {
-    return "the proxy at %s/s: %s CPU µs per request of its own, %s of the cell; latency p50 %s ms, p99 %s ms more%n"
+  /** The rounds that don't count, and what a request through the proxy costs. */
+  public static List<String> notes(Comparison sides) {
+    var notes = new ArrayList<String>();
+    for (var flaw : Comparison.Flaw.values()) {
+      if (sides.leftOut(flaw) > 0) {
+        notes.add(
+            "Left out %d of %s: %s."
+                .formatted(sides.leftOut(flaw), rounds(sides.measured().size()), flaw.text));
+      }
+    }
+    if (sides.isOfProxy() && sides.cellCpuPerProxyRequest().rounds() > 0) {
+      notes.add(
+          "The proxy costs %s of its own CPU per request and %s of the whole cell’s."
+              .formatted(
+                  sides.proxyCpuPerRequest().differenceText(" µs").replace("+", ""),
+                  sides.cellCpuPerProxyRequest().differenceText(" µs").replace("+", "")));
+      notes.add(
+          "The idle proxy and tenant-state service count on both sides, so the difference leaves out what they cost at rest.");
+    }
+    return notes;
+  }
+
+  /** What side A adds or saves in CPU, median latency and p99 latency, beside side B. */
+  public static String sentence(Comparison sides) {
+    var rate = Rates.plain(sides.ratePerSec());
+    int counting = sides.rounds().size();
+    if (counting == 0) {
+      return "At %s messages/s, no round counts for %s.".formatted(rate, sides.title());
+    }
+    var added = new ArrayList<String>();
+    var saved = new ArrayList<String>();
+    var same = new ArrayList<String>();
+    var unknown = new ArrayList<String>();
+    for (var row : List.of(CPU, MEDIAN, P99)) {
+      var estimate = sides.estimate(row.metric());
+      if (estimate.isSignificant()) {
+        (estimate.difference() > 0 ? added : saved).add(amount(row, estimate));
+      } else {
+        (Double.isNaN(estimate.margin()) ? unknown : same).add(row.name());
+      }
+    }
+    var changes = new ArrayList<String>();
+    addClause(changes, "adds ", added, " and ");
+    addClause(changes, "saves ", saved, " and ");
+    var clauses = new ArrayList<String>();
+    var subject =
+        sides.isOfProxy()
+            ? "the proxy "
+            : "compared with %s, %s ".formatted(sides.nameB(), sides.nameA());
+    addClause(clauses, subject, changes, ", and ");
+    addClause(clauses, "no difference found in ", same, " or ");
+    addClause(clauses, "too few rounds to compare ", unknown, " or ");
+    int leftOut = sides.measured().size() - counting;
+    return "At %s messages/s, %s%s (95%% confidence, %s%s)."
         .formatted(
-            Rates.plain(one.ratePerSec()),
-            one.a(Metric.PROXY_REQUEST_CPU).text(Metric.PROXY_REQUEST_CPU),
-            one.cellCpuPerProxyRequest().text(Metric.PROXY_REQUEST_CPU),
-            one.difference(Metric.P50).text(Metric.P50),
-            one.difference(Metric.P99).text(Metric.P99));
+            rate,
+            changes.isEmpty() ? "for %s, ".formatted(sides.title()) : "",
+            String.join("; ", clauses),
+            rounds(counting),
+            leftOut == 0 ? "" : ", %d more left out".formatted(leftOut));
+  }
+
+  private static String rounds(int count) {
+    return count + (count == 1 ? " round" : " rounds");
+  }
+
+  /** A share of CPU is one of the dearer side's. */
+  private static String amount(Row row, PairedEstimate estimate) {
+    var text = estimate.differenceText(row.unit()).replaceFirst("^[+−]", "") + " of " + row.name();
+    double share = Math.abs(estimate.difference()) / Math.max(estimate.a(), estimate.b());
+    return row.equals(CPU)
+        ? "%s (%s%% of the cell’s CPU)".formatted(text, Numbers.rounded(share * 100, 0))
+        : text;
+  }
+
+  private static void addClause(List<String> clauses, String lead, List<String> items, String and) {
+    if (!items.isEmpty()) {
+      var first = String.join(", ", items.subList(0, items.size() - 1));
+      clauses.add(lead + (first.isEmpty() ? "" : first + and) + items.getLast());
+    }
   }
 }

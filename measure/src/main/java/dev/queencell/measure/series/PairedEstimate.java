@@ -1,5 +1,6 @@
 package dev.queencell.measure.series;
 
+import dev.queencell.cell.output.Csv;
 import dev.queencell.measure.file.Numbers;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
@@ -7,6 +8,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.commons.statistics.distribution.TDistribution;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -109,6 +111,12 @@ public record PairedEstimate(double a, double b, double margin, int rounds) {
     json.put("a", Numbers.exact(a)).put("b", Numbers.exact(b));
     json.put("difference", Numbers.exact(difference())).put("margin", Numbers.exact(margin));
     json.put("significant", isSignificant()).put("rounds", rounds);
+  }
+
+  /** Both sides, the difference, the margin and the rounds, behind these labels. */
+  String csvLine(String... labels) {
+    var numbers = Stream.of(a, b, difference(), margin, (double) rounds).map(Numbers::exact);
+    return Csv.line(Stream.concat(Stream.of(labels), numbers).toList());
   }
 
   /** Rounds to the margin's second significant digit; without a margin, to the sides' third. */

@@ -22,14 +22,12 @@
  *       printed. {@code capacity-setting.json} has the tenants' rates, and the limits of plan, disk
  *       and proxy. With {@code plan.quick}, {@code tenants} ignores the disk, {@code advice} states
  *       the precision, and {@code capacity} and {@code costTable} are null.
- *   <li>{@code compare.json} has {@code results}, one for each rate: the valid {@code rounds},
- *       {@code discardedRounds}, {@code quotaRounds} (those discarded for a quota), the run ids in
- *       {@code points}, and {@code metrics}. A metric has {@code a}, {@code b} and {@code
- *       difference}, each with {@code median}, {@code min}, {@code max} and {@code rounds}. {@code
- *       cellCpuMicrosPerProxyRequest} has only a difference. In a paired comparison {@code points}
- *       is empty, {@code runId} names the one run, {@code text} is the final sentence, and each
- *       metric has an {@code estimate}: {@code a}, {@code b}, {@code difference}, the 95% {@code
- *       margin}, {@code significant} and {@code rounds}.
+ *   <li>{@code compare.json} has {@code results}, one for each rate: the final sentence in {@code
+ *       text}, the {@code rounds} that count, and {@code discardedRounds}, among which are {@code
+ *       quotaRounds} and {@code rateNotHeldRounds}. {@code points} has each round's run ids and
+ *       whether it {@code counts}; in a paired comparison it is empty, and {@code runId} names the
+ *       one run. Each of the {@code metrics} has an {@code estimate}: {@code a}, {@code b}, {@code
+ *       difference}, the 95% {@code margin}, {@code significant} and {@code rounds}.
  * </ul>
  */
 package dev.queencell.measure.series;

@@ -64,7 +64,8 @@ final class Summary {
   /** Appends a slice of a paired run to the summary, with its costs and the run's verdict. */
   private void slice(Summary slice) {
     slice.copy(point.record(), "verdict");
-    slice.copy(slice.point.record(), "side", "target", "deliveredPerSec", "latencyMs");
+    slice.copy(slice.point.record(), "side", "target", "config");
+    slice.copy(slice.point.record(), "rateHeld", "deliveredPerSec", "latencyMs");
     slice.cpu();
     slice.postgres();
     // During a direct slice the proxy sees only the other side's idle long polls.
@@ -92,6 +93,7 @@ final class Summary {
    * <ul>
    *   <li>{@code tunedForOtherCaps}: the caps that the cell was sized for, as options of {@code
    *       up}; null when they were in force.
+   *   <li>{@code config}, {@code cell}: the loader's options, and the cell's home and caps.
    *   <li>{@code plans}: how many of the loaded tenants were on each plan.
    *   <li>{@code offeredPerSec}, {@code achievedPushPerSec}, {@code deliveredPerSec}: messages due
    *       by the schedule, accepted, and delivered for the first time.
@@ -109,7 +111,7 @@ final class Summary {
     out.set("runId", point.record().path("runId"));
     out.set("verdict", point.record().path("verdict"));
     copy(point.sampler(), "capped", "capCpus", "capMemoryBytes", "tunedForOtherCaps");
-    copy(point.record(), "target", "mode", "partial", "plans", "pushOnly");
+    copy(point.record(), "target", "mode", "config", "cell", "partial", "plans", "pushOnly");
     copy(point.record(), "offeredPerSec", "achievedPushPerSec", "deliveredPerSec");
     copy(point.record(), "missing", "duplicate", "crossTenant", "loaderSaturated", "latencyMs");
     copy(point.record(), "tenantP99Ms", "backlog", "steadyTotals");

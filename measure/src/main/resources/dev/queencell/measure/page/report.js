@@ -108,17 +108,16 @@
   // How far a pane's drawing reaches, stacks included.
   function reach(pane) {
     const stacks = new Map();
-    let top = pane.shared || 0, bottom = 0;
+    let top = pane.shared || 0;
     for (const one of pane.series) {
       for (const [x, y] of one.data) {
         if (!known(y)) continue;
         const height = stacked(one) ? (stacks.get(x) || 0) + y : y;
         if (stacked(one)) stacks.set(x, height);
         top = Math.max(top, height);
-        bottom = Math.min(bottom, height);
       }
     }
-    return [bottom, top];
+    return top;
   }
 
   // Where bars and areas know nothing between what they know: [from, to] on the axis.
@@ -217,18 +216,11 @@
       if (axis.max <= axis.min) axis.max = axis.min * 10;
       return axis;
     }
-    const [bottom, top] = reach(pane);
     const low = paneHeight(figure, pane) < 90;
-    axis.max = above(Math.max(top, -bottom), pane.unit);
-    if (figure.axis === 'round' && pane.series.some(stacked)) {
-      axis.min = bottom < 0 ? -axis.max : 0;
-      if (top <= 0) axis.max = 0;
-      axis.interval = above(Math.max(top, -bottom), pane.unit);
-    } else {
-      axis.min = 0;
-      axis.interval = axis.max / (low ? 2 : 4);
-      if (pane.unit === 'count' && axis.max < 4) axis.interval = 1;
-    }
+    axis.max = above(reach(pane), pane.unit);
+    axis.min = 0;
+    axis.interval = axis.max / (low ? 2 : 4);
+    if (pane.unit === 'count' && axis.max < 4) axis.interval = 1;
     return axis;
   }
 
@@ -277,7 +269,6 @@
 
   // Bars stand as wide as their usual distance, whatever two of them came close together.
   function barWidth(figure, one, width) {
-    if (figure.axis === 'round') return 36;
     if (figure.axis === 'named') return '60%';
     const [from, to] = extent(figure);
     const gaps = one.data.slice(1).map(([x], i) => x - one.data[i][0]).sort((a, b) => a - b);

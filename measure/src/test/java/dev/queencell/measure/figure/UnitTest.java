@@ -39,14 +39,6 @@ class UnitTest {
   void theUnknownIsADashAndNeverZero() {
     for (var unit : Unit.values()) {
       assertEquals("–", unit.text(Double.NaN));
-      assertEquals("–", unit.signed(Double.NaN));
     }
-  }
-
-  @Test
-  void differencesShowTheirSign() {
-    assertEquals("+12.0 ms", Unit.MS.signed(12));
-    assertEquals("−50.0 µs", Unit.MICROS.signed(-50));
-    assertEquals("±0 µs", Unit.MICROS.signed(0));
   }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.measure.point.Point;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.ObjectNode;
@@ -15,28 +16,27 @@ class ComparisonTest {
 
   @Test
   void aDifferenceIsTakenWithinARoundSoThatDriftDoesNotBlurIt() {
-    var comparison = Comparison.of(500, "proxy", "broker", DRIFTING);
-    assertEquals(new Spread(510, 300, 720, 3), comparison.a(Metric.CELL_CPU));
-    assertEquals(new Spread(400, 200, 600, 3), comparison.b(Metric.CELL_CPU));
-    assertEquals(new Spread(110, 100, 120, 3), comparison.difference(Metric.CELL_CPU));
+    var comparison = new Comparison(500, "proxy", "broker", DRIFTING);
+    var cpu = comparison.estimate(Metric.CELL_CPU);
+    assertEquals("+110 ± 25 µs", cpu.differenceText(" µs"));
+    assertEquals(List.of(510.0, 400.0), List.of(cpu.a(), cpu.b()));
   }
 
   @Test
-  void whatARequestAddsIsTheDifferenceOverTheProxysRequests() {
-    assertEquals(
-        new Spread(55, 50, 60, 3),
-        Comparison.of(500, "proxy", "broker", DRIFTING).cellCpuPerProxyRequest());
-  }
-
-  @Test
-  void aRoundCountsOnlyWhenBothVerdictsPass() {
-    var losing =
-        new Comparison.Round(
-            point(Points.passing(500).put("verdict", "FAIL")), point(Points.passing(500)));
-    var comparison = Comparison.of(500, "proxy", "broker", List.of(losing, round(300, 200, 2)));
-    assertEquals(1, comparison.rounds().size());
-    assertEquals(1, comparison.discarded());
-    assertEquals(new Spread(100, 100, 100, 1), comparison.difference(Metric.CELL_CPU));
+  void aRoundCountsOnlyWhenBothVerdictsPassAndBothSidesHoldTheRate() {
+    var good = point(Points.passing(500));
+    var rounds =
+        List.of(
+            new Comparison.Round(point(Points.passing(500).put("verdict", "FAIL")), good),
+            new Comparison.Round(point(Points.falling(500, 0)), good),
+            new Comparison.Round(good, point(Points.late(500, 9_000))),
+            round(300, 200, 2));
+    var comparison = new Comparison(500, "proxy", "broker", rounds);
+    assertEquals(100, comparison.estimate(Metric.CELL_CPU).difference());
+    var text = CompareText.render(4, List.of(comparison));
+    assertTrue(text.contains("Left out 1 of 4 rounds: a verdict is not PASS."), text);
+    assertTrue(text.contains("Left out 2 of 4 rounds: the rate was not held"), text);
+    assertTrue(text.endsWith("(95% confidence, 1 round, 3 more left out).\n"), text);
   }
 
   @Test
@@ -47,35 +47,59 @@ class ComparisonTest {
         point(Points.passing(500).put("target", "proxy").put("verdict", "PASS (enforced)"));
     var rounds =
         List.of(new Comparison.Round(limited, broker), new Comparison.Round(refused, broker));
-    var comparison = Comparison.of(500, "proxy", "broker", rounds);
+    var comparison = new Comparison(500, "proxy", "broker", rounds);
     assertEquals(List.of(), comparison.rounds());
     var text = CompareText.render(2, List.of(comparison));
-    assertTrue(text.contains("2 rounds don't count: a quota refused"), text);
-    assertTrue(!text.contains("the proxy at") && !text.contains("not PASS"), text);
+    assertTrue(text.contains("Left out 2 of 2 rounds: a quota refused"), text);
+    assertTrue(!text.contains("proxy costs") && !text.contains("not PASS"), text);
     var twoPlans = List.of(new Comparison.Round(limited, refused));
-    assertEquals(twoPlans, Comparison.of(500, "a", "b", twoPlans).rounds());
+    assertEquals(twoPlans, new Comparison(500, "a", "b", twoPlans).rounds());
   }
 
   @Test
   void whatOneSideDoesNotKnowHasNoDifference() {
-    var comparison = Comparison.of(500, "proxy", "broker", DRIFTING);
-    assertEquals(0, comparison.difference(Metric.PROXY_REQUEST_CPU).rounds());
-    assertEquals(3, comparison.a(Metric.PROXY_REQUEST_CPU).rounds());
+    var comparison = new Comparison(500, "proxy", "broker", DRIFTING);
+    assertEquals(0, comparison.estimate(Metric.PROXY_REQUEST_CPU).rounds());
   }
 
   @Test
-  void theCostOfTheProxyIsReportedOnlyWhereOneSideGoesThroughIt() {
-    var text = CompareText.render(3, List.of(Comparison.of(500, "proxy", "broker", DRIFTING)));
-    assertTrue(
-        text.contains(
-            "the proxy at 500/s: 58.0 (58.0..58.0) CPU µs per request of its own, 55.0 (50.0..60.0)"
-                + " of the cell; latency p50 0.0 (0.0..0.0) ms, p99 0.0 (0.0..0.0) ms more"),
-        text);
-    assertTrue(text.contains("cell CPU µs/msg       510 (300..720)"), text);
-    var same = List.of(new Comparison.Round(DRIFTING.getFirst().a(), DRIFTING.getFirst().a()));
-    assertTrue(
-        !CompareText.render(3, List.of(Comparison.of(500, "proxy", "broker", same)))
-            .contains("the proxy at"));
+  void theProxyIsBilledOnlyWhereTheSidesDifferInNothingElse() {
+    var text = CompareText.render(3, List.of(new Comparison(500, "a", "b", DRIFTING)));
+    assertTrue(text.contains("58.0 ± 0.0 µs of its own CPU per request and 55 ± 12 µs of"), text);
+    assertTrue(text.contains("the proxy adds 110 ± 25 µs of CPU per message"), text);
+
+    var other = CompareText.render(3, List.of(configured("push-batch=1", "push-batch=50")));
+    assertTrue(other.contains("with -push-batch 50 broker, -push-batch 1 proxy adds 110"), other);
+    assertTrue(!other.contains("the proxy adds") && !other.contains("proxy costs"), other);
+  }
+
+  @Test
+  void aCheaperSideSavesAndUnnamedSidesAreCalledByWhatTheyDifferIn() {
+    var rounds = new ArrayList<Comparison.Round>();
+    for (int cpu : List.of(100, 101, 102)) {
+      var a = Points.passing(500).put("config", "config auto-ack=true run-id=a note='x y=1'");
+      var b = Points.passing(500).put("config", "config auto-ack=false run-id=b note=''");
+      a.put("cellCpuMicrosPerMessage", 3 * cpu);
+      b.put("cellCpuMicrosPerMessage", 4 * cpu);
+      rounds.add(new Comparison.Round(point(a), point(b)));
+    }
+    assertEquals(
+        "At 500 messages/s, compared with -auto-ack=false, -auto-ack saves 101.0 ± 2.5 µs of CPU per"
+            + " message (25% of the cell’s CPU); no difference found in median latency or p99"
+            + " latency (95% confidence, 3 rounds).",
+        CompareText.sentence(new Comparison(500, "a", "b", rounds)));
+  }
+
+  private static Comparison configured(String a, String b) {
+    var rounds =
+        DRIFTING.stream()
+            .map(round -> new Comparison.Round(with(round.a(), a), with(round.b(), b)))
+            .toList();
+    return new Comparison(500, "a", "b", rounds);
+  }
+
+  private static Point with(Point point, String config) {
+    return point(((ObjectNode) point.summary()).deepCopy().put("config", config));
   }
 
   private static Comparison.Round round(double cpuA, double cpuB, double requests) {

@@ -10,13 +10,14 @@ import dev.queencell.measure.point.Point;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ComparisonsTest {
   private static final Metric CPU = Metric.CELL_CPU;
 
   @Test
-  void differencesAreTakenWithinRoundsBeforeTheirMedian() {
-    // Of the medians the difference would be 150 - 110 = 40.
+  void differencesAreTakenWithinRoundsInTheOrderOfMeasuring() {
     var comparisons =
         compared(
             List.of(
@@ -28,8 +29,7 @@ class ComparisonsTest {
                 point("broker", 500, 110)));
     assertEquals(1, comparisons.size());
     assertEquals(3, comparisons.getFirst().rounds().size());
-    assertEquals(new Spread(50, 20, 100, 3), comparisons.getFirst().difference(CPU));
-    assertEquals(new Spread(150, 130, 900, 3), comparisons.getFirst().a(CPU));
+    assertEquals(List.of(50.0, 100.0, 20.0), comparisons.getFirst().rounds().stream().map(round -> CPU.of(round.a()) - CPU.of(round.b())).toList());
   }
 
   @Test
@@ -37,17 +37,10 @@ class ComparisonsTest {
     var comparisons =
         compared(
             List.of(point("proxy", 500, 1), point("proxy", 1000, 1), point("broker", 1000, 3)));
-    assertTrue(
-        compared(
-                List.of(
-                    point("proxy", 1000, 1),
-                    PointBuilder.named("elsewhere")
-                        .folder("other")
-                        .summary("{\"target\": \"broker\", \"offeredPerSec\": 1000}")
-                        .build()))
-            .isEmpty());
+    var elsewhere = builder("broker", 1000, 3, "").folder("other").build();
+    assertEquals(List.of(), compared(List.of(point("proxy", 1000, 1), elsewhere)));
     assertEquals(1000, comparisons.getFirst().ratePerSec());
-    assertEquals(-2, comparisons.getFirst().difference(CPU).median());
+    assertEquals(-2, comparisons.getFirst().estimate(CPU).difference());
     assertEquals(1, comparisons.size());
   }
 
@@ -57,8 +50,8 @@ class ComparisonsTest {
         """
         {"kind": "comparison", "plan": {"a": {"name": "old"}, "b": {"name": "new"}},
          "results": [
-           {"ratePerSec": 700, "discardedRounds": 1, "points": [{"a": "old-700-2", "b": "new-700-2"}]},
-           {"ratePerSec": 900, "discardedRounds": 0, "points": []}]}
+           {"ratePerSec": 700, "points": [{"a": "old-700-2", "b": "new-700-2"}]},
+           {"ratePerSec": 900, "points": []}]}
         """;
     var documents = Map.of("out", Json.mapper().readTree(document));
     var points =
@@ -71,23 +64,22 @@ class ComparisonsTest {
     assertEquals(1, comparisons.size(), "nothing was measured at 900/s");
     var one = comparisons.getFirst();
     assertEquals(List.of("old", "new"), List.of(one.nameA(), one.nameB()));
-    assertEquals(new Spread(40, 40, 40, 1), one.difference(CPU));
-    assertEquals(1, one.discarded());
+    assertEquals(40, one.estimate(CPU).difference());
     assertFalse(one.isOfProxy());
   }
 
-  @Test
-  void whatARequestCostsTheCellIsTheDifferenceOverTheRequestsOfAMessage() {
-    var through =
-        PointBuilder.named("through")
-            .summary(
-                """
-                {"target": "proxy", "offeredPerSec": 500, "cellCpuMicrosPerMessage": 500,
-                 "proxyRequestsPerMessage": 2}""")
-            .build();
-    var comparison = compared(List.of(through, point("broker", 500, 300))).getFirst();
-    assertTrue(comparison.isOfProxy());
-    assertEquals(100, comparison.cellCpuPerProxyRequest().median());
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "\"config\": \"config rate=500 push-batch=50\"",
+        "\"config\": \"\"",
+        "\"capCpus\": 2",
+        "\"plans\": {\"free\": 4}",
+        "\"cell\": {\"home\": \"/other\"}"
+      })
+  void pointsThatDifferInMoreThanTheirTargetAreNotPaired(String field) {
+    var other = builder("broker", 500, 100, ", " + field).build();
+    assertEquals(List.of(), compared(List.of(point("proxy", 500, 900), other)));
   }
 
   private static List<Comparison> compared(List<Point> points) {
@@ -96,15 +88,20 @@ class ComparisonsTest {
 
   private static Point named(String runId, int micros) {
     return PointBuilder.named(runId)
-        .summary("{\"target\": \"proxy\", \"cellCpuMicrosPerMessage\": %d}".formatted(micros))
+        .summary("{\"verdict\": \"PASS\", \"target\": \"proxy\", \"cellCpuMicrosPerMessage\": %d}".formatted(micros))
         .build();
   }
 
   private static Point point(String target, int rate, int micros) {
+    return builder(target, rate, micros, "").build();
+  }
+
+  private static PointBuilder builder(String target, int rate, int micros, String more) {
     return PointBuilder.named(target)
         .summary(
-            "{\"target\": \"%s\", \"offeredPerSec\": %d.02, \"cellCpuMicrosPerMessage\": %d}"
-                .formatted(target, rate, micros))
-        .build();
+            """
+            {"verdict": "PASS", "target": "%1$s", "cellCpuMicrosPerMessage": %3$d,
+             "config": "config target=%1$s rate=%2$d push-batch=1 run-id=r%3$d url=http://%1$s"%4$s}"""
+                .formatted(target, rate, micros, more));
   }
 }

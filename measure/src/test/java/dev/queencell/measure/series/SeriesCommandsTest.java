@@ -45,10 +45,10 @@ class SeriesCommandsTest {
     assertEquals("broker-500-2", result.path("points").path(1).path("b").asString());
     assertEquals(
         1000,
-        result.path("metrics").path("cellCpuMicrosPerMessage").path("a").path("median").asInt());
+        result.path("metrics").path("cellCpuMicrosPerMessage").path("estimate").path("a").asInt());
     assertTrue(
         Files.readAllLines(folder.resolve("compare.csv"))
-            .contains("500,cellCpuMicrosPerMessage,difference,0,0,0,2"));
+            .contains("500,cellCpuMicrosPerMessage,1000,1000,0,0,2"));
   }
 
   @Test
@@ -68,7 +68,7 @@ class SeriesCommandsTest {
     beginComparison("--rates=500");
     out.getBuffer().setLength(0);
     assertEquals(3, run(new CompareCommand(), "show"));
-    assertEquals("500/s, 0 of 2 rounds, median (least..most)\n\n", out.toString());
+    assertEquals("500/s, 0 of 2 rounds, mean ± 95% confidence\n\nAt 500 messages/s, no round counts for proxy against broker.\n", out.toString());
   }
 
   /** Asks for one point after the other and leaves each of them. */
