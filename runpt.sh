@@ -12,6 +12,7 @@ POINT_FILES=(
   .stdout .json -interval.csv .hlog .summary.json .sample.json .sampler.log .shape.txt
   .cpu.csv .pg.csv .waits.csv .threads.csv .metrics.csv .statements.csv
 )
+EXIT_CROSSED=4
 RUN_ID_PATTERN='^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$'
 
 usage() {
@@ -23,7 +24,14 @@ resource usage once per second.
 
   --home DIR          the cell's home (default \$QUEENCELL_HOME, else .cell here)
   --shape NAME        begin with the options of a standard load, and create its tenants
+  --report            also write OUTDIR/report.html, as tools/report.sh does
   --force             measure even on a busy machine
+
+Thresholds; a figure that can't be measured crosses its own:
+  --rate-held                    the rate must be held
+  --p99-limit-ms MS              the highest p99 latency
+  --growth-limit-mib MIB         the database's largest growth an hour, over the last third of the load
+  --memory-growth-limit-mib MIB  the same for the broker's memory, without page cache
 
 $(shape_usage)
 
@@ -43,15 +51,16 @@ of two seconds, or while a point runs on any cell of the machine. --force (or QU
 measures anyway, and notes that in the record.
 
 Exit codes: 0 passed, 1 no cell or a busy machine, 2 wrong command line, 3 the verdict is FAIL,
-130 interrupted. If the loader rejects its options or exits before the load, no files remain and the
-RUN-ID can be reused.
+4 a threshold was crossed, 130 interrupted. If the loader rejects its options or exits before the load,
+no files remain and the RUN-ID can be reused.
 
-Example: runpt.sh out s1-2000 -- -mode cloud -tenants 4 -partitions 8 -rate 2000 -duration 45
+Example: runpt.sh --shape s1 --p99-limit-ms 250 out s1-2000 -- -rate 2000 -duration 45
 END
 }
 
 parse_options() {
-  take_options 'home= force shape= --' 2 "$@"
+  local i
+  take_options 'home= force shape= report rate-held p99-limit-ms= growth-limit-mib= memory-growth-limit-mib= --' 2 "$@"
   if ((${#WORDS[@]} != 2)); then wrong_use "it takes OUTDIR and RUN-ID, and got ${#WORDS[@]} of them"; fi
   if ((${#AFTER[@]} == 0)); then wrong_use "the loader's options are missing; they come after --"; fi
   OUT=${WORDS[0]} RUN_ID=${WORDS[1]}
@@ -59,6 +68,11 @@ parse_options() {
   if [[ ! $RUN_ID =~ $RUN_ID_PATTERN ]]; then wrong_use "RUN-ID is '$RUN_ID'; it takes up to 100 letters, digits, dots, dashes and underscores, a letter or digit first"; fi
   # The record must lie where the samples lie, and the load must meet the cell that is sampled.
   refuse_loader_options 'out|run-id|home'
+  add_given THRESHOLDS p99-limit-ms growth-limit-mib memory-growth-limit-mib
+  for ((i = 0; i < ${#THRESHOLDS[@]}; i += 2)); do
+    if [[ ${THRESHOLDS[i + 1]} != 0 ]]; then check_decimal "${THRESHOLDS[@]:i:2}"; fi
+  done
+  if [[ -n $OPT_RATE_HELD ]]; then THRESHOLDS+=(--rate-held); fi
   if [[ -n $OPT_SHAPE ]]; then
     shape "$OPT_SHAPE" || wrong_use "--shape is '$OPT_SHAPE'; it takes s1 to s8"
     AFTER=("${SHAPE_OPTIONS[@]}" "${AFTER[@]}")
@@ -185,12 +199,18 @@ leave_nothing() {
   note "the point never began; nothing of '$RUN_ID' is left in $OUT"
 }
 
+# summarise: a point that has passed takes the status of its thresholds, which it can't pass without a summary.
 summarise() {
-  if [[ ! -s $OUT/$RUN_ID.json ]]; then
+  local status=1
+  if [[ -s $OUT/$RUN_ID.json ]]; then
+    status=0
+    measure_jar summary --out "$OUT" --run-id "$RUN_ID" "${THRESHOLDS[@]}" || status=$?
+    if ((status != 0 && status != EXIT_CROSSED)); then note "no summary; the files of the run are in $OUT"; fi
+  else
     note "the loader left no run record, so there is no summary"
-    return 0
   fi
-  measure_jar summary --out "$OUT" --run-id "$RUN_ID" || note "no summary; the files of the run are in $OUT"
+  if [[ -n $OPT_REPORT ]]; then write_report; fi
+  if ((STATUS == 0 && status != 0 && ${#THRESHOLDS[@]} > 0)); then STATUS=$EXIT_CROSSED; fi
 }
 
 clean_up() {
@@ -206,7 +226,7 @@ clean_up() {
   rm -rf -- "$POINT_LOCK" "$WORK"
 }
 
-POINT_LOCK='' WORK='' SAMPLER='' LOADER='' STATUS='' SIGNALS=0 SIGNALLED=false MADE_OUT=false
+POINT_LOCK='' WORK='' SAMPLER='' LOADER='' STATUS='' SIGNALS=0 SIGNALLED=false MADE_OUT=false THRESHOLDS=()
 parse_options "$@"
 need_running_cell "$OPT_HOME"
 find_jdk

@@ -101,6 +101,21 @@ summary() { tr -d ' \n' <"$RECORD/p1.summary.json"; }
   done
 }
 
+@test "a crossed threshold ends a point that passed with 4, and a shape brings its options and tenants" {
+  loader <<END
+if [[ \$* == *provision* ]]; then exec echo "made \${*: -1} tenants"; fi
+$(record_line ',"latencyMs":{"p99":30}')
+END
+  runpt --force --shape s2 --p99-limit-ms 20 --report "$RECORD" p1 -- -tenants 2
+  exits 4
+  has 'made 2 tenants'
+  has 'CROSSED: p99 is 30.0 ms, and the limit is 20'
+  grep -q 'THRESHOLD CROSSED' "$RECORD/report.html"
+  [[ $(paste -sd' ' "$RECORD-arguments") == *'-target broker -tenants 2 -out'* ]]
+  wrong --growth-limit-mib much "$RECORD" p2 -- -mode max
+  wrong --shape s9 "$RECORD" p2 -- -rate 1
+}
+
 @test "what runpt.sh gives to the loader can't be given again" {
   for option in -out --out=/x -run-id=p2 --run-id -home; do
     wrong "$RECORD" p1 -- -mode max "$option" x

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
@@ -57,6 +58,16 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
 
   /** What a group has used. */
   public abstract GroupUsage usage(String group);
+
+  /**
+   * The kernel counts shared memory, such as PostgreSQL's buffers, as cached, but can't drop it.
+   */
+  static OptionalLong pageCache(Path memory, String cachedKey, String sharedKey) {
+    var stat = KernelFile.keyed(memory.resolve("memory.stat"));
+    return stat.containsKey(cachedKey)
+        ? OptionalLong.of(Math.max(0, stat.get(cachedKey) - stat.getOrDefault(sharedKey, 0L)))
+        : OptionalLong.empty();
+  }
 
   /** The folder whose list of processes counts. */
   abstract Path processFolder(String group);

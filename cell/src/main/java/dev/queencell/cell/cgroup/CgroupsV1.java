@@ -103,6 +103,7 @@ final class CgroupsV1 extends Cgroups {
         KernelFile.get(cpu, "nr_throttled"),
         KernelFile.number(memory.resolve("memory.usage_in_bytes")),
         KernelFile.number(memory.resolve("memory.max_usage_in_bytes")),
+        pageCache(memory, "total_cache", "total_shmem"),
         oomKills(memory),
         KernelFile.get(io, "Read"),
         KernelFile.get(io, "Write"),

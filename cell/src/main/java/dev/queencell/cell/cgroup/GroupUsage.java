@@ -14,6 +14,7 @@ import java.util.OptionalLong;
  * @param throttledPeriods the periods in which the cap was reached
  * @param memoryBytes current memory, page cache included
  * @param memoryPeakBytes the peak of that memory
+ * @param pageCacheBytes the part of the current memory that caches files, without shared memory
  * @param oomKills processes that the kernel killed for lack of memory
  * @param ioReadBytes read from devices
  * @param ioWriteBytes written to devices; version 1 does not see buffered writes
@@ -27,6 +28,7 @@ public record GroupUsage(
     OptionalLong throttledPeriods,
     OptionalLong memoryBytes,
     OptionalLong memoryPeakBytes,
+    OptionalLong pageCacheBytes,
     OptionalLong oomKills,
     OptionalLong ioReadBytes,
     OptionalLong ioWriteBytes,
@@ -40,6 +42,6 @@ public record GroupUsage(
   }
 
   private static GroupUsage allUnknown(OptionalLong no) {
-    return new GroupUsage(no, no, no, no, no, no, no, no, no, Map.of());
+    return new GroupUsage(no, no, no, no, no, no, no, no, no, no, Map.of());
   }
 }

@@ -133,6 +133,7 @@ class CgroupsV1Test {
     set("cpuacct/queencell/cpuacct.usage", "2500000999");
     set("cpu/queencell/cpu.stat", "nr_periods 40\nnr_throttled 10\nthrottled_time 7000999\n");
     set("memory/queencell/memory.usage_in_bytes", "1000");
+    set("memory/queencell/memory.stat", "cache 1\ntotal_cache 700\ntotal_shmem 300\n");
     set("memory/queencell/memory.max_usage_in_bytes", "2000");
     set("memory/queencell/pg/memory.oom_control", "oom_kill_disable 0\noom_kill 2\n");
     set("memory/queencell/broker/memory.oom_control", "oom_kill_disable 0\noom_kill 1\n");
@@ -147,6 +148,7 @@ class CgroupsV1Test {
             OptionalLong.of(10),
             OptionalLong.of(1000),
             OptionalLong.of(2000),
+            OptionalLong.of(400),
             OptionalLong.of(3),
             OptionalLong.of(11),
             OptionalLong.of(20),

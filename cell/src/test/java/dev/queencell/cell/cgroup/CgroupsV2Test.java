@@ -89,6 +89,7 @@ class CgroupsV2Test {
     cgroups.create("queencell", List.of("pg"), new Caps(1, GIB));
     set("cpu.stat", "usage_usec 900\nnr_periods 4\nnr_throttled 2\nthrottled_usec 70\n");
     set("memory.current", "1000\n");
+    set("memory.stat", "anon 300\nfile 700\nshmem 300\n");
     set("memory.peak", "2000\n");
     set("memory.events", "low 0\nhigh 0\nmax 5\noom 1\noom_kill 1\n");
     set(
@@ -105,6 +106,7 @@ class CgroupsV2Test {
             OptionalLong.of(2),
             OptionalLong.of(1000),
             OptionalLong.of(2000),
+            OptionalLong.of(400),
             OptionalLong.of(1),
             OptionalLong.of(11),
             OptionalLong.of(22),

@@ -40,6 +40,7 @@ class StatusOutputTest {
               OptionalLong.empty(),
               OptionalLong.empty(),
               OptionalLong.empty(),
+              OptionalLong.empty(),
               Map.of()));
   private static final UnitRun RUNNING = UnitRun.running(4711, 1, "");
 

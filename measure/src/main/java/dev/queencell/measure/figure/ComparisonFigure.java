@@ -3,7 +3,6 @@ package dev.queencell.measure.figure;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Metric;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;

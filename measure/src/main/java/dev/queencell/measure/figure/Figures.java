@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Builds a benchmark report's groups of charts in reading order. {@code ComparisonSection} charts the comparisons.
+ * Builds a benchmark report's groups of charts in reading order. {@code ComparisonSection} charts
+ * the comparisons.
  */
 public final class Figures {
   /** With more points than this, only tables, ladders and comparisons are shown. */
@@ -112,6 +113,11 @@ public final class Figures {
             "memory",
             "Memory",
             "Stacked by process, including the page cache that counts against the cap.",
-            each.stream().map(TimeFigures::memory).toList()));
+            each.stream().map(TimeFigures::memory).toList()),
+        new Group(
+            "growth",
+            "Is the database flat?",
+            "The dashed line is fitted to the last third of the steady window.",
+            each.stream().map(TimeFigures::growth).toList()));
   }
 }

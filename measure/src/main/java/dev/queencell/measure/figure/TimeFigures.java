@@ -8,8 +8,11 @@ import dev.queencell.cell.home.CellHome;
 import dev.queencell.measure.figure.Figure.Axis;
 import dev.queencell.measure.figure.Figure.Pane;
 import dev.queencell.measure.figure.Series.Dot;
+import dev.queencell.measure.point.Growth;
 import dev.queencell.measure.point.Interval;
 import dev.queencell.measure.point.Point;
+import dev.queencell.measure.sample.Sample;
+import dev.queencell.measure.summary.Flatness;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -139,8 +142,32 @@ final class TimeFigures {
     }
     pane.add(
         LINE, "all, with shared", "offered", timeline.state(point.unit("slice"), "memoryBytes"));
+    pane.add(LINE, "all, without page cache", "limit", withoutCache("slice"));
     pane.limit("cap", point.number("capMemoryBytes"));
     return figure("memory", "Memory", pane);
+  }
+
+  Figure growth() {
+    // The size is not read with every sample.
+    var sizes = timeline.state(point.database(), "databaseBytes").stream();
+    var database = new Pane("size of the database", Unit.BYTES, 2);
+    database.add(LINE, "database", "pg", sizes.filter(dot -> !Double.isNaN(dot.y())).toList());
+    addTrend(database, "database: ", Growth.of(point, "database"));
+    var memory = new Pane("broker’s memory, without page cache", Unit.BYTES, 2);
+    memory.add(LINE, "broker", "broker", withoutCache("broker"));
+    addTrend(memory, "broker: ", Growth.of(point, "brokerMemory"));
+    return figure("growth", "Growth", database, memory);
+  }
+
+  private List<Dot> withoutCache(String unit) {
+    return timeline.state(point.unit(unit), Sample::memoryWithoutCacheBytes);
+  }
+
+  private void addTrend(Pane pane, String lead, Growth growth) {
+    double third = point.number("steadySeconds") / 3;
+    var from = new Dot(steadyTo() - third, growth.bytes() - growth.bytesIn(third));
+    var to = new Dot(steadyTo(), growth.bytes());
+    pane.add(LINE, lead + Flatness.perHour(growth), "trend", List.of(from, to));
   }
 
   /** The backends that were seen at some wait events, by span of the database's samples. */
@@ -199,18 +226,23 @@ final class TimeFigures {
     return out;
   }
 
+  private double steadyFrom() {
+    return (point.number("steadyStartEpochMs") - point.startEpochMs()) / 1000;
+  }
+
+  private double steadyTo() {
+    return steadyFrom() + point.record().path("steadySeconds").asDouble(Double.NaN);
+  }
+
   private Figure figure(String metric, String title, Pane... panes) {
-    double from =
-        point.record().path("steadyStartEpochMs").asDouble(Double.NaN) - point.startEpochMs();
-    double to = from / 1000 + point.record().path("steadySeconds").asDouble(Double.NaN);
     return new Figure(
         id + "-" + metric,
         title,
         point.label(),
         Axis.SECONDS,
         List.of(),
-        from / 1000,
-        to,
+        steadyFrom(),
+        steadyTo(),
         List.of(panes));
   }
 }

@@ -5,10 +5,9 @@ import dev.queencell.measure.point.MeasuredSpan;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.sample.Sample;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
 
 /**
  * Converts a benchmark run's samples to chart series over the seconds since its load began. The
@@ -67,8 +66,12 @@ final class Timeline {
 
   /** The largest value of a gauge that is read with every sample. */
   List<Dot> state(List<Sample> samples, String column) {
-    var byValue = Comparator.comparingLong((Sample one) -> one.value(column));
-    return dots(samples, span -> known(Collections.max(span, byValue).value(column)));
+    return state(samples, one -> one.value(column));
+  }
+
+  /** The same for a gauge that is computed from a sample. */
+  List<Dot> state(List<Sample> samples, ToLongFunction<Sample> gauge) {
+    return dots(samples, span -> known(span.stream().mapToLong(gauge).max().orElseThrow()));
   }
 
   /**

@@ -83,7 +83,7 @@ record BudgetTables(Cap cap, List<Point> points) {
 
   /** Memory by part: planned, and the most that was used. */
   Table<?> memory() {
-    record Part(String name, double planned, Peak peak) {}
+    record Part(String name, double planned, Peak peak, Peak own) {}
     var plan = planned();
     var parts = new ArrayList<Part>();
     for (var unit : Tables.UNITS) {
@@ -94,15 +94,26 @@ record BudgetTables(Cap cap, List<Point> points) {
             default -> plan.path("jvms").path(unit);
           };
       double ceiling = part.path("ceilingBytes").asDouble(Double.NaN);
-      parts.add(new Part(unit, ceiling, most("memoryPeakBytes." + unit)));
+      parts.add(
+          new Part(
+              unit,
+              ceiling,
+              most("memoryPeakBytes." + unit),
+              most("memoryPeakWithoutCacheBytes." + unit)));
     }
     double whole = plan.path("memoryBytes").asDouble(Double.NaN);
-    parts.add(new Part("whole cell", whole, most("memoryPeakBytes.slice")));
+    parts.add(
+        new Part(
+            "whole cell",
+            whole,
+            most("memoryPeakBytes.slice"),
+            most("memoryPeakWithoutCacheBytes.slice")));
     return Table.of(parts)
         .text("memory", Part::name)
         .number("planned at most", Unit.BYTES, Part::planned)
-        .number("used at most", Unit.BYTES, part -> part.peak.used)
-        .number("of the plan", Unit.SHARE, part -> part.peak.used / part.planned)
+        .number("used at most", Unit.BYTES, part -> part.own.used)
+        .number("of the plan", Unit.SHARE, part -> part.own.used / part.planned)
+        .number("with page cache", Unit.BYTES, part -> part.peak.used)
         .text("in", part -> part.peak.point);
   }
 
@@ -127,7 +138,7 @@ record BudgetTables(Cap cap, List<Point> points) {
             "shared buffers, and other memory of its processes",
             "shared_buffers",
             Unit.BYTES,
-            most("memoryPeakBytes.pg")),
+            most("memoryPeakWithoutCacheBytes.pg")),
         new Bound("lowest hit ratio of shared buffers", "", Unit.SHARE, hits),
         new Bound("broker’s sessions", "max_connections", Unit.COUNT, sessions),
         new Bound("server processes", "", Unit.COUNT, processes),

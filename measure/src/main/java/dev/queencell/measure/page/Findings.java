@@ -6,6 +6,7 @@ import dev.queencell.measure.point.LoaderVerdict;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Measured;
+import dev.queencell.measure.summary.Thresholds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -16,7 +17,7 @@ import java.util.function.Function;
  * A report's overall verdict, and the caveats about each benchmark run (point).
  *
  * @param outcome {@code pass} when all points passed and none is doubtful, {@code fail} when one
- *     failed, or {@code open}
+ *     failed or crossed a threshold, or {@code open}
  * @param headline the verdict in one line
  */
 public record Findings(String outcome, String headline, List<Note> notes) {
@@ -54,14 +55,16 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     var unfailed = open.isEmpty() && doubts.isEmpty() ? "pass" : "open";
     var missed = points.stream().filter(point -> point.heldRate().isMissed()).toList();
     var slowRamps = points.stream().filter(point -> point.heldRate().hasSlowRamp()).toList();
+    var crossed = points.stream().filter(point -> !Thresholds.crossed(point).isEmpty()).toList();
     Function<Point, String> name = point -> sideOf(point, comparisons).orElse(point.label());
     var headline =
         subject(points, comparisons)
             + headline(points.size(), failed, open, name)
+            + names("; THRESHOLD CROSSED: ", crossed, name)
             + names("; RATE NOT HELD: ", missed, name)
             + names("; SLOW RAMP: ", slowRamps, name)
             + doubts;
-    return new Findings(failed.isEmpty() ? unfailed : "fail", headline, notes);
+    return new Findings(failed.isEmpty() && crossed.isEmpty() ? unfailed : "fail", headline, notes);
   }
 
   /** What the sides differ in, for a report that holds nothing but comparisons. */
@@ -69,7 +72,8 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     if (points.stream().anyMatch(point -> sideOf(point, comparisons).isEmpty())) {
       return "";
     }
-    return String.join("; ", comparisons.stream().map(Comparison::title).distinct().toList()) + " — ";
+    return String.join("; ", comparisons.stream().map(Comparison::title).distinct().toList())
+        + " — ";
   }
 
   private static Optional<String> sideOf(Point point, List<Comparison> comparisons) {
@@ -107,6 +111,7 @@ public record Findings(String outcome, String headline, List<Note> notes) {
       var reasons = point.record().path("reasons").valueStream();
       reasons.limit(REASONS_SHOWN).forEach(reason -> notes.add(reason.asString("")));
     }
+    Thresholds.crossed(point).forEach(text -> notes.add("threshold crossed: " + text));
     var rate = point.heldRate();
     if (rate.isMissed() || rate.hasSlowRamp()) {
       notes.add(rate.text());
@@ -192,18 +197,14 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     };
   }
 
-  /** The point's bottleneck, with the share of throttled periods where that is large. */
+  /** The point's bottleneck. */
   static String limit(Point point) {
-    double throttled = point.number("throttledShare");
-    var text =
-        switch (point.text("limitedBy")) {
-          case "cpu-cap" -> "CPU cap";
-          case "loader" -> "loader saturated";
-          case "" -> Unit.UNKNOWN;
-          case String other -> other;
-        };
-    return throttled >= MUCH_THROTTLED && !text.equals(Unit.UNKNOWN)
-        ? "%s (throttled %s)".formatted(text, Unit.SHARE.text(throttled))
-        : text;
+    return switch (point.text("limitedBy")) {
+      case "cpu-cap" -> "CPU cap";
+      case "cpu-wait" -> "waiting for a CPU";
+      case "loader" -> "loader saturated";
+      case "" -> Unit.UNKNOWN;
+      case String other -> other;
+    };
   }
 }

@@ -5,10 +5,12 @@ import dev.queencell.cell.output.Resource;
 import dev.queencell.measure.figure.Figure;
 import dev.queencell.measure.figure.Figures;
 import dev.queencell.measure.figure.Group;
+import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Climb;
 import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Comparisons;
 import dev.queencell.measure.series.Measured;
+import dev.queencell.measure.summary.Flatness;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -73,6 +75,7 @@ public final class Page {
     page.put("title", title);
     page.put("made", made);
     page.put("findings", findings);
+    page.put("flatness", flatness(points, comparisons));
     page.put("points", Tables.points(points));
     page.put("costs", Tables.costs(points));
     page.put("ladders", ladders.stream().filter(Climb::isJudged).map(Page::ladder).toList());
@@ -85,6 +88,17 @@ public final class Page {
     page.put("budgets", BudgetTables.of(points));
     page.put("identity", Identity.of(points));
     page.put("settings", Identity.settings(points));
+  }
+
+  /** A single point also says why it has no verdict, unless it answers another question. */
+  private static List<String> flatness(List<Point> points, List<Comparison> comparisons) {
+    if (points.size() == 1 && comparisons.isEmpty()) {
+      return List.of(Flatness.sentence(points.getFirst()));
+    }
+    return points.stream()
+        .filter(Flatness::isJudged)
+        .map(point -> point.label() + ": " + Flatness.sentence(point))
+        .toList();
   }
 
   private static Map<String, Object> ladder(Climb one) {

@@ -28,6 +28,7 @@ final class Tables {
         .number("max", Unit.MS, point -> point.number("latencyMs.max"))
         .number("ramp max", Unit.MS, point -> point.number("rampMaxLatencyMs"))
         .number("cell CPUs", Tables::ofCap)
+        .number("throttled", Unit.SHARE, Metric.THROTTLED::of)
         .number("CPU/msg", Unit.MICROS, Metric.CELL_CPU::of)
         .number("commits/msg", Unit.RATIO, Metric.COMMITS::of)
         .text("limited by", Findings::limit);
@@ -50,6 +51,7 @@ final class Tables {
         .number("cell", Unit.MICROS, Metric.CELL_CPU::of)
         .number("WAL/msg", Unit.BYTES, Metric.WAL_BYTES::of)
         .number("mean sync", Unit.MS, point -> Metric.FSYNC.of(point) / 1000)
+        .number("waited for a CPU", Unit.SHARE, point -> point.number("cpuPressureShare"))
         .number("loader CPUs", Unit.CPUS, Metric.LOADER_CORES::of);
   }
 
@@ -64,6 +66,7 @@ final class Tables {
         .number("p50", Unit.MS, rung -> Metric.P50.of(rung.point()))
         .number("p99", Unit.MS, rung -> Metric.P99.of(rung.point()))
         .number("cell CPUs", Unit.CPUS, rung -> Metric.CELL_CORES.of(rung.point()))
+        .number("throttled", Unit.SHARE, rung -> Metric.THROTTLED.of(rung.point()))
         .number("CPU/msg", Unit.MICROS, rung -> Metric.CELL_CPU.of(rung.point()))
         .text("limited by", rung -> Findings.limit(rung.point()));
   }

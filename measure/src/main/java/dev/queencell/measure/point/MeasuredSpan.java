@@ -4,6 +4,7 @@ import dev.queencell.measure.sample.Sample;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.ToLongFunction;
 
 /**
  * The time span of a benchmark run that its results are computed from, on the resource sampler's
@@ -61,6 +62,10 @@ public record MeasuredSpan(double startMs, double endMs) {
     return (endMs - startMs) / MS_PER_SECOND;
   }
 
+  public MeasuredSpan lastThird() {
+    return new MeasuredSpan(endMs - (endMs - startMs) / 3, endMs);
+  }
+
   public boolean contains(long monotonicMs) {
     return monotonicMs >= startMs && monotonicMs < endMs;
   }
@@ -85,10 +90,10 @@ public record MeasuredSpan(double startMs, double endMs) {
   }
 
   /** The largest value of a gauge inside the window; {@link Sample#UNKNOWN} when none is known. */
-  public long max(List<Sample> samples, String column) {
+  public long max(List<Sample> samples, ToLongFunction<Sample> gauge) {
     return samples.stream()
         .filter(sample -> contains(sample.monotonicMs()))
-        .mapToLong(sample -> sample.value(column))
+        .mapToLong(gauge)
         .max()
         .orElse(Sample.UNKNOWN);
   }

@@ -22,7 +22,16 @@ public record Setup(Map<String, String> options, String home, List<JsonNode> cel
 
   /** These name a run's files, or the way to its target, and leave the load as it is. */
   private static final Set<String> WITHOUT_EFFECT =
-      Set.of("run-id", "out", "note", "report", "drain", "home", "url", "tls-cert", "broker-token-file");
+      Set.of(
+          "run-id",
+          "out",
+          "note",
+          "report",
+          "drain",
+          "home",
+          "url",
+          "tls-cert",
+          "broker-token-file");
 
   public static Setup of(Point point) {
     var options = new LinkedHashMap<String, String>();

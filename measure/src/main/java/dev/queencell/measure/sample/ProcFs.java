@@ -101,11 +101,14 @@ record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>>
     return tree.stream().mapToLong(pid -> processes.get(pid).cpuMicros()).sum();
   }
 
+  /** Resident memory, and the part of it that maps files. */
+  record Memory(long bytes, long fileBytes) {}
+
   /**
    * Memory of a tree without counting a shared page once per process: the private pages of all, and
    * of the pages that they share the largest part that one of them has mapped.
    */
-  Optional<Long> memoryBytes(List<Long> tree) {
+  Optional<Memory> memory(List<Long> tree) {
     long own = 0;
     long files = 0;
     long shared = 0;
@@ -117,7 +120,9 @@ record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>>
       files = Math.max(files, status.getOrDefault("RssFile", 0L));
       shared = Math.max(shared, status.getOrDefault("RssShmem", 0L));
     }
-    return known ? Optional.of((own + files + shared) * 1024) : Optional.empty();
+    return known
+        ? Optional.of(new Memory((own + files + shared) * 1024, files * 1024))
+        : Optional.empty();
   }
 
   /** What one process read from and wrote to storage; empty when this user may not see it. */

@@ -34,6 +34,13 @@ public record Sample(
     return Objects.requireNonNullElse(values.apply(name), UNKNOWN);
   }
 
+  /** A unit's memory that the kernel can't take back; {@link #UNKNOWN} without both numbers. */
+  public long memoryWithoutCacheBytes() {
+    long all = value("memoryBytes");
+    long cache = value("pageCacheBytes");
+    return all == UNKNOWN || cache == UNKNOWN ? UNKNOWN : Math.max(0, all - cache);
+  }
+
   /** The event of a line of waits, such as {@code IO/WalSync}. */
   public String waitEvent() {
     return label("waitEventType") + '/' + label("waitEvent");

@@ -48,7 +48,7 @@ public record SampleFile(String suffix, List<String> labels, List<String> number
               "ioWriteBytes",
               "processes",
               "memoryBytes",
-              "memoryPeakBytes",
+              "pageCacheBytes",
               "restarted"));
 
   /** One line per second about the PostgreSQL that holds the messages, as the SQL names it. */

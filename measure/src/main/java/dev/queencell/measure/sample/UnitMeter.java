@@ -42,7 +42,7 @@ final class UnitMeter {
     }
     usage.pressureMicros().forEach((resource, total) -> count(resource + "PressureMicros", total));
     usage.memoryBytes().ifPresent(bytes -> state("memoryBytes", bytes));
-    usage.memoryPeakBytes().ifPresent(bytes -> state("memoryPeakBytes", bytes));
+    usage.pageCacheBytes().ifPresent(bytes -> state("pageCacheBytes", bytes));
     return true;
   }
 
@@ -53,7 +53,9 @@ final class UnitMeter {
       readCpu("proc", processes.generation(pid), processes.cpuMicros(tree));
       readIo(tree, processes);
       state("processes", tree.size());
-      processes.memoryBytes(tree).ifPresent(bytes -> state("memoryBytes", bytes));
+      var memory = processes.memory(tree);
+      memory.ifPresent(known -> state("memoryBytes", known.bytes()));
+      memory.ifPresent(known -> state("pageCacheBytes", known.fileBytes()));
       servedBy(processes.generation(pid));
     }
   }

@@ -71,7 +71,8 @@ public record Climb(
     var options = Setup.of(point).options();
     boolean isOverridden = !options.getOrDefault("per-tenant-rate", "0").equals("0");
     var configured = options.getOrDefault("rate", "");
-    double rate = !isOverridden && configured.matches("\\d+(\\.\\d+)?") ? Double.parseDouble(configured) : 0;
+    double rate =
+        !isOverridden && configured.matches("\\d+(\\.\\d+)?") ? Double.parseDouble(configured) : 0;
     return rate > 0 ? rate : Math.rint(point.number("offeredPerSec"));
   }
 

@@ -11,7 +11,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Finds the A/B comparisons in a report's folders. If {@code tools/compare.sh} measured them, its
- * own rounds are used. Otherwise one folder's points through the proxy are paired with those directly at the broker that differ in nothing else, in the order in which they were measured.
+ * own rounds are used. Otherwise one folder's points through the proxy are paired with those
+ * directly at the broker that differ in nothing else, in the order in which they were measured.
  */
 public final class Comparisons {
   private Comparisons() {}
@@ -56,7 +57,9 @@ public final class Comparisons {
     var byLoad = new LinkedHashMap<Setup, List<Point>>();
     for (var point : points) {
       if (Climb.rate(point) > 0 && !point.text("config").isEmpty()) {
-        byLoad.computeIfAbsent(Setup.of(point).without("target"), _ -> new ArrayList<>()).add(point);
+        byLoad
+            .computeIfAbsent(Setup.of(point).without("target"), _ -> new ArrayList<>())
+            .add(point);
       }
     }
     return byLoad.values().stream()

@@ -96,7 +96,11 @@ record TenantLadder(CapacityPlan plan, String target, List<Step> steps, Set<Inte
       if (point.number("failedRequests") > 0) {
         return "failed requests";
       }
-      return point.flag("loaderSaturated") ? "the loader" : "latency";
+      return switch (point.text("limitedBy")) {
+        case "memory" -> "the memory";
+        case "cpu-wait" -> "the machine's CPUs";
+        default -> point.flag("loaderSaturated") ? "the loader" : "latency";
+      };
     }
   }
 

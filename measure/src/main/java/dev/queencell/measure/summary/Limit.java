@@ -1,6 +1,7 @@
 package dev.queencell.measure.summary;
 
 import java.util.Locale;
+import java.util.stream.DoubleStream;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -14,10 +15,14 @@ import tools.jackson.databind.JsonNode;
  *       least 90% of its cap. This also holds for a point that delivered everything, since the cap
  *       sets its latency.
  *   <li>{@code nothing}: the rate was held.
+ *   <li>{@code memory}: the cell waited for memory at least half of the time.
+ *   <li>{@code cpu-wait}: it waited for a CPU at least half of the time, although it was below its
+ *       cap. So the machine's CPUs were taken.
  *   <li>{@code loader}: the loader reports that it was saturated.
  *   <li>{@code cpu-cap} again: without a cap, cell and loader used at least 90% of the machine.
  *   <li>{@code commits}: messages were delivered, and the broker waited for its commits at least
- *       half of the time.
+ *       half of the time, not counting the cell's waits for a CPU or for memory, which lengthen a
+ *       commit too.
  *   <li>{@code unknown}: nothing that was measured explains it, as when pops are paused.
  * </ol>
  *
@@ -27,6 +32,8 @@ import tools.jackson.databind.JsonNode;
 enum Limit {
   NOTHING,
   CPU_CAP,
+  CPU_WAIT,
+  MEMORY,
   COMMITS,
   LOADER,
   QUOTA,
@@ -36,7 +43,17 @@ enum Limit {
   static final double QUOTA_PART = 0.5;
   static final double MUCH_THROTTLED = 0.2;
   static final double CAP_USED = 0.9;
-  static final double MUCH_COMMITTING = 0.5;
+  static final double MUCH_WAITING = 0.5;
+
+  /**
+   * The parts of the time in which the broker waited for a commit, and in which some thread of the
+   * cell waited for a CPU or for memory (the kernel's pressure).
+   */
+  record Waits(double commitShare, double cpuShare, double memoryShare) {
+    double onlyCommitShare() {
+      return commitShare - DoubleStream.of(cpuShare, memoryShare).filter(Double::isFinite).sum();
+    }
+  }
 
   /**
    * The measurements from which a benchmark run's bottleneck is determined. An unknown number is
@@ -46,7 +63,6 @@ enum Limit {
    * @param capped whether the cell has a cap
    * @param deliveredPerSec in a run without consumers, the accepted messages
    * @param refusedPerSec messages refused by quota
-   * @param commitShare the part of the time in which the broker waited for a commit
    * @param cpus the cap, or the machine's CPUs where there is none
    * @param coresUsed against {@code cpus}: the cell's, and without a cap the loader's too
    */
@@ -57,7 +73,7 @@ enum Limit {
       double offeredPerSec,
       double deliveredPerSec,
       double refusedPerSec,
-      double commitShare,
+      Waits waits,
       double throttledShare,
       double coresUsed,
       double cpus) {}
@@ -78,13 +94,21 @@ enum Limit {
     if (delivered && seen.rateHeld()) {
       return NOTHING;
     }
+    if (seen.waits().memoryShare() >= MUCH_WAITING) {
+      return MEMORY;
+    }
+    if (seen.waits().cpuShare() >= MUCH_WAITING) {
+      return CPU_WAIT;
+    }
     if (seen.loaderSaturated()) {
       return LOADER;
     }
     if (full) {
       return CPU_CAP;
     }
-    return seen.deliveredPerSec() > 0 && seen.commitShare() >= MUCH_COMMITTING ? COMMITS : UNKNOWN;
+    return seen.deliveredPerSec() > 0 && seen.waits().onlyCommitShare() >= MUCH_WAITING
+        ? COMMITS
+        : UNKNOWN;
   }
 
   /** As the summary spells it. */

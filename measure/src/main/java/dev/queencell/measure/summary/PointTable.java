@@ -50,6 +50,7 @@ public final class PointTable {
     table.load();
     table.costs();
     table.notes();
+    table.thresholds();
     return table.text.toString();
   }
 
@@ -138,7 +139,14 @@ public final class PointTable {
 
   private void costs() {
     cpu();
-    row("peak MiB", perUnit("memoryPeakBytes", MIB));
+    row(
+        "",
+        "by stage:",
+        "writer " + number("stageMicrosPerMessage.writer", 2),
+        "journal " + number("stageMicrosPerMessage.journal", 2));
+    row("peak MiB", perUnit("memoryPeakBytes", MIB), "(with page cache)");
+    row("", perUnit("memoryPeakWithoutCacheBytes", MIB), "(without)");
+    row("growth", Flatness.sentence(point));
     latency();
     if (Doubt.wasBusyDuring(point)) {
       row(
@@ -154,7 +162,7 @@ public final class PointTable {
         point.heldRate().isHeld() && point.text("limitedBy").equals(Limit.CPU_CAP.word());
     row(
         isNear ? "close to" : "limited by",
-        point.summary().path("limitedBy").asString(UNKNOWN) + capUse(),
+        point.summary().path("limitedBy").asString(UNKNOWN) + capUse() + cpuWaits(),
         "(cores beside the cell: loader " + number("loaderCores", 2),
         "sampler " + number("samplerCores", 2),
         "others %s; in it: sampling %s)"
@@ -164,6 +172,20 @@ public final class PointTable {
   private String capUse() {
     double share = point.number("cellCores") / point.number("capCpus");
     return Double.isFinite(share) ? ", at %s of the CPU cap".formatted(Numbers.percent(share)) : "";
+  }
+
+  private String cpuWaits() {
+    boolean isKnown = Double.isFinite(point.number("cpuPressureShare"));
+    return isKnown
+        ? ", waiting for a CPU %s of the time".formatted(percent("cpuPressureShare"))
+        : "";
+  }
+
+  private void thresholds() {
+    for (var check : point.value("thresholds")) {
+      var outcome = check.path("passed").asBoolean(false) ? "passed: " : "CROSSED: ";
+      row("threshold", outcome + check.path("text").asString(""));
+    }
   }
 
   private void notes() {

@@ -2,6 +2,7 @@ package dev.queencell.measure.summary;
 
 import dev.queencell.cell.output.Json;
 import dev.queencell.measure.point.Doubt;
+import dev.queencell.measure.point.Growth;
 import dev.queencell.measure.point.MeasuredSpan;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.sample.Sample;
@@ -9,6 +10,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -50,6 +53,7 @@ final class Summary {
     summary.services();
     summary.postgres();
     summary.memory();
+    summary.growth();
     summary.waits();
     summary.otherTraffic();
     summary.limit();
@@ -144,7 +148,7 @@ final class Summary {
   /**
    * CPU of the cell and of each process. {@code throttledMicrosPerSec} is summed over CPUs, so it
    * can exceed a million. {@code cpuPressureShare} is the part of the time in which some thread
-   * waited for a CPU.
+   * waited for a CPU, and {@code memoryPressureShare} for memory.
    */
   private void cpu() {
     put("cellCores", cores("slice"));
@@ -153,7 +157,8 @@ final class Summary {
     byUnit("cpuMicrosPerMessage", UNITS, unit -> perMessage(used(unit, "cpuMicros")));
     put("throttledShare", throttledShare());
     put("throttledMicrosPerSec", used("slice", "throttledMicros"));
-    put("cpuPressureShare", used("slice", "cpuPressureMicros") / MICROS_PER_SECOND);
+    put("cpuPressureShare", pressureShare("cpu"));
+    put("memoryPressureShare", pressureShare("memory"));
   }
 
   /** CPU of the broker's serial stages; null when PostgreSQL runs outside the cell. */
@@ -213,16 +218,30 @@ final class Summary {
     put("deadTuplesMax", state(point.database(), "deadTuples"));
   }
 
-  /** The peak is the kernel's own since the process started, else the largest sample. */
-  private double peakBytes(String unit) {
-    double kernel = state(point.unit(unit), "memoryPeakBytes");
-    return Double.isFinite(kernel) ? kernel : state(point.unit(unit), "memoryBytes");
-  }
-
+  /** A peak is the window's largest sample: the kernel's own covers the group's whole life. */
   private void memory() {
-    put(byUnit("memoryPeakBytes", UNITS, this::peakBytes), "slice", peakBytes("slice"));
+    var units = Stream.concat(UNITS.stream(), Stream.of("slice")).toList();
+    byUnit("memoryPeakBytes", units, unit -> state(point.unit(unit), "memoryBytes"));
+    byUnit(
+        "memoryPeakWithoutCacheBytes",
+        units,
+        unit -> state(point.unit(unit), Sample::memoryWithoutCacheBytes));
     put("memoryBytes", state(point.unit("slice"), "memoryBytes"));
     byUnit("restarts", UNITS, this::restarts);
+  }
+
+  /**
+   * {@code databaseGrowth} and {@code brokerMemoryGrowth}, which leaves out the page cache, are a
+   * {@link Growth} each. {@code databaseFlat} is the verdict of {@link Flatness}.
+   */
+  private void growth() {
+    var third = window.lastThird();
+    put("databaseGrowth", Growth.in(third, point.database(), one -> one.value("databaseBytes")));
+    put(
+        "brokerMemoryGrowth",
+        Growth.in(third, point.unit("broker"), Sample::memoryWithoutCacheBytes));
+    double walBytes = third.rate(point.database(), "walBytes") * third.seconds();
+    out.put("databaseFlat", Flatness.judge(Point.of(point.runId(), out), walBytes).orElse(null));
   }
 
   /** NaN for a unit that was not sampled, such as an external server. */
@@ -263,7 +282,7 @@ final class Summary {
             point.number("offeredPerSec"),
             point.flag("pushOnly") ? point.number("achievedPushPerSec") : deliveredPerSec,
             Limit.refusedPerSec(point.record()),
-            commitShare,
+            new Limit.Waits(commitShare, pressureShare("cpu"), pressureShare("memory")),
             throttledShare(),
             capped || Double.isNaN(loaderCores) ? cores : cores + loaderCores,
             point.sampler().path(capped ? "capCpus" : "hostCpus").asDouble(Double.NaN));
@@ -319,6 +338,10 @@ final class Summary {
     return periods == 0 ? 0 : used("slice", "throttledPeriods") / periods;
   }
 
+  private double pressureShare(String resource) {
+    return used("slice", resource + "PressureMicros") / MICROS_PER_SECOND;
+  }
+
   private double used(String unit, String column) {
     return window.rate(point.unit(unit), column);
   }
@@ -338,8 +361,18 @@ final class Summary {
   }
 
   private double state(List<Sample> samples, String column) {
-    long max = window.max(samples, column);
+    return state(samples, sample -> sample.value(column));
+  }
+
+  private double state(List<Sample> samples, ToLongFunction<Sample> gauge) {
+    long max = window.max(samples, gauge);
     return max == Sample.UNKNOWN ? Double.NaN : max;
+  }
+
+  private void put(String key, Growth growth) {
+    var node = out.putObject(key);
+    put(node, "bytesPerHour", Math.rint(growth.bytesPerHour()));
+    put(node, "bytes", Math.rint(growth.bytes()));
   }
 
   private void put(String key, double value) {
@@ -365,9 +398,8 @@ final class Summary {
     List.of(keys).forEach(key -> out.set(key, from.get(key)));
   }
 
-  private ObjectNode byUnit(String key, List<String> units, ToDoubleFunction<String> value) {
+  private void byUnit(String key, List<String> units, ToDoubleFunction<String> value) {
     var node = out.putObject(key);
     units.forEach(unit -> put(node, unit, value.applyAsDouble(unit)));
-    return node;
   }
 }

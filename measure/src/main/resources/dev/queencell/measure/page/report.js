@@ -7,7 +7,7 @@
   const UNKNOWN = '–';
   const BYTES = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const NINES = ['0%', '90%', '99%', '99.9%', '99.99%', '99.999%'];
-  const LEFT = 66, PANE_HEIGHT = 62, PANE_HEIGHT_ALONE = 200, PANE_HEAD = 26, FOOT = 40, FOOT_OF_NAMES = 90;
+  const LEFT = 66, PANE_HEIGHT = 62, PANE_HEIGHT_ALONE = 200, PANE_HEAD = 42, FOOT = 40, FOOT_OF_NAMES = 90;
   const PRINTED = {one: 690, half: 336};
 
   // Okabe and Ito's colours, which people who see fewer colours tell apart; percentiles of one thing
@@ -16,7 +16,7 @@
     text: '#1b1f24', quiet: '#5b6470', rule: '#e3e7eb', shade: 'rgba(90,100,115,0.10)', ground: '#ffffff',
     pg: '#0072b2', statepg: '#56b4e9', state: '#cc79a7', broker: '#d55e00', proxy: '#009e73',
     loader: '#7d8794', offered: '#7d8794', pushed: '#0072b2', delivered: '#009e73', shed: '#e69f00',
-    failed: '#d55e00', throttled: '#e69f00', limit: '#1b1f24',
+    failed: '#d55e00', throttled: '#e69f00', limit: '#1b1f24', trend: '#1b1f24',
     p50: '#8cc5e8', p90: '#3d94cc', p99: '#00609c', max: '#7d8794',
     runs: ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#56b4e9', '#e69f00', '#6b6f76'],
     waits: ['#0072b2', '#e69f00', '#009e73', '#cc79a7', '#56b4e9'],
@@ -25,7 +25,7 @@
     ...LIGHT,
     text: '#e4e7eb', quiet: '#9aa4b0', rule: '#2b3138', shade: 'rgba(160,175,190,0.10)', ground: '#14171b',
     pg: '#3d9be0', broker: '#f07a2b', proxy: '#1fbf92', state: '#dc93bb', pushed: '#3d9be0', delivered: '#1fbf92',
-    failed: '#f07a2b', limit: '#e4e7eb', loader: '#98a2ae', offered: '#98a2ae',
+    failed: '#f07a2b', limit: '#e4e7eb', trend: '#e4e7eb', loader: '#98a2ae', offered: '#98a2ae',
     p50: '#2d6f9e', p90: '#4fa3dc', p99: '#a9d8f8', max: '#98a2ae',
     runs: ['#3d9be0', '#f07a2b', '#1fbf92', '#dc93bb', '#7cc7f2', '#e6b23c', '#a5abb3'],
     waits: ['#3d9be0', '#e6b23c', '#1fbf92', '#dc93bb', '#7cc7f2'],
@@ -98,7 +98,7 @@
 
   function dash(role) {
     const run = /^run(\d+)$/.exec(role);
-    return run ? DASHES[Math.floor(run[1] / LIGHT.runs.length) % DASHES.length] : role === 'offered' ? 'dashed' : 'solid';
+    return run ? DASHES[Math.floor(run[1] / LIGHT.runs.length) % DASHES.length] : role === 'offered' || role === 'trend' ? 'dashed' : 'solid';
   }
 
   const drawn = (pane) => pane.series.filter((one) => one.mark !== 'limit');
@@ -202,7 +202,7 @@
       gridIndex: index,
       type: pane.logarithmic ? 'log' : 'value',
       name: pane.name,
-      nameGap: 9,
+      nameGap: 12,
       nameTextStyle: {color: theme.quiet, align: 'left', padding: [0, 0, 0, 6 - LEFT]},
       axisLine: {show: false, onZero: false},
       axisTick: {show: false},

@@ -79,8 +79,10 @@ class MeasuredSpanTest {
             Recorded.line("pg", 2_000, 1_000, Map.of("memoryBytes", 500L)),
             Recorded.line("pg", 3_000, 1_000, Map.of("memoryBytes", 700L)),
             Recorded.line("pg", 4_000, 1_000, Map.of("memoryBytes", 950L)));
-    assertEquals(700, new MeasuredSpan(2_000, 4_000).max(samples, "memoryBytes"));
-    assertEquals(Sample.UNKNOWN, new MeasuredSpan(2_000, 4_000).max(samples, "databaseBytes"));
+    assertEquals(700, new MeasuredSpan(2_000, 4_000).max(samples, one -> one.value("memoryBytes")));
+    assertEquals(
+        Sample.UNKNOWN,
+        new MeasuredSpan(2_000, 4_000).max(samples, one -> one.value("databaseBytes")));
   }
 
   /** Whatever window is cut in two, nothing is lost or counted twice. */

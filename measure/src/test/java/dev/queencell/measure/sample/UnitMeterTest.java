@@ -17,7 +17,8 @@ class UnitMeterTest {
           OptionalLong.of(3),
           OptionalLong.of(4),
           OptionalLong.of(5),
-          OptionalLong.empty(),
+          OptionalLong.of(999),
+          OptionalLong.of(6),
           OptionalLong.of(7),
           OptionalLong.of(8),
           OptionalLong.of(9),
@@ -27,6 +28,7 @@ class UnitMeterTest {
   void everyNumberOfAGroupHasItsColumnAndNoneIsMadeUp() {
     var usage = line(2);
     assertEquals("cgroup2", usage.remove("source"));
+    assertEquals(6L, usage.remove("pageCacheBytes"));
     assertEquals(
         Map.of(
             "cpuMicros",
@@ -66,7 +68,8 @@ class UnitMeterTest {
     var much = OptionalLong.of(100);
     var pressure = Map.of("cpu", 100L, "io", 100L);
     meter.readGroup(
-        new GroupUsage(much, much, much, much, much, much, much, much, much, pressure), version);
+        new GroupUsage(much, much, much, much, much, much, much, much, much, much, pressure),
+        version);
     meter.takeLine(now);
     meter.readGroup(USAGE, version);
     var line = meter.takeLine(now);

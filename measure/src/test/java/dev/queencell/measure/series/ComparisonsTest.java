@@ -2,7 +2,6 @@ package dev.queencell.measure.series;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.cell.output.Json;
 import dev.queencell.measure.PointBuilder;
@@ -29,7 +28,11 @@ class ComparisonsTest {
                 point("broker", 500, 110)));
     assertEquals(1, comparisons.size());
     assertEquals(3, comparisons.getFirst().rounds().size());
-    assertEquals(List.of(50.0, 100.0, 20.0), comparisons.getFirst().rounds().stream().map(round -> CPU.of(round.a()) - CPU.of(round.b())).toList());
+    assertEquals(
+        List.of(50.0, 100.0, 20.0),
+        comparisons.getFirst().rounds().stream()
+            .map(round -> CPU.of(round.a()) - CPU.of(round.b()))
+            .toList());
   }
 
   @Test
@@ -88,7 +91,9 @@ class ComparisonsTest {
 
   private static Point named(String runId, int micros) {
     return PointBuilder.named(runId)
-        .summary("{\"verdict\": \"PASS\", \"target\": \"proxy\", \"cellCpuMicrosPerMessage\": %d}".formatted(micros))
+        .summary(
+            "{\"verdict\": \"PASS\", \"target\": \"proxy\", \"cellCpuMicrosPerMessage\": %d}"
+                .formatted(micros))
         .build();
   }
 

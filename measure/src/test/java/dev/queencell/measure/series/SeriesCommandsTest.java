@@ -68,7 +68,9 @@ class SeriesCommandsTest {
     beginComparison("--rates=500");
     out.getBuffer().setLength(0);
     assertEquals(3, run(new CompareCommand(), "show"));
-    assertEquals("500/s, 0 of 2 rounds, mean ± 95% confidence\n\nAt 500 messages/s, no round counts for proxy against broker.\n", out.toString());
+    assertEquals(
+        "500/s, 0 of 2 rounds, mean ± 95% confidence\n\nAt 500 messages/s, no round counts for proxy against broker.\n",
+        out.toString());
   }
 
   /** Asks for one point after the other and leaves each of them. */

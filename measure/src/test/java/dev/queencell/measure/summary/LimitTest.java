@@ -17,7 +17,7 @@ class LimitTest {
                 OFFERED,
                 delivered,
                 refused,
-                0.9,
+                committing(0.9),
                 throttled,
                 cores,
                 1))
@@ -34,9 +34,13 @@ class LimitTest {
 
   @Test
   void withoutACapASaturatedLoaderOnAFullMachineIsTheLimit() {
-    var full = new Limit.Evidence(false, true, false, OFFERED, 500, 0, 0.9, Double.NaN, 1.9, 2);
+    var full =
+        new Limit.Evidence(
+            false, true, false, OFFERED, 500, 0, committing(0.9), Double.NaN, 1.9, 2);
     assertEquals(Limit.LOADER, Limit.of(full));
-    var calm = new Limit.Evidence(false, false, false, OFFERED, 500, 0, 0.9, Double.NaN, 1.9, 2);
+    var calm =
+        new Limit.Evidence(
+            false, false, false, OFFERED, 500, 0, committing(0.9), Double.NaN, 1.9, 2);
     assertEquals(Limit.CPU_CAP, Limit.of(calm));
   }
 
@@ -64,21 +68,48 @@ class LimitTest {
   void commitsAreTheLimitOnlyOfACellThatDeliveredAndWaitedForThem() {
     assertEquals("commits", limit(false, 500, 0, 0.19, 0.89));
     assertEquals("unknown", limit(false, 0, 0, 0.19, 0.89));
-    var quickCommits = new Limit.Evidence(false, false, true, OFFERED, 500, 0, 0.49, 0.0, 0.4, 1);
+    var quickCommits =
+        new Limit.Evidence(false, false, true, OFFERED, 500, 0, committing(0.49), 0.0, 0.4, 1);
     assertEquals(Limit.UNKNOWN, Limit.of(quickCommits));
   }
 
   @Test
   void withoutAnOfferedRateTheCellAlwaysHasALimit() {
-    var closedLoop = new Limit.Evidence(false, false, true, 9_000, 9_000, 0, 0.9, 0.0, 0.4, 1);
+    var closedLoop =
+        new Limit.Evidence(false, false, true, 9_000, 9_000, 0, committing(0.9), 0.0, 0.4, 1);
     assertEquals(Limit.COMMITS, Limit.of(closedLoop));
+  }
+
+  @Test
+  void aCellThatWaitedForACpuOrForMemoryIsNotLimitedByItsSlowCommits() {
+    assertEquals(Limit.CPU_WAIT, behind(new Limit.Waits(0.9, 0.79, 0)));
+    assertEquals(Limit.MEMORY, behind(new Limit.Waits(0.9, 0.1, 0.6)));
+    assertEquals(Limit.UNKNOWN, behind(new Limit.Waits(0.6, 0.4, 0)));
+    assertEquals(Limit.COMMITS, behind(new Limit.Waits(0.9, 0.1, 0)));
+  }
+
+  private static Limit behind(Limit.Waits waits) {
+    return Limit.of(new Limit.Evidence(false, false, true, OFFERED, 500, 0, waits, 0, 0.4, 1));
+  }
+
+  private static Limit.Waits committing(double share) {
+    return new Limit.Waits(share, Double.NaN, Double.NaN);
   }
 
   @Test
   void whatIsNotKnownDecidesNothing() {
     var blind =
         new Limit.Evidence(
-            false, false, true, OFFERED, 500, 0, Double.NaN, Double.NaN, Double.NaN, Double.NaN);
+            false,
+            false,
+            true,
+            OFFERED,
+            500,
+            0,
+            committing(Double.NaN),
+            Double.NaN,
+            Double.NaN,
+            Double.NaN);
     assertEquals(Limit.UNKNOWN, Limit.of(blind));
   }
 }

@@ -85,12 +85,20 @@ class SummaryTest {
             "slice",
             60,
             Map.of(
-                "cpuMicros", 500_000L,
-                "periods", 10L,
-                "throttledPeriods", 1L,
-                "throttledMicros", 30_000L,
-                "memoryBytes", 800L,
-                "memoryPeakBytes", 1_000L)));
+                "cpuMicros",
+                500_000L,
+                "periods",
+                10L,
+                "throttledPeriods",
+                1L,
+                "throttledMicros",
+                30_000L,
+                "memoryBytes",
+                800L,
+                "pageCacheBytes",
+                300L,
+                "memoryPeakBytes",
+                1_000L)));
     CPU_MICROS.forEach(
         (unit, micros) ->
             usage.addAll(
@@ -165,7 +173,8 @@ class SummaryTest {
     assertEquals(450, summary.path("walBytesPerMessage").doubleValue());
     assertEquals(500, summary.path("walFsyncMicrosMean").doubleValue());
     assertEquals(0.1, summary.path("throttledShare").doubleValue());
-    assertEquals(1_000, summary.path("memoryPeakBytes").path("slice").longValue());
+    assertEquals(800, summary.path("memoryPeakBytes").path("slice").longValue());
+    assertEquals(500, summary.at("/memoryPeakWithoutCacheBytes/slice").longValue());
     assertEquals(100, summary.path("memoryPeakBytes").path("broker").longValue());
     assertEquals("nothing", summary.path("limitedBy").asString());
     assertEquals(1.0, summary.path("sampleCoverage").doubleValue());

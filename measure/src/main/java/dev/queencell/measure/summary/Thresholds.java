@@ -1,0 +1,70 @@
+package dev.queencell.measure.summary;
+
+import dev.queencell.measure.file.Numbers;
+import dev.queencell.measure.point.Growth;
+import dev.queencell.measure.point.Point;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Option;
+
+/**
+ * The limits that the caller of {@code runpt.sh} has set for a point. A figure that is not known
+ * crosses its threshold, so that a run which measured nothing never passes for a good one.
+ */
+public final class Thresholds {
+  private static final double MIB = 1024 * 1024;
+
+  @Option(names = "--rate-held", description = "The rate must be held.")
+  private boolean rateHeld;
+
+  @Option(names = "--p99-limit-ms", description = "The highest p99 latency.")
+  private Double p99Ms;
+
+  @Option(names = "--growth-limit-mib", description = "The database's largest growth an hour.")
+  private Double databaseMib;
+
+  @Option(names = "--memory-growth-limit-mib", description = "The same of the broker's memory.")
+  private Double memoryMib;
+
+  /** One entry of the summary's {@code thresholds}. */
+  record Check(String option, boolean passed, String text) {}
+
+  List<Check> check(Point point) {
+    var checks = new ArrayList<Check>();
+    if (rateHeld) {
+      checks.add(new Check("--rate-held", point.heldRate().isHeld(), point.heldRate().text()));
+    }
+    if (p99Ms != null) {
+      checks.add(atMost("--p99-limit-ms", p99Ms, "p99 is %s ms", point.number("latencyMs.p99")));
+    }
+    if (databaseMib != null) {
+      double mib = Growth.of(point, "database").bytesPerHour() / MIB;
+      checks.add(
+          atMost("--growth-limit-mib", databaseMib, "the database grows by %s MiB an hour", mib));
+    }
+    if (memoryMib != null) {
+      double mib = Growth.of(point, "brokerMemory").bytesPerHour() / MIB;
+      checks.add(
+          atMost(
+              "--memory-growth-limit-mib",
+              memoryMib,
+              "the broker's memory grows by %s MiB an hour",
+              mib));
+    }
+    return checks;
+  }
+
+  private static Check atMost(String option, double limit, String figure, double value) {
+    var text = figure.replace("%s", Numbers.rounded(value, 1));
+    return new Check(option, value <= limit, text + ", and the limit is " + Numbers.exact(limit));
+  }
+
+  /** The thresholds that a point has crossed, in words. */
+  public static List<String> crossed(Point point) {
+    var checks = point.value("thresholds").valueStream();
+    return checks
+        .filter(check -> !check.path("passed").asBoolean(false))
+        .map(check -> check.path("text").asString(""))
+        .toList();
+  }
+}
