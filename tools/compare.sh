@@ -16,11 +16,14 @@ usage() {
   cat <<END
 Usage: tools/compare.sh [OPTIONS] [-- LOADER-OPTIONS…]
 
-Measures every rate alternately through the proxy (A, shape s1) and directly at the broker (B, shape s2),
-over several rounds. Prints per rate the median and the range of both sides and of their differences, and
-the proxy's overhead: CPU per request and latency. Writes the points, compare.json and compare.csv.
-LOADER-OPTIONS apply to both sides, and override the shapes' options.
+Measures two loads (sides) in turn, over several rounds, and prints for each rate what side A adds or saves
+in CPU and latency, with a 95% confidence interval. A round counts only if both sides pass and hold the rate.
+By default A goes through the proxy (shape s1), and B directly to the broker (shape s2). LOADER-OPTIONS apply
+to both sides. Writes the points, compare.json, compare.csv and report.html.
 
+  --a 'OPTIONS' --b 'OPTIONS'  each side's loader options, which override those of shape s1
+  --a-name, --b-name  the names of the sides                  (default: what they differ in)
+  --b-home DIR        measure B on another running cell, for example another build
   --rates A,B,C       messages/s                                        (default $RATES_DEFAULT)
   --rounds N          how often each point is measured                  (default $ROUNDS_DEFAULT)
   --resume            continue the interrupted run in --out, keeping its finished points
@@ -28,22 +31,15 @@ LOADER-OPTIONS apply to both sides, and override the shapes' options.
   --paired            measure the running cell as it is, without restarts or deletions: one run for each
                       rate, which alternates between the sides in slices of --seconds, in random order.
                       Before the first run, both sides get $WARM_UP_RATE messages/s for --warmup seconds.
-                      Ends with the added CPU and latency, each with a 95% confidence interval, and writes
-                      report.html. Defaults: --rates $PAIRED_RATE --rounds $PAIRED_ROUNDS --seconds $PAIRED_SECONDS --warmup $PAIRED_WARMUP, under 4 minutes.
-                      --a and --b take only '-target proxy' or '-target broker', and may be equal
-
-To compare something else:
-  --a 'OPTIONS' --b 'OPTIONS'  each side's loader options, which override those of shape s1
-  --a-name, --b-name           the names of the sides                   (default a and b)
-  --b-home DIR                 measure B on another running cell, for example another build
+                      Defaults: --rates $PAIRED_RATE --rounds $PAIRED_ROUNDS --seconds $PAIRED_SECONDS --warmup $PAIRED_WARMUP, under 4 minutes.
+                      The sides may differ in -target, -push-batch, -dedup-window, -auto-ack, -payload,
+                      -delivery, and the other options of -side-a in loader.sh -mode cloud -h
 
 $(point_usage)
 
-Exit codes: 0 done, 1 error, 2 wrong command line, 3 no valid round (a verdict is not PASS, or a quota
-refused requests), 130 interrupted (finished points are kept).
+Exit codes: 0 done, 1 error, 2 wrong command line, 3 no round counts, 130 interrupted (finished points are kept).
 
-Example: tools/compare.sh --paired --out out/compare
-         tools/compare.sh --cell-cpus 1 --cell-mem 4 --rates 500,2000 --rounds 5
+Example: tools/compare.sh --paired --cell-cpus 1 --a '-push-batch 10'
 END
 }
 
@@ -66,28 +62,33 @@ choose_sides() {
   if [[ ${NAME_A:=a} == "${NAME_B:=b}" ]]; then wrong_use "both sides are called '$NAME_A'"; fi
 }
 
-# check_paired: one loader drives both sides, so they can differ only in their target.
 check_paired() {
-  local side
   if [[ -n $HOME_B ]]; then wrong_use "--paired measures one cell, and can't be combined with --b-home"; fi
-  for side in "$OPT_A" "$OPT_B"; do
-    if [[ ! $side =~ ^(-target[\ =](proxy|broker))?$ ]]; then
-      wrong_use "with --paired, --a and --b take '-target proxy' or '-target broker', not '$side'"
-    fi
-  done
   # The sampler needs two of its samples in a slice.
   check_whole --seconds "$OPT_SECONDS" 2 400
-  refuse_loader_options 'sides|slice-sec|url|crowd'
+  refuse_loader_options 'sides|side-a|side-b|slice-sec|url|crowd'
 }
 
 # paired_defaults: series_options calls this before it applies the defaults of separate points.
 paired_defaults() {
   if [[ -z $OPT_PAIRED ]]; then return 0; fi
   : "${OPT_RATES:=$PAIRED_RATE}" "${OPT_ROUNDS:=$PAIRED_ROUNDS}" "${OPT_SECONDS:=$PAIRED_SECONDS}" "${OPT_WARMUP:=$PAIRED_WARMUP}"
-  WRITES_REPORT=1
+}
+
+# choose_paired_load: sets PAIRED_LOAD, the options of the one loader that drives both sides, and has it check them.
+choose_paired_load() {
+  local said
+  shape s1
+  PAIRED_LOAD=("${SHAPE_OPTIONS[@]}" "${AFTER[@]}" ${OPT_A:+"-side-a=$OPT_A"} ${OPT_B:+"-side-b=$OPT_B"})
+  if ! said=$("$QUEENCELL_ROOT/loader.sh" "${PAIRED_LOAD[@]}" -h 2>&1); then
+    discard_out
+    wrong_use "$said"
+  fi
+  PAIRED_LOAD+=(-sides "$(last_option target '' "${SIDE_A[@]}"),$(last_option target '' "${SIDE_B[@]}")")
 }
 
 begin() {
+  if [[ -n $OPT_PAIRED ]]; then choose_paired_load; fi
   # B's cell is somebody else's to bring up and down.
   if [[ -n $HOME_B ]]; then
     HOME_B=$(need_running_cell "$HOME_B" && say "$QUEENCELL_HOME")
@@ -99,11 +100,7 @@ begin() {
 }
 
 # load_both_sides RUN-ID LOADER-OPTION…: one run that alternates between the sides, on the broker as it is.
-load_both_sides() {
-  local sides
-  sides=$(last_option target '' "${SIDE_A[@]}"),$(last_option target '' "${SIDE_B[@]}")
-  measure "$1" "${SIDE_A[@]}" -sides "$sides" -drain "$OPT_DRAIN" "${@:2}"
-}
+load_both_sides() { measure "$1" "${PAIRED_LOAD[@]}" -drain "$OPT_DRAIN" "${@:2}"; }
 
 # warm_up_sides: a slow cell sheds this load instead of queueing it. Only the log keeps the results.
 warm_up_sides() {
@@ -146,4 +143,5 @@ if [[ -n $NAME_A ]]; then check_name --a-name "$NAME_A"; fi
 if [[ -n $NAME_B ]]; then check_name --b-name "$NAME_B"; fi
 if [[ -n $OPT_PAIRED ]]; then check_paired; fi
 choose_sides
+WRITES_REPORT=1
 run_series compare compare

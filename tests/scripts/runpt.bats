@@ -12,6 +12,7 @@ setup() {
   mkdir -p -- "$RUNPT_ROOT/tools" "$CELL/run" "$CELL/lib"
   cp -r -- "$ROOT/tools/lib" "$RUNPT_ROOT/tools/lib"
   cp -- "$ROOT/runpt.sh" "$RUNPT_ROOT/runpt.sh"
+  cp -- "$ROOT/tools/report.sh" "$RUNPT_ROOT/tools/report.sh"
   if [[ ! -f $ROOT/measure/target/measure.jar ]]; then skip 'measure/target/measure.jar is not built'; fi
   mkdir -p -- "$RUNPT_ROOT/measure/target"
   ln -s -- "$ROOT/measure/target/measure.jar" "$RUNPT_ROOT/measure/target/measure.jar"

@@ -185,7 +185,6 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   wrong "--a-name is 'a b'" compare --a-name 'a b'
   wrong "both sides are called 'x'" compare --a-name x --b-name x
   wrong 'is set by compare.sh' compare -- -rate 5
-  wrong "not '-payload 64'" compare --paired --b '-payload 64'
   wrong "can't be combined with --b-home" compare --paired --b-home elsewhere
   wrong "--seconds is '1'" compare --paired --seconds 1
   wrong "no option '--factor'" compare --factor 2
@@ -351,9 +350,10 @@ END
   exits 0
   [[ $(points) == 'proxy-500-1 broker-500-1 proxy-500-2 broker-500-2' ]]
   [[ $(calls 'runpt.*-target proxy -rate 500 ') == 2 && $(calls 'runpt.*-target broker -rate 500 ') == 2 ]]
-  has 'the proxy at 500/s: 60.0 (60.0..60.0) CPU µs per request of its own, 60.0 (60.0..60.0) of the cell; latency p50 2.0 (2.0..2.0) ms'
+  has 'The proxy costs 60.0 ± 0.0 µs of its own CPU per request and 60 ± 0 µs of the whole cell’s.'
+  has 'the proxy adds 120 ± 0 µs of CPU per message'
   has 'proxy-500-1: PASS, offered 500.0/s'
-  [[ -s $OUT/compare.json && $(head -n 1 "$OUT/compare.csv") == 'ratePerSec,metric,side,median,min,max,rounds' ]]
+  [[ -s $OUT/compare.json && $(head -n 1 "$OUT/compare.csv") == 'ratePerSec,metric,a,b,difference,margin,rounds' ]]
   rm -- "$OUT/broker-500-2.summary.json"
   : >"$CALLS"
   tool compare --rates 500 --rounds 2 --warmup 0 --seconds 5 --drain 5 --resume
@@ -370,8 +370,8 @@ END
   tool compare --paired --rounds 2 --a '-target broker' --b '-target broker'
   exits 0
   [[ $(points) == 'warm-up paired-300' && $(calls reset-cell-db) == 0 ]]
-  grep -q -- '-sides broker,broker -drain 45 -slice-sec 2 -rate 300 -ramp-sec 4 -duration 12$' "$CALLS"
-  has 'At 300 messages/s, no difference found in CPU per message, median latency or p99 latency'
+  grep -q -- '-side-a=-target broker -side-b=-target broker -sides broker,broker -drain 45 -slice-sec 2 -rate 300 -ramp-sec 4 -duration 12$' "$CALLS"
+  has 'for two sides with equal options, no difference found in CPU per message, median latency or p99 latency'
   grep -q 'no difference found in CPU' "$OUT/report.html"
 }
 
@@ -381,7 +381,7 @@ END
   exits 0
   [[ $(points) == 'small-500-1 large-500-1' ]]
   grep -q -- '-target proxy -lease-time 9 -pop-batch 500 -payload 64 -rate 500 ' "$CALLS"
-  lacks 'the proxy at'
+  lacks 'The proxy costs'
   "$TREE/vm-cell.sh" up --home "$CELL-2"
   : >"$CALLS"
   rm -r -- "$OUT"
@@ -402,5 +402,5 @@ END
   : >"$BATS_TEST_TMPDIR/losing"
   tool compare --rates 500 --rounds 1 --warmup 0
   exits 3
-  has "1 rounds don't count"
+  has 'Left out 1 of 1 round: a verdict is not PASS'
 }

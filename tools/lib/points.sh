@@ -69,13 +69,16 @@ begin_series() {
   local status=0 reason
   measure_jar "$SERIES_KIND" begin --out "$OUT" --seconds "$OPT_SECONDS" ${OPT_RESUME:+--resume} "$@" 2>"$WORK/error" || status=$?
   if ((status == 0)); then return 0; fi
-  # A folder that was made for nothing.
-  if [[ ! -e $OUT/$SERIES_KIND.json ]]; then
-    rm -f -- "$POINT_LOG"
-    rmdir -- "$OUT" 2>/dev/null || true
-  fi
+  discard_out
   reason=$(head -n 1 -- "$WORK/error")
   if ((status == 2)); then wrong_use "${reason#*: }"; else die "$reason"; fi
+}
+
+# discard_out: removes a folder that was made for nothing.
+discard_out() {
+  if [[ -e $OUT/$SERIES_KIND.json ]]; then return 0; fi
+  rm -f -- "$POINT_LOG"
+  rmdir -- "$OUT" 2>/dev/null || true
 }
 
 # finish_series: also at an end that was not planned, what was measured is shown.

@@ -4,6 +4,7 @@ import dev.queencell.loader.payload.Stamp;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 
@@ -18,7 +19,7 @@ public final class DeliveryTracker {
 
   private final TenantAccount[] tenants;
   private final int readers;
-  private final boolean ordered;
+  private final IntPredicate ordered;
 
   /** Creates a tracker in which each tenant reads its own messages, in order. */
   public DeliveryTracker(int tenantCount, int partitions, boolean verify) {
@@ -36,6 +37,12 @@ public final class DeliveryTracker {
    */
   public DeliveryTracker(
       int tenantCount, int partitions, boolean verify, int readers, boolean ordered) {
+    this(tenantCount, partitions, verify, readers, _ -> ordered);
+  }
+
+  /** The same, where only some tenants have an order to check. */
+  public DeliveryTracker(
+      int tenantCount, int partitions, boolean verify, int readers, IntPredicate ordered) {
     this.readers = readers;
     this.ordered = ordered;
     tenants = new TenantAccount[tenantCount];
@@ -97,7 +104,7 @@ public final class DeliveryTracker {
     } else {
       judgement =
           account.partition(stamp.partition).deliver(stamp.sequence, stamp.confirmed, stamp.base);
-      if (judgement == Column.OUT_OF_ORDER && !ordered) {
+      if (judgement == Column.OUT_OF_ORDER && !ordered.test(consumerTenant)) {
         judgement = Column.DELIVERED;
       }
     }

@@ -14,6 +14,7 @@ import dev.queencell.loader.pace.Crowd;
 import dev.queencell.loader.pace.RoundOfProducers;
 import dev.queencell.loader.pace.TwoRates;
 import dev.queencell.loader.provision.BenchTenant;
+import dev.queencell.loader.run.AlternatingLoad;
 import dev.queencell.loader.run.Bench;
 import dev.queencell.loader.run.Consumer;
 import dev.queencell.loader.run.Invocation;
@@ -32,6 +33,9 @@ import java.util.stream.Gatherers;
 /**
  * Runs the load mode {@code cloud}: many tenants push at a fixed rate and consume, through the
  * proxy or directly at the broker. Sets the run up from its options, and returns its exit code.
+ *
+ * <p>An instance has the options of one load. A run with {@code -sides} has one for each side, with
+ * its own connections and queues, so each tenant is a member twice.
  */
 public final class CloudMode {
 
@@ -55,29 +59,23 @@ public final class CloudMode {
           RunOptions.DEDUP_WINDOW,
           RunOptions.COMPLETED_RETENTION,
           RunOptions.PENDING_RETENTION,
-          CloudOptions.MIN_POP_WAIT);
+          CloudOptions.MIN_POP_WAIT,
+          CloudOptions.DELIVERY);
 
   private final RunFrame frame;
   private final Options options;
-  private final List<String> sides;
-
-  /** With two sides, the proxy if one of them is: the run takes its TLS settings from this one. */
   private final LoadedServer target;
-
   private final boolean isCrowd;
   private final Crowd crowd;
-  private final String callDelivery;
+  private final String delivery;
   private final int callMs;
 
-  private CloudMode(RunFrame frame) {
+  private CloudMode(RunFrame frame, Options options) {
     this.frame = frame;
-    options = frame.options;
-    sides = RunOptions.sides(options);
-    target =
-        sides.isEmpty()
-            ? new LoadedServer(frame)
-            : new LoadedServer(frame, sides.contains("proxy") ? "proxy" : "broker");
-    callDelivery = options.get(CloudOptions.CALL_DELIVERY);
+    this.options = options;
+    target = new LoadedServer(frame, options.get(RunOptions.TARGET));
+    var ofCalls = options.get(CloudOptions.CALL_DELIVERY);
+    delivery = isCalled() ? ofCalls : options.get(CloudOptions.DELIVERY);
     callMs = options.get(CloudOptions.CALL_MS);
     isCrowd = options.get(RunOptions.CROWD);
     crowd =
@@ -91,45 +89,114 @@ public final class CloudMode {
 
   /** Runs the mode; returns the exit code. */
   public static int run(Invocation invocation) throws InterruptedException {
-    return RunFrame.run(invocation, frame -> new CloudMode(frame).run());
+    return RunFrame.run(invocation, frame -> new CloudMode(frame, frame.options).run());
   }
 
   private int run() throws IOException, InterruptedException {
-    var tenants = target.tenants();
-    check(tenants.size());
     checkCrowd();
-    checkSides();
-    int partitions = trackedPartitions(tenants.size());
-    int consumersEach = options.get(CloudOptions.CONSUMERS);
-    int connections = options.get(RunOptions.MAX_INFLIGHT) + tenants.size() * consumersEach;
-    var transport = target.open(tenants, connections);
-    var members =
-        sides.isEmpty()
-            ? members(tenants, target, transport, 0, "")
-            : membersOfSides(tenants, transport, connections);
-    configureQueues(members);
-    if (isCrowd) {
-      members = members.stream().map(member -> isolated(member, tenants, transport)).toList();
-    }
+    checkDelivery();
+    var tenants = target.tenants();
+    int count = tenants.size();
+    var sides = sides(count);
+    sides.forEach(side -> side.check(count));
+    int partitions =
+        sides.stream().mapToInt(side -> side.trackedPartitions(count)).max().orElseThrow();
+    var members = connect(sides, tenants);
     boolean verify = options.get(RunOptions.VERIFY);
-    boolean isOrdered = !isCalled() || callDelivery.equals("ordered");
-    var tracker = new DeliveryTracker(members.size(), partitions, verify, 1, isOrdered);
+    var tracker =
+        new DeliveryTracker(
+            members.size(), partitions, verify, 1, member -> sides.get(member / count).isOrdered());
     var bench = new Bench(options, members, tracker);
-    if (isCalled()) {
+    if (sides.size() > 1) {
+      alternate(sides, bench, count);
+    } else if (isCalled()) {
       try (var server = new CallServer(bench, callMs)) {
-        frame.load(load(bench, tenants.size(), partitions), server.setTargets());
+        frame.load(PacedLoad.of(bench, rate(count), aim(count)), server.setTargets());
       }
-      return frame.conclude(verify);
+    } else {
+      frame.load(PacedLoad.of(bench, rate(count), aim(count)), consumers(bench, members));
     }
+    return frame.conclude(verify);
+  }
+
+  /** Side A and side B, or else this load alone. */
+  private List<CloudMode> sides(int tenants) {
+    var targets = RunOptions.sides(options);
+    var lines =
+        List.of(options.get(CloudOptions.SIDE_A).line(), options.get(CloudOptions.SIDE_B).line());
+    checkSides(!targets.isEmpty(), !lines.stream().allMatch(String::isBlank));
+    var sides = new ArrayList<CloudMode>();
+    for (int i = 0; i < targets.size(); i++) {
+      var own =
+          options.with(RunOptions.TARGET, targets.get(i)).with(CloudOptions.ofSide(lines.get(i)));
+      RunOptions.check(own);
+      // The sampler sees a second of a slice, and that must have its share of the pushes.
+      if (own.get(RunOptions.PUSH_BATCH) > rate(tenants)) {
+        throw new BadOptionException(
+            "-sides requires a push a second; raise the rate, or lower -push-batch");
+      }
+      sides.add(new CloudMode(frame, own));
+    }
+    return sides.isEmpty() ? List.of(this) : sides;
+  }
+
+  /** Opens each side's connections, and configures its queues; returns the members of all. */
+  private List<Member> connect(List<CloudMode> sides, List<BenchTenant> tenants)
+      throws IOException, InterruptedException {
+    // The run takes its TLS settings from the side that opens first.
+    var first = sides.getFirst().target.toProxy ? sides.getFirst() : sides.getLast();
+    var opened = first.target.open(tenants, first.connections(tenants.size()));
+    var members = new ArrayList<Member>();
+    for (int i = 0; i < sides.size(); i++) {
+      var side = sides.get(i);
+      var transport =
+          side.equals(first) ? opened : side.target.openSecond(side.connections(tenants.size()));
+      var suffix = sides.size() == 1 ? "" : List.of("-a", "-b").get(i);
+      var own = side.members(tenants, transport, members.size(), suffix);
+      side.configureQueues(own);
+      own.forEach(member -> members.add(isCrowd ? isolated(member, tenants, transport) : member));
+    }
+    return members;
+  }
+
+  private int connections(int tenants) {
+    return options.get(RunOptions.MAX_INFLIGHT) + tenants * options.get(CloudOptions.CONSUMERS);
+  }
+
+  private void alternate(List<CloudMode> sides, Bench ofRun, int tenants)
+      throws IOException, InterruptedException {
+    long rampNanos = TimeUnit.SECONDS.toNanos(options.get(RunOptions.RAMP_SEC));
+    long sliceNanos = TimeUnit.SECONDS.toNanos(RunOptions.sliceSeconds(options));
+    int seed = options.get(RunOptions.SEED);
+    var loads = new ArrayList<PacedLoad>();
     var consumers = new ArrayList<Consumer>();
-    for (int i = 0; i < consumersEach; i++) {
+    for (int i = 0; i < sides.size(); i++) {
+      var side = sides.get(i);
+      var bench = ofRun.with(side.options);
+      var aim = new Alternation(side.aim(tenants), i, tenants, rampNanos, sliceNanos, seed);
+      loads.add(PacedLoad.of(bench, rate(tenants), aim));
+      consumers.addAll(
+          side.consumers(bench, bench.members.subList(i * tenants, (i + 1) * tenants)));
+    }
+    frame.load(new AlternatingLoad(loads), consumers);
+  }
+
+  private List<Consumer> consumers(Bench bench, List<Member> members) {
+    var consumers = new ArrayList<Consumer>();
+    for (int i = 0; i < options.get(CloudOptions.CONSUMERS); i++) {
       members.forEach(member -> consumers.add(new Consumer(bench, member, bench.pop(member))));
     }
     if (isStaggered()) {
       stagger(consumers, members.size());
     }
-    frame.load(load(bench, tenants.size(), partitions), consumers);
-    return frame.conclude(verify);
+    return consumers;
+  }
+
+  /** With auto-ack no lease keeps a second consumer from the partition's next messages. */
+  private boolean isOrdered() {
+    boolean overtakes =
+        !isCalled() && options.get(RunOptions.AUTO_ACK) && options.get(CloudOptions.CONSUMERS) > 1;
+    return !delivery.equals("shared") && !overtakes;
   }
 
   /** Whether the cell delivers to the queues' targets, so that nobody pops. */
@@ -154,16 +221,14 @@ public final class CloudMode {
     }
   }
 
-  private PacedLoad load(Bench bench, int tenants, int trackedPartitions) {
+  private double rate(int tenants) {
+    return busyRate() + othersRate(tenants);
+  }
+
+  private Aim aim(int tenants) {
     var usual =
         aim(tenants, options.get(CloudOptions.PRODUCERS), options.get(CloudOptions.PARTITIONS));
-    var aim = isCrowd ? crowd.aim(usual, aim(tenants, 1, trackedPartitions)) : usual;
-    if (!sides.isEmpty()) {
-      long rampNanos = TimeUnit.SECONDS.toNanos(options.get(RunOptions.RAMP_SEC));
-      long sliceNanos = TimeUnit.SECONDS.toNanos(RunOptions.sliceSeconds(options));
-      aim = new Alternation(aim, tenants, rampNanos, sliceNanos, options.get(RunOptions.SEED));
-    }
-    return PacedLoad.of(bench, busyRate() + othersRate(tenants), aim);
+    return isCrowd ? crowd.aim(usual, aim(tenants, 1, trackedPartitions(tenants))) : usual;
   }
 
   private Aim aim(int tenants, int producers, int partitions) {
@@ -245,7 +310,7 @@ public final class CloudMode {
           "-fault-tenant is '%d'; it takes the number of one of the %d tenants, from 0"
               .formatted(victim, tenants));
     }
-    if ((!target.toProxy || sides.contains("broker"))
+    if (!target.toProxy
         && !options.get(CloudOptions.BROKER_TENANT_HEADER)
         && options.get(CloudOptions.SHARED_QUEUE)
         && tenants > 1) {
@@ -270,46 +335,39 @@ public final class CloudMode {
     }
   }
 
-  private void checkSides() {
-    if (isCalled() && (!sides.isEmpty() || options.get(CloudOptions.SKIP_CONFIGURE))) {
+  private void checkDelivery() {
+    if (options.isGiven(CloudOptions.DELIVERY)
+        && (isCalled() || options.get(CloudOptions.SKIP_CONFIGURE))) {
+      throw new BadOptionException(
+          "-delivery can't be combined with -calls-per-tenant or -skip-configure");
+    }
+  }
+
+  private void checkSides(boolean alternates, boolean differ) {
+    boolean skipsConfigure = options.get(CloudOptions.SKIP_CONFIGURE);
+    if (isCalled() && (alternates || skipsConfigure)) {
       throw new BadOptionException(
           "-calls-per-tenant can't be combined with -sides or -skip-configure");
     }
-    if (!sides.isEmpty() && (isCrowd || options.isGiven(CloudOptions.URL))) {
+    if (alternates && (isCrowd || options.isGiven(CloudOptions.URL))) {
       throw new BadOptionException("-sides can't be combined with -crowd or -url");
+    }
+    if (differ && (!alternates || skipsConfigure)) {
+      throw new BadOptionException("-side-a and -side-b require -sides, without -skip-configure");
     }
   }
 
-  /**
-   * Each tenant twice, first for side A and then for side B. A side has its own connections and
-   * queues, so a message is pushed, popped and acknowledged through one target.
-   */
-  private List<Member> membersOfSides(
-      List<BenchTenant> tenants, QueenTransport opened, int connections) {
-    var a = new LoadedServer(frame, sides.getFirst());
-    var b = new LoadedServer(frame, sides.getLast());
-    boolean isOpenedForA = a.toProxy == target.toProxy;
-    var second = (isOpenedForA ? b : a).openSecond(connections);
-    var members = new ArrayList<>(members(tenants, a, isOpenedForA ? opened : second, 0, "-a"));
-    members.addAll(members(tenants, b, isOpenedForA ? second : opened, tenants.size(), "-b"));
-    return members;
-  }
-
   private List<Member> members(
-      List<BenchTenant> tenants,
-      LoadedServer to,
-      QueenTransport transport,
-      int first,
-      String side) {
+      List<BenchTenant> tenants, QueenTransport transport, int first, String side) {
     var members = new ArrayList<Member>();
     for (var tenant : tenants) {
       var suffix = options.get(CloudOptions.SHARED_QUEUE) ? "" : "-" + tenant.index();
       // A queue's delivery can't change once it has been popped, and a target reads without a
       // group.
-      var kind = isCalled() ? "-" + callDelivery : "";
+      var kind = delivery.equals("span") ? "" : "-" + delivery;
       var queue = options.get(RunOptions.QUEUE) + suffix + side + kind;
       var group = isCalled() ? "" : options.get(RunOptions.GROUP);
-      var client = transport.client(to.caller(tenant));
+      var client = transport.client(target.caller(tenant));
       int index = first + members.size();
       members.add(new Member(index, tenant.tenant(), client, queue, group));
     }
@@ -366,9 +424,10 @@ public final class CloudMode {
 
   /** Gives a tenant's queue the run's options, which also proves that the tenant is served. */
   private Member configure(Member member) {
-    var queueOptions = frame.queueOptions().minPopWaitMs(options.get(CloudOptions.MIN_POP_WAIT));
-    if (isCalled()) {
-      queueOptions = queueOptions.with("delivery", callDelivery);
+    var queueOptions =
+        RunFrame.queueOptions(options).minPopWaitMs(options.get(CloudOptions.MIN_POP_WAIT));
+    if (!delivery.equals("span")) {
+      queueOptions = queueOptions.with("delivery", delivery);
     }
     try {
       if (options.get(CloudOptions.SKIP_CONFIGURE)) {

@@ -1,10 +1,15 @@
 package dev.queencell.loader.cloud;
 
+import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
+import dev.queencell.loader.options.Options;
 import dev.queencell.loader.run.BrokerToken;
 import dev.queencell.loader.run.RunOptions;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
 
 /**
  * The command-line options of the load mode {@code cloud}, in which many tenants push and consume.
@@ -129,6 +134,42 @@ final class CloudOptions {
               "shared")
           .onlyWith(CALLS_PER_TENANT);
 
+  static final Option<String> DELIVERY =
+      Option.choice(
+              "delivery",
+              "the queue's delivery mode; any but span ends the queue's name",
+              "span",
+              "shared",
+              "ordered")
+          .unless(CALLS_PER_TENANT);
+
+  /**
+   * What two sides may differ in. The rest belongs to the whole run, or costs as much during the
+   * other side's slices, as consumers do that poll without waiting.
+   */
+  private static final List<Option<?>> OF_A_SIDE =
+      List.of(
+          RunOptions.TARGET,
+          RunOptions.PUSH_BATCH,
+          RunOptions.SEND,
+          RunOptions.MAX_INFLIGHT,
+          RunOptions.PAYLOAD,
+          RunOptions.PAYLOAD_FILL,
+          RunOptions.DEDUP_WINDOW,
+          DELIVERY,
+          PARTITIONS,
+          PRODUCERS,
+          CONSUMERS,
+          RunOptions.POP_BATCH,
+          RunOptions.POP_PARTITIONS,
+          MIN_POP_WAIT,
+          RunOptions.AUTO_ACK,
+          RunOptions.ACK_AND_POP,
+          RunOptions.LEASE_TIME);
+
+  static final Option<Option.Nested> SIDE_A = side("a");
+  static final Option<Option.Nested> SIDE_B = side("b");
+
   static final OptionSet SET =
       OptionSet.ofMode(
               "cloud",
@@ -157,7 +198,40 @@ final class CloudOptions {
           .with(RunOptions.ACK_AND_POP, RunOptions.CROWD, RECONNECT_FRACTION, PAUSE_FRACTION)
           .with(PAUSE_SEC, NEW_PARTITION_FRACTION, RunOptions.WHILE_LOCKED)
           .with(RunOptions.SIDES, RunOptions.SLICE_SEC, RunOptions.SEED)
-          .with(CALLS_PER_TENANT, CALL_MS, CALL_DELIVERY);
+          .with(CALLS_PER_TENANT, CALL_MS, CALL_DELIVERY, DELIVERY, SIDE_A, SIDE_B);
 
   private CloudOptions() {}
+
+  private static Option<Option.Nested> side(String name) {
+    var text = "the options of side %s alone, with -sides".formatted(name.toUpperCase(Locale.ROOT));
+    return new Option<>(
+        "side-" + name,
+        new Option.Nested(""),
+        "any of " + namesOfASide(),
+        text,
+        Option.Nested::new,
+        side -> ofSide(side.line()) != null);
+  }
+
+  private static String namesOfASide() {
+    return OF_A_SIDE.stream().map(Option::toString).collect(Collectors.joining(" "));
+  }
+
+  /**
+   * Parses the options of one side.
+   *
+   * @throws BadOptionException for an option in which sides can't differ, or a wrong value
+   */
+  static Options ofSide(String line) {
+    var words = line.isBlank() ? new String[0] : line.strip().split("\\s+", -1);
+    for (var word : words) {
+      var name = word.replaceFirst("^--?([a-z][^=]*).*", "$1");
+      if (!name.equals(word) && OF_A_SIDE.stream().noneMatch(one -> one.name().equals(name))) {
+        throw new BadOptionException(
+            "alternating sides can't differ in -%s; they can in %s"
+                .formatted(name, namesOfASide()));
+      }
+    }
+    return new OptionSet("a side", "", OF_A_SIDE).parse(words);
+  }
 }

@@ -51,9 +51,7 @@ public final class Meter {
     if (window.contains(atNanos)) {
       steady.add(counter, count);
     }
-    if (counter == Counter.DELIVERED) {
-      slices.delivered(count, atNanos);
-    }
+    slices.count(counter, count, atNanos);
   }
 
   public void time(Series series, long nanos, long atNanos) {

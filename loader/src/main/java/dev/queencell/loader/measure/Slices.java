@@ -8,8 +8,8 @@ import org.HdrHistogram.AtomicHistogram;
 import org.HdrHistogram.Histogram;
 
 /**
- * Records the deliveries and end-to-end latencies of a load run's measured period, in time slices
- * of equal length. Thread-safe.
+ * Records the offered messages and the end-to-end latencies of a load run's measured period, in
+ * time slices of equal length. Thread-safe.
  */
 public final class Slices {
   /** A slice's histogram takes about 190 KB. */
@@ -20,12 +20,12 @@ public final class Slices {
   private final List<Slice> slices;
 
   /**
-   * The measurements of one slice.
+   * The messages that were due during one slice, whenever they arrived.
    *
-   * @param delivered first deliveries during the slice
-   * @param latencyMicros of the messages that were due during the slice
+   * @param latencyMicros has a value for each that was delivered
    */
-  public record Slice(long startNanos, LongAdder delivered, Histogram latencyMicros) {}
+  public record Slice(
+      long startNanos, LongAdder offered, LongAdder shed, Histogram latencyMicros) {}
 
   /** Divides the window into whole slices; into none if {@code seconds} is 0. */
   Slices(SteadyWindow window, int seconds) {
@@ -38,15 +38,18 @@ public final class Slices {
                     new Slice(
                         window.startNanos + i * sliceNanos,
                         new LongAdder(),
+                        new LongAdder(),
                         new AtomicHistogram(
                             Latencies.HIGHEST_MICROS, Latencies.SIGNIFICANT_DIGITS)))
             .toList();
   }
 
-  void delivered(long count, long atNanos) {
-    var slice = at(atNanos);
-    if (slice != null) {
-      slice.delivered.add(count);
+  void count(Counter counter, long count, long dueNanos) {
+    var slice = at(dueNanos);
+    if (slice != null && counter == Counter.OFFERED) {
+      slice.offered.add(count);
+    } else if (slice != null && counter == Counter.SHED) {
+      slice.shed.add(count);
     }
   }
 

@@ -95,6 +95,14 @@ public record Option<T>(
     return text(name, null, "https?://.+", "http://HOST:PORT", text);
   }
 
+  /** The value of an option that holds other options, and so may begin with a dash. */
+  public record Nested(String line) {
+    @Override
+    public String toString() {
+      return line;
+    }
+  }
+
   /** Whether the option may stand alone, which means true. */
   boolean isFlag() {
     return fallback instanceof Boolean;
@@ -117,7 +125,7 @@ public record Option<T>(
 
   /** The help's sentence, with what is accepted and the default. */
   String description() {
-    var shown = fallback == null || fallback.equals("") ? "" : "; default " + show(fallback);
+    var shown = fallback == null || show(fallback).isEmpty() ? "" : "; default " + show(fallback);
     return "%s: %s%s".formatted(text, accepts, shown);
   }
 

@@ -48,6 +48,8 @@ public record OptionSet(String command, String summary, List<Option<?>> options)
               .fallbackValue("true")
               .paramLabel(option.isFlag() ? "BOOL" : "VALUE")
               .description(option.description().replace("%", "%%"))
+              .parameterConsumer(
+                  option.fallback() instanceof Option.Nested ? takeAsItIs(option) : null)
               .build());
     }
     spec.addOption(
@@ -56,6 +58,17 @@ public record OptionSet(String command, String summary, List<Option<?>> options)
             .description("prints this")
             .build());
     return new CommandLine(spec);
+  }
+
+  /** The parser itself takes no value that looks like an option. */
+  private static CommandLine.IParameterConsumer takeAsItIs(Option<?> option) {
+    return (words, argument, _) -> {
+      if (words.isEmpty()) {
+        throw new CommandLine.ParameterException(
+            argument.command().commandLine(), option + " has no value");
+      }
+      argument.setValue(words.pop());
+    };
   }
 
   /**
@@ -78,7 +91,7 @@ public record OptionSet(String command, String summary, List<Option<?>> options)
     }
     Map<String, Object> given = new LinkedHashMap<>();
     for (var option : options) {
-      String value = result.matchedOptionValue("-" + option.name(), null);
+      String value = result.commandSpec().findOption("-" + option.name()).getValue();
       if (value != null) {
         given.put(option.name(), option.parse(value));
       }

@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -56,6 +57,13 @@ public final class Options {
     return other;
   }
 
+  /** The same options, with the values that {@code overrides} was given. */
+  public Options with(Options overrides) {
+    var other = new Options(List.copyOf(declared.values()), new HashMap<>(given), helpAsked);
+    other.given.putAll(overrides.given);
+    return other;
+  }
+
   public boolean declares(Option<?> option) {
     return declared.containsKey(option.name());
   }
@@ -86,6 +94,11 @@ public final class Options {
   /** As {@link #line()}, without the defaults that are off or have no effect on this run. */
   public String lineOfApplying() {
     return line(o -> isGiven(o) || (isOn(o) && o.applies().test(this)));
+  }
+
+  /** As {@link #line()}, with only the options that have another value in {@code other}. */
+  public String lineUnlike(Options other) {
+    return line(o -> !Objects.equals(value(o), other.value(o)));
   }
 
   /** Whether the mode has the option, with a value other than 0, false, none or nothing. */

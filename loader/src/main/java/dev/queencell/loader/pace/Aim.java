@@ -10,11 +10,6 @@ public interface Aim {
     return 0;
   }
 
-  /** The tenant's index, for an event due this long after the schedule's start. */
-  default int tenant(long event, long sinceStartNanos) {
-    return tenant(event);
-  }
-
   /** Whether the event takes place. An event that does not is neither offered nor shed. */
   default boolean occurs(long event, long sinceStartNanos) {
     return true;

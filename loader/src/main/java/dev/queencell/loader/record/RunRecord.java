@@ -1,5 +1,6 @@
 package dev.queencell.loader.record;
 
+import dev.queencell.cell.rate.HeldRate;
 import dev.queencell.loader.account.Column;
 import dev.queencell.loader.account.DeliveryVerdict;
 import dev.queencell.loader.account.TenantTotals;
@@ -8,6 +9,7 @@ import dev.queencell.loader.measure.Health;
 import dev.queencell.loader.measure.Latencies;
 import dev.queencell.loader.measure.Meter;
 import dev.queencell.loader.measure.Series;
+import dev.queencell.loader.measure.Slices;
 import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
@@ -22,6 +24,9 @@ import tools.jackson.databind.node.ObjectNode;
 public record RunRecord(ObjectNode json) {
   /** The keys of the end-to-end histograms of side A and side B. */
   private static final List<String> SIDE_TAGS = List.of("end-to-end-a", "end-to-end-b");
+
+  /** One side of an alternating run; {@code config} has the options in which the other differs. */
+  public record Side(String target, String config) {}
 
   /** Adds a part that others have described. */
   public void set(String key, Object part) {
@@ -82,25 +87,38 @@ public record RunRecord(ObjectNode json) {
   /**
    * Adds the time slices of a run that alternated between two sides, and each side's histogram.
    *
-   * @param targets of side A and side B
+   * @param sides side A and side B
    * @param sideOf a slice's side by its index, 0 or 1
    */
-  public void slices(Meter meter, List<String> targets, IntUnaryOperator sideOf) {
-    var rows = json.put("target", String.join(",", targets)).putArray("slices");
+  public void slices(Meter meter, List<Side> sides, IntUnaryOperator sideOf) {
+    var rows =
+        json.put("target", sides.getFirst().target + "," + sides.getLast().target)
+            .putArray("slices");
     long seconds = meter.slices.seconds();
     var ofSides = SIDE_TAGS.stream().map(_ -> new Histogram(Latencies.SIGNIFICANT_DIGITS)).toList();
     for (var slice : meter.slices.completed()) {
       int side = sideOf.applyAsInt(rows.size());
       var row =
-          rows.addObject().put("side", side == 0 ? "a" : "b").put("target", targets.get(side));
+          rows.addObject().put("side", side == 0 ? "a" : "b").put("target", sides.get(side).target);
+      row.put("config", sides.get(side).config).put("rateHeld", heldRate(slice).isHeld());
       row.put("startEpochMs", meter.window.epochMs(slice.startNanos())).put("seconds", seconds);
-      row.put("deliveredPerSec", slice.delivered().doubleValue() / seconds);
+      row.put("deliveredPerSec", (double) slice.latencyMicros().getTotalCount() / seconds);
       row.set("latencyMs", Histograms.percentiles(slice.latencyMicros()));
       ofSides.get(side).add(slice.latencyMicros());
     }
     for (int side = 0; side < ofSides.size(); side++) {
       json.withObject("histograms").put(SIDE_TAGS.get(side), Histograms.encode(ofSides.get(side)));
     }
+  }
+
+  private static HeldRate heldRate(Slices.Slice slice) {
+    double offered = slice.offered().doubleValue();
+    return new HeldRate(
+        HeldRate.Load.PACED,
+        (double) slice.latencyMicros().getTotalCount() / offered,
+        slice.shed().doubleValue() / offered,
+        slice.latencyMicros().getValueAtPercentile(99) / 1000.0,
+        Double.NaN);
   }
 
   private static Double rate(Meter meter, Counter counter) {

@@ -26,7 +26,7 @@ public final class Bench {
   public final boolean transactionIds;
 
   /** Distinguishes this run's messages from another's. */
-  final int run = ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
+  final int run;
 
   /** Messages in a push, all to one partition. */
   final int batch;
@@ -46,6 +46,28 @@ public final class Bench {
   }
 
   Bench(Options options, List<Member> members, DeliveryTracker tracker, Ticks ticks) {
+    this(
+        options,
+        members,
+        tracker,
+        ticks,
+        new Judge(
+            tracker,
+            members.size(),
+            options.get(RunOptions.FAULT, FaultPlan.NONE),
+            options.get(RunOptions.FAULT_TENANT, Judge.ANY_TENANT)),
+        ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE));
+  }
+
+  private Bench(
+      Options options,
+      List<Member> members,
+      DeliveryTracker tracker,
+      Ticks ticks,
+      Judge judge,
+      int run) {
+    this.judge = judge;
+    this.run = run;
     this.options = options;
     this.members = members;
     this.tracker = tracker;
@@ -53,12 +75,14 @@ public final class Bench {
     transactionIds = options.get(RunOptions.DEDUP_WINDOW, 0) > 0;
     batch = options.get(RunOptions.PUSH_BATCH, 1);
     autoAck = options.get(RunOptions.AUTO_ACK, false) || !options.get(RunOptions.MANUAL_ACK, true);
-    var faults = options.get(RunOptions.FAULT, FaultPlan.NONE);
-    int victim = options.get(RunOptions.FAULT_TENANT, Judge.ANY_TENANT);
-    judge = new Judge(tracker, members.size(), faults, victim);
     int payloadBytes = options.get(RunOptions.PAYLOAD, 1);
     boolean text = options.get(RunOptions.PAYLOAD_FILL, "constant").equals("text");
     filler = text ? Filler.text(payloadBytes) : Filler.constant(payloadBytes);
+  }
+
+  /** The same run with the options of one of its sides. */
+  public Bench with(Options side) {
+    return new Bench(side, members, tracker, ticks, judge, run);
   }
 
   public Meter meter() {

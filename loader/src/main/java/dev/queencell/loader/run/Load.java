@@ -4,6 +4,8 @@ import dev.queencell.client.QueenClient;
 import dev.queencell.client.RetryOn429;
 import dev.queencell.loader.account.Column;
 import dev.queencell.loader.measure.Counter;
+import dev.queencell.loader.measure.Meter;
+import dev.queencell.loader.options.Options;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,6 +30,20 @@ public abstract class Load {
     this.retries = retries;
     var retry = new RetryOn429(bench.options.get(RunOptions.RETRY429_ATTEMPTS, 1));
     clients = bench.members.stream().map(member -> member.pushClient().retrying(retry)).toList();
+  }
+
+  /** The options of side A and side B; empty unless the load alternates between two. */
+  List<Options> sides() {
+    return List.of();
+  }
+
+  /** Sends all further counts and latencies, also the consumers', to this meter. */
+  void measureWith(Meter meter) {
+    bench.meter = meter;
+  }
+
+  int pushesInFlight() {
+    return inFlight.get();
   }
 
   /** Begins; returns at once. */

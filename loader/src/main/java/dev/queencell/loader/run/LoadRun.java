@@ -58,7 +58,7 @@ final class LoadRun {
     load.stop(cut || isEndedEarly());
     if (!cut && !consumers.isEmpty()) {
       long deadline = System.nanoTime() + frame.options.get(RunOptions.DRAIN) * SECOND_NANOS;
-      steer("drain", deadline, () -> load.inFlight.get() == 0 && drained.getAsBoolean());
+      steer("drain", deadline, () -> load.pushesInFlight() == 0 && drained.getAsBoolean());
     }
     awaitPushes();
     load.bench.judge.close();
@@ -66,7 +66,7 @@ final class LoadRun {
     for (var consumer : consumers) {
       consumer.join();
     }
-    frame.console.interval(files.next(load.inFlight.get()), open.getAsLong());
+    frame.console.interval(files.next(load.pushesInFlight()), open.getAsLong());
     if (!files.problem().isEmpty()) {
       frame.console.line("the interval files are incomplete: " + files.problem());
     }
@@ -92,7 +92,7 @@ final class LoadRun {
       long now = System.nanoTime();
       if (now - nextReport >= 0) {
         nextReport += frame.options.get(RunOptions.REPORT) * SECOND_NANOS;
-        frame.console.interval(files.next(load.inFlight.get()), open.getAsLong());
+        frame.console.interval(files.next(load.pushesInFlight()), open.getAsLong());
       }
       if (frame.console.isTerminal() && now - nextLive >= 0) {
         nextLive += SECOND_NANOS;
@@ -118,8 +118,8 @@ final class LoadRun {
       // A push may first wait for its tenant's connection, and then for a handshake.
       mostNanos += 2 * timeoutNanos + LAST_PUSHES_NANOS;
     }
-    steer("drain", start + mostNanos, () -> load.inFlight.get() == 0);
-    while (load.inFlight.get() > 0 && System.nanoTime() - start < LAST_PUSHES_NANOS) {
+    steer("drain", start + mostNanos, () -> load.pushesInFlight() == 0);
+    while (load.pushesInFlight() > 0 && System.nanoTime() - start < LAST_PUSHES_NANOS) {
       TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL_NANOS);
     }
   }

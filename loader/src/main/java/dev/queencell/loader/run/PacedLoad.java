@@ -64,7 +64,7 @@ public class PacedLoad extends Load {
     if (!aim.occurs(event, sinceStartNanos)) {
       return;
     }
-    int tenant = aim.tenant(event, sinceStartNanos);
+    int tenant = aim.tenant(event);
     offered(tenant, dueNanos);
     if (inFlight.incrementAndGet() > inFlightMax) {
       inFlight.decrementAndGet();

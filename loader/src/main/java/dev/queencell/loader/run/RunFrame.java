@@ -65,6 +65,7 @@ public final class RunFrame {
   private final RunRecord record = new RunRecord(Json.object());
   private ClientTls tls;
   private Bench bench;
+  private List<Options> sides = List.of();
   private Health health;
 
   /** The mode-specific part of a load run, whose set-up may fail. */
@@ -201,6 +202,11 @@ public final class RunFrame {
 
   /** The options of the run's queues; a retention of 0 keeps messages for ever. */
   public QueueOptions queueOptions() {
+    return queueOptions(options);
+  }
+
+  /** The same for one side of a run. */
+  public static QueueOptions queueOptions(Options options) {
     int completedSeconds = options.get(RunOptions.COMPLETED_RETENTION);
     int pendingSeconds = options.get(RunOptions.PENDING_RETENTION, 0);
     var queue =
@@ -239,8 +245,9 @@ public final class RunFrame {
             RunOptions.seconds(options));
     bench = load.bench;
     record.json().put("pushOnly", consumers.isEmpty());
-    bench.meter =
-        new Meter(window, options.get(RunOptions.CROWD, false), RunOptions.sliceSeconds(options));
+    sides = load.sides();
+    load.measureWith(
+        new Meter(window, options.get(RunOptions.CROWD, false), RunOptions.sliceSeconds(options)));
     try (var lock = new LoadLock(options);
         var files = new IntervalFiles(out, runId, bench.meter);
         var host = HostSampler.start()) {
@@ -288,9 +295,11 @@ public final class RunFrame {
     boolean partial = interruption.isRaised();
     record.verdict(verdict, partial, tenants);
     record.numbers(bench.meter, health);
-    if (!RunOptions.sides(options).isEmpty()) {
+    if (!sides.isEmpty()) {
       int seed = options.get(RunOptions.SEED);
-      record.slices(bench.meter, RunOptions.sides(options), i -> Alternation.sideOf(seed, i));
+      var described =
+          List.of(side(sides.getFirst(), sides.getLast()), side(sides.getLast(), sides.getFirst()));
+      record.slices(bench.meter, described, i -> Alternation.sideOf(seed, i));
     }
     record.json().setAll(findings).set("faults", bench.judge.json());
     new FinalLines(console, record.json())
@@ -301,6 +310,10 @@ public final class RunFrame {
     }
     boolean failureCounts = options.get(RunOptions.FAIL_ON_VERIFY, true);
     return verdict.kind() == DeliveryVerdict.Kind.FAIL && failureCounts ? Exit.VERDICT_FAILED : 0;
+  }
+
+  private static RunRecord.Side side(Options own, Options other) {
+    return new RunRecord.Side(own.get(RunOptions.TARGET), own.lineUnlike(other));
   }
 
   private void write() {

@@ -247,7 +247,7 @@ public final class RunOptions {
    *
    * @throws BadOptionException naming both options
    */
-  static void check(Options options) {
+  public static void check(Options options) {
     if (options.get(SEND, false) && options.get(FAULT).count(Fault.DUP_PUSH) > 0) {
       throw new BadOptionException("-fault dup-push can't be combined with -send");
     }

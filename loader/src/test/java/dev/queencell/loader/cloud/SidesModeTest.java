@@ -79,6 +79,43 @@ class SidesModeTest {
   }
 
   @Test
+  void eachSideHasItsOwnOptionsAndTheSameRate() throws Exception {
+    var run = run("-sides broker,proxy -duration 4 -side-a=-push-batch=10 -side-b=-auto-ack");
+
+    assertEquals(0, run.exit(), run::said);
+    assertEquals(List.of(4, 40), List.of(broker.pushes().size(), proxy.pushes().size()));
+    assertEquals(40, run.record().at("/totals/acked").asInt(), run::said);
+    for (var slice : run.record().path("slices")) {
+      var expected =
+          slice.path("side").asString().equals("a")
+              ? "target=broker push-batch=10 auto-ack=false"
+              : "target=proxy push-batch=1 auto-ack=true";
+      assertEquals(expected, slice.path("config").asString());
+      assertEquals(20, slice.path("deliveredPerSec").asInt());
+    }
+  }
+
+  @Test
+  void aSliceWhoseMessagesAreNotDeliveredHasNotHeldItsRate() throws Exception {
+    var run = run("-sides broker,broker -duration 2 -drain 0 -side-a=-consumers-per-tenant=0");
+
+    var ofA =
+        run.record()
+            .path("slices")
+            .valueStream()
+            .filter(one -> one.path("side").asString().equals("a"));
+    assertEquals(List.of(false), ofA.map(one -> one.path("rateHeld").asBoolean()).toList());
+  }
+
+  @Test
+  void sidesThatCannotAlternateAreRefused() {
+    var polls = assertThrows(BadOptionException.class, () -> run("-side-a=-pop-wait=false"));
+    assertTrue(polls.getMessage().contains("can't differ in -pop-wait"), polls::getMessage);
+    assertThrows(BadOptionException.class, () -> run("-side-a=-payload=64"));
+    assertThrows(BadOptionException.class, () -> run("-sides proxy,proxy -side-b=-push-batch=21"));
+  }
+
+  @Test
   void aDuplicateOnTheSecondSideFailsTheRun() throws Exception {
     broker.faults().order(FixtureFaults.Kind.STORE_TWICE, 1);
     var run = run("-sides proxy,broker -duration 2");

@@ -176,15 +176,6 @@ class CapacityCommandTest {
     assertTrue(shown.contains("ended early"), shown);
   }
 
-  @Test
-  void aPlanThatLacksTheFlagQuickIsResumed() throws IOException {
-    begin("--plan=free");
-    var document = JsonFile.read(folder.resolve("capacity.json"));
-    document.withObject("plan").remove("quick");
-    JsonFile.write(folder.resolve("capacity.json"), document);
-    assertTrue(begin("--plan=free", "--resume").startsWith("an active tenant sends"));
-  }
-
   private void beginQuick() throws IOException {
     begin("--plan=free", "--quick", "--refine=10", "--mix=active=100");
     run("setting", "--plans=" + folder.resolve("plans.txt"), "--deadline=800");

@@ -33,7 +33,6 @@ class DoubtsTest {
           busy-machine     | busy machine         | {"othersCores": 0.9, "neighbours": {"limitCpus": 0.2}}
           busy-machine     | busy machine         | {"neighbours": {"quiet": false}}
           other-caps       | tuned for other caps | {"tunedForOtherCaps": "--cell-cpus 1 --cell-mem 2"}
-          no-deliveries    | no deliveries        | {"deliveredPerSec": 0}
           loader-saturated | loader saturated     | {"loaderSaturated": true}
           restarts         | process restarted    | {"restarts": {"broker": 1}}
           samples-missing  | samples missing      | {"sampleCoverage": 0.5}
@@ -61,6 +60,11 @@ class DoubtsTest {
     assertTrue(page.headline().endsWith(warning), page::headline);
     var html = page.html();
     assertTrue(html.contains("verdict open") && html.contains(warning + "."));
+  }
+
+  @Test
+  void aPointWithoutDeliveriesIsDoubtful() {
+    assertEquals(List.of(Doubt.NO_DELIVERIES), Doubt.of(Point.of("a", Points.falling(500, 0))));
   }
 
   @Test
