@@ -3,7 +3,7 @@
 # meant is refused by its number. Nothing in a file is ever run or expanded.
 
 # A service refuses a name in the owner's file that it does not know, so `up` comments these out.
-RETIRED_SETTINGS='QUEENCELL_PROXY_REPLICAS|QUEENCELL_LANES|QUEENCELL_COMMIT_LOAD_PERCENT'
+RETIRED_SETTINGS='QUEENCELL_PROXY_REPLICAS|QUEENCELL_LANES|QUEENCELL_COMMIT_LOAD_PERCENT|QUEENCELL_STATE_POINTS_DIR'
 
 # read_settings FILE [FILTER]: sets SETTING_NAMES, SETTING_VALUES and SETTING_LINES, an entry per setting,
 # from what the filter makes of the file.
