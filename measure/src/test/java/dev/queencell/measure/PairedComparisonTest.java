@@ -113,6 +113,7 @@ class PairedComparisonTest {
     run("compare next");
     assertEquals("paired 100 paired-100\n", out.toString());
     var record = Json.object().put("runId", "paired-100").put("verdict", verdict);
+    record.put("config", "mode=cloud rate=100");
     record.put("steadyStartEpochMs", EPOCH_MS + 1_500).put("steadySeconds", 32);
     for (int i = 0; i < ORDER.length(); i++) {
       boolean isA = ORDER.charAt(i) == 'a';

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.zip.DataFormatException;
@@ -66,14 +67,12 @@ public final class PointReader {
     try (var files = Files.list(folder)) {
       for (var file : files.filter(Files::isRegularFile).toList()) {
         var name = file.getFileName().toString();
-        for (var suffix : OF_A_POINT) {
-          if (name.endsWith(suffix) && name.length() > suffix.length()) {
-            runs.add(name.substring(0, name.length() - suffix.length()));
-          }
-        }
-        if (name.endsWith(RECORD) && isRecord(file)) {
-          runs.add(name.substring(0, name.length() - RECORD.length()));
-        }
+        // A summary has the fields of a record too, so its own suffix comes first.
+        OF_A_POINT.stream()
+            .filter(suffix -> name.endsWith(suffix) && name.length() > suffix.length())
+            .findFirst()
+            .or(() -> Optional.of(RECORD).filter(json -> name.endsWith(json) && isRecord(file)))
+            .ifPresent(suffix -> runs.add(name.substring(0, name.length() - suffix.length())));
       }
     }
     return runs;

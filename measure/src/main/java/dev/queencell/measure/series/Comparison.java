@@ -136,7 +136,7 @@ public record Comparison(double ratePerSec, String nameA, String nameB, List<Rou
   public Optional<String> nameOf(Point point) {
     var rate = "at %s/s".formatted(Rates.plain(ratePerSec));
     if (alternatesIn(point)) {
-      return Optional.of(rate);
+      return Optional.of("the run " + rate);
     }
     if (measured.stream().anyMatch(round -> round.a().label().equals(point.label()))) {
       return Optional.of(nameA + " " + rate);

@@ -139,11 +139,14 @@ public final class PointTable {
 
   private void costs() {
     cpu();
-    row(
-        "",
-        "by stage:",
-        "writer " + number("stageMicrosPerMessage.writer", 2),
-        "journal " + number("stageMicrosPerMessage.journal", 2));
+    // On one CPU the writer commits too, and there are no stages to tell apart.
+    if (point.number("stageMicrosPerMessage.journal") > 0) {
+      row(
+          "",
+          "by stage:",
+          "writer " + number("stageMicrosPerMessage.writer", 2),
+          "journal " + number("stageMicrosPerMessage.journal", 2));
+    }
     row("peak MiB", perUnit("memoryPeakBytes", MIB), "(with page cache)");
     row("", perUnit("memoryPeakWithoutCacheBytes", MIB), "(without)");
     row("growth", Flatness.sentence(point));
