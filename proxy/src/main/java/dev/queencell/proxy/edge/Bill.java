@@ -16,7 +16,8 @@ import java.nio.ByteBuffer;
  * the broker's response reports as stored or delivered. Messages are metered before their chunk of
  * the response is sent (for a transaction, before its last chunk), so a client never gets one that
  * was not counted. Delivered messages are debited from the message rate limit at once, before the
- * client's next push can arrive.
+ * client's next push can arrive. An operator's request is not the tenant's, so it is neither billed
+ * nor a sign of the tenant's activity.
  *
  * <p>Not thread-safe; one instance per request.
  */
@@ -50,15 +51,13 @@ final class Bill {
    * the limit on open messages.
    */
   static Bill of(ProxyExchange exchange, int status, Headers response) {
-    var meter = exchange.edge.meter;
-    var cluster = exchange.limits.use().clusterUuid();
     var scanned = exchange.route.operation().isFrequent() ? null : response.get(SCANNED_HEADER);
     long bytes = scanned == null ? 0 : Numbers.parse(scanned, 0, Long.MAX_VALUE).orElse(0);
     if (bytes > 0) {
-      meter.add(cluster, UsageClass.SCANNED, 0, 0, 0, bytes);
+      add(exchange, UsageClass.SCANNED, 0, 0, 0, bytes);
     }
     if (exchange.route.pops() && response.contains(PlanHeaders.LIMITED)) {
-      meter.add(cluster, UsageClass.REFUSED_OPEN_MESSAGES, 1, 0, 0, 0);
+      add(exchange, UsageClass.REFUSED_OPEN_MESSAGES, 1, 0, 0, 0);
     }
     boolean mayBeNoted = Status.isSuccess(status) && !exchange.edge.enforcement.isOn();
     var cap = mayBeNoted ? BrokerRefusal.exceededCap(response) : null;
@@ -111,15 +110,14 @@ final class Bill {
 
   /** Meters the messages and bytes since the last call; the first call also meters the request. */
   void meter() {
-    var cluster = exchange.limits.use().clusterUuid();
     long messages = counter == null ? 0 : counter.count() - messagesMetered;
     messagesMetered += messages;
     var messageClass = messageClass(exchange.route);
     if (messageClass != usageClass && messages != 0) {
-      edge.meter.add(cluster, messageClass, 0, messages, 0, 0);
+      add(exchange, messageClass, 0, messages, 0, 0);
     }
-    edge.meter.add(
-        cluster,
+    add(
+        exchange,
         usageClass,
         requestMetered ? 0 : 1,
         messageClass == usageClass ? messages : 0,
@@ -131,6 +129,19 @@ final class Bill {
     bytesUnmetered = 0;
     if (messages != 0 && exchange.route.pops()) {
       exchange.limits.debitDelivered(messages);
+    }
+  }
+
+  private static void add(
+      ProxyExchange exchange,
+      UsageClass usage,
+      long requests,
+      long messages,
+      long bytesIn,
+      long bytesOut) {
+    if (!exchange.byOperator) {
+      var cluster = exchange.limits.use().clusterUuid();
+      exchange.edge.meter.add(cluster, usage, requests, messages, bytesIn, bytesOut);
     }
   }
 

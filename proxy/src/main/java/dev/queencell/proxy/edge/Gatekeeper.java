@@ -200,6 +200,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
       return named;
     }
     exchange.callerName = principal.session().encodedName();
+    exchange.byOperator = principal.session().operator();
     return cluster;
   }
 

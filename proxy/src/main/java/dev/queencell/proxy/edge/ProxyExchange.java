@@ -68,6 +68,9 @@ public final class ProxyExchange implements Deadline {
   /** The URL-encoded name of the key or person; empty until the request is admitted. */
   String callerName = "";
 
+  /** Whether the caller is an operator's session. */
+  boolean byOperator;
+
   /** Null for a session. */
   KeyView key;
 
