@@ -116,7 +116,7 @@ function Frame({ path, query }) {
     <div class="frame">
       ${isKnown ? html`<${Menu} screens=${screens} current=${screen?.under ?? screen?.path ?? ""} />` : html`<aside />`}
       <main ref=${main} tabindex="-1">
-        <${ClusterNotices} from=${cluster} ofCell=${screen?.section === "Cell"} />
+        ${screen?.section !== "Cell" && html`<${ClusterNotices} from=${cluster} />`}
         ${
           screen
             ? !isRefused &&

@@ -170,7 +170,10 @@ class ConsoleOperatorIT extends ConsoleFixture {
   @Test
   @Breadth
   void aRestoredClusterNamesItsBackupAndIsDeletedWithoutItsTenant() {
-    open(OPERATOR, "cell");
+    open(OPERATOR, "operations");
+    sees("Cell bench has never been backed up");
+    follow("Cell details");
+    sees("The newest sample is");
     sees("Cell bench has never been backed up");
     var made =
         cell.control("POST", "/bootstrap", Map.of("tenant_slug", "initech", "cell", "bench"));
@@ -191,6 +194,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
             "backup_at_seconds",
             backupAt));
 
+    sees("The last backup of cell bench was taken 2 d");
     open(OPERATOR, "operations");
     sees("The last backup of cell bench was taken 2 d");
     cell.control(

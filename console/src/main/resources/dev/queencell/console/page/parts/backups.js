@@ -1,5 +1,5 @@
 // The age of the cells' last backups, up to when this cell could be recovered, and the origin of a cluster that was restored from one.
-import { Strip, dateTime, duration, get, html, useLoad, usePoll } from "../kit.js";
+import { Strip, dateTime, duration, get, html, usePoll } from "../kit.js";
 
 /** @typedef {{ slug: string, backup_age_seconds: number | null }} Cell */
 
@@ -7,7 +7,7 @@ import { Strip, dateTime, duration, get, html, useLoad, usePoll } from "../kit.j
 const AGE_SECONDS_MAX = 26 * 3600;
 
 /** @param {Cell} cell */
-const isLate = (cell) => (cell.backup_age_seconds ?? 0) > AGE_SECONDS_MAX;
+export const needsBackup = (cell) => (cell.backup_age_seconds ?? Infinity) > AGE_SECONDS_MAX;
 
 /** @param {Cell} cell */
 export function LastBackup(cell) {
@@ -19,7 +19,7 @@ export function LastBackup(cell) {
       <//>`;
   }
   const title = `The last backup of cell ${slug} was taken ${duration(age)} ago`;
-  if (!isLate(cell)) return html`<p class="quiet">${title}.</p>`;
+  if (!needsBackup(cell)) return html`<p class="quiet">${title}.</p>`;
   return html`
     <${Strip} tone="warn" title=${title}>
       <code>vm-cell.sh backup DIR</code> takes one, or shows why it fails.
@@ -53,13 +53,6 @@ export function Recovery() {
     <${Strip} tone="bad" title=${title}>
       The archive is behind the cell. <code>vm-cell.sh status</code> shows why.
     <//>`;
-}
-
-export function LateBackups() {
-  /** @type {{ data?: { cells: Cell[] } }} */
-  const { data } = useLoad(() => get("/api/cp/cells"));
-  const late = data?.cells.filter(isLate) ?? [];
-  return late.map((cell) => html`<${LastBackup} key=${cell.slug} ...${cell} />`);
 }
 
 /** @param {{ of: { cluster: string, backup: string, backup_at: string } | null }} restored */

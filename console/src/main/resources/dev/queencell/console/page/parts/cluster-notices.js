@@ -1,4 +1,4 @@
-// What every screen says above itself: a suspension, a block of pushes, quotas that run out, dormancy.
+// What every screen of a cluster says above itself: a suspension, a block of pushes, quotas that run out, dormancy.
 import { Strip, bytes, dateTime, get, html, link, session, useLoad } from "../kit.js";
 import { Closed } from "./closing.js";
 import { termText, termTitle } from "./plan.js";
@@ -66,29 +66,24 @@ export const Dormant = ({ of }) =>
   of &&
   html`
     <${Strip} tone="warn" title="This tenant is dormant">
-      ${removalText(of.removal_at)} Any use of an API key counts as activity, and so does viewing the tenant's queues in the console.
+      ${removalText(of.removal_at)} Any use of an API key counts as activity, and so does a member's look at the queues in the console.
     <//>`;
 
-/** @param {{ message: string, ofCell: boolean }} refusal */
-function Suspended({ message, ofCell }) {
+/** @param {{ message: string }} refusal */
+function Suspended({ message }) {
   /** @type {{ data?: { closing: import("./closing.js").Closing | null } }} */
   const { data } = useLoad(() => get("/api/console/closing"), [message]);
-  // The operator's screens may show another tenant than the closed one.
-  if (data?.closing && ofCell) return null;
   const keys =
-    !ofCell &&
-    session.may("admin") &&
-    html`<a class="button" href=${link("keys")}>Revoke an API key</a>`;
+    session.may("admin") && html`<a class="button" href=${link("keys")}>Revoke an API key</a>`;
   const strip = data?.closing
     ? html`<${Closed} of=${data.closing} reopenPath=${session.may("admin") ? "/api/console/reopen" : null} />`
     : html`<${Strip} tone="bad" title="All requests are refused" actions=${keys}>${message.replace(/^the/, "The")}<//>`;
   return html`${strip}<${Contact} />`;
 }
 
-/** @param {{ from: { data?: Overview, error?: Error & { code?: string } }, ofCell: boolean }} load */
-export function ClusterNotices({ from: { data = {}, error }, ofCell }) {
-  if (error?.code === "cluster_suspended")
-    return html`<${Suspended} message=${error.message} ofCell=${ofCell} />`;
+/** @param {{ from: { data?: Overview, error?: Error & { code?: string } } }} load */
+export function ClusterNotices({ from: { data = {}, error } }) {
+  if (error?.code === "cluster_suspended") return html`<${Suspended} message=${error.message} />`;
   const block = blockOf(data);
   const near = (data.warnings ?? []).map(
     ({ limit, used, max }) =>

@@ -1,5 +1,17 @@
 // The processes of the cell on this machine, as `vm-cell.sh status` lists them.
-import { Badge, Table, bytes, duration, get, html, numbers, percent, usePoll } from "../kit.js";
+import {
+  Badge,
+  POLL_MS,
+  Table,
+  bytes,
+  duration,
+  get,
+  html,
+  numbers,
+  percent,
+  useLoad,
+  useNow,
+} from "../kit.js";
 
 /**
  * @typedef {object} Process
@@ -13,12 +25,40 @@ import { Badge, Table, bytes, duration, get, html, numbers, percent, usePoll } f
  * @property {number} [memory_bytes]
  */
 
-/** @typedef {{ processes: Process[], disk_free_bytes: number | null, disk_bytes: number | null, age_ms: number }} Machine */
+/** @typedef {{ processes: Process[], disk_free_bytes: number | null, disk_bytes: number | null, age_ms: number, outdated?: boolean }} Machine */
 
 const DISK_LOW_SHARE = 0.1;
 
-/** @returns {{ data?: Machine, error?: Error }} */
-export const useMachine = () => usePoll(() => get("/api/cp/processes"));
+/** An older table says nothing about the present. */
+const AGE_MS_MAX = 2 * POLL_MS;
+
+/** The proxy's code for a call that it can't pass to the tenant state. */
+const STATE_UNAVAILABLE = "not_configured";
+
+async function loadMachine() {
+  const machine = await get("/api/cp/processes");
+  return { ...machine, read_at_ms: Date.now() - machine.age_ms };
+}
+
+/**
+ * The processes as they are now: unknown when the table is old, or can't be read.
+ * @returns {{ data?: Machine, error?: Error }}
+ */
+export function useMachine() {
+  // A sick process makes the answer slow, which must not delay the next look.
+  /** @type {{ data?: Machine & { read_at_ms: number }, error?: Error & { code?: string } }} */
+  const { data, error } = useLoad(loadMachine, [], POLL_MS, POLL_MS);
+  const now = useNow();
+  if (!data) return { error };
+  const age_ms = now - data.read_at_ms;
+  if (!error && age_ms <= AGE_MS_MAX) return { data: { ...data, age_ms } };
+  const processes = data.processes.map(({ name }) =>
+    name === "state" && error?.code === STATE_UNAVAILABLE
+      ? { name, well: false, detail: "unavailable to the proxy", restarts: null }
+      : { name, well: null, detail: null, restarts: null },
+  );
+  return { data: { ...data, age_ms, outdated: true, processes }, error };
+}
 
 /** @param {Machine} machine */
 export const isDiskLow = ({ disk_free_bytes: free, disk_bytes: all }) =>
@@ -33,7 +73,7 @@ export const diskText = (machine) =>
 /** @param {Process} process */
 const health = ({ well, detail }) =>
   well == null
-    ? null
+    ? html`<${Badge}>unknown<//>`
     : html`<${Badge} tone=${well ? "good" : "bad"}>${well ? "healthy" : "unhealthy"}<//> <span class="quiet">${detail}</span>`;
 
 /** @param {Process} process */

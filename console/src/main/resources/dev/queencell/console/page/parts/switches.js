@@ -1,6 +1,6 @@
 // @ts-nocheck
 // The pauses of the whole cell. `base` is the path under which the broker's /api/v1 is reached.
-import { Badge, Dialog, Opens, Table, get, html, post } from "../kit.js";
+import { Badge, Dialog, Opens, Strip, Table, get, html, post } from "../kit.js";
 
 /** A switch whose `enabled` means "paused". */
 const pause = (path, flag) => ({
@@ -88,16 +88,29 @@ function Flip({ base, row }) {
     <//>`;
 }
 
-export const FlipButton = ({ base, row }) => html`
+const FlipButton = ({ base, row }) => html`
   <${Opens} dialog=${Flip} of=${{ base, row }} aria-label="${verb(row)} ${row.id.toLowerCase()}">${verb(row)}<//>`;
 
-export function Switches({ base, rows }) {
+/** A warning for each pause; `of` names the cell where there are several. */
+export const Pauses = ({ base, rows, of }) =>
+  rows
+    .filter((row) => row.paused)
+    .map(
+      (row) => html`
+      <${Strip} key=${row.id} tone="bad" title="${row.id}: paused for all tenants${of ? ` of cell ${of}` : ""}"
+        actions=${html`<${FlipButton} base=${base} row=${row} />`}>${row.effect}<//>`,
+    );
+
+/** With `outdated`, the states are unknown. */
+export function Switches({ base, rows, outdated }) {
   const columns = [
     { title: "Feature", cell: (row) => html`<b>${row.id}</b>` },
     {
       title: "State",
       cell: ({ paused }) =>
-        html`<${Badge} tone=${paused ? "bad" : "good"}>${paused ? "paused" : "running"}<//>`,
+        outdated
+          ? html`<${Badge}>unknown<//>`
+          : html`<${Badge} tone=${paused ? "bad" : "good"}>${paused ? "paused" : "running"}<//>`,
     },
     { title: "Effect while paused", cell: (row) => row.effect },
     {

@@ -1,5 +1,5 @@
 // The operator's warning while tenants have targets and the proxy calls none, as after a restore.
-import { Strip, get, html, route, some, useLoad } from "../kit.js";
+import { MINUTE_MS, Strip, get, html, route, some, useLoad } from "../kit.js";
 
 /**
  * A cell whose broker does not respond has a warning of its own.
@@ -21,7 +21,7 @@ async function countWaiting() {
 
 export function TargetsOff() {
   /** @type {{ data?: number }} */
-  const { data: waiting } = useLoad(countWaiting);
+  const { data: waiting } = useLoad(countWaiting, [], MINUTE_MS);
   if (!waiting) return null;
   return html`
     <${Strip} tone="bad" title="Targets are off">

@@ -6,6 +6,7 @@ import {
   Facts,
   Loaded,
   MINUTE_MS,
+  POLL_MS,
   Refresh,
   Screen,
   Section,
@@ -26,15 +27,17 @@ import {
   some,
   sum,
   useLoad,
+  useNow,
   usePoll,
   useRef,
 } from "../kit.js";
 import { LastBackup, Recovery } from "../parts/backups.js";
 import { ProcessTable, useMachine } from "../parts/processes.js";
-import { FlipButton, Switches, loadSwitches } from "../parts/switches.js";
+import { Pauses, Switches, loadSwitches } from "../parts/switches.js";
 import { TargetsOff } from "../parts/targets-off.js";
 
 const HOUR_MS = 60 * MINUTE_MS;
+const SLOW_POLL_MS = 15_000;
 
 /** From here on a measured point counts as limited by the cap. */
 const CPU_FULL = 0.9;
@@ -108,7 +111,16 @@ function pictures(now) {
   ];
 }
 
-function LastHour({ samples, now_ms, interval_ms }) {
+/** `ahead_ms` is how far the server's clock is ahead of the browser's. */
+function SampleAge({ at_ms, ahead_ms, interval_ms }) {
+  const ageMs = Math.max(0, useNow() + ahead_ms - at_ms);
+  const age = `The newest sample is ${duration(Math.round(ageMs / 1000))} old`;
+  return ageMs > interval_ms + POLL_MS + LATE_MS
+    ? html`<${Strip} tone="warn" title=${age}>The next sample is overdue, so these figures may be out of date.<//>`
+    : html`<p class="quiet">${age}.</p>`;
+}
+
+function LastHour({ samples, ...clock }) {
   const now = samples.at(-1);
   if (!now)
     return html`<${Empty} title="The cell has just started">The first sample comes in a few seconds.<//>`;
@@ -118,14 +130,8 @@ function LastHour({ samples, now_ms, interval_ms }) {
     <${Tile} label=${label} value=${format(now[Object.keys(lines)[0]])} note=${warns ? `${note}: high` : note} tone=${warns ? "warn" : ""}>
       <${Chart} title=${label} times=${times} lines=${Object.entries(lines).map(line)} format=${format} limit=${limit} />
     <//>`;
-  const ageMs = Math.max(0, now_ms - now.at_ms);
-  const age = `The newest sample is ${duration(Math.round(ageMs / 1000))} old`;
   return html`
-    ${
-      ageMs > interval_ms + LATE_MS
-        ? html`<${Strip} tone="warn" title=${age}>The next sample is overdue, so these figures may be out of date.<//>`
-        : html`<p class="quiet">${age}.</p>`
-    }
+    <${SampleAge} at_ms=${now.at_ms} ...${clock} />
     <${Tiles}>${pictures(now).map(tile)}<//>`;
 }
 
@@ -137,7 +143,7 @@ function useHistory() {
     const { samples, ...facts } = await get("/api/cp/history", { after_ms: known.at(-1)?.at_ms });
     const all = [...known, ...samples];
     kept.current = all.filter((sample) => sample.at_ms > all.at(-1).at_ms - HOUR_MS);
-    return { ...facts, samples: kept.current };
+    return { ...facts, ahead_ms: facts.now_ms - Date.now(), samples: kept.current };
   });
 }
 
@@ -150,13 +156,11 @@ const storage = ({ database, tables }, spool) => ({
 });
 
 function Broker({ base, facts, children }) {
-  const switches = useLoad(() => loadSwitches(base), [base], MINUTE_MS / 2);
-  const postgres = useLoad(() => get(`${base}/analytics/postgres-stats`), [base]);
+  const switches = useLoad(() => loadSwitches(base), [base], SLOW_POLL_MS);
+  const postgres = useLoad(() => get(`${base}/analytics/postgres-stats`), [base], MINUTE_MS);
   const { rows = [], spool } = switches.data ?? {};
-  const strip = (row) => html`
-    <${Strip} tone="bad" title="${row.id}: paused for all tenants" actions=${html`<${FlipButton} base=${base} row=${row} />`}>${row.effect}<//>`;
   return html`
-    ${rows.filter((row) => row.paused).map(strip)}
+    <${Pauses} base=${base} rows=${rows} />
     ${
       spool?.dbHealthy === false &&
       html`
@@ -164,7 +168,7 @@ function Broker({ base, facts, children }) {
     }
     ${children}
     <${Section} title="Pause for all tenants">
-      <${Loaded} from=${switches}>${() => html`<${Switches} base=${base} rows=${rows} />`}<//>
+      <${Loaded} from=${switches}>${() => html`<${Switches} base=${base} rows=${rows} outdated=${Boolean(switches.error)} />`}<//>
     <//>
     <${Section} title="Broker and database">
       <${Loaded} from=${postgres}>${(stats) => html`
@@ -209,7 +213,7 @@ function AtProxy({ cells, query }) {
 }
 
 export default function Cell({ query }) {
-  const load = useLoad(() => (session.atBroker ? {} : get("/api/cp/cells")));
+  const load = useLoad(() => (session.atBroker ? {} : get("/api/cp/cells")), [], SLOW_POLL_MS);
   return html`
     <${Screen} title="Cell" about="Whole cell, all tenants." actions=${html`<${Refresh} />`}>
       ${

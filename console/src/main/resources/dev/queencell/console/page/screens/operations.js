@@ -1,4 +1,4 @@
-// The operator's first screen: the cell in a line, the tenants in trouble, and the heaviest ones.
+// The operator's first screen: the cell in a line, what waits for the operator, the tenants in trouble, and the heaviest ones.
 import {
   Empty,
   Loaded,
@@ -7,15 +7,18 @@ import {
   Section,
   Strip,
   count,
+  duration,
   get,
   html,
   link,
+  route,
   some,
   useLoad,
 } from "../kit.js";
-import { LateBackups } from "../parts/backups.js";
+import { LastBackup, Recovery, needsBackup } from "../parts/backups.js";
 import { FailingMail } from "../parts/failing-mail.js";
 import { diskText, isDiskLow, useMachine } from "../parts/processes.js";
+import { Pauses, loadSwitches } from "../parts/switches.js";
 import { TargetsOff } from "../parts/targets-off.js";
 import { SilentCells, TenantTable } from "../parts/tenant-table.js";
 
@@ -48,15 +51,52 @@ function CellLine() {
       restarts > 0 && some(restarts, "restart"),
       diskText(machine),
     ];
-    const tone = unwell.length > 0 ? "bad" : isDiskLow(machine) ? "warn" : "good";
-    const title =
-      unwell.length > 0 ? `Unhealthy: ${unwell.join(", ")}` : `${well} processes are healthy`;
+    const [tone, title] =
+      unwell.length > 0
+        ? ["bad", `Unhealthy: ${unwell.join(", ")}`]
+        : machine.outdated
+          ? ["warn", "The health of the processes is unknown"]
+          : [isDiskLow(machine) ? "warn" : "good", `${well} processes are healthy`];
     return html`
       <${Strip} tone=${tone} title=${title} role=${null} actions=${html`<a class="button" href=${link("cell")}>Cell details</a>`}>
-        ${facts.filter(Boolean).join(" · ")}
+        ${machine.outdated ? `The last report is ${duration(Math.round(machine.age_ms / 1000))} old.` : facts.filter(Boolean).join(" · ")}
       <//>`;
   }
   return html`<${Loaded} from=${useMachine()}>${show}<//>`;
+}
+
+/**
+ * A broker that does not respond has a warning of its own.
+ * @param {{ slug: string, named: boolean }} cell
+ */
+function CellPauses({ slug, named }) {
+  const base = route`/api/cp/cells/${slug}/broker`;
+  /** @type {{ data?: { rows: unknown[] } }} */
+  const { data } = useLoad(() => loadSwitches(base), [base], POLL_MS);
+  return html`<${Pauses} base=${base} rows=${data?.rows ?? []} of=${named && slug} />`;
+}
+
+function CellWarnings() {
+  /** @param {{ cells: import("../parts/backups.js").Cell[] }} list */
+  const show = ({ cells }) => [
+    cells.map(
+      ({ slug }) => html`<${CellPauses} key=${slug} slug=${slug} named=${cells.length > 1} />`,
+    ),
+    cells.filter(needsBackup).map((cell) => html`<${LastBackup} key=${cell.slug} ...${cell} />`),
+  ];
+  return html`<${Loaded} from=${useLoad(() => get("/api/cp/cells"), [], POLL_MS)}>${show}<//>`;
+}
+
+function WaitingSignUps() {
+  /** @type {{ data?: { mode: string, waiting: { link_shown: boolean }[] } }} */
+  const { data } = useLoad(() => get("/api/cp/sign-up"), [], POLL_MS);
+  const waiting = data?.waiting.filter((request) => !request.link_shown).length;
+  if (!waiting || data?.mode === "off") return null;
+  return html`
+    <${Strip} tone="warn" title="${some(waiting, "sign-up request")} without a link"
+      actions=${html`<a class="button" href=${link("sign-ups")}>View requests</a>`}>
+      No email has reached these users, so they wait for you.
+    <//>`;
 }
 
 /** @param {object} query */
@@ -81,9 +121,11 @@ export default function Operations() {
   return html`
     <${Screen} title="Operations" about="Whole cell, all tenants.">
       <${CellLine} />
+      <${CellWarnings} />
+      <${Recovery} />
       <${FailingMail} />
       <${TargetsOff} />
-      <${LateBackups} />
+      <${WaitingSignUps} />
       <${Loaded} from=${useStandings({ troubled: true, rows: TROUBLED_ROWS })}>${troubled}<//>
       <${Loaded} from=${useStandings({ sort: "load", rows: HEAVIEST_ROWS })}>${heaviest}<//>
     <//>`;
