@@ -34,6 +34,9 @@ record StateForwarder(
   private static final Pattern HOST_NAME = Pattern.compile("[a-z0-9.-]{1,253}");
   private static final int BODY_BYTES_MAX = 64 * 1024;
 
+  /** Holds terms of service of 30,000 characters, at the six bytes of an escaped one. */
+  private static final int CONTROL_BODY_BYTES_MAX = 192 * 1024;
+
   /** Password hashing is slow on purpose. */
   private static final long TIMEOUT_MS = 10_000;
 
@@ -86,8 +89,9 @@ record StateForwarder(
     }
     refuseForeignSignIn(ctx);
     gatekeeper.noteUse(Credential.of(HttpServer.headers(ctx), "/", true, false), true);
-    var body = HttpServer.body(ctx, BODY_BYTES_MAX);
-    var prefix = isControlPlane(request.getRequestURI()) ? "" : PREFIX;
+    boolean controls = isControlPlane(request.getRequestURI());
+    var body = HttpServer.body(ctx, controls ? CONTROL_BODY_BYTES_MAX : BODY_BYTES_MAX);
+    var prefix = controls ? "" : PREFIX;
     var query = request.getQueryString() == null ? "" : "?" + request.getQueryString();
     var target = prefix + request.getRequestURI() + query;
     try {

@@ -137,7 +137,9 @@ final class PeopleCommands {
               .map(name -> "%-8s %s".formatted(name, response.get(name).asString()))
               .collect(Collectors.joining("\n"));
       var waiting = response.get("waiting");
-      return waiting.isEmpty() ? rules : rules + "\n\n" + Table.of(waiting, "id", "email");
+      return waiting.isEmpty()
+          ? rules
+          : rules + "\n\n" + Table.of(waiting, "id", "email", "link_shown");
     }
   }
 

@@ -116,12 +116,23 @@ public record Links(String address, boolean mails) {
     return issue(tx, issuer, INVITATION, AuditSubject.in(cluster, email), role, null);
   }
 
-  /** Cancels an address's invitation to a cluster. */
+  /**
+   * Cancels an address's invitation to a cluster.
+   *
+   * @throws HttpProblem 409 if it has none, and is a member
+   */
   public static void withdraw(Mutation tx, UUID clusterId, String email) throws SQLException {
     var cluster = Clusters.get(tx, clusterId);
     if (tx.change("links/withdraw", cluster.tenantId(), clusterId, EmailAddress.spellings(email))
         > 0) {
       tx.audit(AuditSubject.in(cluster, email), "invitation_withdrawn", Json.object());
+      return;
+    }
+    var account = Accounts.inTenant(tx, cluster.tenantId(), email);
+    var role = account.isPresent() ? Members.lockRole(tx, cluster, account.get().id()) : null;
+    if (role != null) {
+      throw Refusal.conflict(
+          "%s has already joined, as %s; remove the member instead".formatted(email, role));
     }
   }
 
@@ -152,31 +163,34 @@ public record Links(String address, boolean mails) {
     ofStranger(tx, RESET, client, email);
   }
 
-  /** Stores an anonymous request; beyond the mailbox's limit it is dropped silently. */
+  /** Stores an anonymous request. Its limits are the same whether or not the address is known. */
   void ofStranger(Mutation tx, String kind, String client, String email) throws SQLException {
     var day = day(tx, kind, email, null, client);
     if (day.ofAsker() >= DAILY_OF_CLIENT_MAX || day.ofStrangers() >= DAILY_OF_STRANGERS_MAX) {
       throw tooMany("too many sign-up or reset links were requested in 24 hours");
     }
-    if (day.toMailbox() < DAILY_TO_MAILBOX_MAX) {
-      var account = tx.one("accounts/of_address", UUID.class, EmailAddress.spellings(email), 1);
-      var id =
-          tx.one(
-              "links/insert",
-              UUID.class,
-              kind,
-              email,
-              mailbox(email),
-              null,
-              null,
-              null,
-              null,
-              client,
-              kind.equals(RESET) ? account.orElse(null) : null,
-              RESET_DAYS);
-      if (mails) {
-        tx.change("links/mail", id.orElseThrow(), email);
-      }
+    if (day.toMailbox() >= DAILY_TO_MAILBOX_MAX) {
+      throw tooMany(
+          "an email address gets at most %d links in 24 hours; use one of those, or ask again tomorrow"
+              .formatted(DAILY_TO_MAILBOX_MAX));
+    }
+    var account = tx.one("accounts/of_address", UUID.class, EmailAddress.spellings(email), 1);
+    var id =
+        tx.one(
+            "links/insert",
+            UUID.class,
+            kind,
+            email,
+            mailbox(email),
+            null,
+            null,
+            null,
+            null,
+            client,
+            kind.equals(RESET) ? account.orElse(null) : null,
+            RESET_DAYS);
+    if (mails) {
+      tx.change("links/mail", id.orElseThrow(), email);
     }
   }
 

@@ -211,7 +211,8 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
 
   String anyText(int charsMax) {
     var complaint = "is longer than %d characters".formatted(charsMax);
-    return checked(text("a text"), text -> text.length() <= charsMax, complaint);
+    return checked(
+        text("a text"), text -> text.codePointCount(0, text.length()) <= charsMax, complaint);
   }
 
   /** A required string, unchanged, of at most {@code charsMax} characters. */

@@ -174,7 +174,8 @@ record LinkRoutes(
       throw Refusal.conflict(
           "this email address already has an account; enter the password of that account");
     }
-    var hash = use.needsSignIn() ? null : CommonPasswords.hashUnlessCommon(password);
+    var hash =
+        use.needsSignIn() ? null : CommonPasswords.hashUnlessCommon(password, use.link().email());
     if (use.needsCode()) {
       credentials.requireCode(client, use.account(), code);
     }

@@ -22,7 +22,9 @@ record SignUpRoutes(
     TransactionRunner transactions, Sessions sessions, Links links, LinkRoutes linkRoutes) {
   private static final int PER_DAY_MAX = 10_000;
 
-  /** At two bytes per character, the terms of service still fit a console request of 64 KiB. */
+  /**
+   * In any script, the terms of service fit a request that the proxy passes to the control plane.
+   */
   private static final int TERMS_CHARS_MAX = 30_000;
 
   void addTo(RoutesConfig routes) {
@@ -32,6 +34,7 @@ record SignUpRoutes(
     routes.get("/api/cp/sign-up", json(_ -> rules()));
     routes.put("/api/cp/sign-up", json(this::setRules));
     routes.post("/api/cp/sign-up/{id}/link", json(this::copyLink));
+    routes.delete("/api/cp/sign-up/{id}", json(this::decline));
     routes.delete("/api/cp/users", json(this::deleteAccount));
   }
 
@@ -89,6 +92,18 @@ record SignUpRoutes(
           }
           tx.audit(AuditSubject.inCell(id.toString()), "sign_up_link_issued", Json.object());
           return JsonResponses.of("link", links.showToOperator(tx, id));
+        });
+  }
+
+  private Object decline(Context ctx) {
+    var id = Field.path(ctx, "id", "request id").uuid();
+    return transactions.write(
+        tx -> {
+          boolean existed = tx.change("sign_up/decline", id) > 0;
+          if (existed) {
+            tx.audit(AuditSubject.inCell(id.toString()), "sign_up_declined", Json.object());
+          }
+          return JsonResponses.of("existed", existed);
         });
   }
 

@@ -5,17 +5,19 @@ import com.nulabinc.zxcvbn.StandardKeyboards;
 import com.nulabinc.zxcvbn.Zxcvbn;
 import com.nulabinc.zxcvbn.ZxcvbnBuilder;
 import com.nulabinc.zxcvbn.matchers.Dictionary;
+import dev.queencell.state.control.EmailAddress;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.Users;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * Recognises common passwords, their simple variations, repeats and keyboard patterns: those of up
- * to 30 characters that the zxcvbn library expects to be found within a million guesses.
- * Thread-safe.
+ * to 30 characters that the zxcvbn library expects to be found within a million guesses. The
+ * account's own email address is as easy to guess. Thread-safe.
  */
 public final class CommonPasswords {
   /** Holds the zxcvbn strength estimator, which is loaded at first use. */
@@ -43,11 +45,24 @@ public final class CommonPasswords {
         && Estimator.INSTANCE.measure(password).getGuesses() < GUESSES_MIN;
   }
 
-  /** Hashes a password that a person has chosen; 400 for a common or unusable one. */
-  public static String hashUnlessCommon(String password) {
+  /** Whether a password has an address in it, in any spelling, or is its part before the @. */
+  public static boolean repeatsAddress(String password, String email) {
+    var text = password.strip().toLowerCase(Locale.ROOT);
+    return email.startsWith(text + "@")
+        || EmailAddress.spellings(email).stream().anyMatch(text::contains);
+  }
+
+  /**
+   * Hashes the password that the owner of an address has chosen; 400 for a weak or unusable one.
+   */
+  public static String hashUnlessCommon(String password, String email) {
     var hash = Users.hash(password);
     if (password.codePointCount(0, password.length()) < CHARS_MIN) {
       throw Refusal.invalid("a password needs at least %d characters".formatted(CHARS_MIN));
+    }
+    if (repeatsAddress(password, email)) {
+      throw Refusal.invalid(
+          "your email address is no secret; choose another password, such as several unrelated words");
     }
     if (contains(password)) {
       throw Refusal.invalid(

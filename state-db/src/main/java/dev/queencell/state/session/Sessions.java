@@ -115,7 +115,7 @@ public final class Sessions {
       throws InterruptedException {
     minting();
     var account = prove(client, person, present);
-    var hash = CommonPasswords.hashUnlessCommon(wanted);
+    var hash = CommonPasswords.hashUnlessCommon(wanted, account.email());
     return token(transactions.write(tx -> Passwords.change(tx, account, hash)));
   }
 

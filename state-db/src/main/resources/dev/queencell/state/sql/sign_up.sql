@@ -22,12 +22,16 @@ WHERE client IS NOT NULL AND kind = 'sign_up' AND cluster_id IS NOT NULL AND exp
 UPDATE queen_proxy.links SET ended = true, cluster_id = ?, expires_at = now() + interval '1 day' WHERE id = ?;
 
 -- name: waiting
--- links_client. Requests whose link nobody has yet, or whose mail has failed.
-SELECT id, email FROM queen_proxy.links
+-- links_client. Open requests whose link no mail has carried.
+SELECT id, email, shown_to IS NOT NULL AS link_shown FROM queen_proxy.links
 WHERE client IS NOT NULL AND kind = 'sign_up' AND NOT ended AND expires_at > now()
-  AND (token_hash IS NULL OR mail_status <> 'sent')
+  AND mail_status IS DISTINCT FROM 'sent'
 ORDER BY created_at
 LIMIT ?;
+
+-- name: decline
+-- Primary key.
+UPDATE queen_proxy.links SET ended = true WHERE id = ? AND kind = 'sign_up' AND NOT ended;
 
 -- name: plan
 -- plans_code_key. The plan of new tenants with its main limits; no row while sign-up is closed.

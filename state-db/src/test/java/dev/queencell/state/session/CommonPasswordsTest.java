@@ -32,5 +32,13 @@ class CommonPasswordsTest {
       strings = {"tulip harbour ladder", "k7vq2xnb", "first password ☂", "second password ☂"})
   void noRuleOfCompositionApplies(String password) {
     assertFalse(CommonPasswords.contains(password));
+    assertFalse(CommonPasswords.repeatsAddress(password, "tulip@harbour.example"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"Uta.Zwirn@Größe.example", "uta.zwirn@xn--gre-6ka8i.example1", "uta.zwirn"})
+  void theAddressIsFoundInAnySpelling(String password) {
+    assertTrue(CommonPasswords.repeatsAddress(password, "uta.zwirn@größe.example"));
   }
 }

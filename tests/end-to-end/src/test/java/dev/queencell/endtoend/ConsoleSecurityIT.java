@@ -176,6 +176,10 @@ class ConsoleSecurityIT extends ConsoleFixture {
     press("Sign in");
     assertThat(field("Authentication code")).isFocused();
     look("sign-in-code");
+    field("Email").fill(VIEWER);
+    assertThat(field("Authentication code")).hasCount(0);
+    field("Email").fill(PERSON);
+    press("Sign in");
     // The setup may have used up the present code.
     field("Authentication code")
         .fill(SecondFactors.timeCode(secret, Instant.now().plusSeconds(30)));

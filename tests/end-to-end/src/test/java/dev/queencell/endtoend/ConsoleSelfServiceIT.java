@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.ServerSetup;
 import com.microsoft.playwright.options.Cookie;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
@@ -66,6 +67,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
       press("Send reset link");
       sees("Check your email");
       sees("Operators get no email");
+      askTooOften();
       reset(linkIn(mail(smtp, colleague, "Reset your password")), former);
 
       nearTheQuota();
@@ -94,6 +96,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     assertThat(row(stranger)).isVisible();
     look("sign-ups");
     pressIn(stranger, "Show sign-up link");
+    confirm("Show link");
     confirmAndPush(shown("link-shown"));
 
     invite();
@@ -203,6 +206,10 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     openBrowser();
     page.navigate(link);
     sees("You are invited to " + TEAM);
+    expectRefusal(400);
+    field("New password").fill(colleague);
+    press("Join");
+    sees("email address is no secret");
     field("New password").fill(FIRST_PASSWORD);
     look("join");
     press("Join");
@@ -218,6 +225,18 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     sees("No account?");
     look("sign-in-open");
     return session;
+  }
+
+  /** The colleague has asked for one reset link. */
+  private void askTooOften() {
+    for (int i = 0; i < 2; i++) {
+      cell.proxy.post("/auth/forgot", Json.object().put("email", colleague)).expect(200);
+    }
+    expectRefusal(429);
+    page.reload();
+    field("Email").fill(colleague);
+    press("Send reset link");
+    sees("at most 3 links in 24 hours");
   }
 
   /** Ends in the colleague's console. */

@@ -38,6 +38,18 @@ export const Reset = ({ path, email }) => html`
     <p>The reset link is valid for 24 hours. The current password works until the user sets a new one.</p>
   <//>`;
 
+/** @param {{ path: string, email: string, role: string }} properties */
+function Renew({ path, email, role }) {
+  async function renew() {
+    const notice = showLink(await post(`${path}/invitations`, { email, role }), email);
+    return notice === undefined ? `${email} has already joined.` : notice;
+  }
+  return html`
+    <${Dialog} title="Renew the invitation" action="Renew invitation" onSubmit=${renew}>
+      <p>${email} gets a new link to join as ${role}. The earlier link stops working.</p>
+    <//>`;
+}
+
 /** @param {{ path: string, email: string }} properties */
 const Withdraw = ({ path, email }) => html`
   <${Dialog} title="Withdraw the invitation" action="Withdraw invitation" danger
@@ -50,7 +62,7 @@ const MAIL_STATUSES = {
   sent: ["good", "sent", ""],
   retrying: ["warn", "not sent yet", "Sending failed, and is retried for a day."],
   rejected: ["bad", "rejected", "The mail server rejected it. Check the email address."],
-  dropped: ["bad", "not sent", "Sending failed for a day. Invite the user again."],
+  dropped: ["bad", "not sent", "Sending failed for a day. Renew the invitation."],
 };
 
 /** @param {string | null} status */
@@ -72,8 +84,9 @@ export function Invitations({ path }) {
     {
       title: "Actions",
       kind: "buttons",
-      cell: ({ email }) =>
-        html`<${Opens} class="destroys" dialog=${Withdraw} of=${{ path, email }}>Withdraw invitation<//>`,
+      cell: ({ email, role }) => html`
+        <${Opens} dialog=${Renew} of=${{ path, email, role }}>Renew invitation<//>
+        <${Opens} class="destroys" dialog=${Withdraw} of=${{ path, email }}>Withdraw invitation<//>`,
     },
   ];
   /** @param {{ invitations: Row[] }} answer */

@@ -31,17 +31,26 @@ function changed(email, answer, notice) {
   return showRemoval(answer, email) ? null : notice;
 }
 
+/** Adding a person who is a member or invited already must not replace their role or their link. */
+async function refuseKnown(path, { email, role, password }) {
+  const isTheirs = (each) => each.email === email.trim().toLowerCase();
+  const member = (await get(path)).members.find(isTheirs);
+  if (member && member.role !== role)
+    throw new Error(
+      `${email} is already a member, as ${member.role}. Choose “Change role” in the list.`,
+    );
+  const invited = (await get(`${path}/invitations`)).invitations.find(isTheirs);
+  if (invited && !(password && invited.role === role))
+    throw new Error(
+      `${email} is already invited, as ${invited.role}. Renew or withdraw that invitation in the list.`,
+    );
+}
+
 /** Adds a member, or changes the role of the one in `row`. Children are further fields. */
 export function Grant({ calls, row, members, children }) {
   async function grant(values) {
     const email = row?.email ?? values.email;
-    const present =
-      !row &&
-      (await get(calls.path)).members.find((each) => each.email === email.trim().toLowerCase());
-    if (present && present.role !== values.role)
-      throw new Error(
-        `${email} is already a member, as ${present.role}. Choose “Change role” in the list.`,
-      );
+    if (!row) await refuseKnown(calls.path, values);
     const answer = await (row ? calls.setRole : calls.grant)({ ...values, email });
     const notice = showLink(answer, email);
     if (notice !== undefined) return notice;

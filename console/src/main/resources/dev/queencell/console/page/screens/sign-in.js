@@ -22,12 +22,14 @@ export default function SignIn({ onDone }) {
         setNeedsCode(true);
       },
     );
+  // Another address may have no second factor.
+  const forgetCode = (event) => event.target.name === "email" && setNeedsCode(false);
   const farewell = address().query.left === "account" && "Your account is deleted.";
   return html`
     <main class="sign-in">
       <div class="brand"><img src="/console/icon.svg" alt="" /><h1>Queen Cell</h1></div>
       ${farewell && html`<${Strip} role="status">${farewell}<//>`}
-      <div class="card">
+      <div class="card" onInput=${forgetCode}>
         <${Form} action="Sign in" onSubmit=${submit}>
           <${session.atBroker ? Token : Account} />
           ${needsCode && html`<${CodeField} />`}

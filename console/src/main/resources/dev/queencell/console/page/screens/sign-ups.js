@@ -6,10 +6,12 @@ import {
   Form,
   Loaded,
   Opens,
+  Refresh,
   Screen,
   Section,
   Strip,
   Table,
+  del,
   get,
   html,
   notify,
@@ -22,7 +24,7 @@ import {
 import { FailingMail } from "../parts/failing-mail.js";
 import { showLink } from "../parts/links.js";
 
-/** @typedef {{ id: string, email: string }} Waiting */
+/** @typedef {{ id: string, email: string, link_shown: boolean }} Waiting */
 /** @typedef {{ mode: string, plan: string, per_day: number, service_name: string, contact: string, terms: string, waiting: Waiting[], default_operator_enabled: boolean }} Rules */
 
 const MODES = [
@@ -52,19 +54,30 @@ const NewCode = () => html`
   <//>`;
 
 /** @param {Waiting} row */
-const copy = ({ id, email }) =>
-  post(`/api/cp/sign-up/${id}/link`).then(
-    (issued) => showLink(issued, email),
-    (error) => notify(error.message),
-  );
+const issue = async ({ id, email }) => showLink(await post(`/api/cp/sign-up/${id}/link`), email);
+
+/** @param {Waiting} row */
+const ShowLink = (row) => html`
+  <${Dialog} title="Sign-up link for ${row.email}" action="Show link" danger=${row.link_shown} onSubmit=${() => issue(row)}>
+    <p>${row.link_shown ? "The link that was shown before stops working." : "The link is shown once. A new one would replace it."}</p>
+  <//>`;
+
+/** @param {Waiting} row */
+const Decline = ({ id, email }) => html`
+  <${Dialog} title="Decline the request of ${email}" action="Decline request" danger onSubmit=${() => del(`/api/cp/sign-up/${id}`)}>
+    <p>Its link stops working. The user is not told, and can ask again.</p>
+  <//>`;
 
 /** @type {{ title: string, kind?: string, cell: (row: Waiting) => unknown }[]} */
 const COLUMNS = [
   { title: "Email", cell: (row) => row.email },
+  { title: "Link", cell: (row) => (row.link_shown ? "shown, not used yet" : "not shown yet") },
   {
     title: "Actions",
     kind: "buttons",
-    cell: (row) => html`<button onClick=${() => copy(row)}>Show sign-up link</button>`,
+    cell: (row) => html`
+      <${Opens} dialog=${ShowLink} of=${row}>${row.link_shown ? "Replace" : "Show"} sign-up link<//>
+      <${Opens} class="destroys" dialog=${Decline} of=${row}>Decline<//>`,
   },
 ];
 
@@ -113,5 +126,5 @@ const PATHS = ["/api/cp/sign-up", "/api/cp/plans", "/api/cp/cells"];
 export default function SignUps() {
   const load = useLoad(() => Promise.all(PATHS.map((path) => get(path))));
   const about = html`New users create their own tenant at <a href="/console/sign-up" target="_blank">${location.origin}/console/sign-up</a>`;
-  return html`<${Screen} title="Sign-up" about=${about}><${Loaded} from=${load}>${show}<//><//>`;
+  return html`<${Screen} title="Sign-up" about=${about} actions=${html`<${Refresh} />`}><${Loaded} from=${load}>${show}<//><//>`;
 }
