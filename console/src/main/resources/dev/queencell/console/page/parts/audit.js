@@ -1,6 +1,7 @@
 // @ts-nocheck
 // The audit trail in words.
 import { Loaded, Pager, Table, When, clusterName, cut, get, html, useLoad } from "../kit.js";
+import { TERMS, termText, termTitle } from "./plan.js";
 
 const ACTORS = {
   api_key: "an API key",
@@ -22,18 +23,58 @@ function action(row) {
   return ACTIONS[name] ?? name.replace(/^api_/, "API ").replaceAll("_", " ");
 }
 
+/** "retry limit" for `retryLimit` and `retry_limit`. */
+const words = (name) =>
+  name
+    .replace(/([a-z])([A-Z])/g, "$1 $2")
+    .replaceAll("_", " ")
+    .toLowerCase();
+
+function text(value) {
+  if (typeof value === "boolean") return value ? "yes" : "no";
+  if (value == null || value === "") return "none";
+  if (typeof value !== "object") return String(value);
+  const parts = Array.isArray(value) ? value.map(text) : Object.entries(value).map(field);
+  return parts.join(", ") || "none";
+}
+
+/** An array under a term of a plan holds its former and its new value. */
+function field([name, value]) {
+  const values = [value].flat();
+  if (TERMS.includes(name) && !values.some((each) => each instanceof Object))
+    return `${termTitle(name)}: ${values.map((each) => termText(name, each)).join(" → ")}`;
+  const isGroup = value instanceof Object && Object.keys(value).length > 0;
+  return isGroup ? `${words(name)} (${text(value)})` : `${words(name)}: ${text(value)}`;
+}
+
+/** The trail has only the start of a long body, which is then no JSON. */
+function bodyText(body) {
+  try {
+    return text(JSON.parse(body));
+  } catch {
+    return body.replace(/[{}[\]"]/g, "").replace(/[:,]/g, "$& ");
+  }
+}
+
+/** Of the features, only those that have changed. */
+function planChanges({ features: [before, now] = [{}, {}], cell_class, ...limits }) {
+  const switched = Object.keys(now)
+    .filter((name) => Boolean(before[name]) !== now[name])
+    .map((name) => [name, now[name]]);
+  return { ...limits, ...Object.fromEntries(switched), cell_class: cell_class?.join(" → ") };
+}
+
 function detail([name, value]) {
-  const words = name.replaceAll("_", " ");
   if (value == null || name === "new_key" || name === "name") return [];
-  if (name === "body") return value;
-  return `${words} ${typeof value === "object" ? JSON.stringify(value) : value}`;
+  if (name === "body") return bodyText(value);
+  return name === "overrides" ? text(value) : field([name, value]);
 }
 
 function details({ action, meta }) {
   if (action === "tenant_bootstrapped") return "";
-  return meta.from && meta.to
-    ? `${meta.from} → ${meta.to}`
-    : Object.entries(meta).flatMap(detail).join(", ");
+  if (meta.from && meta.to) return `${text(meta.from)} → ${text(meta.to)}`;
+  const fields = ["plan_created", "plan_changed"].includes(action) ? planChanges(meta) : meta;
+  return Object.entries(fields).flatMap(detail).join(", ");
 }
 
 /** The trail at `path`, narrowed by `filter`. `withTenant` adds a column. */
