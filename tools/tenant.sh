@@ -13,6 +13,7 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   list [--search TEXT] [--idle-days N] [--rows N] [--after SLUG]
                                     list all tenants by slug; with --rows, one page
   top [--search TEXT] [--sort COLUMN] [--troubled] [--idle-days N] [--rows N] [--offset N]
+      [--status grace|push_blocked|suspended|deleting]
                                     list clusters with backlog, traffic, waiting time, dead letters and
                                     refused requests, most severe first; TEXT may be a cluster's UUID;
                                     COLUMN is trouble, load, tenant, cluster, plan_code, backlog,
@@ -120,7 +121,7 @@ while (($# > 0)); do
   esac
   shift
 done
-take_help 'name= cluster= plan= cell= email= password-file= scopes= grants= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= offset= like= invite= copy reason= idle-days= per-day= contact= service-name= mail= terms-file= tenant= scratch= as= cell-cpus= cell-mem= without-key keep-passwords new-code troubled drop-ephemeral check remove clear yes force json' "${words[@]}"
+take_help 'name= cluster= plan= cell= email= password-file= scopes= grants= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= status= offset= like= invite= copy reason= idle-days= per-day= contact= service-name= mail= terms-file= tenant= scratch= as= cell-cpus= cell-mem= without-key keep-passwords new-code troubled drop-ephemeral check remove clear yes force json' "${words[@]}"
 if ((${#words[@]} == 0)); then
   usage >&2
   exit 2

@@ -70,6 +70,7 @@ class MailIT {
       assertEquals(1, state.client().get("/api/cp/outbox").body().get("messages").size());
       linksAreMailedOnlyToAccountsAndOnlySoOften(state, server);
       anInvitationsSubjectHasNoTenantsName(state, server);
+      noNewClusterTakesThePublicHostName(state);
       aNoticeNamesItsTenant(state, server);
       eachStatusIsMailedOnceWithItsReason(state, server);
       aMailedWarningLetsADormantTenantBeRemoved(state, server, acme);
@@ -85,7 +86,7 @@ class MailIT {
       var known =
           state.edge(
               "POST", "/api/edge/front/auth/forgot", Json.object().put("email", "ann@acme.test"));
-      assertEquals(200, known.status());
+      assertEquals(i < 3 ? 200 : 429, known.status());
       assertEquals(
           known,
           state.edge(
@@ -102,6 +103,20 @@ class MailIT {
           i == 0 ? 200 : 404, state.edge("POST", "/api/edge/front/auth/link", body).status());
     }
     assertEquals("Your password was changed", allMailed(state, server)[3].getSubject());
+  }
+
+  private static void noNewClusterTakesThePublicHostName(RunningState state) {
+    Map.of(
+            "bootstrap", "{'tenant_slug':'queues'}",
+            "provision", "{'tenant_slug':'acme','cluster_slug':'queues'}",
+            "clusters", "{'tenant_slug':'acme','slug':'queues'}",
+            "bootstrap/batch", "{'tenant_slugs':['queues'],'cell':'bench'}")
+        .forEach(
+            (path, body) -> {
+              var response = state.client().post("/api/cp/" + path, body.replace('\'', '"'));
+              assertTrue(
+                  response.text("error").contains("queues.example.test"), response::toString);
+            });
   }
 
   private static void anInvitationsSubjectHasNoTenantsName(RunningState state, GreenMail server)

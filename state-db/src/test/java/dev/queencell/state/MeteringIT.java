@@ -249,6 +249,36 @@ class MeteringIT {
   }
 
   @Test
+  void aNoticeIsCurrentOnlyWhileItIsTrue() throws Exception {
+    var cluster = state.tenant("acme");
+    state.override(cluster, "{\"monthly_msgs_quota\": 10}");
+    push(cluster, 9);
+    assertEquals(List.of("cluster_monthly_quota_warning"), currentKinds());
+    push(cluster, 1);
+    assertEquals(List.of("cluster_monthly_quota_blocked"), currentKinds());
+    state.override(cluster, "{\"monthly_msgs_quota\": null}");
+    assertEquals(List.of(), currentKinds());
+
+    state.override(cluster, "{\"max_retained_bytes\": 100}");
+    var inventory = Json.object().put("retained_bytes", 101);
+    inventory.putArray("queues");
+    state.edge("PUT", "/api/edge/clusters/" + cluster + "/inventory", inventory);
+    assertEquals(List.of("cluster_storage_quota_blocked"), currentKinds());
+    state.override(cluster, "{\"max_retained_bytes\": 1000}");
+    assertEquals(List.of(), currentKinds());
+    state.override(cluster, "{\"max_retained_bytes\": 100}");
+    state.client().put("/api/cp/tenants/acme/status", "{\"status\": \"deleting\"}");
+    state.client().delete("/api/cp/tenants/acme?force=true");
+    assertEquals(List.of(), currentKinds());
+  }
+
+  private List<String> currentKinds() {
+    var response = state.client().get("/api/cp/outbox?current=true");
+    assertEquals(200, response.status(), response::toString);
+    return response.body().findValuesAsString("kind");
+  }
+
+  @Test
   void theBlockOfAPastMonthEndsByItselfAndIsAnnounced() throws Exception {
     var cluster = state.tenant("acme");
     state.override(cluster, "{\"monthly_msgs_quota\": 10}");

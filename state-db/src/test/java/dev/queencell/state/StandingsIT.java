@@ -94,6 +94,6 @@ class StandingsIT {
 
   private static Standings.Query query(
       String search, String sort, boolean troubled, int rows, long offset) {
-    return new Standings.Query(search, List.of(), sort, true, troubled, 0, rows, offset);
+    return new Standings.Query(search, List.of(), sort, true, troubled, null, 0, rows, offset);
   }
 }

@@ -107,6 +107,12 @@ class TenantCommandIT {
         "{\"req_burst\":9,\"max_payload_bytes\":null}", more.json().get("overrides").toString());
     assertEquals(
         "{}", run("override", "acme", "--clear", "--json").json().get("overrides").toString());
+    assertTrue(
+        run("override", "acme", "req_burst=unlimited")
+            .out()
+            .contains("in force  {\"req_burst\":200}"));
+    assertTrue(run("define-plan", "pro", "req_burst=unlimited").out().contains("unchanged"));
+    assertTrue(run("show", "acme").out().contains("{\"req_burst\":200}"));
 
     run("grace", "acme");
     assertEquals("push_blocked", status());

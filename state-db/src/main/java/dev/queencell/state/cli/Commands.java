@@ -110,9 +110,19 @@ final class Commands {
   @Command
   void show(@Parameters(paramLabel = "SLUG") String slug) {
     var response = plane.get("/tenants/" + part(slug));
+    var rows = response.get("clusters").deepCopy();
+    rows.forEach(row -> ((ObjectNode) row).set("in_force", inForce(row)));
     var clusters =
         Table.of(
-            response.get("clusters"), "slug", "status", "plan_code", "cell", "overrides", "id");
+            rows,
+            "slug",
+            "status",
+            "push_block",
+            "plan_code",
+            "cell",
+            "overrides",
+            "in_force",
+            "id");
     var dormant = response.hasNonNull("dormant") ? "\ndormant " + response.get("dormant") : "";
     var closing = response.hasNonNull("closing") ? "\nclosing " + response.get("closing") : "";
     print(
@@ -147,7 +157,15 @@ final class Commands {
     var overrides = clear ? Json.object() : (ObjectNode) cluster.get("overrides");
     putTerms(overrides, changes);
     var response = plane.put(path(cluster, "/overrides"), overrides);
-    print(response, "overrides %s".formatted(response.get("overrides")));
+    print(
+        response,
+        "overrides %s\nin force  %s".formatted(response.get("overrides"), inForce(response)));
+  }
+
+  /** The values in force of the limits that a cluster overrides. */
+  private static ObjectNode inForce(JsonNode cluster) {
+    var limits = (ObjectNode) cluster.get("limits").deepCopy();
+    return limits.retain(cluster.get("overrides").propertyNames());
   }
 
   /** Applies arguments of the form LIMIT=VALUE; null for none. */

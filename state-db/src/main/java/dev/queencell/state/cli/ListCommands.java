@@ -74,6 +74,9 @@ final class ListCommands {
     @Option(names = "--sort")
     private String sort;
 
+    @Option(names = "--status")
+    private String status;
+
     @Option(names = "--troubled")
     private boolean troubled;
 
@@ -91,6 +94,7 @@ final class ListCommands {
                   + parameter("search", search)
                   + parameter("idle_days", idleDays)
                   + parameter("sort", sort)
+                  + parameter("status", status)
                   + parameter("troubled", troubled)
                   + parameter("rows", rows)
                   + parameter("offset", offset));
@@ -99,6 +103,7 @@ final class ListCommands {
           Table.of(
               page.get("standings"),
               "tenant",
+              "tenant_status",
               "cluster",
               "status",
               "push_block",

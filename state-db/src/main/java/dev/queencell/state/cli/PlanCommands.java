@@ -8,6 +8,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The commands of {@code tools/tenant.sh} that list, create, change and delete plans (named sets of
@@ -15,6 +17,12 @@ import picocli.CommandLine.ParentCommand;
  */
 final class PlanCommands {
   private PlanCommands() {}
+
+  /** A plan's terms, with the value in force for each limit. */
+  private static ObjectNode inForce(JsonNode plan) {
+    var terms = (ObjectNode) plan.deepCopy();
+    return terms.setAll((ObjectNode) terms.remove("limits"));
+  }
 
   /** Lists the main limits of all plans, or every limit of one. */
   @Command(name = "plans")
@@ -36,7 +44,8 @@ final class PlanCommands {
                 .findFirst()
                 .orElseThrow(() -> new CommandException("there is no plan '%s'".formatted(code)));
         var terms = Json.mapper().createArrayNode();
-        plan.properties()
+        inForce(plan)
+            .properties()
             .forEach(
                 term -> terms.addObject().put("term", term.getKey()).set("value", term.getValue()));
         commands.print(plan, Table.of(terms, "term", "value"));
@@ -89,10 +98,11 @@ final class PlanCommands {
       var body = Json.object().put("like", like).put("cell_class", cellClass);
       commands.putTerms(body, changes);
       var response = commands.plane.put("/plans/" + part(code), body);
+      var now = inForce(response);
       var changed = Json.mapper().createArrayNode();
       for (var change : response.get("changes").properties()) {
         var row = changed.addObject().put("term", change.getKey());
-        row.set("before", change.getValue().get(0)).set("now", change.getValue().get(1));
+        row.set("before", change.getValue().get(0)).set("now", now.get(change.getKey()));
       }
       var done =
           response.get("created").asBoolean()

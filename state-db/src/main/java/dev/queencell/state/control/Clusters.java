@@ -2,6 +2,7 @@ package dev.queencell.state.control;
 
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
+import dev.queencell.state.policy.EffectiveLimits;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
@@ -128,6 +129,9 @@ public final class Clusters {
   public static Cluster setOverrides(Mutation tx, UUID id, ObjectNode overrides)
       throws SQLException {
     var cluster = lock(tx, id);
+    var plan = tx.one("edge/cluster_by_id", ObjectNode.class, id).orElseThrow().get("plan");
+    EffectiveLimits.keepBursts(
+        cluster.overrides(), overrides, EffectiveLimits.ofRow(plan, overrides));
     if (overrides.equals(cluster.overrides())) {
       return cluster;
     }

@@ -3,6 +3,7 @@ package dev.queencell.state.control;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
+import dev.queencell.state.policy.EffectiveLimits;
 import dev.queencell.state.policy.Features;
 import java.sql.SQLException;
 import java.util.List;
@@ -28,10 +29,12 @@ public final class Plans {
    * A request to create or change a plan.
    *
    * @param like the plan that a new plan is copied from, or {@code none}; a change ignores it
+   * @param onlyNew whether an existing plan is refused
    * @param cellClass null keeps the class
    * @param terms the limits and features to set, validated like overrides; the others are kept
    */
-  public record Definition(String code, String like, String cellClass, ObjectNode terms) {}
+  public record Definition(
+      String code, String like, boolean onlyNew, String cellClass, ObjectNode terms) {}
 
   /**
    * The result of creating or changing a plan.
@@ -46,21 +49,26 @@ public final class Plans {
    * Creates or changes a plan; a repeated definition changes nothing.
    *
    * @throws HttpProblem 400 for a new plan whose {@code like} is missing or unknown, 409 when there
-   *     are too many plans
+   *     are too many plans, or when a plan that must be new exists
    */
   public static Defined define(Mutation tx, Definition wanted) throws SQLException {
     boolean created = tx.change("plans/insert", wanted.code()) > 0;
+    if (!created && wanted.onlyNew()) {
+      throw Refusal.conflict("the plan %s already exists".formatted(wanted.code()));
+    }
     if (created && tx.number("plans/count") > PLANS_MAX) {
       throw Refusal.conflict("there are %d plans already; change one of them".formatted(PLANS_MAX));
     }
     var before = lock(tx, wanted.code());
-    var plan = created ? model(tx, wanted).orElseGet(before::deepCopy) : before.deepCopy();
+    var model = created ? model(tx, wanted).orElse(before) : before;
+    var plan = model.deepCopy();
     plan.put("code", wanted.code());
     if (wanted.cellClass() != null) {
       plan.put("cell_class", wanted.cellClass());
     }
     plan.set("features", Features.effective(plan.get("features"), wanted.terms()));
     plan.setAll(wanted.terms().deepCopy().retain(PlanLimit.columns()));
+    EffectiveLimits.keepBursts(model, plan, EffectiveLimits.ofRow(plan, null));
     var changes = changes(before, plan);
     if (created || !changes.isEmpty()) {
       tx.onTables(COLUMNS).change("plans/update", plan.toString(), wanted.code());

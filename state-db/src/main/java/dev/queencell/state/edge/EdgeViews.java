@@ -13,6 +13,7 @@ import dev.queencell.state.policy.StorageQuota;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -32,6 +33,14 @@ public final class EdgeViews {
   public static ObjectNode clusterById(Tx tx, UUID id) throws SQLException {
     var row = tx.one("edge/cluster_by_id", ObjectNode.class, id);
     return view(row.orElseThrow(() -> Refusal.clusterUnknown(id)));
+  }
+
+  /** The quota that blocks the pushes of a cluster's view, by its name in responses; or null. */
+  public static String pushBlock(JsonNode view) {
+    if (view.at("/blocks/storage").booleanValue()) {
+      return "storage";
+    }
+    return view.at("/blocks/monthly").booleanValue() ? "monthly_quota" : null;
   }
 
   /**
@@ -88,7 +97,7 @@ public final class EdgeViews {
   }
 
   private static ObjectNode view(ObjectNode row) {
-    var limits = EffectiveLimits.of(row);
+    var limits = EffectiveLimits.ofRow(row.get("plan"), row.get("overrides"));
     var status =
         EffectiveStatus.of(row.get("tenant_status").stringValue(), row.get("status").stringValue());
     // Uses the current quota, so that a raised one need not wait for the next measurement.
@@ -106,10 +115,7 @@ public final class EdgeViews {
         row.retain(
             "id", "slug", "tenant_id", "broker_tenant_uuid", "plan_code", "cell", "features");
     view.put("status", status.wireName());
-    var shown = view.putObject("limits");
-    for (var limit : PlanLimit.values()) {
-      shown.put(limit.column(), limits.get(limit));
-    }
+    view.set("limits", EffectiveLimits.toJson(limits));
     view.putObject("blocks").put("storage", storage).put("monthly", monthly);
     return awaitsRecount ? view.put("awaits_recount", true) : view;
   }

@@ -16,7 +16,7 @@ import java.time.Instant;
  * The routes under {@code /api/cp} that record a cell's backup, tell up to when the cell could be
  * recovered, and prepare the restore of one cluster (a tenant's set of queues).
  */
-record BackupRoutes(TransactionRunner transactions, RecoveryPoint recovery) {
+record BackupRoutes(TransactionRunner transactions, ClusterSlugs slugs, RecoveryPoint recovery) {
   private static final long EPOCH_SECONDS_MAX = 99_999_999_999L;
   private static final int PATH_CHARS_MAX = 4096;
 
@@ -50,7 +50,7 @@ record BackupRoutes(TransactionRunner transactions, RecoveryPoint recovery) {
     var body = Field.body(ctx);
     var wanted =
         new Restores.Wanted(
-            body.required("slug").slug(),
+            slugs.read(ctx, body.required("slug")),
             body.optional("tenant_slug").slug(),
             original(body.required("original")),
             body.required("backup").shortText(PATH_CHARS_MAX),

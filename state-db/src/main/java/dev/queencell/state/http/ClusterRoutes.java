@@ -18,6 +18,7 @@ import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.control.TransactionRunner;
+import dev.queencell.state.edge.EdgeViews;
 import dev.queencell.state.purge.ClusterDeletion;
 import dev.queencell.state.usage.MonthlyQuotas;
 import io.javalin.config.RoutesConfig;
@@ -35,7 +36,11 @@ import tools.jackson.databind.util.RawValue;
  * members, limits, usage and queues, and for the proxies' live settings.
  */
 record ClusterRoutes(
-    TransactionRunner transactions, MonthlyQuotas quotas, CellBroker broker, SqsPairs sqsPairs) {
+    TransactionRunner transactions,
+    ClusterSlugs slugs,
+    MonthlyQuotas quotas,
+    CellBroker broker,
+    SqsPairs sqsPairs) {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterRoutes.class);
 
   /** The most keys or clusters in one request. */
@@ -103,7 +108,8 @@ record ClusterRoutes(
 
   private Object createCluster(Context ctx) {
     var body = Field.body(ctx);
-    var wanted = creation(body, body.required("tenant_slug").slug(), body.required("slug").slug());
+    var wanted =
+        creation(body, body.required("tenant_slug").slug(), slugs.read(ctx, body.required("slug")));
     return JsonResponses.made(transactions.write(tx -> Clusters.create(tx, wanted)));
   }
 
@@ -158,7 +164,15 @@ record ClusterRoutes(
     var overrides = LimitOverrides.of(ctx);
     var cluster = transactions.write(tx -> Clusters.setOverrides(tx, id, overrides));
     quotas.judge(id);
-    return tree(cluster).put("ok", true);
+    return transactions.read(tx -> withTerms(tx, cluster)).put("ok", true);
+  }
+
+  /** A cluster with what the proxies apply to it: its limits, and the block of a quota. */
+  static ObjectNode withTerms(Tx tx, Cluster cluster) throws SQLException {
+    var view = EdgeViews.clusterById(tx, cluster.id());
+    return tree(cluster)
+        .put("push_block", EdgeViews.pushBlock(view))
+        .set("limits", view.get("limits"));
   }
 
   /** The usage of the last hours, minute by minute; with {@code month}, of a calendar month. */

@@ -130,7 +130,6 @@ record ConsoleRoutes(
     var quota = limits.remove("monthly_msgs_quota");
     var month = YearMonth.now(ZoneOffset.UTC);
     boolean overQuota = cluster.at("/blocks/storage").booleanValue();
-    boolean monthly = cluster.at("/blocks/monthly").booleanValue();
     var response = cluster.deepCopy().retain("slug", "status");
     response.put("role", visit.role());
     response
@@ -144,7 +143,7 @@ record ConsoleRoutes(
     response.put("partitions_per_queue", use.partitions()).set("holdings", use.holdings());
     response.set("warnings", use.warnings(cluster.get("limits"), warnPercent));
     response.putObject("usage").put("month", month.toString()).put("msgs", use.msgs());
-    response.put("push_block", overQuota ? "storage" : monthly ? "monthly_quota" : null);
+    response.put("push_block", EdgeViews.pushBlock(cluster));
     response
         .putObject("storage")
         .put("over_quota", overQuota)

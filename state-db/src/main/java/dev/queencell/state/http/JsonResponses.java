@@ -73,8 +73,10 @@ final class JsonResponses {
   }
 
   /** Adds a warning to the response of an operator's call that has brought a common password. */
-  static ObjectNode warnIfCommon(ObjectNode response, String password) {
-    return password != null && CommonPasswords.contains(password)
+  static ObjectNode warnIfCommon(ObjectNode response, String password, String email) {
+    return password != null
+            && (CommonPasswords.repeatsAddress(password, email)
+                || CommonPasswords.contains(password))
         ? response.put("warning", "this password is common and easy to guess; replace it")
         : response;
   }

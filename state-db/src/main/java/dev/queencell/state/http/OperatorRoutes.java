@@ -55,7 +55,7 @@ record OperatorRoutes(
     var password = body.required("password").require("8 to 72 bytes").anyText();
     var made = FirstOperator.ensure(transactions, email, password, body.optional("cell").slug());
     var account = transactions.read(tx -> Accounts.byId(tx, made.value()));
-    return JsonResponses.warnIfCommon(JsonResponses.of("user_id", made.value()), password)
+    return JsonResponses.warnIfCommon(JsonResponses.of("user_id", made.value()), password, email)
         .put("created", made.created())
         .put("can_login", account.filter(Account::hasPassword).isPresent());
   }

@@ -5,6 +5,7 @@ import static dev.queencell.state.http.JsonResponses.json;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.state.control.Plans;
 import dev.queencell.state.control.TransactionRunner;
+import dev.queencell.state.policy.EffectiveLimits;
 import dev.queencell.state.usage.MonthlyQuotas;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -38,10 +39,15 @@ record PlanRoutes(TransactionRunner transactions, MonthlyQuotas quotas) {
     var body = Field.body(ctx);
     var like = body.optional("like").label();
     var cellClass = body.optional("cell_class").choice(List.of("shared", "dedicated"));
-    var named = ((ObjectNode) body.value()).without(List.of("like", "cell_class"));
+    boolean onlyNew = body.optional("only_new").or(false).flag();
+    var named = ((ObjectNode) body.value()).without(List.of("like", "only_new", "cell_class"));
     var wanted =
         new Plans.Definition(
-            code, like, cellClass, LimitOverrides.check(new Field("", named, true, body.onRead())));
+            code,
+            like,
+            onlyNew,
+            cellClass,
+            LimitOverrides.check(new Field("", named, true, body.onRead())));
     var defined = transactions.write(tx -> Plans.define(tx, wanted));
     if (!defined.created() && wanted.terms().has(PlanLimit.MONTHLY_MSGS_QUOTA.column())) {
       quotas.judgeAll();
@@ -56,7 +62,10 @@ record PlanRoutes(TransactionRunner transactions, MonthlyQuotas quotas) {
     return JsonResponses.of("existed", transactions.write(tx -> Plans.delete(tx, code)));
   }
 
-  /** Adds how many messages a second the plan carries when each is sent by itself. */
+  /**
+   * Adds the limits in force, and how many messages a second the plan carries when each is sent by
+   * itself.
+   */
   private static ObjectNode shown(ObjectNode plan) {
     double perSecond =
         Math.min(
@@ -64,7 +73,8 @@ record PlanRoutes(TransactionRunner transactions, MonthlyQuotas quotas) {
             rate(plan, PlanLimit.MAX_MSGS_PER_SEC) / COUNTS_PER_MESSAGE);
     var rounded =
         Double.isFinite(perSecond) ? Double.valueOf(Math.rint(perSecond * 10) / 10) : null;
-    return plan.without("id").put("single_msgs_per_sec", rounded);
+    var limits = EffectiveLimits.toJson(EffectiveLimits.ofRow(plan, null));
+    return plan.without("id").put("single_msgs_per_sec", rounded).set("limits", limits);
   }
 
   private static double rate(ObjectNode plan, PlanLimit limit) {

@@ -21,6 +21,8 @@ record StandingRoutes(TransactionRunner transactions, Backlogs backlogs) {
   private static final int ROWS_DEFAULT = 50;
   private static final int ROWS_MAX = 200;
   private static final List<String> BY_NAME = List.of("tenant", "cluster", "plan_code");
+  private static final List<String> STATUSES =
+      List.of("grace", "push_blocked", "suspended", "deleting");
 
   void addTo(RoutesConfig routes) {
     routes.get("/api/cp/standings", json(this::page));
@@ -52,6 +54,7 @@ record StandingRoutes(TransactionRunner transactions, Backlogs backlogs) {
         sort,
         Field.query(ctx, "order").or(usual).choice(List.of("asc", "desc")).equals("desc"),
         "true".equals(Field.query(ctx, "troubled").choice(List.of("true", "false"))),
+        Field.query(ctx, "status").choice(STATUSES),
         whole(Field.query(ctx, "idle_days")),
         Field.query(ctx, "rows").count(ROWS_DEFAULT, ROWS_MAX),
         whole(Field.query(ctx, "offset")));

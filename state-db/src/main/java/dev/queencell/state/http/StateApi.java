@@ -65,6 +65,7 @@ public final class StateApi {
       Access access, Database database, TransactionRunner transactions, Parts parts) {
     var identity = BuildIdentity.read();
     var broker = new CellBroker(transactions);
+    var slugs = new ClusterSlugs(transactions, parts.links().address());
     var adminToken = new TokenGuard("x-queen-cp-token", access.adminToken());
     var edgeToken = new TokenGuard("x-queen-edge-token", access.edgeToken());
     return HttpServer.start(
@@ -80,10 +81,12 @@ public final class StateApi {
           routes.before("/api/cp/*", new ControlGuard(adminToken, edgeToken, parts.sessions()));
           routes.before("/api/edge/*", edgeToken);
           routes.beforeMatched(JsonResponses.withEdgeErrorCodes(new DestructiveCalls()));
-          new TenantRoutes(transactions, parts.sqsPairs()).addTo(routes);
+          new TenantRoutes(transactions, slugs, parts.sqsPairs(), parts.quotas().warnPercent())
+              .addTo(routes);
           new CellRoutes(transactions).addTo(routes);
-          new BackupRoutes(transactions, parts.recovery()).addTo(routes);
-          new ClusterRoutes(transactions, parts.quotas(), broker, parts.sqsPairs()).addTo(routes);
+          new BackupRoutes(transactions, slugs, parts.recovery()).addTo(routes);
+          new ClusterRoutes(transactions, slugs, parts.quotas(), broker, parts.sqsPairs())
+              .addTo(routes);
           new EdgeRoutes(transactions, database, parts.feed(), parts.quotas(), parts.sqsPairs())
               .addTo(routes);
           new LibraryRoutes(transactions).addTo(routes);

@@ -32,7 +32,8 @@ import tools.jackson.databind.node.ObjectNode;
  * The routes under {@code /api/cp} for a tenant's life cycle: creation, users, usage, audit trail
  * and deletion.
  */
-record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
+record TenantRoutes(
+    TransactionRunner transactions, ClusterSlugs slugs, SqsPairs sqsPairs, int quotaWarnPercent) {
   private static final int AUDIT_ROWS_DEFAULT = 100;
   private static final int OUTBOX_ROWS_MAX = 100;
 
@@ -57,7 +58,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     routes.post("/api/cp/users", json(this::createUser));
     routes.put("/api/cp/users/password", json(this::setPassword));
     routes.put("/api/cp/operators", json(this::setOperator));
-    routes.get("/api/cp/outbox", json(ctx -> outbox()));
+    routes.get("/api/cp/outbox", json(this::outbox));
     routes.delete("/api/cp/outbox/{id}", json(this::consumeMessage));
   }
 
@@ -69,7 +70,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     if (password != null && email == null) {
       throw Refusal.invalid("admin_email is missing; it is required when a password is given");
     }
-    var cluster = creation(body, tenantSlug);
+    var cluster = creation(ctx, body, tenantSlug);
     var keyName = keyName(body);
     var hash = Users.hash(password);
     var made =
@@ -84,7 +85,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
               return done;
             });
     return sqsPairs
-        .withPair(JsonResponses.warnIfCommon(response(made), password), made.key())
+        .withPair(JsonResponses.warnIfCommon(response(made), password, email), made.key())
         .put("api_key", made.key().text())
         .put("password_set", made.user().passwordSet())
         .put("can_login", made.user().canLogin());
@@ -94,7 +95,8 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     var body = Field.body(ctx);
     var batch =
         new BootstrapBatch(
-            body.required("tenant_slugs").list(BootstrapBatch.TENANTS_MAX, "slugs", Field::slug),
+            body.required("tenant_slugs")
+                .list(BootstrapBatch.TENANTS_MAX, "slugs", slug -> slugs.read(ctx, slug)),
             body.optional("plan").label(),
             body.required("cell").reference(),
             keyName(body));
@@ -115,14 +117,14 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     var role = body.optional("role").or("admin").choice(Members.ROLES);
     var user =
         new Users.Wanted(body.optional("user_id").uuid(), body.optional("email").email(), role);
-    var cluster = creation(body, tenantSlug);
+    var cluster = creation(ctx, body, tenantSlug);
     var overrides = LimitOverrides.check(body.optional("overrides"));
     var made = transactions.write(tx -> Provisioning.provision(tx, cluster, user, key, overrides));
     return response(made).set("overrides", made.cluster().overrides());
   }
 
-  private static Clusters.Creation creation(Field body, String tenantSlug) {
-    var slug = body.optional("cluster_slug").or(tenantSlug).slug();
+  private Clusters.Creation creation(Context ctx, Field body, String tenantSlug) {
+    var slug = slugs.read(ctx, body.optional("cluster_slug").or(tenantSlug));
     return ClusterRoutes.creation(body, tenantSlug, slug);
   }
 
@@ -167,13 +169,24 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
   }
 
   private Object showTenant(Context ctx) {
-    var tenant = transactions.read(tx -> Tenants.bySlug(tx, slug(ctx)));
-    var warning = transactions.read(tx -> Dormancy.warning(tx, tenant.tenantId())).orElse(null);
-    var closing = transactions.read(tx -> Closings.of(tx, tenant.tenantId())).orElse(null);
-    return tree(tenant)
-        .putPOJO("dormant", warning)
-        .putPOJO("closing", closing)
-        .putPOJO("clusters", clusters(tenant));
+    return transactions.read(
+        tx -> {
+          tx.change("directory/one_snapshot");
+          var tenant = Tenants.bySlug(tx, slug(ctx));
+          var id = tenant.tenantId();
+          var reasons = tx.one("tenants/status_reasons", ObjectNode.class, id).orElseThrow();
+          var response =
+              tree(tenant)
+                  .set("status_reason", reasons.get("of_tenant"))
+                  .putPOJO("dormant", Dormancy.warning(tx, id).orElse(null))
+                  .putPOJO("closing", Closings.of(tx, id).orElse(null));
+          var clusters = response.putArray("clusters");
+          for (var cluster : tx.list("clusters/whole_of_tenant", Clusters.Cluster.class, id)) {
+            var reason = reasons.get("of_clusters").get(cluster.slug());
+            clusters.add(ClusterRoutes.withTerms(tx, cluster).set("status_reason", reason));
+          }
+          return response;
+        });
   }
 
   private Object setStatus(Context ctx) {
@@ -228,7 +241,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     var password = body.optional("password").anyText();
     var hash = Users.hash(password);
     var id = transactions.write(tx -> Users.create(tx, tenantSlug, email, hash));
-    return JsonResponses.warnIfCommon(JsonResponses.of("user_id", id), password);
+    return JsonResponses.warnIfCommon(JsonResponses.of("user_id", id), password, email);
   }
 
   private Object setPassword(Context ctx) {
@@ -238,7 +251,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     boolean bySession = ctx.attribute(JsonResponses.OPERATOR) != null;
     var tenant = body.optional("tenant_slug").slug();
     boolean changed = Passwords.set(transactions, email, tenant, password, bySession);
-    return JsonResponses.warnIfCommon(ok().put("changed", changed), password);
+    return JsonResponses.warnIfCommon(ok().put("changed", changed), password, email);
   }
 
   private Object setOperator(Context ctx) {
@@ -256,9 +269,17 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     return enabled ? ok() : ok().setAll(JsonResponses.tree(removal));
   }
 
-  /** The oldest events that an external system should act on and has not acknowledged. */
-  private Object outbox() {
-    return JsonResponses.of("messages", transactions.rows("ledger/open_messages", OUTBOX_ROWS_MAX));
+  /**
+   * The oldest events that an external system should act on and has not acknowledged; with {@code
+   * current}, the newest that are still true.
+   */
+  private Object outbox(Context ctx) {
+    boolean current = "true".equals(Field.query(ctx, "current").choice(List.of("true", "false")));
+    return JsonResponses.of(
+        "messages",
+        current
+            ? transactions.rows("ledger/current_messages", quotaWarnPercent, OUTBOX_ROWS_MAX)
+            : transactions.rows("ledger/open_messages", OUTBOX_ROWS_MAX));
   }
 
   private Object consumeMessage(Context ctx) {

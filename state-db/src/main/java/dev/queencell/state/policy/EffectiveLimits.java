@@ -1,6 +1,7 @@
 package dev.queencell.state.policy;
 
 import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.platform.Json;
 import java.util.EnumMap;
 import java.util.Map;
 import tools.jackson.databind.JsonNode;
@@ -11,6 +12,9 @@ import tools.jackson.databind.node.ObjectNode;
  * queues. Without an override the plan's value applies, JSON null removes it, and a whole number
  * from {@link PlanLimit#min()} replaces it. Anything else is ignored, so that a mistake never locks
  * a tenant out.
+ *
+ * <p>A rate needs a burst, since an endless one would lift the rate too. A burst without a value is
+ * therefore its rate's default, or the plan's burst if that is greater.
  */
 public final class EffectiveLimits {
 
@@ -34,29 +38,54 @@ public final class EffectiveLimits {
       burst
           .rate()
           .map(merged::get)
-          .ifPresent(rate -> merged.putIfAbsent(burst, PlanLimit.defaultBurst(rate)));
+          .map(rate -> Math.max(PlanLimit.defaultBurst(rate), plan.getOrDefault(burst, 0L)))
+          .ifPresent(capacity -> merged.putIfAbsent(burst, capacity));
     }
     return merged;
   }
 
   /**
-   * Merges the limits in a row that has the plan's row as {@code plan}, and the cluster's {@code
-   * overrides}. The default retention is at most the longest one that a queue may be given.
+   * Merges a plan's row with overrides, or with null. The default retention is at most the longest
+   * one that a queue may be given.
    */
-  public static Map<PlanLimit, Long> of(ObjectNode row) {
+  public static Map<PlanLimit, Long> ofRow(JsonNode planRow, JsonNode overrides) {
     var plan = new EnumMap<PlanLimit, Long>(PlanLimit.class);
     for (var limit : PlanLimit.values()) {
-      var value = row.path("plan").path(limit.column());
+      var value = planRow.path(limit.column());
       if (value.isNumber()) {
         plan.put(limit, value.longValue());
       }
     }
-    var merged = of(plan, row.get("overrides"));
+    var merged = of(plan, overrides);
     long ceiling = merged.getOrDefault(PlanLimit.MAX_RETENTION_SECONDS, Long.MAX_VALUE);
     merged.computeIfPresent(
         PlanLimit.DEFAULT_RETENTION_SECONDS,
         (_, seconds) -> ceiling == 0 ? null : Math.min(seconds, ceiling));
     return merged;
+  }
+
+  /**
+   * Puts a burst's former number back into a plan or overrides, where null would lower the limit.
+   *
+   * @param inForce the limits that {@code wanted} would give
+   */
+  public static void keepBursts(JsonNode former, ObjectNode wanted, Map<PlanLimit, Long> inForce) {
+    inForce.forEach(
+        (limit, value) -> {
+          var number = former.path(limit.column());
+          if (wanted.path(limit.column()).isNull() && number.asLong(0) > value) {
+            wanted.set(limit.column(), number);
+          }
+        });
+  }
+
+  /** Every limit under its name; null for an unlimited one. */
+  public static ObjectNode toJson(Map<PlanLimit, Long> limits) {
+    var json = Json.object();
+    for (var limit : PlanLimit.values()) {
+      json.put(limit.column(), limits.get(limit));
+    }
+    return json;
   }
 
   /**

@@ -114,7 +114,8 @@ public final class Reservations {
     return tx.list("quota/limits_of_clusters", ObjectNode.class, ids).stream()
         .collect(
             Collectors.toMap(
-                row -> UUID.fromString(row.get("id").stringValue()), EffectiveLimits::of));
+                row -> UUID.fromString(row.get("id").stringValue()),
+                row -> EffectiveLimits.ofRow(row.get("plan"), row.get("overrides"))));
   }
 
   private static Long bounded(Long limit) {

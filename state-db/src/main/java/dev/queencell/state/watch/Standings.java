@@ -26,6 +26,7 @@ public final class Standings {
    * @param search null for none
    * @param ofAddress the tenants of the email address in {@code search}
    * @param sort one of {@link #sorts}
+   * @param status of the tenant or of the cluster; null for any
    * @param idleDays 0 for any
    */
   public record Query(
@@ -34,6 +35,7 @@ public final class Standings {
       String sort,
       boolean descends,
       boolean troubled,
+      String status,
       long idleDays,
       int rows,
       long offset) {}
@@ -102,7 +104,7 @@ public final class Standings {
   /** A full page that is known without reading all tenants. */
   private Optional<List<ObjectNode>> topRows() throws SQLException {
     long end = query.offset() + query.rows();
-    boolean isFiltered = query.search() != null || query.idleDays() > 0;
+    boolean isFiltered = query.search() != null || query.status() != null || query.idleDays() > 0;
     if (isFiltered || !query.descends() || end > SELECTED_ROWS_MAX) {
       return Optional.empty();
     }
@@ -160,7 +162,8 @@ public final class Standings {
                 query.offset(),
                 query.idleDays(),
                 query.ofAddress(),
-                tenants);
+                tenants,
+                query.status());
     long total = rows.isEmpty() ? 0 : rows.getFirst().get("total").longValue();
     rows.forEach(row -> row.remove("total"));
     return new Page(rows, total);

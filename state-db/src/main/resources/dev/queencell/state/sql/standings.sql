@@ -2,7 +2,7 @@
 SELECT slug FROM queen_proxy.cells ORDER BY slug LIMIT ?;
 
 -- name: page
--- Reads the clusters of the tenants in the last parameter, or all where that is NULL, and the last two minutes of usage and
+-- Reads the clusters of the tenants in parameter 12, or all where that is NULL, and the last two minutes of usage and
 -- refusals; takes no lock. The first four arrays are the brokers' sums, and the fifth names the cells that told theirs.
 -- The order is one of Standings.ORDERS.
 WITH recent AS (
@@ -55,6 +55,7 @@ SELECT *, count(*) OVER () AS total
 FROM standings
 WHERE (NOT ?7 OR push_block IS NOT NULL OR troubled_groups > 0 OR refusals > 0 OR dead_letters > 0)
   AND (?10 = 0 OR idle_days >= ?10)
+  AND (?13::text IS NULL OR ?13 IN (tenant_status, status))
 ORDER BY %s, tenant, cluster
 LIMIT ?8 OFFSET ?9;
 

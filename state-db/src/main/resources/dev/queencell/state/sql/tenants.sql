@@ -59,6 +59,13 @@ UPDATE queen_proxy.tenants
 SET status = ?
 WHERE id = ?;
 
+-- name: status_reasons
+-- Primary key and clusters_tenant. The clusters' reasons stand under their slugs.
+SELECT status_reason AS of_tenant,
+       (SELECT jsonb_object_agg(slug, status_reason) FROM queen_proxy.clusters WHERE tenant_id = ?1) AS of_clusters
+FROM queen_proxy.tenants
+WHERE id = ?1;
+
 -- name: set_status_reason
 UPDATE queen_proxy.tenants SET status_reason = ?1::text WHERE id = ?2 AND status_reason IS DISTINCT FROM ?1::text;
 

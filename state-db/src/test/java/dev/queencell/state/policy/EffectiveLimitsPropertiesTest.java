@@ -3,6 +3,7 @@ package dev.queencell.state.policy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Json;
@@ -66,6 +67,14 @@ class EffectiveLimitsPropertiesTest {
     var merged = EffectiveLimits.of(Map.of(PlanLimit.MAX_REQ_PER_SEC, 7L), null);
     assertEquals(14L, merged.get(PlanLimit.REQ_BURST));
     assertNull(merged.get(PlanLimit.MSGS_BURST));
+  }
+
+  @Property
+  void nullLowersNoLimitOfThePlan(
+      @ForAll("plans") Map<PlanLimit, Long> plan, @ForAll PlanLimit limit) {
+    var before = EffectiveLimits.of(plan, null).getOrDefault(limit, Long.MAX_VALUE);
+    var merged = EffectiveLimits.of(plan, Json.object().putNull(limit.column()));
+    assertTrue(merged.getOrDefault(limit, Long.MAX_VALUE) >= before);
   }
 
   @Example

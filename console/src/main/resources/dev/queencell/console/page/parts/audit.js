@@ -73,8 +73,10 @@ function detail([name, value]) {
 function details({ action, meta }) {
   if (action === "tenant_bootstrapped") return "";
   if (meta.from && meta.to) return `${text(meta.from)} → ${text(meta.to)}`;
-  const fields = ["plan_created", "plan_changed"].includes(action) ? planChanges(meta) : meta;
-  return Object.entries(fields).flatMap(detail).join(", ");
+  const fields = Object.entries(action === "plan_changed" ? planChanges(meta) : meta);
+  // A new plan has no former values.
+  const shown = action === "plan_created" ? fields.map(([name, [, now]]) => [name, now]) : fields;
+  return shown.flatMap(detail).join(", ");
 }
 
 /** The trail at `path`, narrowed by `filter`. `withTenant` adds a column. */

@@ -29,7 +29,7 @@ const Terms = ({ plan }) => html`
     ${Object.entries(LIMITS).map(
       ([name, [title, , unit]]) => html`
       <${Field} label=${unit ? `${title}, ${unit}` : title} name=${name} value=${plan[name]}
-        type="number" min="0" max=${Number.MAX_SAFE_INTEGER} placeholder=${name.endsWith("_burst") ? "twice the rate limit" : termText(name, null)} />`,
+        type="number" min="0" max=${Number.MAX_SAFE_INTEGER} placeholder=${name.endsWith("_burst") ? "at least twice the rate" : termText(name, null)} />`,
     )}
     <${Field} label="Shared or dedicated cell" name="cell_class" options=${["shared", "dedicated"]} value=${plan.cell_class} />
   </div>
@@ -68,11 +68,9 @@ export function NewPlan({ plans }) {
   const model = plans.find(({ code }) => code === like) ?? plans[0];
   /** @param {Record<string, string>} values */
   async function create(values) {
-    // The call would change a plan that has the code already.
-    if (plans.some(({ code }) => code === values.code))
-      throw new Error(`The plan ${values.code} already exists.`);
     await put(route`/api/cp/plans/${values.code}`, {
       like: model.code,
+      only_new: true,
       ...changesOf(model, values),
     });
     return `Created the plan ${values.code}.`;

@@ -48,7 +48,7 @@ export const FEATURES = {
 /** The terms of a plan are its limits and its features. */
 export const TERMS = Object.keys({ ...LIMITS, ...FEATURES });
 export const termTitle = (name) => FEATURES[name] ?? LIMITS[name][0];
-export const planText = (plan, name) => termText(name, plan[name] ?? plan.features[name]);
+export const planText = (plan, name) => termText(name, plan.limits[name] ?? plan.features[name]);
 
 /** The stock plans set these limits so high that storage always runs out first. */
 const BOUNDED_BY_STORAGE = ["max_partitions_per_queue", "max_message_groups"];

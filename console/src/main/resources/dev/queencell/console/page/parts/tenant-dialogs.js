@@ -19,11 +19,12 @@ import {
   session,
   usePoll,
   useRef,
+  useState,
 } from "../kit.js";
 import { EmailField } from "./email-field.js";
 import { showKey } from "./keys.js";
 import { LinkToCopy } from "./links.js";
-import { FEATURES, LIMITS, planText, termTitle } from "./plan.js";
+import { FEATURES, LIMITS, planText, termText, termTitle } from "./plan.js";
 
 /** Tone, name and effect. */
 const STATUSES = {
@@ -35,6 +36,11 @@ const STATUSES = {
 };
 
 export const Status = ({ of }) => html`<${Badge} tone=${STATUSES[of][0]}>${STATUSES[of][1]}<//>`;
+
+/** The options of a filter by status. */
+export const STATUS_OPTIONS = Object.entries(STATUSES)
+  .filter(([status]) => status !== "active")
+  .map(([status, [, name]]) => [status, name]);
 
 /** The menu's list of clusters follows a creation or a deletion. */
 async function rereadClusters() {
@@ -75,7 +81,7 @@ export function Create({ plans, cells, tenant }) {
     const invited = admin_email && !values.password && (await inviteAdmin(cluster, admin_email));
     const warning =
       made.warning &&
-      html`<${Strip} tone="warn" title="The admin's password is common">It is easy to guess. Ask the admin to change it.<//>`;
+      html`<${Strip} tone="warn" title="The admin's password is easy to guess">Ask the admin to change it.<//>`;
     if (made.api_key) showKey(made, cluster, undefined, invited || warning);
   }
   const slug = { pattern: "[a-z0-9]([a-z0-9\\-]*[a-z0-9])?", maxlength: 63 };
@@ -104,11 +110,15 @@ export function SetStatus({ path, of, blocked }) {
     STATUSES[status].slice(1).join(": "),
   ]);
   const save = ({ status, reason }) => put(`${path}/status`, { status, reason: reason || null });
+  // The reason of a block does not explain its end.
+  const [lifts, setLifts] = useState(false);
+  const follow = ({ status }) => setLifts(status === "active" && of.status !== "active");
   return html`
-    <${Dialog} title="Status of ${of.slug}" action="Save" onSubmit=${save}>
+    <${Dialog} title="Status of ${of.slug}" action="Save" onSubmit=${save} onInput=${follow}>
+      ${of.closing && html`<${Strip} tone="warn">Saving a status cancels the closing, so the tenant will not be deleted.<//>`}
       <${Field} label="Status" name="status" options=${options} value=${of.status}
         hint="Takes effect within two seconds. If tenant status and cluster status differ, the stricter one applies." />
-      <${Field} label="Reason" name="reason" maxlength="200" hint="Shown to the tenant. Replaces any earlier reason." />
+      <${Field} key=${lifts} label="Reason" name="reason" maxlength="200" value=${lifts ? null : of.status_reason} hint="Shown to the tenant." />
     <//>`;
 }
 
@@ -128,7 +138,8 @@ export function Override({ cluster, plan, name, proposed }) {
     // The call replaces all overrides, and somebody else may have changed another one.
     const { overrides } = await get(`/api/cp/clusters/${cluster.slug}`);
     overrides[name] = value in WORDS ? WORDS[value] : Number(value);
-    await put(`/api/cp/clusters/${cluster.id}/overrides`, overrides);
+    const { limits } = await put(`/api/cp/clusters/${cluster.id}/overrides`, overrides);
+    return name in limits ? `${title} in force: ${termText(name, limits[name])}.` : null;
   }
   const now = proposed ?? cluster.overrides[name];
   const value = Object.keys(WORDS).find((word) => WORDS[word] === now) ?? now;

@@ -31,8 +31,11 @@ import { Status } from "./tenant-dialogs.js";
 
 const BLOCKS = { storage: "storage full", monthly_quota: "monthly quota used up" };
 
-/** @param {Standing} row */
-function state({
+/**
+ * The badges of a tenant or a cluster: "active" only if nothing else is known.
+ * @param {Partial<Standing>} row
+ */
+export function state({
   tenant_status,
   status,
   cluster,

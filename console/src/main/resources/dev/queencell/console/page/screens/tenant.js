@@ -49,12 +49,14 @@ import {
   Purge,
   SetPlan,
   SetStatus,
-  Status,
 } from "../parts/tenant-dialogs.js";
+import { state } from "../parts/tenant-table.js";
 import { TenantTargets } from "../parts/tenant-targets.js";
 
 /** The broker's namespace without a tenant, which can't be purged. */
 const DEFAULT_NAMESPACE = "00000000-0000-0000-0000-000000000001";
+
+const REREAD_MS = 15_000;
 
 function Limits({ cluster, plans }) {
   const plan = plans.find(({ code }) => code === cluster.plan_code);
@@ -68,6 +70,17 @@ function Limits({ cluster, plans }) {
         name in cluster.overrides
           ? html`<b>${termText(name, cluster.overrides[name])}</b>`
           : html`<span class="quiet">none</span>`,
+    },
+    {
+      title: "In force",
+      kind: "number",
+      cell: (name) =>
+        termText(
+          name,
+          name in cluster.limits
+            ? cluster.limits[name]
+            : (cluster.overrides[name] ?? plan.features[name]),
+        ),
     },
     {
       title: "Actions",
@@ -173,7 +186,7 @@ function Clusters({ clusters, plans, cells, chosen }) {
       cell: (cluster) =>
         cluster.status === "deleting"
           ? html`<${ClusterDeletion} cluster=${cluster} />`
-          : html`<${Status} of=${cluster.status} />`,
+          : html`${state(cluster)} <span class="quiet">${cluster.status_reason}</span>`,
     },
     { title: "Plan", cell: (cluster) => cluster.plan_code },
     { title: "Cell", cell: (cluster) => cluster.cell },
@@ -187,6 +200,7 @@ export default function Tenant({ query }) {
   const load = useLoad(
     () => Promise.all([get(path), get("/api/cp/plans"), get("/api/cp/cells")]),
     [path],
+    REREAD_MS,
   );
   function show([tenant, { plans }, { cells }]) {
     const { slug, name, status, clusters } = tenant;
@@ -198,6 +212,8 @@ export default function Tenant({ query }) {
       current: title === tab,
     }));
     const mayDelete = clusters.every((each) => each.broker_tenant_uuid !== DEFAULT_NAMESPACE);
+    const push_block = clusters.find((each) => each.push_block)?.push_block;
+    const about = html`Tenant ${slug} ${state({ tenant_status: status, push_block })} ${tenant.status_reason}`;
     const actions =
       status !== "deleting" &&
       html`
@@ -205,7 +221,7 @@ export default function Tenant({ query }) {
       <${Opens} dialog=${SetStatus} of=${{ path, of: tenant, blocked: "grace" }}>Tenant status<//>
       ${mayDelete && html`<${Opens} class="destroys" dialog=${Purge} of=${{ path, slug }}>${clusters.length > 1 ? "Delete tenant" : "Delete"}<//>`}`;
     return html`
-      <${Screen} title=${name} about=${html`Tenant ${slug} <${Status} of=${status} />`} actions=${actions}>
+      <${Screen} title=${name} about=${about} actions=${actions}>
         <${Dormant} of=${tenant.dormant} />
         <${Closed} of=${tenant.closing} reopenPath="${path}/reopen" />
         ${status === "deleting" && html`<${Deletion} path=${path} slug=${slug} />`}

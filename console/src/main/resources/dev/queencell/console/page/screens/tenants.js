@@ -26,7 +26,7 @@ import { AuditLog } from "../parts/audit.js";
 import { OperatorNotices } from "../parts/operator-notices.js";
 import { TERMS, planText, termTitle } from "../parts/plan.js";
 import { ChangePlan, NewPlan } from "../parts/plan-dialog.js";
-import { Create } from "../parts/tenant-dialogs.js";
+import { Create, STATUS_OPTIONS } from "../parts/tenant-dialogs.js";
 import { SilentCells, TenantTable } from "../parts/tenant-table.js";
 import { UsageExport } from "../parts/usage-export.js";
 
@@ -34,8 +34,8 @@ const PAGE_ROWS = 100;
 const SINGLE_MESSAGES = "single_msgs_per_sec";
 
 function TenantList({ query }) {
-  const { search, idle_days, sort, order, offset } = query;
-  const wanted = { search, idle_days, sort, order, offset, rows: PAGE_ROWS };
+  const { search, status, idle_days, sort, order, offset } = query;
+  const wanted = { search, status, idle_days, sort, order, offset, rows: PAGE_ROWS };
   const load = useLoad(() => get("/api/cp/standings", wanted), [wanted]);
   // The rows stay while the next order loads, so that the pressed head of a column keeps the focus.
   const last = useRef();
@@ -43,6 +43,7 @@ function TenantList({ query }) {
   return html`
     <${Filters} action="Search">
       <${Field} label="Tenant, cluster, email or UUID" name="search" type="search" maxlength="200" value=${search} />
+      <${Field} label="Status" name="status" options=${[["", "any"], ...STATUS_OPTIONS]} value=${status ?? ""} />
       <${Field} label="Minimum idle days" name="idle_days" type="number" min="0" value=${idle_days} />
     <//>
     <${Loaded} from=${{ ...load, data: last.current }}>${(page) => html`
@@ -53,7 +54,7 @@ function TenantList({ query }) {
     <//>`;
 }
 
-function Enforce() {
+function Enforce({ enforced }) {
   const options = [
     ["true", "Refuse them (enforce)"],
     ["false", "Count and allow them (shadow mode)"],
@@ -65,7 +66,7 @@ function Enforce() {
   }
   return html`
     <${Dialog} title="Limit enforcement for all tenants" action="Save" onSubmit=${save}>
-      <${Field} label="Requests over a limit" name="enforce" options=${options} />
+      <${Field} label="Requests over a limit" name="enforce" options=${options} value=${String(enforced)} />
     <//>`;
 }
 
@@ -92,7 +93,7 @@ function Plans({ plans }) {
   const edit = (plan) => html`<${Opens} dialog=${ChangePlan} of=${{ plan }}>Edit ${plan.code}<//>`;
   return html`
     <${Loaded} from=${proxy}>${({ enforce }) => html`
-      <${Strip} title=${enforce ? "Limits are enforced" : "Limits are in shadow mode"} actions=${html`<${Opens} dialog=${Enforce}>Change limit enforcement<//>`}>
+      <${Strip} title=${enforce ? "Limits are enforced" : "Limits are in shadow mode"} actions=${html`<${Opens} dialog=${Enforce} of=${{ enforced: enforce }}>Change limit enforcement<//>`}>
         ${enforce ? "The proxy refuses requests over a limit." : "The proxy counts requests over a rate limit, but allows them. Size limits, storage quotas and monthly quotas are still enforced."}
       <//>`}
     <//>
@@ -103,7 +104,9 @@ function Plans({ plans }) {
 export default function Tenants({ query }) {
   const load = useLoad(async () =>
     Object.assign(
-      ...(await Promise.all(["plans", "cells", "outbox"].map((name) => get(`/api/cp/${name}`)))),
+      ...(await Promise.all(
+        ["plans", "cells", "outbox?current=true"].map((name) => get(`/api/cp/${name}`)),
+      )),
     ),
   );
   const tabs = [

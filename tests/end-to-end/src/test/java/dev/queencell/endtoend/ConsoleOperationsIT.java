@@ -1,0 +1,248 @@
+package dev.queencell.endtoend;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.options.AriaRole;
+import dev.queencell.platform.Json;
+import dev.queencell.testsupport.Await;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+
+/** Tests that the operator's screens say what is true now, and that their dialogs lose nothing. */
+class ConsoleOperationsIT extends ConsoleFixture {
+  private static final String POPS = "/cells/bench/broker/system/maintenance/pop";
+
+  @Test
+  void anOpenScreenShowsThatProcessesHaveDied() {
+    open(OPERATOR, "cell");
+    assertThat(health("broker")).hasText("healthy");
+    assertThat(row("Pops").locator(".badge")).hasText("running");
+    expectRefusal(503);
+    try {
+      cell.processes.broker.kill9();
+      assertThat(health("broker")).hasText("unhealthy");
+      assertThat(row("Pops").locator(".badge")).hasText("unknown");
+
+      cell.processes.state.kill9();
+      assertThat(health("broker")).hasText("unknown");
+      assertThat(health("state")).hasText("unhealthy");
+      assertThat(named(AriaRole.TABLE, "Processes").locator(".good")).hasCount(0);
+      assertThat(page.getByText(Pattern.compile("Updated \\d\\d+ s ago"))).isVisible();
+      sees("The next sample is overdue");
+      var failures = page.locator(".strip:has-text('console are unavailable')");
+      assertThat(failures.nth(2)).isAttached();
+      assertThat(failures.and(page.locator(":visible"))).hasCount(1);
+      look("cell-without-state");
+    } finally {
+      cell.processes.revive(ConsoleCell.proxySettings("trusted"));
+    }
+    assertThat(health("broker")).hasText("healthy");
+    assertThat(page.locator("[data-failure]")).hasCount(0);
+    Await.until(
+        "the proxy is served",
+        () -> cluster.send("GET", "/api/v1/resources/queues", "").status() == 200);
+  }
+
+  private Locator health(String process) {
+    return named(AriaRole.TABLE, "Processes")
+        .locator("tr:has(td:text-is('%s')) .badge".formatted(process));
+  }
+
+  @Test
+  void operationsNamesWhatWaitsAndASignUpRequestStaysUntilItIsDecided() {
+    var email = "waiting@%s.example".formatted(cluster.slug());
+    cell.control("PUT", "/sign-up", Map.of("mode", "open"));
+    cell.proxy.post("/auth/sign-up", Json.object().put("email", email)).expect(200);
+    cell.control("POST", POPS, Map.of("enabled", true));
+    try {
+      open(OPERATOR, "operations");
+      sees("Pops: paused for all tenants");
+      sees("1 sign-up request without a link");
+      look("operations-with-warnings");
+      press("Resume pops");
+      confirm("Resume for all tenants");
+      assertThat(button("Resume pops")).hasCount(0);
+    } finally {
+      cell.control("POST", POPS, Map.of("enabled", false));
+    }
+
+    follow("View requests");
+    pressIn(email, "Show sign-up link");
+    confirm("Show link");
+    var token = page.locator("dialog pre").textContent().split("#", -1)[1];
+    page.reload();
+    pressIn(email, "Replace sign-up link");
+    sees("The link that was shown before stops working");
+    press("Cancel");
+    look("sign-up-link-shown");
+    cell.proxy.post("/auth/link/look", Json.object().put("token", token)).expect(200);
+    pressIn(email, "Decline");
+    confirm("Decline request");
+    assertThat(row(email)).hasCount(0);
+    cell.proxy.post("/auth/link/look", Json.object().put("token", token)).expect(404);
+
+    // Characters of three bytes and of four.
+    var terms = "条款𠀀".repeat(10_000);
+    field("Terms of service").fill(terms);
+    press("Save");
+    sees("The sign-up settings are saved");
+    assertEquals(terms, cell.proxy.get("/auth/sign-up").ok().get("terms").asString());
+    cell.control("PUT", "/sign-up", Map.of("mode", "off", "terms", ""));
+  }
+
+  @Test
+  void aTenantsPageShowsWhatIsInForceAndItsDialogsKeepWhatWasThere() {
+    cell.control("PUT", "/plans/bursty", Map.of("like", "free", "req_burst", 40));
+    cell.control("PUT", "/plans/bursty", Map.of("max_req_per_sec", 8, "traces", true));
+    var key =
+        cell.control(
+                "POST",
+                "/bootstrap",
+                Map.of("tenant_slug", "umbrella", "plan", "bursty", "cell", "bench"))
+            .get("api_key")
+            .asString();
+    cluster = new ConsoleCluster(cell, "umbrella");
+    List.of(400, 403, 409).forEach(this::expectRefusal);
+
+    open(OPERATOR, "tenant?tenant=umbrella&tab=Targets");
+    sees("No queue has a target");
+    var push = Json.mapper().readTree("{\"items\":[{\"queue\":\"q\",\"payload\":1}]}");
+    cell.proxy.withBearer(key).post("/api/v1/push", push).expect(201);
+    // The look at the targets would have been metered before the push.
+    Await.until("the push is metered", () -> usage().contains("push"));
+    assertEquals(List.of("push"), usage());
+
+    follow("Limits");
+    unlimitedLowersNoBurst();
+    aQuotaShowsWhileItBlocks();
+    anInvitationKeepsItsRole();
+    aSuspensionKeepsItsReason();
+    newThingsReplaceNothing();
+  }
+
+  private List<String> usage() {
+    return read("/clusters/umbrella/usage").get("rows").findValuesAsString("op_class");
+  }
+
+  private void unlimitedLowersNoBurst() {
+    var inForce = row("Request burst size").locator("[data-title='In force']");
+    for (var step :
+        List.of(List.of("unlimited", "40"), List.of("90", "90"), List.of("unlimited", "90"))) {
+      override("Request burst size", step.getFirst());
+      sees("Request burst size in force: " + step.getLast());
+      assertThat(inForce).hasText(step.getLast());
+    }
+  }
+
+  private void aQuotaShowsWhileItBlocks() {
+    override("Messages per month", "1");
+    sees("Tenant umbrella monthly quota used up");
+    assertThat(page.locator("main .badge.good")).hasCount(0);
+    look("tenant-blocked");
+    follow("Tenants");
+    sees("umbrella has used up its monthly quota");
+    follow("Audit log");
+    assertThat(row("Request burst size: unlimited")).containsText(OPERATOR);
+    assertThat(row("plan created").first()).containsText("Request burst size: 40");
+    assertThat(row("plan changed").first()).containsText("Requests per second: 5 → 8");
+    assertThat(row("{")).hasCount(0);
+    look("audit-in-words");
+    open(OPERATOR, "tenant?tenant=umbrella");
+    override("Messages per month", "");
+    sees("Tenant umbrella active");
+    follow("Tenants");
+    assertThat(row("umbrella")).isVisible();
+    assertThat(page.locator(".strip:has-text('umbrella')")).hasCount(0);
+  }
+
+  private void anInvitationKeepsItsRole() {
+    var email = "ada@umbrella.example";
+    var invitations = "/clusters/umbrella/members/invitations";
+    cell.control("POST", invitations, Map.of("email", email, "role", "admin"));
+    open(OPERATOR, "tenant?tenant=umbrella&tab=Members");
+    press("Add member");
+    field("Email").fill(email);
+    press("Save");
+    sees("is already invited, as admin");
+    press("Cancel");
+    pressIn(email, "Renew invitation");
+    confirm("Renew invitation");
+    var token = page.locator("dialog pre").textContent().split("#", -1)[1];
+    press("Close");
+
+    pressIn(email, "Withdraw invitation");
+    var joining = Json.object().put("token", token).put("password", ConsoleCell.PASSWORD);
+    cell.proxy.post("/auth/link", joining).expect(200);
+    press("Withdraw invitation");
+    sees(email + " has already joined, as admin");
+    look("withdrawn-too-late");
+    press("Cancel");
+  }
+
+  private void aSuspensionKeepsItsReason() {
+    cell.control(
+        "PUT", "/tenants/umbrella/status", Map.of("status", "suspended", "reason", "unpaid"));
+    page.reload();
+    press("Tenant status");
+    confirm("Save");
+    assertEquals("unpaid", read("/tenants/umbrella").get("status_reason").asString());
+
+    follow("Tenants");
+    field("Status").selectOption("suspended");
+    press("Search");
+    assertThat(row("acme")).hasCount(0);
+    page.reload();
+    assertThat(row("umbrella")).containsText("suspended");
+    assertThat(page.getByText("All requests are refused")).hasCount(0);
+    look("tenants-suspended");
+
+    follow("umbrella");
+    press("Tenant status");
+    field("Status").selectOption("active");
+    assertThat(field("Reason")).isEmpty();
+    confirm("Save");
+  }
+
+  private void newThingsReplaceNothing() {
+    follow("Tenants");
+    press("New tenant");
+    // The console is open at 127.0.0.1.
+    field("Tenant slug").fill("127");
+    expectRefusal(404);
+    press("Create");
+    sees("would take over the host name 127.0.0.1");
+    press("Cancel");
+
+    follow("Plans");
+    press("New plan");
+    field("Plan code").fill("meanwhile");
+    field("Queues").fill("3");
+    cell.control("PUT", "/plans/meanwhile", Map.of("like", "free", "max_queues", 7));
+    press("Create");
+    sees("plan meanwhile already exists");
+    assertEquals(7, cell.control("PUT", "/plans/meanwhile", Map.of()).get("max_queues").asInt());
+    press("Cancel");
+
+    // Other tests look at a table of all plans, in a narrow window.
+    var id = read("/clusters/umbrella").get("id").asString();
+    cell.control("PUT", "/clusters/" + id + "/plan", Map.of("plan", "free"));
+    for (var plan : List.of("meanwhile", "bursty")) {
+      cell.processes.control("DELETE", "/api/cp/plans/" + plan, "");
+    }
+  }
+
+  private void override(String limit, String value) {
+    pressIn(limit, "Override limit");
+    field(limit).fill(value);
+    confirm("Save");
+  }
+
+  private JsonNode read(String path) {
+    return cell.control("GET", path, Map.of());
+  }
+}
