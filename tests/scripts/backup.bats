@@ -247,7 +247,7 @@ is_restored() {
 
 @test "a restore never replaces a cell, and a running cell keeps its addresses" {
   run kit up --restore "$FOLDER"
-  exits 1
+  exits 2
   has 'choose another --home'
   run kit up --listen 127.0.0.1
   exits 1

@@ -28,21 +28,21 @@ setup() { open_folder; }
 @test "a home with a character that means something elsewhere is refused" {
   for name in "a'b" 'a"b' 'a$b' 'a:b' 'a%b' 'a;b' 'a|b' 'a&b' 'a*b' 'a?b' 'a\b' 'a`b' $'a\nb' 'a{b' 'a[b'; do
     run "$ROOT/vm-cell.sh" up --home "/x/$name"
-    exits 1
+    exits 2
     has 'spaces and letters are fine'
   done
 }
 
 @test "the root folder, a file and a very long path are refused as home" {
   run "$ROOT/vm-cell.sh" up --home /
-  exits 1
+  exits 2
   has 'is the root folder'
   : >"$FOLDER/file"
   run "$ROOT/vm-cell.sh" up --home "$FOLDER/file"
-  exits 1
+  exits 2
   has 'is not a folder'
   run "$ROOT/vm-cell.sh" up --home "/$(printf 'x%.0s' {1..250})"
-  exits 1
+  exits 2
   has 'it takes at most 200'
 }
 

@@ -50,12 +50,12 @@ resolve_home() {
   while [[ $dir == */./* ]]; do dir=${dir//\/.\//\/}; done
   dir=${dir%/.} dir=${dir%/}
   if [[ -d $dir ]]; then dir=$(cd -- "$dir" && pwd -P); fi
-  if [[ -z $dir || $dir == / ]]; then die "--home is the root folder; it takes a folder of its own"; fi
+  if [[ -z $dir || $dir == / ]]; then wrong_use "--home is the root folder; it takes a folder of its own"; fi
   if [[ $dir =~ $HOME_REFUSED_CHARACTERS ]]; then
-    die "--home '$dir' has one of ' \" \` \$ % : ; | & < > * ? ! \\ [ ] { } or a control character in it; spaces and letters are fine"
+    wrong_use "--home '$dir' has one of ' \" \` \$ % : ; | & < > * ? ! \\ [ ] { } or a control character in it; spaces and letters are fine"
   fi
-  if ((${#dir} > HOME_PATH_MAX)); then die "--home is ${#dir} characters long; it takes at most $HOME_PATH_MAX"; fi
-  if [[ -e $dir && ! -d $dir ]]; then die "--home '$dir' is not a folder"; fi
+  if ((${#dir} > HOME_PATH_MAX)); then wrong_use "--home is ${#dir} characters long; it takes at most $HOME_PATH_MAX"; fi
+  if [[ -e $dir && ! -d $dir ]]; then wrong_use "--home '$dir' is not a folder"; fi
   QUEENCELL_HOME=$dir
 }
 

@@ -45,7 +45,7 @@ check_restore() {
   local name
   if [[ "$OPT_PG $OPT_STATE_PG" == *://* ]]; then die "--restore fills the cell's own servers; for an existing server, see 'Restore into your own PostgreSQL' in docs/operators/backup.md"; fi
   if ! all is_unused "$QUEENCELL_HOME"/{cell.env,pg,statepg}; then
-    die "--restore creates a new cell, and $QUEENCELL_HOME holds one; choose another --home"
+    wrong_use "--restore creates a new cell, and $QUEENCELL_HOME holds one; choose another --home"
   fi
   for name in pg statepg; do
     if [[ ! -r $OPT_RESTORE/$name.dump && ! -r $OPT_RESTORE/$name/backup_manifest ]]; then die "$OPT_RESTORE has neither $name.dump nor a whole base backup in $name/"; fi
