@@ -11,11 +11,11 @@ pack_deb() {
     ln -s -- "../lib/queencell/bin/$script" "$root/usr/bin/${command%-vm-cell}"
   done
   install -D -m 0644 -t "$root/usr/lib/systemd/system" -- "$from/queencell@.service"
-  install -D -m 0600 -t "$root/etc/queencell" -- "$from/default.env"
+  install -d -- "$root/etc/queencell"
+  install -D -m 0644 -t "$root/usr/share/queen-cell" -- "$from/default.env"
   install -D -m 0644 -- "$TREE/LICENSE" "$root/usr/share/doc/queen-cell/copyright"
   if [[ -d $TREE/licenses ]]; then ln -s -- ../../../lib/queencell/licenses "$root/usr/share/doc/queen-cell/"; fi
   for script in postinst prerm postrm; do install -D -- "$from/$script.sh" "$root/DEBIAN/$script"; done
-  say /etc/queencell/default.env >"$root/DEBIAN/conffiles"
   cat >"$root/DEBIAN/control" <<END
 Package: queen-cell
 Version: $release

@@ -4,6 +4,6 @@ set -euo pipefail
 
 case $1 in
   remove) echo 'The data in /var/lib/queencell stays.' ;;
-  purge) rm -f /etc/systemd/system/multi-user.target.wants/queencell@*.service ;;
+  purge) rm -f /etc/queencell/default.env /etc/systemd/system/multi-user.target.wants/queencell@*.service ;;
 esac
 if [[ -d /run/systemd/system ]]; then systemctl daemon-reload; fi

@@ -104,7 +104,7 @@ echo "$HTTP_BODY"
 queencell down
 END
   exits 0
-  has 'runs the former release until: systemctl reload queencell@default'
+  has 'runs the former release until: systemctl reload-or-restart queencell@default'
   has 'from before'
 }
 

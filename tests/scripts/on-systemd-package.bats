@@ -26,8 +26,8 @@ teardown() {
 
 install_package() {
   dpkg --install "$QUEENCELL_DEB"
-  printf '%s\n' 'OPTIONS=--enforce 1 --cell-cpus 1 --cell-mem 2' QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=0 \
-    "QUEENCELL_PATIENCE=${QUEENCELL_PATIENCE:-1}" >/etc/queencell/default.env
+  printf '%s\n' 'OPTIONS=--cell-cpus 1 --cell-mem 2 --public-url https://queues.example.com --capacity 2' \
+    QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=0 "QUEENCELL_PATIENCE=${QUEENCELL_PATIENCE:-1}" >/etc/queencell/default.env
   take_no_time_to_optimise
   install -d -o queencell "$OUTSIDE"
   echo "FILE_BUFFER_DIR=$OUTSIDE/spool" >>"$CELL_HOME/conf/broker.local.env"
@@ -60,6 +60,16 @@ signal_and_await() {
   has_files "$OUTSIDE/spool"
   patiently 30 has_files "$OUTSIDE/usage"
   broker POST system/maintenance '{"enabled":false}'
+}
+
+@test "package: a next release with other default options asks nothing, and keeps the operator's" {
+  cd "$BATS_TEST_TMPDIR"
+  cp /etc/queencell/default.env own.env
+  dpkg-deb --raw-extract "$QUEENCELL_DEB" next
+  find next -name default.env -exec sed -i '1i # Changed.' {} +
+  dpkg-deb -Znone --build next next.deb
+  dpkg --install next.deb </dev/null
+  cmp own.env /etc/queencell/default.env
 }
 
 @test "package: both databases come back after SIGTERM, SIGINT, SIGQUIT and SIGKILL" {
@@ -131,11 +141,24 @@ signal_and_await() {
 }
 
 # bats test_tags=rebooted
+@test "package: the cell enforces limits, guards its broker's port, and has the URL and the capacity of its OPTIONS" {
+  run queencell status
+  has 'proxy  enforce'
+  [[ $(http_get 6632 /api/v1/resources/queues) == 'HTTP/1.1 401'* ]]
+  run queencell-tenant create acme --plan free
+  exits 0
+  has https://queues.example.com
+  # The operators' cluster counts too.
+  run queencell-tenant create one-too-many --plan free
+  has 'is full'
+}
+
+# bats test_tags=rebooted
 @test "package: a down by hand stops the unit, and a wrong option or setting fails it for good" {
   queencell down
   [[ $(systemctl is-active "$UNIT") == inactive ]]
   cp /etc/queencell/default.env "$BATS_TEST_TMPDIR/"
-  for options in '--cell-cpu 1' '--tls-cert /none/cert.pem --tls-key /none/key.pem' '--cell other'; do
+  for options in '--cell-cpu 1' '--tls-cert /none/cert.pem --tls-key /none/key.pem' '--cell other' '--restore /srv' '--home /'; do
     echo "OPTIONS=$options" >>/etc/queencell/default.env
     run systemctl start "$UNIT"
     [[ $(systemctl is-active "$UNIT") == failed ]]
