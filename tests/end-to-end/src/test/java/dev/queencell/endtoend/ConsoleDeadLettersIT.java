@@ -49,6 +49,7 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     letters().first().click();
     look("dead-letter");
     cluster.pop("orders", "billing");
+    expectRefusal(409);
     press("Replay message");
     press("Replay");
     sees("would get it again: billing");
