@@ -99,7 +99,7 @@ class Calls(unittest.TestCase):
         def handle(job):
             raise errors[job.attempt - 1]
 
-        self.queen.declare("jobs", delivery="shared", retry_limit=100)
+        self.queen.declare("jobs", delivery="shared", retry_limit=100, retry_delay=0)
         self.queen.send("jobs", 1)
         with self.assertLogs("queencell"):
             self.queen.work("jobs", handle, max_jobs=len(errors))

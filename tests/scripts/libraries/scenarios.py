@@ -103,7 +103,7 @@ def numbers(count):
 
 
 def poison_job(trial, mode):
-    trial.configure(delivery=mode, retryLimit=2)
+    trial.configure(delivery=mode, retryLimit=2, retryDelay=0)
     trial.push("a", "b", "flaky", "poison", "c")
     worker = trial.work(concurrency=2)
     worker.prints("end c")

@@ -126,7 +126,7 @@ test("a raw call returns plain text", async () => {
 
 test("any thrown value fails only its job", async () => {
   const values = [undefined, Object.create(null), new queencell.PermanentFailure("\0\ud800")];
-  await queen.declare("f", { delivery: "shared", retryLimit: 100 });
+  await queen.declare("f", { delivery: "shared", retryLimit: 100, retryDelay: 0 });
   await queen.send("f", 1);
   await queen.work("f", (job) => Promise.reject(values[job.attempt - 1]), { maxJobs: 3 });
   const { messages } = await queen.request("GET", "dlq?queue=f");

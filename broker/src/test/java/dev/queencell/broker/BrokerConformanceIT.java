@@ -34,6 +34,8 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(120)
 class BrokerConformanceIT extends SkippingBrokerCase {
+  /** Queen MQ retries at once. */
+  private static final String NO_BACKOFF = "{\"retryDelay\":0}";
 
   private final ApiClient client = api.as(UUID.fromString("aaaaaaaa-0000-4000-8000-000000000001"));
   private final ApiClient neighbour =
@@ -86,6 +88,7 @@ class BrokerConformanceIT extends SkippingBrokerCase {
 
   @Test
   void check3AFailureInsideABatchRedeliversFromThere() {
+    client.configure(queue, NO_BACKOFF);
     for (var signal : List.of("failed", "retry")) {
       client.push(queue, signal, "1", "2", "3", "4", "5");
       var path = "/api/v1/pop/queue/%s/partition/%s?batch=5".formatted(queue, signal);
@@ -108,6 +111,7 @@ class BrokerConformanceIT extends SkippingBrokerCase {
 
   @Test
   void check4RetriesNeverDeadLetterAndFailuresDoByTheFourth() throws SQLException {
+    client.configure(queue, NO_BACKOFF);
     client.push(queue, "p", "1");
     for (int cycle = 0; cycle < 6; cycle++) {
       var got = client.pop(queue, "batch=1");
@@ -127,6 +131,7 @@ class BrokerConformanceIT extends SkippingBrokerCase {
 
   @Test
   void check5ExpiriesChargeNothing() {
+    client.configure(queue, NO_BACKOFF);
     client.push(queue, "p", "1");
     for (int expiry = 1; expiry <= 4; expiry++) {
       assertEquals(expiry, popWhenItComes("batch=1&leaseSeconds=1").getFirst().attempt());
@@ -296,7 +301,7 @@ class BrokerConformanceIT extends SkippingBrokerCase {
     var replaced =
         client.post("configure", Json.object().put("queue", queue).put("mode", "replace"));
     assertEquals(300, replaced.json().get("options").get("leaseTime").intValue());
-    assertEquals(3600, replaced.json().get("options").get("ttl").intValue());
+    assertEquals(0, replaced.json().get("options").get("ttl").intValue());
     var detail = neighbour.get("resources/queues/" + queue).json();
     assertEquals(60, detail.get("options").get("leaseTime").intValue());
   }
@@ -332,6 +337,7 @@ class BrokerConformanceIT extends SkippingBrokerCase {
         1, client.get("resources/queues/" + queue).json().get("totals").get("total").intValue());
     assertTrue(client.ack(own, "completed").get("success").booleanValue());
     // Back to the first attempt for the check that follows every test.
+    neighbour.configure(queue, NO_BACKOFF);
     assertTrue(neighbour.ack(foreign, "retry").get("leaseReleased").booleanValue());
     var again = neighbour.pop(queue, "batch=5");
     assertEquals(2, again.getFirst().attempt());

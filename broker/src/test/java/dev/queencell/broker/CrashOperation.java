@@ -124,7 +124,9 @@ enum CrashOperation {
       "[z]") {
     @Override
     ApiRequest prepare(ApiClient client, String queue, String other) {
-      client.send(ack(workQueue(client, queue, SHARED, 3).getLast(), "failed")).ok();
+      client
+          .send(ack(workQueue(client, queue, SHARED + ",'retryDelay':0", 3).getLast(), "failed"))
+          .ok();
       return pop(queue, "batch=10&leaseSeconds=600");
     }
   },
@@ -185,7 +187,7 @@ enum CrashOperation {
   ORDERED_ACK_FAILED("[a, b, c] to 0 {a leased}", "[a, b, c] to 0 {a failures=1}", "[a, b, c, z]") {
     @Override
     ApiRequest prepare(ApiClient client, String queue, String other) {
-      return ack(workQueue(client, queue, ORDERED, 1).getFirst(), "failed");
+      return ack(workQueue(client, queue, ORDERED + ",'retryDelay':0", 1).getFirst(), "failed");
     }
   },
 
@@ -390,6 +392,7 @@ enum CrashOperation {
   }
 
   private static ApiRequest ack(ApiClient client, String queue, String status) {
+    client.configure(queue, "{\"leaseTime\":60,\"retryDelay\":0}");
     pushNew(client, queue, "a", "b");
     return post("/api/v1/ack", leaseFirst(client, queue, 1).ack(status));
   }

@@ -68,7 +68,7 @@ class ManagementApiTest {
     assertEquals(true, json.get("configured").booleanValue());
     assertTrue(json.get("partitionId").isNull());
     assertEquals("segments", json.get("storage").stringValue());
-    assertEquals(19, json.get("options").size());
+    assertEquals(20, json.get("options").size());
     assertEquals(3600, json.get("options").get("dedupWindowSeconds").intValue());
     var asked = engine.asked.take();
     assertEquals("configure q n  false", asked.what());
@@ -119,7 +119,7 @@ class ManagementApiTest {
     assertEquals(2, list.get(0).get("segments").get("segments").intValue());
     var detail = api.get("resources/queues/a%2Fb").json();
     assertEquals("a/b", detail.get("name").stringValue());
-    assertEquals(21, detail.get("options").size());
+    assertEquals(22, detail.get("options").size());
     assertEquals(6, detail.get("partitions").get(0).get("stats").get("completed").intValue());
     assertTrue(detail.get("partitions").get(0).get("oldestMessage").isString());
     assertEquals(5, detail.get("totals").get("deadLetter").intValue());

@@ -26,6 +26,7 @@ class NeighbourRuleTest {
           "HotStatementsIT", "explains statements on rows of partitions; nobody has them",
           "ListParametersIT", "binds parameters, and reads no table",
           "OldSnapshotIT", "counts the blocks that the journal's statements read",
+          "OptionsMigrationIT", "converts each queue's row by itself, whoever has it",
           "TableCompactionIT", "moves the rows of one table, whoever has them",
           "StaleStatisticsIT", "explains statements on empty tables",
           "SchemaHistoryIT", "compares migrations, which belong to no tenant",

@@ -23,7 +23,7 @@ public record WireNeighbour(UUID tenant, String queue, String partition, String 
     var first = neighbour.pop(api);
     assertEquals(TEXTS, Message.texts(first));
     neighbour.client(api).ack(first.getFirst(), "completed");
-    neighbour.client(api).ack(first.get(1), "retry");
+    neighbour.retryAtOnce(api, first.get(1));
     return neighbour;
   }
 
@@ -34,7 +34,11 @@ public record WireNeighbour(UUID tenant, String queue, String partition, String 
     var listed = client(api).get("resources/queues").json().get("queues");
     assertEquals(1, listed.size(), listed.toString());
     assertEquals(queue, listed.get(0).get("name").stringValue());
-    client(api).ack(rest.getFirst(), "retry");
+    retryAtOnce(api, rest.getFirst());
+  }
+
+  private void retryAtOnce(ApiFixture api, Message message) {
+    client(api).ack(message.ack("retry").put("retryDelay", 0));
   }
 
   private List<Message> pop(ApiFixture api) {

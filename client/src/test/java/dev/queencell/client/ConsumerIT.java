@@ -88,6 +88,7 @@ class ConsumerIT {
 
   @Test
   void ofAFailedBatchOnlyTheGuiltyMessageDies() {
+    configure(DeliveryMode.SPAN);
     pushNumbers(12);
     var done = ConcurrentHashMap.<Integer>newKeySet();
     try (var _ =
@@ -111,6 +112,7 @@ class ConsumerIT {
 
   @Test
   void everyMessageHasItsOwnRetriesAndWhatSucceededDoesNotComeAgain() {
+    configure(DeliveryMode.SPAN);
     pushNumbers(12);
     var tries = new ConcurrentHashMap<Integer, Integer>();
     try (var _ =
@@ -143,7 +145,7 @@ class ConsumerIT {
   }
 
   private void configure(DeliveryMode mode) {
-    queen.configure("q", QueueOptions.UNCHANGED.delivery(mode));
+    queen.configure("q", QueueOptions.UNCHANGED.delivery(mode).retryLimit(3).retryDelayMs(0));
   }
 
   @ParameterizedTest
@@ -263,8 +265,8 @@ class ConsumerIT {
 
   @Test
   void aStuckJobAndAFailingOneHoldUpNoOtherEvenWithTheSameTransactionId() {
-    queen.configure(
-        "q", QueueOptions.UNCHANGED.delivery(DeliveryMode.SHARED).dedupWindowSeconds(0));
+    configure(DeliveryMode.SHARED);
+    queen.configure("q", QueueOptions.UNCHANGED.dedupWindowSeconds(0));
     for (int i = 1; i <= 20; i++) {
       queen.send(NewMessage.of("q", NUMBERS, i).transactionId("same"));
     }

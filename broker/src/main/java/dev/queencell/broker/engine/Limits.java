@@ -1,5 +1,7 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.store.QueueOptions;
+
 /** The engine's fixed limits on sizes, counts and times; {@code /status} reports most of them. */
 public final class Limits {
   public static final int MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
@@ -26,7 +28,7 @@ public final class Limits {
   public static final int PARKED_CONSUMERS_MAX = 100_000;
   public static final int AWAITED_QUEUES_MAX = 1_000;
   public static final int DELAY_SECONDS_MAX = 31_536_000;
-  public static final int LEASE_SECONDS_MAX = 86_400;
+  public static final int LEASE_SECONDS_MAX = QueueOptions.LEASE_SECONDS_MAX;
   public static final long WAIT_MS_MAX = 600_000;
   public static final int CONFLATED_PARTITIONS_MAX = 64;
   public static final int LAGGING_PLACES_MAX = 10_000;

@@ -9,9 +9,11 @@ import tools.jackson.databind.node.ObjectNode;
 public final class OptionsDocument {
   private OptionsDocument() {}
 
-  /** The queue's options, without its namespace and task. */
+  /** The queue's options in force, without its namespace and task. */
   public static ObjectNode of(QueueOptions o) {
-    ObjectNode values = Json.mapper().valueToTree(o);
+    var values = o.inForce();
+    // Either switch keeps dead letters, so one that is off alone has no effect.
+    values.put("deadLetterQueue", o.deadLetters()).put("dlqAfterMaxRetries", o.deadLetters());
     var document = Json.object();
     for (var option : OptionTable.ROWS) {
       var value = values.get(option.name());

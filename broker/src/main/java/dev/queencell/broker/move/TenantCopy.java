@@ -41,8 +41,8 @@ import org.postgresql.copy.CopyManager;
 final class TenantCopy {
   static final int BUFFER_BYTES = 64 * 1024;
 
-  /** The stream's format version; a move needs the same one in both cells. */
-  static final int FORMAT = 4;
+  /** The version of the stream and of what its rows mean; a move needs the same in both cells. */
+  static final int FORMAT = 5;
 
   /**
    * The tenant waits for the part that pauses it, so that part is throttled only beyond these

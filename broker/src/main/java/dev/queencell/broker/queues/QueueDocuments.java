@@ -7,8 +7,6 @@ import dev.queencell.broker.http.MessageCounts;
 import dev.queencell.broker.http.OptionsDocument;
 import dev.queencell.broker.rule.TargetRules;
 import java.net.URI;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.stream.Stream;
 
 /**
@@ -25,8 +23,7 @@ record QueueDocuments(QueueView queue) {
         .put("namespace", queue.namespace())
         .put("task", queue.task())
         .put("storage", "segments")
-        .put("options", OptionsDocument.of(queue.options()))
-        .put("enforced", enforced());
+        .put("options", OptionsDocument.of(queue.options()));
   }
 
   Document listRow() {
@@ -73,7 +70,6 @@ record QueueDocuments(QueueView queue) {
     var options = OptionsDocument.of(queue.options());
     return identity()
         .put("options", options.put("namespace", queue.namespace()).put("task", queue.task()))
-        .put("enforced", enforced())
         .putUnlessNull("target", target())
         .put("partitions", partitions.map(QueueDocuments::detailOf))
         .put("totals", totals())
@@ -120,20 +116,6 @@ record QueueDocuments(QueueView queue) {
         .put("effectivePending", queue.conflation() ? queue.pendingPartitions() : queue.pending())
         .put("effectiveReady", queue.conflation() ? queue.readyPartitions() : queue.ready())
         .put("partitions", partitions.map(Depth::of));
-  }
-
-  /**
-   * The options that a configure call has set, of those whose default is shown but not enforced.
-   */
-  private List<String> enforced() {
-    var names = new ArrayList<String>();
-    if (queue.options().ttlEnforced()) {
-      names.add("ttl");
-    }
-    if (queue.options().retryDelayEnforced()) {
-      names.add("retryDelay");
-    }
-    return names;
   }
 
   private Document identity() {

@@ -6,6 +6,7 @@ import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.Set;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The rules for declaring a queue: a configure call by a key that may produce and consume, but not
@@ -53,18 +54,26 @@ public final class DeclareRules {
   }
 
   /**
-   * The names of the options that differ. An option that is off until it is set also differs from
-   * its own default, once it has been set.
+   * The names of the options whose values in force differ. A default that only follows another of
+   * them is left out.
    */
   public static List<String> differing(QueueOptions one, QueueOptions other) {
-    var these = Json.mapper().valueToTree(one);
-    var those = Json.mapper().valueToTree(other);
+    var inForce = differing(one.inForce(), other.inForce());
+    var causes = differingAsStored(one, other).stream().filter(inForce::contains).toList();
+    return causes.isEmpty() ? inForce : causes;
+  }
+
+  private static List<String> differing(JsonNode these, JsonNode those) {
     return OptionTable.ROWS.stream()
-        .filter(
-            row ->
-                !these.path(row.name()).equals(those.path(row.name()))
-                    || !these.path(row.spec().sentFlag()).equals(those.path(row.spec().sentFlag())))
         .map(OptionTable.Row::name)
+        .filter(name -> !these.get(name).equals(those.get(name)))
         .toList();
+  }
+
+  /** The names of the options that differ, also if one is unset and the other has its default. */
+  public static List<String> differingAsStored(QueueOptions one, QueueOptions other) {
+    JsonNode these = Json.mapper().valueToTree(one);
+    JsonNode those = Json.mapper().valueToTree(other);
+    return differing(these, those);
   }
 }

@@ -9,7 +9,6 @@ import dev.queencell.broker.store.SqsOptions;
 import dev.queencell.broker.store.Target;
 import dev.queencell.platform.Json;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.Map;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -75,31 +74,13 @@ public final class OptionsJson {
         options.target() == null || !options.leasesSpans(),
         "delivery can't be \"span\" while the queue has a target");
     DeliveryOptions.check(options, changes);
-    return options.target() == null ? options : withRetriesOfTarget(options);
-  }
-
-  /** A queue with a target has other defaults for the retries that its tenant has not set. */
-  private static QueueOptions withRetriesOfTarget(QueueOptions options) {
-    var values = new HashMap<String, Object>();
-    if (!options.retryLimitAsked()) {
-      values.put("retryLimit", TargetRules.RETRY_LIMIT);
-      values.put("retryLimitAsked", true);
-    }
-    if (!TargetRules.hasBackoff(options)) {
-      values.put("retryDelay", TargetRules.RETRY_DELAY_MS);
-      values.put("retryDelayEnforced", true);
-      values.put("retryDelayMax", TargetRules.RETRY_DELAY_MS_MAX);
-    }
-    return with(options, values);
+    return options;
   }
 
   /** Sets an option to a value that was sent, or to its default for null or no value. */
   private static void set(ObjectNode result, OptionTable.Row option, JsonNode value) {
     boolean sent = !value.isNull() && !value.isMissingNode();
     result.set(option.name(), sent ? checked(option, value) : option.byDefault());
-    if (!option.spec().sentFlag().isEmpty()) {
-      result.put(option.spec().sentFlag(), sent);
-    }
   }
 
   /**

@@ -22,9 +22,9 @@ public record RetentionPolicy(
 
   public static RetentionPolicy of(QueueOptions options) {
     boolean on = options.retentionEnabled();
-    int age = on ? Math.max(0, options.retentionSeconds()) : 0;
-    int wait = Math.max(0, options.maxWaitTimeSeconds());
-    int completed = Math.max(0, options.completedRetentionSeconds());
+    int age = on ? options.retentionSeconds() : 0;
+    int wait = options.maxWaitTimeSeconds();
+    int completed = options.completedRetentionSeconds();
     // A plan's default retention exists to save space, so it does not prolong the keys' life.
     int chosen = completed == options.defaultRetentionSeconds() ? 0 : completed;
     return new RetentionPolicy(

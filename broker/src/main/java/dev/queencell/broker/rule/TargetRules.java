@@ -53,12 +53,6 @@ public final class TargetRules {
   /** Outlasts two tries of a call beyond the window, so that other messages get those. */
   private static final long YIELD_MICROS = 3 * BUSY_REST_MICROS;
 
-  /** The retries of a queue whose tenant has set none. */
-  public static final int RETRY_LIMIT = 12;
-
-  public static final int RETRY_DELAY_MS = 5_000;
-  public static final int RETRY_DELAY_MS_MAX = 3_600_000;
-
   /** A backoff is longer by up to this part. */
   private static final double JITTER = 0.2;
 
@@ -355,22 +349,13 @@ public final class TargetRules {
   }
 
   /**
-   * How long a message waits after its n-th call has failed: the queue's backoff, or the usual one
-   * of targets if it has none. Jitter spreads the retries of messages that failed together.
+   * How long a message waits after its n-th call has failed: the queue's backoff, with jitter that
+   * spreads the retries of messages that failed together.
    *
    * @param seed determines the jitter
    */
   public static long backoffMs(QueueOptions options, int deliveries, long seed) {
     long ms = options.retryDelayMs(deliveries);
-    if (!hasBackoff(options)) {
-      int doublings = Math.clamp(deliveries - 1, 0, Integer.SIZE);
-      ms = Math.min((long) RETRY_DELAY_MS << doublings, RETRY_DELAY_MS_MAX);
-    }
     return ms + (long) (ms * JITTER * new SplittableRandom(seed).nextDouble());
-  }
-
-  /** Whether the tenant has chosen a backoff, also one of no length. */
-  public static boolean hasBackoff(QueueOptions options) {
-    return options.retryDelayEnforced() || options.retryDelayMax() > 0;
   }
 }

@@ -25,14 +25,14 @@ public record Visibility(
     return new Visibility(
         timeline,
         nowMicros,
-        options.ttlInForceSeconds() * MICROS_PER_SECOND,
+        options.ttl() * MICROS_PER_SECOND,
         delayMicros(options),
-        Math.max(0, options.windowBuffer()) * MICROS_PER_SECOND);
+        options.windowBuffer() * MICROS_PER_SECOND);
   }
 
   /** The queue's delay for every message; a message's own delay may be longer. */
   public static long delayMicros(QueueOptions options) {
-    return Math.max(0, options.delayedProcessing()) * MICROS_PER_SECOND;
+    return options.delayedProcessing() * MICROS_PER_SECOND;
   }
 
   /** When a message may be delivered: from then on its age counts. */

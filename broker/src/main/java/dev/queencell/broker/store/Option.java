@@ -13,7 +13,10 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface Option {
-  /** The default: the text itself for a string, JSON for every other type. */
+  /**
+   * The default: the text itself for a string, JSON for every other type. It is {@code null} for an
+   * {@code Integer} whose default depends on the queue.
+   */
   String byDefault();
 
   /** The unit of a number, as docs/developers/queue-options.md writes it. */
@@ -33,7 +36,4 @@ public @interface Option {
 
   /** False for an option that Queen MQ lacks: responses omit it while it has its default. */
   boolean shownAtDefault() default true;
-
-  /** The boolean component that records whether a configure call sent a value; empty for none. */
-  String sentFlag() default "";
 }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.store;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.queencell.platform.Json;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -73,7 +74,7 @@ public final class OptionTable {
   public static final List<Row> ROWS =
       COMPONENTS.stream()
           .filter(component -> component.isAnnotationPresent(Option.class))
-          .map(c -> new Row(c.getName(), c.getType(), c.getAnnotation(Option.class)))
+          .map(c -> new Row(nameOf(c), typeOf(c), c.getAnnotation(Option.class)))
           .toList();
 
   private static final ObjectNode DEFAULTS = readDefaults();
@@ -90,16 +91,25 @@ public final class OptionTable {
     return DEFAULTS.deepCopy();
   }
 
+  private static String nameOf(RecordComponent component) {
+    var renamed = component.getAccessor().getAnnotation(JsonProperty.class);
+    return renamed == null ? component.getName() : renamed.value();
+  }
+
+  private static Class<?> typeOf(RecordComponent component) {
+    return component.getType() == Integer.class ? int.class : component.getType();
+  }
+
   /** A component that is no option starts as false, 0 or null. */
   private static ObjectNode readDefaults() {
     var defaults = Json.object();
     for (var component : COMPONENTS) {
       if (component.getType() == boolean.class) {
-        defaults.put(component.getName(), false);
+        defaults.put(nameOf(component), false);
       } else if (component.getType().isPrimitive()) {
-        defaults.put(component.getName(), 0);
+        defaults.put(nameOf(component), 0);
       } else {
-        defaults.putNull(component.getName());
+        defaults.putNull(nameOf(component));
       }
     }
     ROWS.forEach(row -> defaults.set(row.name(), row.byDefault()));

@@ -1,6 +1,8 @@
 package dev.queencell.broker.store;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.queencell.platform.Json;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A queue's configuration, and the single definition of its options: a component with {@link
@@ -8,13 +10,11 @@ import dev.queencell.platform.Json;
  * docs/developers/queue-options.md states each option's effect. {@code namespace} and {@code task}
  * belong to the queue itself.
  *
- * <p>A number without bounds is stored as given, as Queen MQ does, and clamped where it is used. A
- * component without {@link Option} is internal state that the broker records about the queue.
+ * <p>Queen MQ accepts any number for its options, so those are clamped here instead of refused. An
+ * option whose default depends on the queue's mode or target is null while unset, and the method of
+ * its name gives the value in force. A component without {@link Option} is internal state that the
+ * broker records about the queue.
  *
- * @param ttlEnforced a configure call sent {@code ttl}. The default of {@code ttl} is only shown:
- *     it must not hide messages of queues that did not set it.
- * @param retryDelayEnforced a configure call sent {@code retryDelay}
- * @param retryLimitAsked a configure call sent {@code retryLimit}
  * @param delaysMessages some message of the queue has had a delay of its own
  * @param orphanedAtMicros when the deletion of the queue's last group began, if that group left
  *     waiting jobs; else 0
@@ -30,7 +30,7 @@ import dev.queencell.platform.Json;
  */
 public record QueueOptions(
     @Option(byDefault = "300", unit = "s") int leaseTime,
-    @Option(byDefault = "3", unit = "retries", sentFlag = "retryLimitAsked") int retryLimit,
+    @Option(byDefault = "null", unit = "retries") @JsonProperty("retryLimit") Integer ownRetryLimit,
     @Option(byDefault = "true") boolean deadLetterQueue,
     @Option(byDefault = "true") boolean dlqAfterMaxRetries,
     @Option(byDefault = "0", unit = "s") int delayedProcessing,
@@ -46,15 +46,16 @@ public record QueueOptions(
     @Option(byDefault = "604800", unit = "s", min = 60, max = 31_536_000)
         int retentionSinkHoldMaxSeconds,
     @Option(byDefault = "0") int priority,
-    @Option(byDefault = "3600", unit = "s", sentFlag = "ttlEnforced") int ttl,
+    @Option(byDefault = "0", unit = "s") int ttl,
     @Option(byDefault = "0", unit = "messages") int maxSize,
-    @Option(byDefault = "1000", unit = "ms", sentFlag = "retryDelayEnforced") int retryDelay,
+    @Option(byDefault = "null", unit = "ms") @JsonProperty("retryDelay") Integer ownRetryDelay,
     @Option(byDefault = "false", shownAtDefault = false) boolean backPressure,
     @Option(
             byDefault = "",
             oneOf = {COUNTS_FAILURES, COUNTS_DELIVERIES},
             shownAtDefault = false)
-        String retryLimitCounts,
+        @JsonProperty("retryLimitCounts")
+        String ownRetryLimitCounts,
     @Option(
             byDefault = LEASES_STRICT,
             oneOf = {LEASES_STRICT, LEASES_RELAXED},
@@ -71,13 +72,11 @@ public record QueueOptions(
         int partitionRate,
     @Option(byDefault = "1", unit = "s", min = 1, max = 86_400, shownAtDefault = false)
         int partitionRateSeconds,
-    @Option(byDefault = "0", unit = "ms", min = 0, shownAtDefault = false) int retryDelayMax,
+    @Option(byDefault = "null", unit = "ms", min = 0) @JsonProperty("retryDelayMax")
+        Integer ownRetryDelayMax,
     @Option(byDefault = "0", unit = "s", min = 0, max = 31_536_000, shownAtDefault = false)
         int emptyPartitionSeconds,
     @Option(byDefault = "{\"pops\":false,\"pushes\":false}", shownAtDefault = false) Paused paused,
-    boolean ttlEnforced,
-    boolean retryDelayEnforced,
-    boolean retryLimitAsked,
     boolean delaysMessages,
     long orphanedAtMicros,
     long upgradedAtMicros,
@@ -138,32 +137,105 @@ public record QueueOptions(
   /** The lease time of a queue that a push or pop created. */
   public static final int LEASE_TIME_IMPLICIT_SECONDS = 60;
 
+  public static final int LEASE_SECONDS_MAX = 86_400;
+
+  private static final int POP_WAIT_MS_MAX = 60_000;
+
+  /** The default retries of a kind of queue. */
+  private record Retries(int limit, int delayMs, int delayMaxMs) {
+    /** Few, since a retry holds up its partition. They outlast an outage of 7 s. */
+    static final Retries IN_ORDER = new Retries(3, 1_000, 60_000);
+
+    static final Retries SHARED = new Retries(10, 1_000, 60_000);
+
+    /** The visibility timeout is the backoff. */
+    static final Retries SQS = new Retries(3, 0, 0);
+
+    static final Retries TARGET = new Retries(12, 5_000, 3_600_000);
+  }
+
+  /** The first backoff of a queue that has set only its maximum. */
+  private static final int FIRST_DELAY_MS = 1_000;
+
+  public QueueOptions {
+    // SQS has a visibility timeout of 0.
+    leaseTime = Math.clamp(leaseTime, sqs == null ? 1 : 0, LEASE_SECONDS_MAX);
+    minPopWaitTime = Math.clamp(minPopWaitTime, 0, POP_WAIT_MS_MAX);
+    ownRetryLimit = ownRetryLimit == null ? null : Math.max(0, ownRetryLimit);
+    ownRetryDelay = ownRetryDelay == null ? null : Math.max(0, ownRetryDelay);
+    delayedProcessing = Math.max(0, delayedProcessing);
+    windowBuffer = Math.max(0, windowBuffer);
+    retentionSeconds = Math.max(0, retentionSeconds);
+    completedRetentionSeconds = Math.max(0, completedRetentionSeconds);
+    maxWaitTimeSeconds = Math.max(0, maxWaitTimeSeconds);
+    dedupWindowSeconds = Math.max(0, dedupWindowSeconds);
+    ttl = Math.max(0, ttl);
+    maxSize = Math.max(0, maxSize);
+  }
+
   /** The default options, with another lease time. */
   public static QueueOptions defaults(int leaseTimeSeconds) {
     var values = OptionTable.defaults().put("leaseTime", leaseTimeSeconds);
     return Json.mapper().treeToValue(values, QueueOptions.class);
   }
 
-  /** How old a message may be to be delivered, in seconds; 0 for any age. */
-  public int ttlInForceSeconds() {
-    return ttlEnforced ? Math.max(0, ttl) : 0;
+  /** These options as JSON, with the default in force for each that is unset. */
+  public ObjectNode inForce() {
+    return Json.mapper()
+        .<ObjectNode>valueToTree(this)
+        .put("retryLimit", retryLimit())
+        .put("retryLimitCounts", retryLimitCounts())
+        .put("retryDelay", retryDelay())
+        .put("retryDelayMax", retryDelayMax());
   }
 
-  /**
-   * The backoff after a message's n-th delivery has failed. With {@code retryDelayMax} it doubles
-   * with each delivery.
-   */
-  public long retryDelayMs(int deliveries) {
-    if (retryDelayMax == 0) {
-      return retryDelayEnforced ? Math.max(0, retryDelay) : 0;
+  private Retries defaultRetries() {
+    if (target != null) {
+      return Retries.TARGET;
     }
+    if (sqs != null) {
+      return Retries.SQS;
+    }
+    return delivery.equals(DELIVERY_SHARED) ? Retries.SHARED : Retries.IN_ORDER;
+  }
+
+  public int retryLimit() {
+    return ownRetryLimit == null ? defaultRetries().limit : ownRetryLimit;
+  }
+
+  /** An SQS queue leaves expired leases to its redrive policy, unless it sets a retry limit. */
+  public String retryLimitCounts() {
+    boolean followsSqs = sqs != null && ownRetryLimit == null && ownRetryLimitCounts.isEmpty();
+    return followsSqs ? COUNTS_FAILURES : ownRetryLimitCounts;
+  }
+
+  /** The first backoff, in milliseconds. */
+  public int retryDelay() {
+    if (ownRetryDelay != null) {
+      return ownRetryDelay;
+    }
+    boolean hasOnlyMax = ownRetryDelayMax != null && ownRetryDelayMax > 0;
+    return hasOnlyMax ? FIRST_DELAY_MS : defaultRetries().delayMs;
+  }
+
+  /** The milliseconds up to which the backoff doubles; 0 for a constant backoff. */
+  public int retryDelayMax() {
+    if (ownRetryDelayMax != null) {
+      return ownRetryDelayMax;
+    }
+    return ownRetryDelay == null ? defaultRetries().delayMaxMs : 0;
+  }
+
+  /** The backoff after a message's n-th delivery has failed. */
+  public long retryDelayMs(int deliveries) {
+    int max = retryDelayMax();
     int doublings = Math.clamp(deliveries - 1, 0, Integer.SIZE - 1);
-    return Math.clamp((long) retryDelay << doublings, 0, retryDelayMax);
+    return max == 0 ? retryDelay() : Math.min((long) retryDelay() << doublings, max);
   }
 
   /** Whether the other options have the same retry backoff. */
   public boolean hasBackoffOf(QueueOptions other) {
-    return retryDelayMs(1) == other.retryDelayMs(1) && retryDelayMax == other.retryDelayMax;
+    return retryDelay() == other.retryDelay() && retryDelayMax() == other.retryDelayMax();
   }
 
   /** A broker time as the queue's first cell would count it, so that no move changes it. */
@@ -183,19 +255,19 @@ public record QueueOptions(
 
   /** Whether {@code retry} and expired leases count towards {@code retryLimit}. */
   public boolean countsDeliveries() {
-    return retryLimitCounts.equals(COUNTS_DELIVERIES);
+    return ownRetryLimitCounts.equals(COUNTS_DELIVERIES);
   }
 
   /**
    * How many leases of a message may expire in a row, unacknowledged, before the message becomes a
-   * dead letter; 0 for any number. The bound is twice {@code retryLimit}, and applies to a queue
-   * that has set that limit and not {@code retryLimitCounts}.
+   * dead letter; 0 for any number. The bound is twice the attempts, and applies to a queue that
+   * keeps dead letters and has no {@code retryLimitCounts}.
    */
   public int unansweredMax() {
-    if (!retryLimitAsked || !retryLimitCounts.isEmpty() || !deadLetters()) {
+    if (!retryLimitCounts().isEmpty() || !deadLetters()) {
       return 0;
     }
-    return Math.clamp(2 * (retryLimit + 1L), UNANSWERED_MIN, Integer.MAX_VALUE);
+    return Math.clamp(2 * (retryLimit() + 1L), UNANSWERED_MIN, Integer.MAX_VALUE);
   }
 
   public boolean relaxesLeases() {

@@ -3,7 +3,7 @@ package dev.queencell.broker.engine;
 import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static dev.queencell.broker.engine.EngineFixture.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
@@ -298,13 +298,10 @@ class EnginePopIT {
     configure("{\"retryDelay\":null}");
     cell.restart();
     var options = cell.engine.queue(TENANT, queue, null).orElseThrow().options();
-    assertEquals(3600, options.ttlInForceSeconds());
-    assertFalse(options.retryDelayEnforced());
-    assertEquals(1000, options.retryDelay());
-    assertEquals(0, options.retryDelayMs(1));
-    cell.engine.configure(TENANT, queue, "", "", Json.object().put("ttlEnforced", false), false);
-    assertTrue(cell.engine.queue(TENANT, queue, null).orElseThrow().options().ttlEnforced());
+    assertEquals(3600, options.ttl());
+    assertNull(options.ownRetryDelay());
+    assertEquals(2_000, options.retryDelayMs(2));
     cell.engine.configure(TENANT, queue, "", "", Json.object(), true);
-    assertFalse(cell.engine.queue(TENANT, queue, null).orElseThrow().options().ttlEnforced());
+    assertEquals(0, cell.engine.queue(TENANT, queue, null).orElseThrow().options().ttl());
   }
 }

@@ -140,10 +140,12 @@ class EngineRulesTest {
     var got = cell.pop("signal", 5);
     var ok = AckStatus.COMPLETED;
     cell.ackAll(got, ok, AckStatus.FAILED, ok, ok, ok);
+    cell.pass(1_001);
     var again = cell.pop("signal", 5);
     assertEquals(List.of("2", "3", "4", "5"), texts(again));
     assertEquals(1, again.getFirst().attempt());
     cell.ackAll(again, AckStatus.RETRY, ok, ok, ok);
+    cell.pass(1_001);
     assertEquals(2, cell.pop("signal", 5).getFirst().attempt());
   }
 
@@ -158,6 +160,11 @@ class EngineRulesTest {
       var outcome = cell.ack(got.getFirst(), AckStatus.FAILED);
       assertTrue(outcome.success());
       assertEquals(failure == 4, outcome.deadLettered());
+      if (failure < 4) {
+        cell.pass((1_000L << (failure - 1)) - 1);
+        assertEquals(List.of(), cell.pop("poison", 1), "the backoff doubles from 1 s");
+        cell.pass(2);
+      }
     }
     assertEquals(List.of("good"), texts(cell.pop("poison", 1)));
     var letters =
@@ -219,7 +226,7 @@ class EngineRulesTest {
   void failuresOfAMessageThatRetentionTookDoNotCountAgainstTheNext() throws Exception {
     var options =
         JsonNodeFactory.instance.objectNode().put("retryLimit", 1).put("maxWaitTimeSeconds", 10);
-    cell.engine.configure(TENANT, "heir", null, null, options, false);
+    cell.engine.configure(TENANT, "heir", null, null, options.put("retryDelay", 0), false);
     cell.push("heir", "p", "old");
     assertFalse(cell.ack(cell.pop("heir", 1).getFirst(), AckStatus.FAILED).deadLettered());
     cell.pass(10_001);

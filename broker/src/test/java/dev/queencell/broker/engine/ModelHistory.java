@@ -128,7 +128,7 @@ final class ModelHistory {
     for (var name : PARTITIONS) {
       cell.neighbour.push(queue, name);
     }
-    var options = Json.object().put("dedupWindowSeconds", 604_800);
+    var options = Json.object().put("dedupWindowSeconds", 604_800).put("retryDelay", 0);
     cell.engine.configure(TENANT, queue, null, null, options, false);
     for (int i = 0; i < steps; i++) {
       partition = PARTITIONS[random.nextInt(PARTITIONS.length)];

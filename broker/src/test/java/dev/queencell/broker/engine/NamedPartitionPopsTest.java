@@ -100,7 +100,7 @@ class NamedPartitionPopsTest {
     var taken = got(park(PARTITION, LEASE_SECONDS));
     var waiting = park(PARTITION, LEASE_SECONDS);
     cell.ackAll(taken, AckStatus.RETRY);
-    assertBrings("a", waiting);
+    assertBringsAfterASecond("a", waiting);
   }
 
   @Test

@@ -5,8 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.store.Option;
-import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.OptionTable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +16,6 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -174,10 +172,7 @@ class UnloadingTest {
 
   @Test
   void theHistoriesDrawEveryQueueOption() {
-    var options =
-        Stream.of(QueueOptions.class.getRecordComponents())
-            .filter(component -> component.isAnnotationPresent(Option.class))
-            .map(component -> component.getName());
+    var options = OptionTable.ROWS.stream().map(OptionTable.Row::name);
     assertEquals(options.collect(Collectors.toSet()), DrawnOptions.VALUES.keySet());
   }
 }

@@ -198,6 +198,7 @@ class StandstillIT extends BrokerCase {
 
   @Test
   void aGroupNamesTheHolderTheLastErrorAndWhoPaused() {
+    client.configure("q", "{\"retryDelay\":0}");
     client.push("q", "p", "a");
     var worker =
         client
@@ -231,6 +232,7 @@ class StandstillIT extends BrokerCase {
 
   @Test
   void oneMessageGoesToTheDeadLettersOnceAlsoWhenItMustBeRead() {
+    client.configure("q", "{\"retryDelay\":0}");
     client.push("q", "p", "poison", "also poison", "fine");
     fail(client.pop("q", "batch=1").getFirst(), "Card declined");
     var held = client.pop("q", "batch=1").getFirst();

@@ -38,6 +38,7 @@ import tools.jackson.databind.util.RawValue;
  */
 @Timeout(120)
 class DeliveryModesIT extends SkippingBrokerCase {
+  private static final String AT_ONCE = ",\"retryDelay\":0";
 
   private static final String GROUP = "/api/v1/consumer-groups/" + PopRequest.QUEUE_MODE;
 
@@ -156,7 +157,7 @@ class DeliveryModesIT extends SkippingBrokerCase {
 
   @Test
   void workersShareAPartitionAndCompleteInAnyOrderAcrossARestart() {
-    queue("shared", "", "a", "b", "c", "d", "e");
+    queue("shared", AT_ONCE, "a", "b", "c", "d", "e");
     var a = pop(1).getFirst();
     var bc = pop(2);
     var d = pop(1).getFirst();
@@ -207,7 +208,7 @@ class DeliveryModesIT extends SkippingBrokerCase {
 
   @Test
   void anOrderedPartitionIsServedUpToItsFirstHiddenMessage() {
-    queue("ordered", "", "a", "b", "c", "d");
+    queue("ordered", AT_ONCE, "a", "b", "c", "d");
     var first = pop(3);
     assertEquals(List.of(), pop(10));
     assertDone(client.ack(first.get(2), "retry"));
@@ -253,7 +254,7 @@ class DeliveryModesIT extends SkippingBrokerCase {
 
   @Test
   void eachMessageUsesUpItsOwnRetriesAndItsDeadLetterIsReplayed() {
-    queue("shared", ",\"retryLimit\":1", "a", "b", "c");
+    queue("shared", AT_ONCE + ",\"retryLimit\":1", "a", "b", "c");
     client.ackBatch(pop(3), "failed", "completed", "failed").forEach(DeliveryModesIT::assertDone);
     var again = pop(3);
     restart();
@@ -293,7 +294,7 @@ class DeliveryModesIT extends SkippingBrokerCase {
 
   @Test
   void anOffsetDistinguishesMessagesWithOneTransactionId() {
-    queue("shared", ",\"dedupWindowSeconds\":0", "same");
+    queue("shared", AT_ONCE + ",\"dedupWindowSeconds\":0", "same");
     client.push("q", "p", "same");
     var both = pop(2);
 
@@ -389,7 +390,7 @@ class DeliveryModesIT extends SkippingBrokerCase {
 
   @Test
   void atThePlansBoundOnlyOpenMessagesAreDelivered() {
-    queue("shared", "", "a", "b", "c");
+    queue("shared", AT_ONCE, "a", "b", "c");
     var held = popWithin(2);
     assertEquals(List.of("a", "b"), texts(held));
     assertEquals(List.of(), popWithin(2));

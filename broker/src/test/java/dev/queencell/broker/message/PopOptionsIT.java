@@ -34,6 +34,7 @@ class PopOptionsIT extends PopsOverHttp {
 
   @Test
   void whatIsPushedWhileTheNewestIsLeasedIsTheNextNewest() {
+    client.configure(queue, "{\"retryDelay\":0}");
     client.push(queue, "a", "1", "2");
     var leased = popResponse(GROUP + "&conflation=true").get("messages").get(0);
     client.push(queue, "a", "3", "4");

@@ -15,28 +15,26 @@ import org.junit.jupiter.api.Test;
 /** Tests how configured queue options affect pushes and pops. */
 class QueueEffectsIT extends PopsOverHttp {
   @Test
-  void ttlIsEnforcedOnceItWasAskedFor() {
+  void aMessageBeyondItsTtlIsSkippedForGood() {
     var configured = client.configure(queue, "{\"leaseTime\":5}");
-    assertEquals(3600, configured.get("options").get("ttl").intValue());
-    assertEquals("[]", configured.get("enforced").toString());
-    configured = client.configure(queue, "{\"ttl\":1}");
-    assertEquals("[\"ttl\"]", configured.get("enforced").toString());
+    assertEquals(0, configured.get("options").get("ttl").intValue());
+    client.configure(queue, "{\"ttl\":1}");
     client.push(queue, "p", "old");
     client.push(queue, "p", "older");
     skip(2);
     assertEquals(List.of(), client.pop(queue, GROUP));
-    // Stepped over for good.
     client.configure(queue, "{\"ttl\":3000}");
     client.push(queue, "p", "young");
     assertEquals(List.of("young"), texts(client.pop(queue, GROUP)));
     configured = client.configure(queue, "{\"ttl\":null}");
-    assertEquals("[]", configured.get("enforced").toString());
+    assertEquals(0, configured.get("options").get("ttl").intValue());
     assertEquals(List.of(), client.pop(queue, GROUP));
     assertEquals(List.of("old", "older", "young"), texts(client.pop(queue, "batch=10")));
   }
 
   @Test
-  void aFailedPartitionRestsOnlyWhereThatWasAskedFor() {
+  void aFailedPartitionRestsForItsRetryDelay() {
+    client.configure(queue, "{\"retryDelay\":0}");
     client.push(queue, "p", "1");
     ackAs(popResponse(GROUP).get("messages").get(0), "failed");
     assertEquals(List.of("1"), data(popResponse(GROUP + "&leaseSeconds=1")));

@@ -26,6 +26,7 @@ class RepetitionsIT extends PopsOverHttp {
           .put("payload", text);
       client.post("push", push);
     }
+    client.configure(queue, "{\"retryDelay\":0}");
     var got = client.pop(queue, "batch=4").getFirst();
     if (!leased) {
       client.ack(got, "retry");

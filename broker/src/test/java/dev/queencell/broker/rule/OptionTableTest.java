@@ -58,7 +58,9 @@ class OptionTableTest {
     for (var row : OptionTable.ROWS) {
       var schema = described.get(row.name());
       assertEquals(JSON_TYPES.get(row.type()), schema.path("type").stringValue(null), row.name());
-      if (schema.has("default") || row.spec().shownAtDefault()) {
+      if (row.byDefault().isNull()) {
+        assertFalse(schema.has("default"), row.name());
+      } else if (schema.has("default") || row.spec().shownAtDefault()) {
         assertEquals(row.byDefault(), schema.get("default"), row.name());
       }
     }
@@ -79,8 +81,7 @@ class OptionTableTest {
       var cells = cellsByName.get(row.name());
       var unit = row.spec().unit();
       assertTrue(unit.isEmpty() || words(cells[2]).contains(unit), "the unit of " + row.name());
-      boolean offUntilSet = !row.spec().sentFlag().isEmpty() && cells[3].contains("[off]");
-      if (!offUntilSet && JSON_TYPES.containsKey(row.type())) {
+      if (!row.byDefault().isNull() && JSON_TYPES.containsKey(row.type())) {
         var expected =
             row.type() == int.class
                 ? String.format(Locale.ROOT, "%,d", row.byDefault().intValue())
@@ -118,11 +119,11 @@ class OptionTableTest {
   void replaceResetsOptionsAndKeepsPausesAndWhatTheBrokerRecorded() {
     var set =
         apply(null, "{\"ttl\":\"9\",\"backPressure\":true,\"paused\":{\"pops\":true}}", false);
-    assertEquals(9, apply(set, "{}", false).ttlInForceSeconds());
+    assertEquals(9, apply(set, "{}", false).ttl());
     assertEquals(set, OptionsJson.read(OptionsJson.write(set)));
 
-    var replaced = apply(OptionsJson.delaying(set), "{\"ttlEnforced\":true}", true);
-    assertEquals(0, replaced.ttlInForceSeconds());
+    var replaced = apply(OptionsJson.delaying(set), "{\"delaysMessages\":false}", true);
+    assertEquals(0, replaced.ttl());
     assertFalse(replaced.backPressure());
     assertTrue(replaced.paused().pops());
     assertTrue(replaced.delaysMessages());
@@ -131,7 +132,7 @@ class OptionTableTest {
   @Test
   void anOptionThatQueenMqLacksIsShownOnlyWhereItIsUsed() {
     var plain = OptionsDocument.of(apply(null, "{}", false));
-    assertEquals(19, plain.size(), "the options of Queen MQ");
+    assertEquals(20, plain.size(), "the options of Queen MQ, and retryDelayMax");
     var relaxed = OptionsDocument.of(apply(null, "{\"leaseDurability\":\"relaxed\"}", false));
     assertEquals(plain.put("leaseDurability", "relaxed"), relaxed);
   }

@@ -289,7 +289,7 @@ class AckTargetTest {
   @ParameterizedTest
   @ValueSource(strings = {"shared", "span"})
   void withoutOffsetsTheNthItemOfAnIdIsForItsNthMessage(String delivery) {
-    queue.configure("'delivery':'" + delivery + "'");
+    queue.configure("'retryDelay':0,'delivery':'" + delivery + "'");
     pushWithOneId("a", "b", "c");
     var any = queue.pop(3).getFirst();
     var completed = item(any, COMPLETED, NO_OFFSET);

@@ -104,7 +104,21 @@ class DeclareTest {
   @Test
   void anAdminsChoiceStaysEvenIfItIsTheDefault() {
     queue.configure("'retryLimit':3");
-    assertEquals(List.of("retryLimit", "retryDelay", "delivery"), declare(WORKER));
+    assertEquals(List.of("retryLimit", "delivery"), declare(WORKER));
+  }
+
+  @Test
+  void aDeclaredDefaultIsAChoiceToo() {
+    assertEquals(List.of(), declare("'retryLimit':3"));
+    queue.configure("'delivery':'shared'");
+    assertEquals(3, queue.view().options().retryLimit());
+  }
+
+  @Test
+  void aDeclarationIsComparedWithTheValuesInForce() {
+    queue.configure("'delivery':'shared'");
+    assertEquals(List.of(), declare("'retryLimit':10,'retryDelay':1000,'retryDelayMax':60000"));
+    assertEquals(List.of("retryDelayMax"), declare("'retryDelay':1000"), "it would stop doubling");
   }
 
   @Test

@@ -92,7 +92,7 @@ class InnocentJobsTest {
   @ParameterizedTest
   @CsvSource({"shared,1", "shared,4", "ordered,1", "ordered,4"})
   void aBatchThatFailsAsAWholeBuriesOnlyItsBadJob(String delivery, int partitions) {
-    queue.configure("'delivery':'%s','retryLimit':1".formatted(delivery));
+    queue.configure("'retryDelay':0,'delivery':'%s','retryLimit':1".formatted(delivery));
     workOff(partitions, batch -> queue.ack(batch, FAILED));
   }
 
@@ -159,7 +159,8 @@ class InnocentJobsTest {
   @ParameterizedTest
   @ValueSource(strings = {"span", "shared", "ordered"})
   void failuresMakeNoSuspect(String delivery) {
-    queue.configure("'delivery':'%s','retryLimitCounts':'deliveries'".formatted(delivery));
+    queue.configure(
+        "'retryDelay':0,'delivery':'%s','retryLimitCounts':'deliveries'".formatted(delivery));
     queue.push("a", "b");
     queue.ack(queue.pop(10), FAILED);
     queue.ack(queue.pop(10), FAILED);
@@ -176,7 +177,7 @@ class InnocentJobsTest {
 
   @Test
   void aBatchThatIsFailedInSeveralCallsComesAgainOneByOne() {
-    queue.configure("'delivery':'shared','retryLimit':1");
+    queue.configure("'retryDelay':0,'delivery':'shared','retryLimit':1");
     workOff(1, batch -> batch.forEach(job -> queue.ack(job, FAILED)));
   }
 

@@ -23,7 +23,7 @@ class LastAttemptTest extends PagingFixture {
   void aWorkerThatFailsACustomersJobsTogetherLosesOnlyTheBadOne(
       String delivery, int retryLimit, boolean deadLetters) {
     queue.configure(
-        "'delivery':'%s','retryLimit':%d,'deadLetterQueue':%b,'dlqAfterMaxRetries':%3$b"
+        "'retryDelay':0,'delivery':'%s','retryLimit':%d,'deadLetterQueue':%b,'dlqAfterMaxRetries':%3$b"
             .formatted(delivery, retryLimit, deadLetters));
     queue.pushTo("ann", 0, "a", "b", "bad", "c");
 
@@ -56,7 +56,7 @@ class LastAttemptTest extends PagingFixture {
   })
   void onlyARequestThatFailsSeveralJobsOfAPartitionAndCompletesNoneSinglesThemOut(
       String delivery, String statuses, boolean retriesPerMessage, int nextPopSize) {
-    queue.configure("'delivery':'%s','retryLimit':1".formatted(delivery));
+    queue.configure("'retryDelay':0,'delivery':'%s','retryLimit':1".formatted(delivery));
     queue.pushTo("ann", 0, statuses.split(" "));
     queue.pushTo("bob", 0, "COMPLETED", "GIVE_BACK");
 

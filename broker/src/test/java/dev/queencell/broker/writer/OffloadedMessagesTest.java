@@ -50,7 +50,7 @@ class OffloadedMessagesTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final SimulatedQueue queue =
       new SimulatedQueue(simulation, UUID.randomUUID(), "q")
-          .configure("'delivery':'shared','leaseTime':10");
+          .configure("'delivery':'shared','leaseTime':10,'retryLimitCounts':'failures'");
 
   @AfterEach
   void close() {
@@ -91,7 +91,7 @@ class OffloadedMessagesTest {
   @ParameterizedTest
   @ValueSource(strings = {"shared", "ordered"})
   void manyLeftJobsLeaveMemoryAndComeAgainInOrder(String delivery) {
-    queue.configure("'delivery':'" + delivery + "'").push(numbers(2_500));
+    queue.configure("'retryDelay':0,'delivery':'" + delivery + "'").push(numbers(2_500));
     queue.ack(queue.pop(2_500), RETRY);
     queue.push("new");
     simulation.passBeyond(4);
@@ -140,7 +140,7 @@ class OffloadedMessagesTest {
 
   @Test
   void expiriesInARowMakeADeadLetterHoweverLateTheWorkerReturns() {
-    queue.configure("'retryLimit':1").push("poison");
+    queue.configure("'retryLimit':1,'retryLimitCounts':null").push("poison");
     for (int lease = 0; lease < 6; lease++) {
       assertEquals(List.of("poison"), texts(queue.pop(1)));
       simulation.passBeyond(UNTIL_OFFLOADED);

@@ -194,7 +194,7 @@ class OpenMessagesBoundsTest {
   /** Each run of messages in a response is found by a walk from its segment's start. */
   @Test
   void scatteredMessagesOfALargeSegmentComeAgainWithoutAWalkForEach() {
-    queue.push(numbers(2_000));
+    queue.configure("'retryDelay':0").push(numbers(2_000));
     var got = popAll();
     var odd = got.stream().filter(message -> message.handle().offset() % 2 == 1).toList();
     queue.ack(odd, AckStatus.RETRY);

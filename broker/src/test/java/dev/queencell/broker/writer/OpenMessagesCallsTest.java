@@ -77,7 +77,7 @@ class OpenMessagesCallsTest extends SharedQueueCase {
 
   @Test
   void aPausedQueueDeliversNeitherNewNorReturnedMessagesAndTakesAcknowledgements() {
-    queue.configure("'leaseTime':10").push("done", "expires", "new");
+    queue.configure("'leaseTime':10,'retryLimitCounts':'failures'").push("done", "expires", "new");
     var got = queue.pop(2);
     queue.configure("'paused':{'pops':true}");
     var waiting = queue.start(10, 60_000, null, ORDINARY);

@@ -89,7 +89,8 @@ class OpenMessagesTest extends SharedQueueCase {
   @Test
   void theMessagesBehindAFailingOneAreNotChargedForItsRetries() {
     var ordered = new SimulatedQueue(simulation, queue.tenant(), "ordered");
-    ordered.configure("'delivery':'ordered','retryLimit':2,'retryLimitCounts':'deliveries'");
+    ordered.configure(
+        "'retryDelay':0,'delivery':'ordered','retryLimit':2,'retryLimitCounts':'deliveries'");
     ordered.push("bad", "behind");
     for (int i = 0; i < 3; i++) {
       var got = ordered.pop(10);

@@ -14,7 +14,7 @@ class RetriesInBatchesTest extends PagingFixture {
   @ParameterizedTest
   @ValueSource(strings = {"shared", "ordered"})
   void failedJobsReturnTogetherIfTheRequestCompletesAJobOfAnotherPartition(String delivery) {
-    queue.configure("'delivery':'%s'".formatted(delivery));
+    queue.configure("'retryDelay':0,'delivery':'%s'".formatted(delivery));
     push(0, 4);
 
     var jobs = queue.pop(4);

@@ -63,7 +63,9 @@ class SpanLeaseTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void withRetriesPerMessageAJobInheritsNoFailureFromTheOneBeforeIt(boolean perMessage) {
-    queue.configure("'retryLimit':1,'retryLimitCounts':'failures'").push("recovers", "fails once");
+    queue
+        .configure("'retryDelay':0,'retryLimit':1,'retryLimitCounts':'failures'")
+        .push("recovers", "fails once");
     queue.ack(queue.pop(2).getFirst(), FAILED);
     var got = queue.pop(2);
     var last = SimulatedQueue.item(got.getLast(), FAILED);

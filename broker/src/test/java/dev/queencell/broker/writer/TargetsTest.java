@@ -305,7 +305,7 @@ class TargetsTest {
   void aResetRestoresTheRetriesOfATarget() {
     deliverer.setTarget(1);
     queue.configure("'retryLimit':2,'retryDelay':100");
-    assertEquals(List.of(2, 100, 3_600_000), retries());
+    assertEquals(List.of(2, 100, 0), retries());
     simulation.engine().configure(queue.tenant(), queue.name(), null, null, Json.object(), true);
     assertEquals(List.of(12, 5_000, 3_600_000), retries());
     queue.configure("'retryLimit':null");

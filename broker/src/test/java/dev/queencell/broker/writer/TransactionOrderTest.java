@@ -81,7 +81,7 @@ class TransactionOrderTest {
 
   @Test
   void aTransactionCommitsAfterItsLeaseHasEndedAndBesideTheNextLease() {
-    in.configure("'leaseTime':10").push("a", "b", "c", "d");
+    in.configure("'retryDelay':0,'leaseTime':10").push("a", "b", "c", "d");
     var got = in.pop(4);
     in.ack(got.get(2), COMPLETED);
     in.ack(got.get(3), FAILED);

@@ -45,7 +45,8 @@ public final class AppMode {
     var client = frame.openBroker(options.get(RunOptions.MAX_INFLIGHT) + consumers);
     var members = members(client);
     int retryLimit = options.get(AppOptions.RETRY_LIMIT);
-    var queueOptions = frame.queueOptions().retryLimit(retryLimit).deadLetterQueue(true);
+    var queueOptions =
+        frame.queueOptions().retryLimit(retryLimit).retryDelayMs(0).deadLetterQueue(true);
     client.configure(members.getFirst().queue(), queueOptions);
     client.configure(members.getLast().queue(), queueOptions);
     int partitions = options.get(RunOptions.PARTITIONS);

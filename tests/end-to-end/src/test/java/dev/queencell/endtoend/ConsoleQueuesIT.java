@@ -55,6 +55,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   void aViewerLearnsWhyEachConsumerStandsStill() {
     cluster.configure("orders", Map.of("retryDelay", 3_600_000, "leaseTime", 3_600));
     cluster.configure("reminders", Map.of("delayedProcessing", 3_600));
+    cluster.configure("mails", Map.of("retryDelay", 0));
     List.of("orders", "reminders", "mails").forEach(queue -> cluster.push(queue, "eu", 1));
     cluster.ack("billing", cluster.pop("orders", "billing"), "failed", "card declined");
     cluster.pop("orders", "shipping");

@@ -42,7 +42,8 @@ final class DrawnWorker {
         body.putObject("options")
             .put("delivery", delivery)
             .put("leaseTime", 150)
-            .put("retryLimit", 100);
+            .put("retryLimit", 100)
+            .put("retryDelay", 0);
     if (habit == Habit.THROTTLED) {
       options.put("partitionRate", 1).put("partitionRateSeconds", random.nextInt(60, 600));
     }

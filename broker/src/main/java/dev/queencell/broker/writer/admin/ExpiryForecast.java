@@ -66,7 +66,7 @@ public final class ExpiryForecast {
     this.mayBeDelayed = queue.options().delaysMessages();
     this.ageMicros =
         ifShorter(RetentionPolicy.of(changed).allSeconds(), queue.retention().allSeconds());
-    long ttlMicros = ifShorter(changed.ttlInForceSeconds(), queue.options().ttlInForceSeconds());
+    long ttlMicros = ifShorter(changed.ttl(), queue.options().ttl());
     this.visibility =
         new Visibility(
             commit.timeline(), commit.nowMicros(), ttlMicros, Visibility.delayMicros(changed), 0);

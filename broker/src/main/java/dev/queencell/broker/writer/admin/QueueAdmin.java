@@ -59,17 +59,17 @@ public record QueueAdmin(
         queue == null
             ? differing(directory.underPlan(tenant, DEFAULTS), "", "", sent)
             : differing(queue.options(), queue.namespace(), queue.task(), sent);
-    if (queue != null && differing.isEmpty()) {
-      return new Declared.Accepted(QueueViews.of(queue, directory.timeline()));
-    }
     boolean mayConfigure =
         queue == null
             ? DeclareRules.mayCreateWith(declarer, differing)
             : QueueDirectory.hasImplicitOptions(queue)
                 && DeclareRules.mayChange(declarer, differing)
                 && (queue.groups.isEmpty() || !differing.contains("delivery"));
-    return mayConfigure
-        ? new Declared.Accepted(configure(tenant, sent))
+    if (mayConfigure) {
+      return new Declared.Accepted(configure(tenant, sent));
+    }
+    return differing.isEmpty()
+        ? new Declared.Accepted(QueueViews.of(queue, directory.timeline()))
         : new Declared.Refused(differing);
   }
 

@@ -4,9 +4,9 @@ import dev.queencell.broker.store.QueueOptions;
 
 /**
  * Decides what happens to the messages of an expired lease, whose consumer may have crashed on a
- * poison message. By default an expiry costs no retry. A queue that counts expiries eventually
- * dead-letters or drops the message, so that later ones are delivered. To find the faulty message
- * of a batch, its messages are first redelivered with one lease each.
+ * poison message. By default an expiry costs no retry, but a message whose leases keep expiring
+ * becomes a dead letter, so that later ones are delivered. To find the faulty message of a batch,
+ * its messages are first redelivered with one lease each.
  *
  * @param retries counted towards {@code retryLimit}
  * @param unanswered leases in a row that have expired

@@ -14,7 +14,6 @@ import java.util.ArrayList;
  * want one message, are not held.
  */
 final class BatchLinger {
-  private static final long HOLD_MS_MAX = 60_000;
   private static final long NANOS_PER_MS = 1_000_000;
 
   /** How long before its deadline a held pop is served with a partial batch. */
@@ -30,7 +29,7 @@ final class BatchLinger {
 
   /** Whether the pop is held, and so not served in this pass. Begins or ends the hold as needed. */
   boolean holds(WriterClock clock, Cursors cursors, Group group, PopCommand pop, long nanoTime) {
-    long holdMs = Math.clamp(group.queue.options().minPopWaitTime(), 0, HOLD_MS_MAX);
+    long holdMs = group.queue.options().minPopWaitTime();
     if (holdMs == 0 || !pop.waits || pop.request.batch() == 1 || awaitsRead) {
       return false;
     }

@@ -50,7 +50,7 @@ public record Offers(
    * cache.
    */
   void skipExpired(GroupCursor cursor, PopClaims claims) {
-    if (cursor.options().ttlInForceSeconds() <= 0) {
+    if (cursor.options().ttl() <= 0) {
       return;
     }
     // A conflating pop does not deliver the head, and must not chase one that expires during each

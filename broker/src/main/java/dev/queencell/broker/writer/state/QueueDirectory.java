@@ -197,7 +197,7 @@ public final class QueueDirectory {
   public static boolean hasImplicitOptions(Queue queue) {
     var implicit = OptionsJson.retaining(IMPLICIT, queue.options.defaultRetentionSeconds());
     return queue.options.sqs() == null
-        && DeclareRules.differing(queue.options, implicit).isEmpty()
+        && DeclareRules.differingAsStored(queue.options, implicit).isEmpty()
         && queue.namespace.equals(part(queue.key.name(), 0))
         && queue.task.equals(part(queue.key.name(), 1));
   }

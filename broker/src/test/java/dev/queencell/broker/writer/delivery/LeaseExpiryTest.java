@@ -29,9 +29,9 @@ class LeaseExpiryTest {
   }
 
   @Test
-  void byItselfAnExpiredLeaseCostsNothing() {
-    assertEquals(50, leasesUntilGivenUp("{}"));
-    assertEquals(50, leasesUntilGivenUp("{\"retryLimit\":null}"));
+  void expiredLeasesCountUnlessOnlyFailuresDo() {
+    assertEquals(8, leasesUntilGivenUp("{}"));
+    assertEquals(22, leasesUntilGivenUp("{\"delivery\":\"shared\"}"));
     assertEquals(50, leasesUntilGivenUp("{\"retryLimit\":2,\"retryLimitCounts\":\"failures\"}"));
   }
 
@@ -46,7 +46,7 @@ class LeaseExpiryTest {
   }
 
   @Test
-  void aQueueThatSetsItsLimitHasAWideBoundThatLosesNothing() {
+  void theBoundOnExpiredLeasesIsWideAndLosesNothing() {
     assertEquals(6, leasesUntilGivenUp("{\"retryLimit\":0}"));
     assertEquals(6, leasesUntilGivenUp("{\"retryLimit\":2}"));
     assertEquals(12, leasesUntilGivenUp("{\"retryLimit\":5}"));

@@ -1,5 +1,5 @@
 // @ts-nocheck
-// A queue's options. Only changes are sent: sending `ttl` or `retryDelay` back would turn them on.
+// A queue's options. Only changes are sent, so that unset options go on following their defaults.
 import {
   Dialog,
   Field,
@@ -19,9 +19,6 @@ import {
 import { DELIVERIES, isWorkQueue } from "./delivery.js";
 import { configure } from "./queue-actions.js";
 
-/** Options that are off until somebody gives them a value. */
-const OFF = null;
-
 /** By heading: name, label, default, and the choices of a word. */
 const OPTIONS = {
   "Work queue": [
@@ -40,8 +37,8 @@ const OPTIONS = {
   ],
   Failures: [
     ["retryLimit", "Retry limit", 3],
-    ["retryDelay", "Retry delay, ms", OFF],
-    ["retryDelayMax", "Maximum retry delay, ms", 0],
+    ["retryDelay", "Retry delay, ms", 1000],
+    ["retryDelayMax", "Maximum retry delay, ms", 60_000],
     [
       "retryLimitCounts",
       "Count towards the retry limit",
@@ -56,7 +53,7 @@ const OPTIONS = {
     ["retentionSeconds", "Retention period, seconds", 0],
     ["completedRetentionSeconds", "Retention if completed, seconds", 0],
     ["maxWaitTimeSeconds", "Maximum message age, seconds", 0],
-    ["ttl", "Time to live once due, seconds", OFF],
+    ["ttl", "Time to live once due, seconds", 0],
     ["emptyPartitionSeconds", "Empty partition timeout, seconds", 0],
   ],
   Pushes: [
@@ -77,6 +74,7 @@ const ZERO_MEANS = {
   completedRetentionSeconds: "forever",
   maxWaitTimeSeconds: "unlimited",
   emptyPartitionSeconds: "the broker's default",
+  ttl: "unlimited",
   maxSize: "unlimited",
   dedupWindowSeconds: "off",
 };
@@ -84,10 +82,16 @@ const YES_NO = [
   ["true", "yes"],
   ["false", "no"],
 ];
-const inWords = (value) => ({ true: "yes", false: "no", null: "off", "": "none" })[value] ?? value;
+const inWords = (value) => ({ true: "yes", false: "no", "": "none" })[value] ?? value;
 
-/** A queue takes their defaults from the plan under which it is made. */
-const BY_PLAN = ["retentionEnabled", "completedRetentionSeconds"];
+/** The defaults that differ between queues. An emptied field returns to its default. */
+const VARYING_DEFAULTS = {
+  retentionEnabled: "set by the plan",
+  completedRetentionSeconds: "set by the plan",
+  retryLimit: "3; 10 if shared, 12 with a target, 3 in SQS",
+  retryDelay: "1000; 5000 with a target, 0 in SQS",
+  retryDelayMax: "60000; 3600000 with a target, 0 in SQS or once retryDelay is set",
+};
 
 /** @type {(saved: string, warning: string) => void} */
 const showDiscards = (saved, warning) =>
@@ -108,10 +112,9 @@ function obstacle(name, delivery, hasGroups) {
   return FOR_WORK_QUEUES.includes(name) ? "Only in delivery modes shared and ordered." : null;
 }
 
-function Options({ name: queue, options, enforced, hasGroups }) {
+function Options({ name: queue, options, hasGroups }) {
   const [{ delivery = options.delivery }, setTexts] = useState({});
-  const textOf = (name, fallback) =>
-    fallback === OFF && !enforced.includes(name) ? "" : String(options[name] ?? fallback);
+  const textOf = (name, fallback) => String(options[name] ?? fallback);
   function valueOf(text, fallback) {
     if (text === "") return null;
     if (typeof fallback === "boolean") return text === "true";
@@ -135,9 +138,9 @@ function Options({ name: queue, options, enforced, hasGroups }) {
     (name === "delivery" || textOf(name, fallback) === String(fallback));
   const field = ([name, label, fallback, choices]) => html`
     <${Field} key=${name + textOf(name, fallback)} name=${name} label=${label}
-      value=${textOf(name, fallback)} hint=${obstacle(name, delivery, hasGroups) ?? `${name}, default ${BY_PLAN.includes(name) ? "set by the plan" : inWords(fallback)}${name in ZERO_MEANS ? ` (0 = ${ZERO_MEANS[name]})` : ""}`}
+      value=${textOf(name, fallback)} hint=${obstacle(name, delivery, hasGroups) ?? `${name}, default ${VARYING_DEFAULTS[name] ?? inWords(fallback)}${name in ZERO_MEANS ? ` (0 = ${ZERO_MEANS[name]})` : ""}`}
       options=${typeof fallback === "boolean" ? YES_NO : choices}
-      type=${typeof (fallback ?? 0) === "number" ? "number" : null}
+      type=${typeof fallback === "number" ? "number" : null}
       disabled=${!session.may("admin") || isLocked(name, fallback)} />`;
   const cards = Object.entries(OPTIONS).map(
     ([title, own]) => html`
