@@ -28,12 +28,7 @@ export async function deliver({ data: { id, to }, queue, signal }) {
 export const work = (queen, handler, options) =>
   Promise.all(
     Array.from(HANDLERS_BY_KIND, async ([queue, concurrency]) => {
-      await queen.declare(queue, {
-        delivery: "shared",
-        retryLimit: 10,
-        retryDelay: 1000,
-        retryDelayMax: 60_000,
-      });
+      await queen.declare(queue, { delivery: "shared" });
       await queen.work(queue, handler, { concurrency, ...options });
     }),
   );

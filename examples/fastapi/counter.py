@@ -13,7 +13,7 @@ def count(queen: Queen, job: Job[dict[str, str]]) -> None:
 
 def work(until_empty: bool = False) -> None:
     with Queen() as queen:
-        queen.declare("counts", delivery="shared", retry_limit=10, retry_delay=1000, retry_delay_max=60_000)
+        queen.declare("counts", delivery="shared")
         queen.work(
             "counts",
             partial(count, queen),

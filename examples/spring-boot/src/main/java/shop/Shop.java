@@ -18,11 +18,6 @@ public class Shop {
   @Bean
   QueenQueue ordersQueue() {
     return new QueenQueue(
-        "orders",
-        QueueOptions.UNCHANGED
-            .delivery(DeliveryMode.ORDERED)
-            .retryLimit(10)
-            .retryDelayMs(1_000)
-            .retryDelayMaxMs(60_000));
+        "orders", QueueOptions.UNCHANGED.delivery(DeliveryMode.ORDERED).retryLimit(10));
   }
 }

@@ -3,7 +3,6 @@
 // from its cursors, so that polling them scans no messages.
 import { Empty, Field, curl, get, html, link, sum, useLoad, usePoll } from "../kit.js";
 import { keepsOrder } from "./delivery.js";
-import { withBackoff } from "./libraries.js";
 import { severity, standingOf } from "./standing.js";
 import { isOff, troubleOf } from "./target-standing.js";
 
@@ -73,14 +72,11 @@ export function QueueField(field) {
   return html`<${Field} label="Queue" name="queue" suggestions=${names} ...${field} />`;
 }
 
-const firstCalls = () => [
-  curl("/api/v1/configure", withBackoff("orders")),
-  curl("/api/v1/push", '{"items":[{"queue":"orders","payload":{"n":1}}]}'),
-];
+const firstPush = () => curl("/api/v1/push", '{"items":[{"queue":"orders","payload":{"n":1}}]}');
 
 export const NoQueues = () => html`
-  <${Empty} title="No queues yet" command=${firstCalls().join("\n")}>
-    Create a queue that retries with a backoff, and push a message:
+  <${Empty} title="No queues yet" command=${firstPush()}>
+    A push creates its queue:
   <//>`;
 
 /** The highest `partitionLimit` that the API takes. */

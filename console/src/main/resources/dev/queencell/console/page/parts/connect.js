@@ -13,7 +13,7 @@ import {
   session,
   useLoad,
 } from "../kit.js";
-import { MAVEN_REPOSITORY, installCommands, useLibraries, withBackoff } from "./libraries.js";
+import { MAVEN_REPOSITORY, installCommands, useLibraries } from "./libraries.js";
 
 /** @typedef {import("./libraries.js").Libraries} Libraries */
 /** @typedef {{ title: string, page: string, feature?: string, steps: (libraries: Libraries) => string[] }} Client */
@@ -21,21 +21,20 @@ import { MAVEN_REPOSITORY, installCommands, useLibraries, withBackoff } from "./
 const ENVIRONMENT = `export QUEEN_URL=${location.origin}`;
 
 const CURL = `queen() { curl -sS -H "Authorization: Bearer $QUEEN_KEY" "$QUEEN_URL/api/v1/$1" "\${@:2}"; }
-queen configure -d '${withBackoff("hello")}'
 queen push -d '{"items":[{"queue":"hello","payload":{"n":1}}]}'
 queen 'pop/queue/hello?autoAck=true'`;
 
 const PYTHON = `from queencell import Queen
 
 queen = Queen()
-queen.declare("jobs", delivery="shared", retry_limit=5, retry_delay=1000, retry_delay_max=60_000)
+queen.declare("jobs", delivery="shared")
 queen.send("jobs", {"n": 1})
 queen.work("jobs", lambda job: print(job.data))  # until Ctrl-C`;
 
 const TYPESCRIPT = `import { Queen } from "queencell";
 
 const queen = new Queen();
-await queen.declare("jobs", { delivery: "shared", retryLimit: 5, retryDelay: 1000, retryDelayMax: 60_000 });
+await queen.declare("jobs", { delivery: "shared" });
 await queen.send("jobs", { n: 1 });
 await queen.work("jobs", async (job) => console.log(job.data)); // until Ctrl-C`;
 
@@ -58,7 +57,6 @@ const JAVA = `import dev.queencell.client.*;
 void main() {
   var transport = new QueenTransport(QueenTransport.baseUrl(System.getenv("QUEEN_URL")));
   var queen = transport.client(Caller.withApiKey(System.getenv("QUEEN_KEY")));
-  queen.configure("orders", QueueOptions.UNCHANGED.retryLimit(5).retryDelayMs(1_000).retryDelayMaxMs(60_000));
   queen.send(NewMessage.of("orders", Codec.TEXT, "order 1"));
   queen.consume(Consumption.Settings.of("orders", "billing"), Codec.TEXT, message -> IO.println(message.payload()))
       .keepAlive(); // until Ctrl-C

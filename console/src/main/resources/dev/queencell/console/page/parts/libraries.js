@@ -17,13 +17,6 @@ export const useLibraries = () => useLoad(() => get(`${FOLDER}/index.json`));
 export const installCommands = (installer, file) =>
   `curl -fsSO '${location.origin}${FOLDER}/${file}'\n${installer} install ./${file}`;
 
-/**
- * The body of a configure call. Without a backoff, a short outage uses up a job's retries.
- * @param {string} queue
- */
-export const withBackoff = (queue) =>
-  JSON.stringify({ queue, options: { retryLimit: 5, retryDelay: 1000, retryDelayMax: 60_000 } });
-
 export function InstallLibraries() {
   /** @param {Libraries} files */
   const show = (files) => html`

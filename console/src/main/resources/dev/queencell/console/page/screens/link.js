@@ -2,7 +2,7 @@
 import { Code, Facts, Field, Form, Loaded, Strip, html, post, useLoad, useState } from "../kit.js";
 import { CodeField } from "../parts/code-field.js";
 import { EmailField } from "../parts/email-field.js";
-import { InstallLibraries, withBackoff } from "../parts/libraries.js";
+import { InstallLibraries } from "../parts/libraries.js";
 import { CurrentPassword } from "../parts/password.js";
 import { termText, termTitle } from "../parts/plan.js";
 import { Contact, useOffer } from "../parts/service.js";
@@ -147,8 +147,6 @@ function Welcome({ apiKey }) {
     <${Code} text=${apiKey} />
     <p>A first push:</p>
     <${Code} text=${call("push", '{"items":[{"queue":"hello","payload":{"n":1}}]}')} />
-    <p>Give the queue a backoff, so that its retries outlast a short outage:</p>
-    <${Code} text=${call("configure", withBackoff("hello"))} />
     <${InstallLibraries} />
     <p>Next, <a href="/console/docs" target="_blank">the tutorial</a> consumes a message and runs a worker.</p>`;
 }
