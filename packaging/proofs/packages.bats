@@ -56,7 +56,7 @@ END
 @test "tarball: every link of its pages leads to a file that it has" {
   tar -C "$SYSTEM" --strip-components 1 -xf "$DIST"/*.tar.gz
   run grep -roP --include='*.md' '\]\(\K[^):#]+(?=[#)])' "$SYSTEM"
-  has /HelloQueue.java
+  has java-client.md
   for link in "${lines[@]}"; do
     page=${link%:*}
     if [[ ! -e ${page%/*}/${link##*:} ]]; then echo "${link#"$SYSTEM/"}"; fi

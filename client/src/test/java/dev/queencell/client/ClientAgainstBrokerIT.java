@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.client.examples.HelloQueue;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;
@@ -42,11 +41,6 @@ class ClientAgainstBrokerIT {
     return popped.messages().stream()
         .map(m -> new String(m.payload(), StandardCharsets.UTF_8))
         .toList();
-  }
-
-  @Test
-  void theExampleRuns() throws InterruptedException {
-    HelloQueue.run(url, Caller.ANONYMOUS);
   }
 
   @Test

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the claims of the Java client's manual page: its example runs, and a consumer survives a
+ * Tests the claims of the Java client's manual page: its examples run, and a consumer survives a
  * broker restart.
  */
 @Timeout(300)
@@ -52,19 +52,54 @@ class LibraryIT {
     broker.close();
   }
 
-  @Test
-  void theFirstExampleOfThePageCompilesAndRuns() throws IOException {
-    var page = Files.readString(Path.of("../docs/developers/java-client.md"));
-    var block = Pattern.compile("(?s)```java\n(.*?)```").matcher(page);
-    assertTrue(block.find());
-    var source = Files.writeString(folder.resolve("Orders.java"), block.group(1));
+  /** The first Java block of the page that has this text. */
+  private static String block(String text) throws IOException {
+    return Pattern.compile("(?s)```java\n(.*?)```")
+        .matcher(Files.readString(Path.of("../docs/developers/java-client.md")))
+        .results()
+        .map(block -> block.group(1))
+        .filter(block -> block.contains(text))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static void assertPrints(String line, String program) throws IOException {
+    var source = Files.writeString(folder.resolve("Example.java"), program);
     try (var example =
         JavaProcess.ofClass(source.toString())
-            .argument(url.toString())
-            .argument("any-key")
+            .env("QUEEN_URL", url.toString())
+            .env("QUEEN_KEY", "any-key")
             .start()) {
-      example.awaitLine(Pattern.compile("number=1] at offset 0"), DEADLINE);
+      example.awaitLine(Pattern.compile(Pattern.quote(line)), DEADLINE);
     }
+  }
+
+  @Test
+  void theFirstExampleOfThePageCompilesAndRuns() throws IOException {
+    assertPrints("billing Order[number=42]", block("void main()"));
+  }
+
+  @Test
+  void theWorkerOfThePagePassesBothOfItsTests() throws IOException {
+    assertPrints(
+        "both have passed",
+        """
+        import static org.junit.jupiter.api.Assertions.assertEquals;
+        import dev.queencell.client.*;
+        import org.junit.jupiter.api.Test;
+
+        @interface QueenTest {}
+        record Order(int number) {}
+        %s%s
+        void main() throws Exception {
+          %s
+          var queen = QueenClient.fromEnvironment();
+          queen.deleteQueue("orders");
+          new BillingTest().anOrderIsInvoiced(queen);
+          IO.println("both have passed");
+        }
+        """
+            .formatted(block("class Billing "), block("@QueenTest"), block("RecordingSender")));
   }
 
   @Test
