@@ -117,7 +117,7 @@ public final class Figures {
         new Group(
             "growth",
             "Is the database flat?",
-            "The dashed line is fitted to the last third of the steady window.",
+            "The dashed line goes from the peak of the middle third to that of the last.",
             each.stream().map(TimeFigures::growth).toList()));
   }
 }

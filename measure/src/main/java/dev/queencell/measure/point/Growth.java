@@ -5,32 +5,25 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
- * The least-squares line through a size over the last third of a point's steady window. Both
- * numbers are NaN with fewer than two samples there.
+ * How a size grew over the last third of a point's steady window: from its peak in the third before
+ * to its peak in that one. A database's size is a sawtooth, since each vacuum shortens its files,
+ * and a fitted line would depend on where the teeth fall. A number is NaN without its samples.
  *
- * @param bytes where the line ends
+ * @param bytes the peak in the last third
  */
 public record Growth(double bytesPerHour, double bytes) {
   private static final double MS_PER_HOUR = 3_600_000;
 
-  /** Fits the samples inside {@code span} whose size is known. */
+  /** Compares {@code span} with the equally long one before it. */
   public static Growth in(MeasuredSpan span, List<Sample> samples, ToLongFunction<Sample> size) {
-    var known =
-        samples.stream()
-            .filter(one -> span.contains(one.monotonicMs()))
-            .filter(one -> size.applyAsLong(one) != Sample.UNKNOWN)
-            .toList();
-    double meanMs = known.stream().mapToLong(Sample::monotonicMs).average().orElse(Double.NaN);
-    double meanBytes = known.stream().mapToLong(size).average().orElse(Double.NaN);
-    double products = 0;
-    double squares = 0;
-    for (var one : known) {
-      double ms = one.monotonicMs() - meanMs;
-      products += ms * (size.applyAsLong(one) - meanBytes);
-      squares += ms * ms;
-    }
-    double perMs = products / squares;
-    return new Growth(perMs * MS_PER_HOUR, meanBytes + perMs * (span.endMs() - meanMs));
+    double ms = span.endMs() - span.startMs();
+    var before = new MeasuredSpan(span.startMs() - ms, span.startMs());
+    double peak = known(span.max(samples, size));
+    return new Growth((peak - known(before.max(samples, size))) / ms * MS_PER_HOUR, peak);
+  }
+
+  private static double known(long bytes) {
+    return bytes == Sample.UNKNOWN ? Double.NaN : bytes;
   }
 
   /** As a point's summary has it, of {@code database} or {@code brokerMemory}. */
@@ -39,7 +32,7 @@ public record Growth(double bytesPerHour, double bytes) {
         point.number(what + "Growth.bytesPerHour"), point.number(what + "Growth.bytes"));
   }
 
-  /** How much the line rises in this time. */
+  /** How much the size grows in this time. */
   public double bytesIn(double seconds) {
     return bytesPerHour * seconds * 1000 / MS_PER_HOUR;
   }

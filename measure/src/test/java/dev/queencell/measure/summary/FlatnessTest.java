@@ -22,13 +22,22 @@ class FlatnessTest {
     assertEquals(
         "The database is flat: 200 MiB, +0.0 MiB an hour over the last third. The broker's memory:"
             + " 90 MiB, +0.0 MiB an hour.",
-        Flatness.sentence(run(300, 20, second -> Math.min(second, 200) * MIB)));
+        Flatness.sentence(run(300, 20, second -> Math.min(2 * second, 200) * MIB)));
+  }
+
+  @Test
+  void theSawtoothOfVacuumsIsNoGrowthWhereverItsTeethFall() {
+    for (int phase = 0; phase < 60; phase += 5) {
+      int shift = phase;
+      var point = run(300, 20, second -> 85 * MIB + (second + shift) % 60 * MIB / 10);
+      assertTrue(Flatness.sentence(point).contains("is flat: 91 MiB, +0.0"), "phase " + phase);
+    }
   }
 
   @Test
   void neitherALargeDatabaseNorALongRunHidesGrowth() {
     var large = run(300, 20, second -> 100_000 * MIB + second * MIB / 4);
-    assertTrue(Flatness.sentence(large).contains("GROWING: 100075 MiB, +900.0 MiB an hour"));
+    assertTrue(Flatness.sentence(large).contains("GROWING: 100074 MiB, +900.0 MiB an hour"));
     var leak = run(30_000, 20, second -> 100 * MIB + second * MIB / 360);
     assertTrue(Flatness.sentence(leak).contains("GROWING: 183 MiB, +10.0 MiB an hour"));
   }
