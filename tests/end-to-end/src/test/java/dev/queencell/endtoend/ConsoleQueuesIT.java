@@ -120,14 +120,28 @@ class ConsoleQueuesIT extends ConsoleFixture {
     press("Create a queue");
     field("Name").fill(name);
     press("Create");
+    field("Lease (visibility timeout), seconds").fill("-5");
+    press("Save changes");
+    assertThat(error()).containsText("“Lease (visibility timeout), seconds”");
+    look("settings-error");
+    field("Lease (visibility timeout), seconds").fill("300");
     field("Retry limit").fill("7");
     field("Keep dead letters").selectOption("false");
     look("settings");
     var sent = page.waitForRequest("**/configure", () -> press("Save changes"));
     assertEquals(
-        "{\"retryLimit\":7,\"deadLetterQueue\":false}",
+        "{\"retryLimit\":7,\"deadLetterQueue\":false,\"dlqAfterMaxRetries\":false}",
         Json.mapper().readTree(sent.postData()).get("options").toString());
     sees("Saved retryLimit, deadLetterQueue");
+    cluster.configure(name, Map.of("dlqAfterMaxRetries", true, "leaseDurability", "relaxed"));
+    page.reload();
+    assertThat(field("Keep dead letters")).hasValue("true");
+    expectRefusal(400);
+    field("Delivery mode (FIFO or work queue)").selectOption("shared");
+    press("Save changes");
+    assertThat(error()).containsText("“Lease durability”");
+    assertThat(field("Lease durability")).isInViewport();
+    look("settings-refused");
 
     List.of("eu", "eu", "asia").forEach(partition -> cluster.push(name, partition, 1));
     follow("Partitions");

@@ -41,7 +41,7 @@ export function Field({ label, hint, value, options, suggestions, ...rest }) {
 const labelOf = (control) => `“${control.labels[0].textContent}”`;
 
 /** The field that a refusal begins with, and any name in camel case or with an underscore. */
-const API_NAMES = /^(?:bad body: )?(?:\w+\[\d+\]\.)?(\w+):?(?= )|(?<!['"])\b([a-z]+[A-Z_]\w+)/g;
+const API_NAMES = /^(?:bad body: )?(?:[\w[\]]+\.)?(\w+):?(?= )|(?<!['"])\b([a-z]+[A-Z_]\w+)/g;
 
 /** A refusal's message with labels in place of the API's names, and the first field that it names. */
 function inLabels(form, { message, status }) {

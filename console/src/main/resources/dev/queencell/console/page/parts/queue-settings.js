@@ -46,7 +46,6 @@ const OPTIONS = {
       [["", "not set"], "failures", "deliveries"],
     ],
     ["deadLetterQueue", "Keep dead letters", true],
-    ["dlqAfterMaxRetries", "Dead-letter after the last retry", true],
   ],
   Retention: [
     ["retentionEnabled", "Enable retention", false],
@@ -78,6 +77,28 @@ const ZERO_MEANS = {
   maxSize: "unlimited",
   dedupWindowSeconds: "off",
 };
+
+const INT_MAX = 2 ** 31 - 1;
+
+/** The API clamps most numbers instead of refusing them. Any other option takes 0 to `INT_MAX`. */
+const RANGES = {
+  partitionConcurrency: { max: 120_000 },
+  partitionRate: { max: 1_000_000 },
+  partitionRateSeconds: { min: 1, max: 86_400 },
+  leaseTime: { min: 1, max: 86_400 },
+  minPopWaitTime: { max: 60_000 },
+  priority: { min: -INT_MAX - 1 },
+  emptyPartitionSeconds: { max: 31_536_000 },
+};
+
+/** SQS has a visibility timeout of 0. */
+const rangeOf = (name, isSqs) => ({
+  min: 0,
+  max: INT_MAX,
+  ...RANGES[name],
+  ...(isSqs && name === "leaseTime" && { min: 0 }),
+});
+
 const YES_NO = [
   ["true", "yes"],
   ["false", "no"],
@@ -112,7 +133,12 @@ function obstacle(name, delivery, hasGroups) {
   return FOR_WORK_QUEUES.includes(name) ? "Only in delivery modes shared and ordered." : null;
 }
 
-function Options({ name: queue, options, hasGroups }) {
+function Options({ name: queue, options: stored, hasGroups, isSqs }) {
+  // The API keeps dead letters while either of two options is on.
+  const options = {
+    ...stored,
+    deadLetterQueue: stored.deadLetterQueue || stored.dlqAfterMaxRetries,
+  };
   const [{ delivery = options.delivery }, setTexts] = useState({});
   const textOf = (name, fallback) => String(options[name] ?? fallback);
   function valueOf(text, fallback) {
@@ -126,7 +152,11 @@ function Options({ name: queue, options, hasGroups }) {
       .filter(([name, , fallback]) => name in texts && texts[name] !== textOf(name, fallback))
       .map(([name, , fallback]) => [name, valueOf(texts[name], fallback)]);
     if (changes.length === 0) return notify("Nothing was changed.");
-    const { warning } = await configure(queue, Object.fromEntries(changes));
+    const sent = Object.fromEntries(changes);
+    const { warning } = await configure(queue, {
+      ...sent,
+      dlqAfterMaxRetries: sent.deadLetterQueue,
+    });
     const saved = `Saved ${changes.map(([name]) => name).join(", ")}.`;
     if (warning) showDiscards(saved, warning);
     else notify(saved);
@@ -140,7 +170,7 @@ function Options({ name: queue, options, hasGroups }) {
     <${Field} key=${name + textOf(name, fallback)} name=${name} label=${label}
       value=${textOf(name, fallback)} hint=${obstacle(name, delivery, hasGroups) ?? `${name}, default ${VARYING_DEFAULTS[name] ?? inWords(fallback)}${name in ZERO_MEANS ? ` (0 = ${ZERO_MEANS[name]})` : ""}`}
       options=${typeof fallback === "boolean" ? YES_NO : choices}
-      type=${typeof fallback === "number" ? "number" : null}
+      ...${typeof fallback === "number" && { type: "number", ...rangeOf(name, isSqs) }}
       disabled=${!session.may("admin") || isLocked(name, fallback)} />`;
   const cards = Object.entries(OPTIONS).map(
     ([title, own]) => html`
@@ -154,5 +184,5 @@ function Options({ name: queue, options, hasGroups }) {
 export function Settings({ queue }) {
   const load = () => get(route`/api/v1/resources/queues/${queue.name}`, { partitionLimit: 1 });
   const detail = useLoad(load, [queue.name]);
-  return html`<${Loaded} from=${detail}>${(data) => html`<${Options} ...${data} hasGroups=${queue.groups.length > 0} />`}<//>`;
+  return html`<${Loaded} from=${detail}>${(data) => html`<${Options} ...${data} hasGroups=${queue.groups.length > 0} isSqs=${Boolean(queue.sqs)} />`}<//>`;
 }
