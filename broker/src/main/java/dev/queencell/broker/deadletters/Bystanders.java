@@ -42,6 +42,7 @@ record Bystanders(WriterCalls calls) {
               job.queueId(),
               order.group(),
               order.signature(),
+              order.errorContains(),
               Mark.START,
               job.extent().last(),
               null));
@@ -55,12 +56,18 @@ record Bystanders(WriterCalls calls) {
     if (queue.equals(letter.queue())) {
       var failedAt = Instant.EPOCH.plus(letter.failedAtMicros(), ChronoUnit.MICROS);
       var mark = new Mark(failedAt.atOffset(ZoneOffset.UTC), letter.id());
-      refuse(find(letter.partitionId().queue(), null, null, mark, mark, partition));
+      refuse(find(letter.partitionId().queue(), null, null, null, mark, mark, partition));
     }
   }
 
   private List<String> find(
-      long queueId, String group, String signature, Mark first, Mark last, String partition) {
+      long queueId,
+      String group,
+      String signature,
+      String errorContains,
+      Mark first,
+      Mark last,
+      String partition) {
     return calls.read(
         SQL,
         tx ->
@@ -74,7 +81,8 @@ record Bystanders(WriterCalls calls) {
                 first.id(),
                 last.failedAt(),
                 last.id(),
-                partition));
+                partition,
+                errorContains));
   }
 
   private static void refuse(List<String> groups) {

@@ -34,7 +34,6 @@ import tools.jackson.databind.node.ObjectNode;
 public record DeadLetterRoutes(
     DeadLetters deadLetters, Maintenance maintenance, PayloadCipher cipher) {
   private static final int LIMIT_DEFAULT = 100;
-  private static final int SEARCH_CHARS_MAX = 256;
   private static final String ADDRESS = "/api/v1/messages/{partitionId}/{transactionId}";
   private static final String NO_ROW_AT_ADDRESS =
       "No dead-letter row for this address. Only dead letters can be deleted or retried; a live"
@@ -64,7 +63,7 @@ public record DeadLetterRoutes(
             queue,
             group,
             signature(query),
-            errorContains(query),
+            DeadLetters.checkedSearch(query.text("errorContains")),
             micros(query, "from", Long.MIN_VALUE),
             micros(query, "to", Long.MAX_VALUE),
             page,
@@ -119,16 +118,6 @@ public record DeadLetterRoutes(
         .put("deleted", deleted)
         .put("queue", queue)
         .put("consumerGroup", group);
-  }
-
-  private static String errorContains(Query query) {
-    var text = query.text("errorContains");
-    if (text != null && (text.length() > SEARCH_CHARS_MAX || text.indexOf('\0') >= 0)) {
-      throw HttpProblem.badRequest(
-          "bad query: errorContains takes at most %d characters, without U+0000"
-              .formatted(SEARCH_CHARS_MAX));
-    }
-    return text;
   }
 
   /** The error signature to filter by; the empty text matches dead letters with an empty error. */

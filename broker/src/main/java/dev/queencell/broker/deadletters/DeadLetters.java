@@ -105,6 +105,7 @@ public record DeadLetters(WriterCalls calls) {
   /** What the column {@code signature} cuts off an error. */
   private static final Pattern FIRST_FRAME = Pattern.compile("\n[ \t]+at ");
 
+  private static final int SEARCH_CHARS_MAX = 256;
   private static final int PURGE_ROWS = 1_000;
 
   /** A queue's name, and when it got its newest dead letter. */
@@ -319,6 +320,22 @@ public record DeadLetters(WriterCalls calls) {
       UUID letter, String queue, String partition, Slice producer, Slice payload, Slice headers) {
     return new PushItem(
         queue, partition, Slice.utf8("dlq:" + letter), producer, payload, null, 0, headers);
+  }
+
+  /**
+   * Returns a client's text to find in errors; null stays null.
+   *
+   * @throws HttpProblem 400 when it is too long, or no error can have it
+   */
+  static String checkedSearch(String text) {
+    if (text != null
+        && (text.length() > SEARCH_CHARS_MAX
+            || text.indexOf('\0') >= 0
+            || Utf8.encodedLength(text) < 0)) {
+      throw HttpProblem.badRequest(
+          "errorContains takes at most %d characters, without U+0000".formatted(SEARCH_CHARS_MAX));
+    }
+    return text;
   }
 
   /**

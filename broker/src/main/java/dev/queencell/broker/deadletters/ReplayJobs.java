@@ -64,7 +64,8 @@ record ReplayJobs(WriterCalls calls) {
                     order.group(),
                     order.signature(),
                     order.before(),
-                    limit));
+                    limit,
+                    order.errorContains()));
     var job = ReplayJob.begin(tenant, queueId, order, extent.orElse(Extent.NONE));
     if (!allGroups && job.isRunning()) {
       new Bystanders(calls).requireNone(job);
@@ -156,7 +157,8 @@ record ReplayJobs(WriterCalls calls) {
                     last.failedAt(),
                     last.id(),
                     Math.min(lettersMax, job.remaining()),
-                    STEP_BYTES_MAX));
+                    STEP_BYTES_MAX,
+                    order.errorContains()));
     return writer.step(letters.isEmpty() ? job.ended(State.DONE, null) : job, letters);
   }
 

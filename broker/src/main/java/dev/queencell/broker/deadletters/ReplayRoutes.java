@@ -67,6 +67,7 @@ public record ReplayRoutes(ReplayRunner runner) {
         Names.text(queue, "queue"),
         group == null ? null : Names.text(group, "consumerGroup"),
         DeadLetters.checkedSignature(ApiRequest.text(request, "signature")),
+        DeadLetters.checkedSearch(ApiRequest.text(request, "errorContains")),
         before(ApiRequest.text(request, "before")),
         toQueue == null ? null : Names.checked(toQueue.strip(), "toQueue"),
         number(request, "perSecond", PER_SECOND_DEFAULT, PER_SECOND_MAX));
@@ -115,6 +116,7 @@ public record ReplayRoutes(ReplayRunner runner) {
         .put("queue", order.queue())
         .put("consumerGroup", order.group())
         .put("signature", order.signature())
+        .put("errorContains", order.errorContains())
         .put("before", time(order.before()))
         .put("toQueue", order.toQueue())
         .put("perSecond", order.perSecond())

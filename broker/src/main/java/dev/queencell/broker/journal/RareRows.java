@@ -136,6 +136,7 @@ final class RareRows {
         job.queueId(),
         order.group(),
         order.signature(),
+        order.errorContains(),
         order.before(),
         order.toQueue(),
         order.perSecond(),

@@ -374,12 +374,21 @@ final class ItemReader {
       return null;
     }
     if (scan.kind() == Kind.STRING) {
-      return Utf8.storable(scan.text(null), REASON_CHARS_MAX);
+      return Utf8.storable(abridged(scan.text(null)), REASON_CHARS_MAX);
     }
     var json = scan.raw();
     // A character has at most four bytes, so one that is split here lies beyond the limit.
     int length = Math.min(json.length(), 4 * REASON_CHARS_MAX);
     return Utf8.storable(new Slice(json.array(), json.offset(), length).text(), REASON_CHARS_MAX);
+  }
+
+  /** A long error loses its middle, since a Python traceback names the exception at its end. */
+  private static String abridged(String error) {
+    if (error.length() <= REASON_CHARS_MAX) {
+      return error;
+    }
+    int half = REASON_CHARS_MAX / 2;
+    return error.substring(0, half - 1) + "…" + error.substring(error.length() - half);
   }
 
   /** Reads a group's name; none means the queue mode. */

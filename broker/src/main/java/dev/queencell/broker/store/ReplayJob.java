@@ -28,13 +28,14 @@ public record ReplayJob(
   /**
    * The parameters of a dead-letter replay: which dead letters, to which queue, and at what rate.
    *
-   * @param group a filter, null for all; likewise signature and before
+   * @param group a filter, null for all; likewise signature, errorContains and before
    * @param toQueue null to replay into the original queue
    */
   public record Order(
       String queue,
       String group,
       String signature,
+      String errorContains,
       OffsetDateTime before,
       String toQueue,
       int perSecond) {
@@ -120,6 +121,7 @@ public record ReplayJob(
             row.getString("queue_name"),
             row.getString("group_name"),
             row.getString("signature"),
+            row.getString("error_contains"),
             time(row, "failed_before"),
             row.getString("to_queue"),
             row.getInt("per_second")),

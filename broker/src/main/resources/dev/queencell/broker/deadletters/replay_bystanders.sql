@@ -8,6 +8,7 @@ WITH copies AS (
   ) AS failed
   FROM queen.dead_letters d
   WHERE d.queue_id = ?1 AND (?2::text IS NULL OR d.group_name = ?2) AND (?3::text IS NULL OR d.signature = ?3)
+    AND (?9::text IS NULL OR strpos(lower(d.error), lower(?9)) > 0)
     AND d.group_name <> '__timer__'
     AND (d.failed_at, d.id) >= (?4, ?5) AND (d.failed_at, d.id) <= (?6, ?7)
     -- Spares a queue with one group the search for siblings.

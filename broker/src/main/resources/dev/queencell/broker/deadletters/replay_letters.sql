@@ -11,6 +11,7 @@ FROM (
       queen.dead_letter_bytes(payload, headers, transaction_id, error) AS bytes
     FROM queen.dead_letters
     WHERE queue_id = ?1 AND (?2::text IS NULL OR group_name = ?2) AND (?3::text IS NULL OR signature = ?3)
+      AND (?10::text IS NULL OR strpos(lower(error), lower(?10)) > 0)
       AND group_name <> '__timer__'
       AND (failed_at, id) > (?4, ?5) AND (failed_at, id) <= (?6, ?7)
     ORDER BY failed_at, id
@@ -23,6 +24,7 @@ CROSS JOIN LATERAL (
   FROM queen.dead_letters s
   WHERE (s.partition_id, s.message_offset) = (d.partition_id, d.message_offset)
     AND (?2::text IS NULL OR s.group_name = ?2) AND (?3::text IS NULL OR s.signature = ?3)
+    AND (?10::text IS NULL OR strpos(lower(s.error), lower(?10)) > 0)
     AND (s.failed_at, s.id) > (d.failed_at, d.id) AND (s.failed_at, s.id) <= (?6, ?7)
 ) siblings
 LEFT JOIN queen.partitions p ON p.id = d.partition_id

@@ -334,6 +334,38 @@ class ReplayJobsIT extends BrokerCase {
   }
 
   @Test
+  void theCauseOfAPythonTracebackIsItsLastException() {
+    var frames =
+        "Traceback (most recent call last):\n"
+            + "  File \"app.py\", line 7, in run\n    charge(order)\n    ~~~~~~^^^^^^^\n"
+                .repeat(40);
+    Map.of(
+            frames + "KeyError: 'sku'\n",
+            "KeyError: 'sku'",
+            "job 7 failed\n"
+                + frames
+                + "OSError\n\nDuring handling:\n\n"
+                + frames
+                + "Refused: card 12\n  by the bank",
+            "Refused: card <n>\n  by the bank")
+        .forEach(
+            (error, cause) -> {
+              bury(client, error, cause);
+              assertEquals(
+                  cause, client.get("dlq").json().at("/messages/0/signature").stringValue());
+            });
+  }
+
+  @Test
+  void aJobReplaysWhatASearchOfTheErrorsFinds() {
+    bury(client, "timeout at shard 1", "a");
+    bury(client, "timeout at shard 2", "b");
+    bury(client, "Shard 1 is gone", "c");
+    assertEquals("done 2 0 0", progress(ended(start(order().put("errorContains", "SHARD 1")))));
+    assertEquals(List.of("b"), letters(""));
+  }
+
+  @Test
   void stackFramesAreNoPartOfACauseOrOfAFilter() {
     bury(client, "timeout 1\n  at charge (shop/bank.py:3)\n  at main (shop/app.py:9)", "a");
     bury(client, "timeout 2\n\tat Bank.refund(Bank.java:7)", "b");

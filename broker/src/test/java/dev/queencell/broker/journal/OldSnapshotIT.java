@@ -51,7 +51,7 @@ class OldSnapshotIT {
       ReplayJob.begin(
           TENANT,
           1,
-          new ReplayJob.Order("q", null, null, null, null, 1),
+          new ReplayJob.Order("q", null, null, null, null, null, 1),
           new ReplayJob.Extent(1, ReplayJob.Mark.START));
 
   private static long epoch;

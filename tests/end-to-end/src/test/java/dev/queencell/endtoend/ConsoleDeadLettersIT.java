@@ -70,6 +70,24 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     field("Replay to all groups").check();
     press("Start the replay");
     sees("Replay done: 42 of 42");
+
+    var frames =
+        "Traceback (most recent call last):\n"
+            + "  File \"app.py\", line 7\n    run()\n".repeat(20);
+    cluster.deadLetters("mails", 2, frames + "KeyError: 'to'\n");
+    cluster.deadLetters("mails", 3, frames + "TimeoutError: relay 1\n");
+    cluster.deadLetters("mails", 4, frames + "TimeoutError: relay 2\n");
+    open(ADMIN, "dead-letters?queue=mails");
+    assertThat(named(AriaRole.TABLE, "Causes").getByRole(AriaRole.LINK))
+        .hasText(new String[] {"TimeoutError: relay <n>", "KeyError: 'to'"});
+    field("Error contains").fill("RELAY 1");
+    press("Search");
+    assertThat(letters()).hasCount(3);
+    press("Replay all matching");
+    look("replay-search");
+    press("Start the replay");
+    sees("Replay done: 3 of 3");
+    sees("6 dead letters, 2 causes");
   }
 
   @Test

@@ -32,14 +32,19 @@ const ENDED_SHOWN_MS = 24 * 3_600_000;
 export const causeText = (signature) =>
   signature == null ? "All causes" : signature || "No error message";
 
+/** The dead letters that a filter or a replay covers. */
+const coverText = ({ signature, errorContains }) =>
+  causeText(signature) + (errorContains ? `, with “${errorContains}” in the error` : "");
+
 export const AllGroups = () => html`
   <${Field} type="checkbox" name="allGroups" label="Replay to all groups"
     hint="Groups that have not failed a message process it again. To spare them, choose another queue." />`;
 
-/** `filter` is { queue, consumerGroup, signature }, and `n` letters match it. */
-export function ReplayAll({ filter, n }) {
+/** `filter` is { queue, consumerGroup, signature, errorContains }, and `n` letters match it; a search is not counted. */
+export function ReplayAll({ filter, n = Infinity }) {
   const [{ perSecond, limit }, setValues] = useState({ perSecond: PER_SECOND });
   const wanted = Math.min(n, Number(limit) || n);
+  const isCounted = wanted < Infinity;
   const start = ({ perSecond, limit, toQueue, allGroups }) =>
     post(JOBS, {
       ...filter,
@@ -49,11 +54,11 @@ export function ReplayAll({ filter, n }) {
       allGroups: Boolean(allGroups),
     });
   return html`
-    <${Dialog} title="Replay ${some(wanted, "dead letter")}" action="Start the replay" onSubmit=${start} onInput=${setValues}>
-      <pre class="code">${causeText(filter.signature)}</pre>
+    <${Dialog} title="Replay ${isCounted ? some(wanted, "dead letter") : "all matching dead letters"}" action="Start the replay" onSubmit=${start} onInput=${setValues}>
+      <pre class="code">${coverText(filter)}</pre>
       <div class="fields">
         <${Field} label="Messages per second" name="perSecond" type="number" min="1" max="10000" required
-          value=${PER_SECOND} hint=${perSecond > 0 && `Takes about ${duration(Math.ceil(wanted / perSecond))}.`} />
+          value=${PER_SECOND} hint=${isCounted && perSecond > 0 && `Takes about ${duration(Math.ceil(wanted / perSecond))}.`} />
         <${Field} label="Maximum messages to replay" name="limit" type="number" min="1" placeholder="All"
           hint="Replay a few first, to check that they now succeed." />
       </div>
@@ -74,7 +79,7 @@ function Job({ job }) {
   const runs = job.state === "running";
   const stop = () => del(`${JOBS}/${job.job}`).then(refresh, (error) => notify(error.message));
   const notes = [
-    causeText(job.signature),
+    coverText(job),
     job.toQueue ? `from ${job.queue} to ${job.toQueue}` : `in ${job.queue}`,
     job.skipped > 0 && `${count(job.skipped)} already replayed or deleted`,
     runs &&

@@ -115,18 +115,14 @@ function Letters({ filter, n, query }) {
   );
   const columns = letterColumns(useIsSqs());
   const of = { filter, n };
-  // Export, replay and deletion go by cause: beside a search they would take more than is listed.
+  // Export and deletion go by cause: beside a search they would take more than is listed.
   const listsAll = n > 0 && !errorContains;
+  const mayReplay = session.may("admin") && page.data?.messages.length > 0;
   const actions = html`
     ${filter.signature != null && html`<a class="button" href=${here({ cause: null })}>All causes</a>`}
     ${listsAll && html`<${Opens} dialog=${Export} of=${of}>Export<//>`}
-    ${
-      listsAll &&
-      session.may("admin") &&
-      html`
-      <${Opens} dialog=${ReplayAll} of=${of}>Replay all matching<//>
-      <${Opens} class="destroys" dialog=${DeleteAll} of=${of}>Delete all matching<//>`
-    }`;
+    ${mayReplay && html`<${Opens} dialog=${ReplayAll} of=${listsAll ? of : { filter: { ...filter, errorContains } }}>Replay all matching<//>`}
+    ${listsAll && session.may("admin") && html`<${Opens} class="destroys" dialog=${DeleteAll} of=${of}>Delete all matching<//>`}`;
   const show = ({ messages }) => html`
     <${Table} label="Dead letters" columns=${columns} rows=${messages} />
     <${Pager} query=${query} next=${(errorContains ? messages.length === PAGE : offset + messages.length < n) && { offset: offset + messages.length }} />`;

@@ -33,3 +33,27 @@ SET options = (options - 'ttlEnforced' - 'retryDelayEnforced' - 'retryLimitAsked
   'retryDelayMax', nullif(whole -> 'retryDelayMax', '0'))
 FROM stored
 WHERE stored.id = queues.id;
+
+-- The cause of a Python traceback is what follows its last frame. V20 and V75 explain the other steps.
+ALTER TABLE dead_letters DROP COLUMN signature;
+ALTER TABLE dead_letters ADD COLUMN signature text NOT NULL GENERATED ALWAYS AS (
+  left(replace(regexp_replace(regexp_replace(regexp_replace(left(regexp_replace(
+    regexp_replace(left(
+      CASE WHEN strpos(left(error, 1000), E'Traceback (most recent call last):\n  File "') = 0 THEN error
+      ELSE rtrim(regexp_replace(left(split_part(error, E'\n  File "', -1), 2000), '^[^\n]*\n( [^\n]*\n)*', ''), E'\n') END,
+    1000), '\n[ \t]+at .*', ''),
+    '[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{24,}'
+      || '|(?<![0-9a-z])(?:0x[0-9a-f]+|(?=[0-9]{0,23}[a-f])[0-9a-f]{8,})(?![0-9a-z])',
+    '<id>', 'gi'), 450),
+    '(?<=(?:http(?:/[0-9.]{1,3})?|status|code|error|respon(?:se|ded)|returned|answered|replied|got)(?: with)?[ :="(]{1,3})'
+      || '[1-5][0-9]{2}(?![0-9a-z]|[.,][0-9]| (?:ms|s|seconds|bytes|rows|items)\M)',
+    E'\x01\\&', 'gi'),
+    '(?<![0-9\x01])[45][0-9]{2}(?=[ :(]{1,2}(?:Bad|Unauthorized|Payment|Forbidden|Not|Method|Request|Conflict|Gone'
+      || '|Precondition|Payload|Content|Unsupported|Unprocessable|Too|Internal|Service|Gateway|Client|Server)\M)',
+    E'\x01\\&', 'g'),
+    '(?<![0-9\x01])[0-9]+', '<n>', 'g'),
+    E'\x01', ''), 300)
+) STORED;
+
+-- Null for a replay of all errors.
+ALTER TABLE replay_jobs ADD COLUMN error_contains text;
