@@ -1,6 +1,7 @@
 package dev.queencell.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.queencell.broker.auth.AuthConfig;
@@ -86,6 +87,7 @@ class ThreadlessGatesTest {
               .map(route -> route.path())
               .sorted();
       assertEquals(List.of("/health", "/live", "/ready", "/status"), open.toList());
+      assertTrue(api.get("/metrics").body().contains("secrets/broker-token"));
       for (var path : List.of("/metrics/", "/%6Detrics", "/?Action=ListQueues")) {
         assertEquals(4, api.get(path).status() / 100, path);
       }

@@ -121,7 +121,7 @@ public final class AccessControl implements AutoCloseable {
    * @throws HttpProblem 401 without a valid token
    */
   public Holder holderOf(String authorization) {
-    return verifier.verify(token(authorization));
+    return verifier.verify(withoutScheme(authorization));
   }
 
   /**
@@ -154,14 +154,6 @@ public final class AccessControl implements AutoCloseable {
         || PAGES.contains(path)
         || path.startsWith("/assets/")
         || path.startsWith("/favicon");
-  }
-
-  private static String token(String authorization) {
-    var token = withoutScheme(authorization);
-    if (token.isEmpty()) {
-      throw new HttpProblem(401, "Authentication required", null);
-    }
-    return token;
   }
 
   private static String withoutScheme(String authorization) {

@@ -32,7 +32,8 @@ final class BrokerToken implements Verifier {
     if (cached(sent) == null) {
       throw new HttpProblem(
           401,
-          "this is a broker's port, which takes only the broker's token; send API keys to the proxy",
+          "this is a broker's port, which needs the broker's token (secrets/broker-token) as"
+              + " Authorization: Bearer; send API keys to the proxy",
           null);
     }
     return HOLDER;

@@ -69,6 +69,9 @@ final class TokenVerifier implements Verifier {
    */
   @Override
   public Holder verify(String token) {
+    if (token.isEmpty()) {
+      throw new HttpProblem(401, "Authentication required", null);
+    }
     var cached = cached(token);
     if (cached != null) {
       return cached;

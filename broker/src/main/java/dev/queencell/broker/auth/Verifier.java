@@ -11,7 +11,7 @@ sealed interface Verifier permits BrokerToken, TokenVerifier {
   /**
    * The holder of a token. May block.
    *
-   * @throws HttpProblem 401 when it is invalid
+   * @throws HttpProblem 401 when it is empty or invalid
    */
   Holder verify(String token);
 

@@ -144,7 +144,7 @@ class TokenVerifierTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "x", "a.b", "a.b.c.d", "!!.e30.e30", "e30.e30.e30", "W10.e30.e30"})
+  @ValueSource(strings = {"x", "a.b", "a.b.c.d", "!!.e30.e30", "e30.e30.e30", "W10.e30.e30"})
   void whatIsNoTokenHasABadHeader(String token) {
     assertEquals("Bad token header", refusal(hs(), token));
   }
