@@ -434,9 +434,9 @@ def postponed_job(trial, mode):
     equal(worker.logged("failed"), 0)
 
 
-# A handler of the Java library has no notice of a lost lease, and no transaction on its own job. A stopping Java
-# worker half-closes its long poll instead, and waits 2 s for the response.
-WITHOUT_JAVA = (lost_transaction_response, lost_lease, stop_during_pop, stuck_after_completing, completes_take_turns)
+# A handler of the Java library has no notice of a lost lease. A stopping Java worker half-closes its long poll
+# instead, and waits 2 s for the response.
+WITHOUT_JAVA = (lost_lease, stop_during_pop)
 
 
 def passes(scenario, library, arguments):

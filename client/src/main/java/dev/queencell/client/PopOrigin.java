@@ -1,8 +1,10 @@
 package dev.queencell.client;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -23,8 +25,13 @@ record PopOrigin(String queue, String group, Worker worker) {
    * The worker's side of a pop.
    *
    * @param completedRows the messages that their handlers have completed, and that need no ack
+   * @param completeNanos by row, how long a call of {@code complete} took, once it has ended
    */
-  record Worker(Completer completer, BooleanSupplier stopping, Set<Integer> completedRows) {}
+  record Worker(
+      Completer completer,
+      BooleanSupplier stopping,
+      Set<Integer> completedRows,
+      Map<Integer, Future<Long>> completeNanos) {}
 
   PopOrigin(String queue, String group) {
     this(queue, group, null);
@@ -32,6 +39,8 @@ record PopOrigin(String queue, String group, Worker worker) {
 
   PopOrigin handledBy(Completer completer, BooleanSupplier stopping) {
     return new PopOrigin(
-        queue, group, new Worker(completer, stopping, ConcurrentHashMap.newKeySet()));
+        queue,
+        group,
+        new Worker(completer, stopping, ConcurrentHashMap.newKeySet(), new ConcurrentHashMap<>()));
   }
 }

@@ -6,6 +6,8 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** A view on one message of a {@link PopResult}; holds no bytes of its own. Immutable. */
@@ -135,8 +137,21 @@ public final class PoppedMessage {
     if (isCompleted()) {
       throw new IllegalStateException("job " + transactionId() + " is completed already");
     }
-    origin.worker().completer().complete(this, followUps, state);
-    noteCompleted();
+    long sinceNanos = System.nanoTime();
+    var took = new CompletableFuture<Long>();
+    origin.worker().completeNanos().put(row, took);
+    try {
+      origin.worker().completer().complete(this, followUps, state);
+      noteCompleted();
+    } finally {
+      took.complete(System.nanoTime() - sinceNanos);
+    }
+  }
+
+  /** Waits for a running call of {@link #complete}, and returns how long it took; 0 for none. */
+  long awaitCompleteNanos() throws InterruptedException, ExecutionException {
+    var took = origin.worker() == null ? null : origin.worker().completeNanos().get(row);
+    return took == null ? 0 : took.get();
   }
 
   /**

@@ -85,7 +85,7 @@ final class TimedHandler implements Consumption.Handler {
             });
     thread.start();
     try {
-      call.get(TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
+      awaitInTime(call, batch.getFirst());
     } catch (ExecutionException e) {
       throw e.getCause() instanceof Exception thrown ? thrown : e;
     } catch (TimeoutException e) {
@@ -97,6 +97,16 @@ final class TimedHandler implements Consumption.Handler {
       throw late;
     } finally {
       call.cancel(true);
+    }
+  }
+
+  /** The time in {@link Message#complete} does not count: it may be a wait at the rate limit. */
+  private void awaitInTime(FutureTask<Void> call, PoppedMessage job)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    try {
+      call.get(TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException e) {
+      call.get(job.awaitCompleteNanos(), TimeUnit.NANOSECONDS);
     }
   }
 

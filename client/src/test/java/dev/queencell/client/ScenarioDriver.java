@@ -153,6 +153,9 @@ final class ScenarioDriver {
     while (name.equals("hang") || (name.equals("hold") && !Files.exists(Path.of("release")))) {
       Thread.sleep(50);
     }
+    if (name.equals("stuck-complete")) {
+      job.complete();
+    }
     while (name.startsWith("stuck") && !Files.exists(Path.of("release"))) {
       pauseDespiteInterrupt();
     }
