@@ -46,6 +46,21 @@ submit() {
 # serves PATH CONDITION
 serves() { [[ $(curl -fsS "http://127.0.0.1:$PORT/$1" | jq "$2") == true ]]; }
 
+# sql STATEMENTS: runs them in the database that PGDATABASE names.
+sql() { "$EXAMPLE_PYTHON" -c 'import psycopg, sys; psycopg.connect(autocommit=True).execute(sys.argv[1])' "$1"; }
+
+# use_new_database NAME: creates it in the cell's PostgreSQL, and names it in the environment.
+use_new_database() {
+  PGPORT=$(setting QUEENCELL_PORT_PG) PGUSER=$(setting QUEENCELL_PG_USER) PGPASSWORD=$(<"$(setting QUEENCELL_PG_PASSWORD_FILE)")
+  export PGHOST=127.0.0.1 PGPORT PGUSER PGPASSWORD PGDATABASE=$1
+  PGDATABASE=postgres sql "CREATE DATABASE $1"
+}
+
+drop_sessions() {
+  local statement="SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = '$PGDATABASE'"
+  PGDATABASE=postgres sql "$statement"
+}
+
 fastapi_example() {
   local python=$EXAMPLE_PYTHON id
   enter_example fastapi
@@ -59,11 +74,8 @@ fastapi_example() {
 
 django_example() {
   local python=$EXAMPLE_PYTHON id
-  local sql='import psycopg, sys; psycopg.connect(dbname="postgres", autocommit=True).execute(sys.argv[1])'
   enter_example django
-  PGPORT=$(setting QUEENCELL_PORT_PG) PGUSER=$(setting QUEENCELL_PG_USER) PGPASSWORD=$(<"$(setting QUEENCELL_PG_PASSWORD_FILE)")
-  export PGHOST=127.0.0.1 PGPORT PGUSER PGPASSWORD PGDATABASE=shop
-  "$python" -c "$sql" 'CREATE DATABASE shop'
+  use_new_database shop
   timeout 600 "$python" manage.py test
   "$python" manage.py migrate --run-syncdb
   in_background "$python" manage.py runserver --noreload "$PORT"
@@ -72,7 +84,7 @@ django_example() {
   for _ in 1 2; do
     id=$(submit orders -d item=tea)
     eventually 60 serves "orders/$id" .confirmed
-    "$python" -c "$sql" "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = 'shop'"
+    drop_sessions
   done
   stop_worker
 }
@@ -92,19 +104,41 @@ express_example() {
 
 # An empty local repository makes Maven take the starter from the cell.
 spring_boot_example() {
-  local jdk=$QUICK_JDK/real id version
-  local sql='import psycopg; psycopg.connect(dbname="postgres", autocommit=True).execute("CREATE DATABASE spring")'
+  local jdk=$QUICK_JDK/real version
   enter_example spring-boot
   version=$(sed -n 's:^  <version>\(.*\)</version>:\1:p' "$ROOT/pom.xml")
   grep -qF "<queencell.version>$version<" pom.xml
+  sed -n '/^## Outbox/,/^## /p' "$ROOT/docs/developers/spring-boot.md" | blocks java >shown
+  [[ -s shown && $(sed 's/^  //' src/main/java/shop/Outbox.java) == *"$(<shown)"* ]]
+  use_new_database spring
   install -m 0644 -- "$jdk/lib/security/cacerts" trusted
   "$jdk/bin/keytool" -importcert -noprompt -file "$SSL_CERT_FILE" -keystore trusted -storepass changeit
   JAVA_HOME=$jdk MAVEN_OPTS="-XX:TieredStopAtLevel=1 -Djavax.net.ssl.trustStore=$PWD/trusted -Djavax.net.ssl.trustStorePassword=changeit" \
     "$ROOT/tools/lib/proxied-maven.sh" mvn -B -q --strict-checksums -Dmaven.repo.local="$PWD/repository" package
-  PGPORT=$(setting QUEENCELL_PORT_PG) PGUSER=$(setting QUEENCELL_PG_USER) PGPASSWORD=$(<"$(setting QUEENCELL_PG_PASSWORD_FILE)")
-  export PGHOST=127.0.0.1 PGPORT PGUSER PGPASSWORD PGDATABASE=spring
-  "$EXAMPLE_PYTHON" -c "$sql"
-  in_background "$jdk/bin/java" -XX:TieredStopAtLevel=1 -jar target/shop.jar --queen.trusted-certificates="file:$SSL_CERT_FILE"
-  id=$(submit orders -d customer=ann)
-  eventually 60 serves "orders/$id" .billed
+  outbox_through_a_kill "$jdk/bin/java" -XX:TieredStopAtLevel=1 -jar target/shop.jar --queen.trusted-certificates="file:$SSL_CERT_FILE"
+}
+
+# audited ID: the orders that were sent since the last call are this one alone.
+audited() {
+  api 'api/v1/pop/queue/orders?consumerGroup=audit&subscriptionMode=all&autoAck=true&batch=10&wait=true' |
+    jq -en --argjson id "$1" '[input.messages[].data.id] == [$id]'
+}
+
+# outbox_through_a_kill COMMAND…: the shop dies when one order is sent and not yet deleted, and another is not yet sent.
+outbox_through_a_kill() {
+  local sent unsent
+  sql "$(<src/main/resources/orders.ddl)"
+  sql "CREATE FUNCTION hang() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(3600); RETURN NULL; END';
+    CREATE CONSTRAINT TRIGGER at_commit AFTER DELETE ON outbox INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION hang()"
+  in_background "$@" --queen.listeners-enabled=false
+  sent=$(submit orders -d customer=ann)
+  eventually 60 audited "$sent"
+  unsent=$(submit orders -d customer=ann)
+  kill -s KILL "${EXAMPLE_PROCESSES[-1]}"
+  drop_sessions
+  sql "DROP FUNCTION hang CASCADE; DO 'BEGIN ASSERT (SELECT count(*) FROM outbox) = 2; END'"
+  in_background "$@"
+  eventually 60 serves "orders/$unsent" .billed
+  serves "orders/$sent" .billed
+  audited "$unsent"
 }

@@ -169,7 +169,7 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 @test "the Django example passes its tests, and survives dropped database connections" { django_example; }
 @test "the Express example passes its tests and a type check, and writes a mail" { express_example; }
 # bats test_tags=breadth
-@test "the Spring Boot example is built from the cell's URL, passes its test, and bills an order" { spring_boot_example; }
+@test "the Spring Boot example is built from the cell's URL, passes its test, and sends each order once through a kill" { spring_boot_example; }
 
 @test "the calls of the Python library" { python python_calls.py; }
 @test "the patterns that keep state hold through a replay, in two queues, and with any id" { python patterns.py "$ROOT/docs/developers/patterns.md"; }

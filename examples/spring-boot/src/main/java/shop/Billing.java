@@ -1,29 +1,16 @@
 package shop;
 
 import dev.queencell.client.spring.QueenListener;
-import dev.queencell.client.spring.QueenTemplate;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.stereotype.Service;
-import org.springframework.transaction.event.TransactionalEventListener;
 
-/**
- * Bills orders in the background: sends each new order to the queue {@code orders}, then consumes
- * it and marks it as billed.
- */
+/** Bills the orders of the queue {@code orders}. Billing an order twice does no harm. */
 @Service
 class Billing {
-  private final QueenTemplate queen;
   private final JdbcClient database;
 
-  Billing(QueenTemplate queen, JdbcClient database) {
-    this.queen = queen;
+  Billing(JdbcClient database) {
     this.database = database;
-  }
-
-  /** Runs after the commit, so the handler finds the order's row. */
-  @TransactionalEventListener
-  void placed(Order order) {
-    queen.send("orders", order.customer(), order);
   }
 
   @QueenListener(queue = "orders", group = "billing", threads = "4")

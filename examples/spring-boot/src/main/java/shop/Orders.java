@@ -1,6 +1,5 @@
 package shop;
 
-import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.http.ResponseEntity;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.transaction.annotation.Transactional;
@@ -11,17 +10,17 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * The shop's REST endpoints, which place an order and look one up. A new order is published as an
- * event for {@link Billing}.
+ * The shop's REST endpoints, which place an order and look one up. A new order reaches {@link
+ * Billing} through the {@link Outbox}.
  */
 @RestController
 class Orders {
   private final JdbcClient database;
-  private final ApplicationEventPublisher events;
+  private final Outbox outbox;
 
-  Orders(JdbcClient database, ApplicationEventPublisher events) {
+  Orders(JdbcClient database, Outbox outbox) {
     this.database = database;
-    this.events = events;
+    this.outbox = outbox;
   }
 
   @PostMapping("/orders")
@@ -33,7 +32,7 @@ class Orders {
             .param(customer)
             .query(Order.class)
             .single();
-    events.publishEvent(order);
+    outbox.add("orders", customer, order);
     return order;
   }
 

@@ -3,16 +3,24 @@ package shop;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.client.Codec;
+import dev.queencell.client.Message;
 import dev.queencell.client.RecordingSender;
 import dev.queencell.client.spring.QueenTemplate;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.context.annotation.Bean;
+import org.springframework.transaction.support.TransactionTemplate;
 
-/** Unit tests of the example shop, which need neither a queue server nor a database. */
-@SpringBootTest(properties = {"spring.sql.init.mode=never", "queen.listeners-enabled=false"})
+/** Tests the shop without a cell, in a schema of its own. */
+@SpringBootTest(
+    properties = {
+      "queen.listeners-enabled=false",
+      "spring.datasource.hikari.connection-init-sql="
+          + "CREATE SCHEMA IF NOT EXISTS test; SET search_path TO test"
+    })
 class ShopTest {
   private static final RecordingSender SENDER = new RecordingSender();
 
@@ -25,11 +33,17 @@ class ShopTest {
   }
 
   @Test
-  void anOrderGoesToItsCustomersPartition(@Autowired Billing billing) {
-    var order = new Order(7, "ann", false);
-    billing.placed(order);
-    var job = SENDER.sent("orders", Codec.json(Order.class)).getFirst();
-    assertEquals("ann", job.partition());
-    assertEquals(order, job.payload());
+  void onlyACommittedOrderGoesToItsCustomersPartition(
+      @Autowired Orders orders, @Autowired Outbox outbox, @Autowired TransactionTemplate database) {
+    database.executeWithoutResult(
+        transaction -> {
+          orders.place("bob");
+          transaction.setRollbackOnly();
+        });
+    var order = orders.place("ann");
+    outbox.relay();
+    var jobs = SENDER.sent("orders", Order.class);
+    assertEquals(List.of(order), jobs.stream().map(Message::payload).toList());
+    assertEquals("ann", jobs.getFirst().partition());
   }
 }
