@@ -169,7 +169,7 @@ run_patterns() {
       ;;
     java)
       blocks java '{' '}' >code
-      { grep '^import ' code && echo 'void main() throws Exception {' && grep -v '^import ' code && echo 'transport.close(); }'; } >Patterns.java
+      { grep '^import ' code && echo 'void main() throws Exception {' && grep -v '^import ' code && echo '}'; } >Patterns.java
       timeout 120 "$(setting QUEENCELL_JDK)/bin/java" -XX:TieredStopAtLevel=1 -cp "$ROOT/loader/target/loader.jar" Patterns.java
       ;;
   esac
@@ -186,9 +186,9 @@ stops_with() {
   fi
 }
 
-uses_handlers() { [[ $PATTERN_LANGUAGE == @(python|js) ]]; }
+uses_handlers() { [[ $PATTERN_LANGUAGE != bash ]]; }
 
-# job_fails_with TEXT: a library's worker logs the error and goes on, whereas the other versions stop.
+# job_fails_with TEXT: a library's worker logs the error and goes on, whereas the script stops.
 job_fails_with() {
   if uses_handlers; then
     run_patterns >printed 2>errors && [[ ! -s printed ]] && grep -q -- "$1" errors

@@ -54,12 +54,12 @@ const pom = (version) => `<repositories>
 
 const JAVA = `import dev.queencell.client.*;
 
+record Order(int number) {}
+
 void main() {
-  var transport = new QueenTransport(QueenTransport.baseUrl(System.getenv("QUEEN_URL")));
-  var queen = transport.client(Caller.withApiKey(System.getenv("QUEEN_KEY")));
-  queen.send(NewMessage.of("orders", Codec.TEXT, "order 1"));
-  queen.consume(Consumption.Settings.of("orders", "billing"), Codec.TEXT, message -> IO.println(message.payload()))
-      .keepAlive(); // until Ctrl-C
+  var queen = QueenClient.fromEnvironment();
+  queen.send("orders", new Order(1));
+  queen.work("orders", "billing", Order.class, job -> IO.println(job.payload())).keepAlive(); // until Ctrl-C
 }`;
 
 const SQS = `PAIR=$(curl -sS -X POST -H "Authorization: Bearer $QUEEN_KEY" "$QUEEN_URL/api/v1/sqs/credentials")
