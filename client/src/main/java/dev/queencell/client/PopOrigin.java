@@ -25,7 +25,7 @@ record PopOrigin(String queue, String group, Worker worker) {
    * The worker's side of a pop.
    *
    * @param completedRows the messages that their handlers have completed, and that need no ack
-   * @param completeNanos by row, how long a call of {@code complete} took, once it has ended
+   * @param completeNanos by row, how long {@link Message#complete} took, once it has ended
    */
   record Worker(
       Completer completer,
