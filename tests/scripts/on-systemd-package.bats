@@ -162,6 +162,8 @@ signal_and_await() {
     echo "OPTIONS=$options" >>/etc/queencell/default.env
     run systemctl start "$UNIT"
     [[ $(systemctl is-active "$UNIT") == failed ]]
+    # Also resets the count of starts, of which systemd allows five in 10 s.
+    systemctl reset-failed "$UNIT"
   done
   cp "$BATS_TEST_TMPDIR/default.env" /etc/queencell/
   echo 'no setting' >"$CELL_HOME/conf/pg.local.env"
