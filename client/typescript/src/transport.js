@@ -317,13 +317,4 @@ function read({ ok, status, headers }, text) {
   throw error;
 }
 
-export {
-  Backoff,
-  JsonText,
-  RESPONSE_MS,
-  Transport,
-  isolatesRequests,
-  nextTurn,
-  sleep,
-  startTimer,
-};
+export { Backoff, JsonText, RESPONSE_MS, Transport, isolatesRequests, nextTurn, sleep, startTimer };
