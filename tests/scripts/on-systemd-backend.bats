@@ -172,7 +172,6 @@ another() { local pid && pid=$(shown MainPID) && [[ $pid != 0 && $pid != "$1" ]]
   # Tells each client of the socket on standard input its process id.
   PROGRAM='exec perl -e "while (accept(C, STDIN)) { syswrite(C, getpgrp); close(C) }"'
   answer() { timeout 60 bash -c 'cat </dev/tcp/127.0.0.1/29004'; }
-  echo dev/queencell/cell/process/HoldPort.class >"$HOME_FOLDER/lib/cell.jar"
   held() { as_up "build_java_unit() { UNIT_ARGV=(bash -c ${PROGRAM@Q}) UNIT_ENV+=(QUEEN_PROXY_BIND_ADDR=$1 QUEEN_PROXY_PORT=29004); }; $2"; }
   held 127.0.0.1 'systemd_apply_caps; start_unit proxy; unit_running proxy'
   for signal in TERM KILL; do

@@ -19,7 +19,7 @@ supervised_start() {
   else
     rm -f -- "$QUEENCELL_HOME/run/$name".{paused,next}
     if [[ -n ${UNIT_HELD_PORT:-} ]]; then
-      hold_port "$(cell_jar_path)" "${UNIT_HELD_HOST:-}" "$UNIT_HELD_PORT"
+      hold_port "${UNIT_HELD_HOST:-}" "$UNIT_HELD_PORT"
       begin_ms=$UNIT_READY_DEADLINE_MS
     fi
     SUPERVISED_LAUNCHING=$name
@@ -30,36 +30,19 @@ supervised_start() {
   wait_until "$begin_ms" supervised_begun "$name"
 }
 
-# hold_port JAR ARGUMENT…: sets LAUNCHER to the program that makes a listening socket its standard input.
-hold_port() { LAUNCHER=("$JAVA" "${CELL_JVM[@]}" -XX:-UsePerfData --enable-native-access=ALL-UNNAMED -cp "$1" "$HOLD_PORT_CLASS" "${@:2}"); }
+# hold_port HOST PORT: sets LAUNCHER to the program that makes a listening socket its standard input.
+hold_port() { LAUNCHER=("$JAVA" "${CELL_JVM[@]}" -XX:-UsePerfData --enable-native-access=ALL-UNNAMED -cp "$(cell_jar_path)" dev.queencell.cell.process.HoldPort "$@"); }
 
 # supervised_pause NAME: returns when a supervisor waits with the socket.
 supervised_pause() {
   local supervisor
   recorded "$1" supervisor || return 1
   supervisor=$RECORDED_PID
-  if [[ $(run_record "$1" supervisor) == *pauses ]]; then
-    send_signal TERM "$supervisor"
-  else
-    relieve_supervisor "$1" "$supervisor"
-    supervisor=$!
-  fi
+  send_signal TERM "$supervisor"
   wait_until $(($(stop_deadline_ms) + SUPERVISED_BEGIN_MS)) pause_settled "$1" "$supervisor" && [[ -s $(pause_mark "$1") ]]
 }
 
 pause_settled() { [[ -s $(pause_mark "$1") ]] || is_gone "$2"; }
-
-# relieve_supervisor NAME PID: a supervisor of an older release can't pause. A new one, whose process is $! then,
-# copies its socket, ends it and pauses in its place. Only who may trace the older one gets the socket.
-relieve_supervisor() {
-  local -a LAUNCHER=()
-  install_file "$QUEENCELL_ROOT/tools/lib/supervise.sh" "$QUEENCELL_HOME/lib/supervise.sh"
-  hold_port "$(tools_jar_path)" --from "$2"
-  # shellcheck disable=SC2016 # expanded by the new supervisor
-  launch "$(unit_log "$1")" "$(cgroup_procs_files "$1")" \
-    bash -c 'kill "$0"; while [[ -e $2/$3.supervisor ]]; do sleep 0.05; done; exec bash "$@"' "$2" \
-    "$QUEENCELL_HOME/lib/supervise.sh" "$QUEENCELL_HOME/run" "$1" "$UNIT_STOP_STEPS"
-}
 
 # replace_supervisor NAME COMMAND…: the paused supervisor becomes the command, with UNIT_ENV. It keeps its
 # user, its groups, its log and its socket.

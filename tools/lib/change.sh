@@ -9,7 +9,10 @@ declare -gA DATABASE_USER=([pg]=broker [statepg]=state)
 change_running_cell() {
   local changed=''
   refuse_what_needs_a_restart
-  adopt_applied_settings
+  if [[ -n $(newer_jars) && $(cell_jar --version 2>/dev/null) == *' 0.'* ]]; then
+    die "the cell in $QUEENCELL_HOME runs a release before 1.0, which must stop before its upgrade; take it down first (its data stays)" \
+      "$(cell_command down)"
+  fi
   set_public_url
   # Before anything stops, so that a refusal leaves the cell running with its key.
   if was_applied queue-key; then check_queue_key; fi
@@ -77,14 +80,6 @@ same_pg() (
   fi
   [[ $(pg_get "$1" MODE) == "${mode:-embedded}" && $(pg_get "$1" JDBC_URL) == "$url" ]]
 )
-
-# adopt_applied_settings: an older release kept no copy. A file from before its `up` is in force.
-adopt_applied_settings() {
-  local name
-  for name in $(cell_units); do
-    if [[ ! -e $(applied_settings "$name") && ! $(own_settings "$name") -nt $QUEENCELL_HOME/up ]]; then keep_applied_settings "$name"; fi
-  done
-}
 
 has_new_settings() { [[ ! -e $(applied_settings "$1") || $(own_settings_text "$1" | cksum) != "$(cksum <"$(applied_settings "$1")")" ]]; }
 

@@ -8,7 +8,7 @@
 # STOP-STEPS is what to do on SIGTERM: `SIGNAL:SECONDS` pairs, each signal sent when the one before
 # has not ended the process in its time ("INT:20 QUIT:5 KILL:5"). In RUN-DIR it keeps, per process:
 #
-#   NAME.supervisor   its own pid, that process's start time (in clock ticks since boot), and the word `pauses`
+#   NAME.supervisor   its own pid, and that process's start time (in clock ticks since boot)
 #   NAME.pid          the process's pid; gone while there is none
 #   NAME.started      pid, start time in ticks and wall-clock second of the running process
 #   NAME.restarts     how often it was started again
@@ -91,7 +91,7 @@ await_child() {
 }
 
 restarts=0 backoff_ms=$BACKOFF_FIRST_MS
-record supervisor "$$ $(start_ticks $$) pauses"
+record supervisor "$$ $(start_ticks $$)"
 record restarts 0
 rm -f -- "$run_dir/$name".{exit,wait}
 

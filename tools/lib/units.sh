@@ -8,7 +8,6 @@ UNIT_READY_DEADLINE_MS=$((60000 * PATIENCE))
 WARM_UP_MS_DEFAULT=30000
 # With TLS there is more to compile, and the first tenants' handshakes leave no CPU for the compilers.
 WARM_UP_MS_TLS=90000
-HOLD_PORT_CLASS=dev.queencell.cell.process.HoldPort
 
 # The file that a unit's output goes to; what that held before it was full is beside it, in `.1`.
 unit_log() { printf '%s/log/%s.log' "$QUEENCELL_HOME" "$1"; }
@@ -193,15 +192,12 @@ postmaster_ready() {
   [[ ${#lines[@]} -ge 8 && ${lines[7]} == ready* && -d /proc/${lines[0]} ]]
 }
 
-# jar_has_class JAR CLASS: a jar ends with the list of its files, in plain text.
-jar_has_class() { [[ $(tail -c 2M -- "$1" 2>/dev/null | LC_ALL=C tr -cd '[:alnum:]/.') == *"${2//.//}.class"* ]]; }
-
 # choose_held_port NAME: sets UNIT_HELD_HOST and UNIT_HELD_PORT to the address that the backend keeps open
-# while the unit restarts: that of the proxy's tenants. A cell that is up may run older jars, which can't.
+# while the unit restarts: that of the proxy's tenants.
 choose_held_port() {
   local one
   UNIT_HELD_HOST='' UNIT_HELD_PORT=''
-  if [[ $1 != proxy || -n $DEV ]] || ! jar_has_class "$(cell_jar_path)" "$HOLD_PORT_CLASS"; then return 0; fi
+  if [[ $1 != proxy || -n $DEV ]]; then return 0; fi
   for one in "${UNIT_ENV[@]}"; do
     case $one in
       QUEEN_PROXY_BIND_ADDR=*) UNIT_HELD_HOST=${one#*=} ;;

@@ -73,7 +73,7 @@ class KvIT extends StateCase {
 
   @Test
   void callsStayOnTheLinkUnlessTheirKeyHasEscapesOrTheyAreRetried() throws IOException {
-    try (var link = RawConnection.link(cell.api.port(), "")) {
+    try (var link = RawConnection.link(cell.api.port())) {
       var put = send(link, "PUT kv/n/a:b/c", "{'value':1,'forever':true,'tll':1}").response();
       assertEquals("a:b/c [\"tll\"]", shown(put, "key", "ignoredFields"));
       var read = send(link, "GET kv/n/a:b/c", "").response();
@@ -111,7 +111,7 @@ class KvIT extends StateCase {
             "[{'op':'get','name':'l'}]");
     var responses = cell.engine.shares().responses;
     for (var call : bodies.entrySet()) {
-      try (var link = RawConnection.link(cell.api.port(), "")) {
+      try (var link = RawConnection.link(cell.api.port())) {
         try (var all = responses.open(client.tenant())) {
           all.resize(responses.budgetBytes());
           send(link, "POST " + call.getKey(), call.getValue());

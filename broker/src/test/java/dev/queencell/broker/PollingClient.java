@@ -121,7 +121,7 @@ final class PollingClient implements AutoCloseable {
 
   private RawConnection send(String line, String headers, String body) throws IOException {
     var connection =
-        way == Way.LINK ? RawConnection.link(api.port(), "") : new RawConnection(api.port());
+        way == Way.LINK ? RawConnection.link(api.port()) : new RawConnection(api.port());
     connections.add(connection);
     return connection.send(line, headers + "x-queen-tenant: " + wire.tenant() + "\r\n", body);
   }

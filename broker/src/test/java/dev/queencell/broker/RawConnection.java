@@ -46,10 +46,9 @@ final class RawConnection implements AutoCloseable {
     in = new DataInputStream(socket.getInputStream());
   }
 
-  /** Opens a link, with more header lines in its upgrade. */
-  static RawConnection link(int port, String announced) throws IOException {
+  static RawConnection link(int port) throws IOException {
     var link = new RawConnection(port);
-    link.send("GET /link", "Connection: Upgrade\r\nUpgrade: queencell-link-1\r\n" + announced, "");
+    link.send("GET /link", "Connection: Upgrade\r\nUpgrade: queencell-link-1\r\n", "");
     var head = link.readHead();
     assertTrue(head.startsWith("HTTP/1.1 101"), head);
     link.isLink = true;

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(60)
 class ThreadlessGatesTest {
+  private static final String STORED = "201 1 stored, 0 spooled ";
   private static final String PUSH = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";
   private static final String ACK = "{\"transactionId\":\"t\",\"partitionId\":\"p\"}";
   private static final String ORIGIN = "https://app.example";
@@ -57,10 +58,10 @@ class ThreadlessGatesTest {
   @Test
   void theBrokersTokenTakesNoThreadAndNothingElseIsAdmitted() throws IOException {
     try (var api = withTokens(GatesFixture.withToken("sesame"));
-        var link = RawConnection.link(api.port(), "")) {
+        var link = RawConnection.link(api.port())) {
       var admitted = roundTrip(api, "Authorization", "Bearer sesame");
       assertEquals(List.of(201, 200, 200), statuses(admitted));
-      assertEquals("201 ", push(link, "Authorization: Bearer sesame\r\n"));
+      assertEquals(STORED, push(link, "Authorization: Bearer sesame\r\n"));
       assertEquals(0, api.requestsOnThreads());
 
       engine.asked.clear();
@@ -95,21 +96,10 @@ class ThreadlessGatesTest {
   }
 
   @Test
-  void onlyALinkThatHasAskedForCountsInItsUpgradeGetsThem() throws IOException {
-    var asks = "Queencell-Link-Counts: 1\r\n";
-    try (var api = withTokens(GatesFixture.OPEN);
-        var counting = RawConnection.link(api.port(), asks);
-        var released = RawConnection.link(api.port(), "")) {
-      assertEquals("1 stored, 0 spooled", push(counting, ""));
-      assertEquals("201 ", push(released, asks));
-    }
-  }
-
-  @Test
   void aLeaseRenewalTakesNoThreadAndStaysOnTheLink() throws IOException {
     var path = "/api/v1/lease/" + FixtureEngine.LEASE + "/extend";
     try (var api = withTokens(GatesFixture.OPEN);
-        var link = RawConnection.link(api.port(), "")) {
+        var link = RawConnection.link(api.port())) {
       var linked = link.send("POST " + path, "", "{\"seconds\":90}").response();
       assertEquals(200, linked.status());
       assertEquals(90, engine.asked.remove().details());
@@ -139,12 +129,12 @@ class ThreadlessGatesTest {
   @Test
   void aLinkCarriesCachedTokensAndHandsAllOthersBack() throws IOException {
     try (var api = withTokens(SECRET);
-        var link = RawConnection.link(api.port(), "")) {
+        var link = RawConnection.link(api.port())) {
       var token = Tokens.of("write-only");
       var header = "Authorization: Bearer " + token + "\r\n";
       assertEquals(HANDED_BACK, push(link, header));
       assertEquals(201, push(api, "Authorization", token).status());
-      assertEquals("201 ", push(link, header));
+      assertEquals(STORED, push(link, header));
       assertEquals(HANDED_BACK, push(link, ""));
       assertEquals(2, engine.asked.size());
     }
@@ -178,7 +168,7 @@ class ThreadlessGatesTest {
       asked.get();
       // A new connection for each selector.
       for (int i = 0; i < 8; i++) {
-        try (var link = RawConnection.link(api.port(), "")) {
+        try (var link = RawConnection.link(api.port())) {
           assertEquals(HANDED_BACK, push(link, "Authorization: " + token + "\r\n"));
         }
       }
@@ -196,13 +186,13 @@ class ThreadlessGatesTest {
   @Test
   void corsCostsProgramsAndItsOriginNoThreadAndKeepsTheLink() throws IOException {
     try (var api = new ApiFixture(engine, false, 1 << 20, 1 << 20, ORIGIN);
-        var link = RawConnection.link(api.port(), "")) {
+        var link = RawConnection.link(api.port())) {
       for (var responses :
           List.of(roundTrip(api, "Accept", "*/*"), roundTrip(api, "Origin", ORIGIN))) {
         assertEquals(List.of(201, 200, 200), statuses(responses));
         responses.forEach(response -> assertEquals(ORIGIN, response.header(ALLOW_ORIGIN)));
       }
-      assertEquals("201 " + ALLOW_ORIGIN + ": " + ORIGIN + "\r\n", push(link, ""));
+      assertEquals(STORED + ALLOW_ORIGIN + ": " + ORIGIN + "\r\n", push(link, ""));
       assertEquals(0, api.requestsOnThreads());
 
       assertEquals(403, push(api, "Origin", "https://other.example").status());
@@ -238,8 +228,9 @@ class ThreadlessGatesTest {
     if (response.status() == RawConnection.HANDED_BACK) {
       return HANDED_BACK;
     }
-    return response.count() == null
-        ? response.status() + " " + response.fields()
-        : response.count();
+    return response.status()
+        + " "
+        + (response.count() == null ? "" : response.count() + " ")
+        + response.fields();
   }
 }

@@ -39,8 +39,8 @@ class UnloadedTenantsIT extends StateCase {
     return cell.count("queen.%s WHERE tenant = '%s'".formatted(table, client.tenant()));
   }
 
-  private JsonNode inventory(boolean names) {
-    var body = "{\"tenants\":[\"%s\"],\"partitionNames\":%s}".formatted(client.tenant(), names);
+  private JsonNode inventory() {
+    var body = "{\"tenants\":[\"%s\"]}".formatted(client.tenant());
     return cell.api.post("/internal/api/inventory", body).json().get("tenants").get(0);
   }
 
@@ -54,7 +54,7 @@ class UnloadedTenantsIT extends StateCase {
             .valueStream()
             .filter(row -> row.get("tenant").asString().equals(client.tenant().toString()));
     return List.of(
-        inventory(false),
+        inventory(),
         overview.get("queues"),
         overview.get("partitions"),
         overview.get("messages"),
@@ -67,7 +67,7 @@ class UnloadedTenantsIT extends StateCase {
     client.push("unread", "p", "d");
     client.ack(client.pop("jobs", "batch=1").getFirst(), "dlq");
     client.pop("jobs", "batch=2&autoAck=true");
-    inventory(false);
+    inventory();
     var before = figuresOfTheCell();
 
     unload();
@@ -75,9 +75,6 @@ class UnloadedTenantsIT extends StateCase {
     cell.reload();
     Await.until("the other tenants are loaded", () -> before.equals(figuresOfTheCell()));
     assertEquals(1, rows("absent_tenants"));
-
-    assertEquals("[\"p\"]", inventory(true).at("/queues/0/partitionNames").toString());
-    assertEquals(0, rows("absent_tenants"));
   }
 
   @Test
@@ -190,29 +187,6 @@ class UnloadedTenantsIT extends StateCase {
       assertEquals(1, rows("absent_tenants"));
     }
     assertEquals(1, client.pop("later", "autoAck=true&wait=true&timeout=10000").size());
-  }
-
-  @Test
-  void anInventoryOfSeveralTenantsDoesNotWaitForTheLoadOfALargeOne() throws SQLException {
-    var small = cell.api.asNewTenant();
-    small.push("jobs", "p", "theirs");
-    client.push("jobs", "p", "a");
-    charge(16 << 20);
-    unload();
-    charge(-16 << 20);
-    var body =
-        "{\"tenants\":[\"%s\",\"%s\"],\"partitionNames\":true}"
-            .formatted(client.tenant(), small.tenant());
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement()) {
-      session.setAutoCommit(false);
-      statement.execute("LOCK TABLE queen.dead_letter_sums");
-
-      var listed = cell.api.post("/internal/api/inventory", body).json();
-
-      assertEquals(1, listed.at("/tenants/0/queues/0/partitions").asInt(), listed.toString());
-      assertEquals("[\"p\"]", listed.at("/tenants/1/queues/0/partitionNames").toString());
-    }
   }
 
   private void charge(long moreBytes) {

@@ -7,6 +7,7 @@ import dev.queencell.api.warmup.SampleTraffic;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.MessageCount;
+import dev.queencell.platform.Json;
 import dev.queencell.platform.token.Sha256;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -16,7 +17,9 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Collections;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.UUID;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A stub of a broker, of the tenant-state service and of a target's endpoint, with fixed responses,
@@ -71,12 +74,29 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
     routes.get("/api/edge/clusters/*", ctx -> ctx.result(cluster(lastSegment(ctx), ctx.host())));
     routes.get("/api/edge/keys/by-id/*", ctx -> ctx.result(key(FIRST_HASH)));
     routes.get("/api/edge/keys/*", ctx -> ctx.result(key(lastSegment(ctx))));
-    // The proxy then looks up one name at a time.
-    routes.post("/api/edge/directory", ctx -> ctx.status(404).result("{}"));
-
+    routes.post("/api/edge/directory", ctx -> ctx.result(Json.bytes(listing(ctx))));
     routes.get(DueTarget.PATH, ctx -> ctx.result(json(DUE.replace("HOST", ctx.host()))));
     routes.get("/api/v1/resources/*", ctx -> ctx.result("{}"));
     routes.post("/*", ctx -> ctx.result("{}"));
+  }
+
+  private static ObjectNode listing(Context ctx) {
+    var names = Json.readObjectOrEmpty(ctx.bodyAsBytes());
+    var listing = Json.object();
+    var terms = listing.putArray("terms");
+    var clusters = listing.putArray("clusters");
+    for (var kind : List.of("slugs", "ids")) {
+      for (var name : names.path(kind)) {
+        var cluster = Json.readObjectOrEmpty(json(cluster(name.stringValue(), ctx.host())));
+        clusters.add(cluster.put("terms", terms.size()));
+        terms.add(cluster);
+      }
+    }
+    var keys = listing.putArray("keys");
+    for (var hash : names.path("key_hashes")) {
+      keys.add(Json.mapper().readTree(key(hash.stringValue())));
+    }
+    return listing;
   }
 
   private static String lastSegment(Context ctx) {

@@ -479,6 +479,7 @@ class LinkedEdgeIT extends EdgeFixture {
       } else if (exchange.path().endsWith("refused")) {
         exchange
             .responseHeader("Location", "http://owner/")
+            .responseHeader(HttpProblem.DONE_HEADER, "no")
             .send(new HttpProblem(503, "not yet", "loading", 3));
       } else if (exchange.path().endsWith("large")) {
         exchange.send(200, large, large.length, () -> lost.complete(null));

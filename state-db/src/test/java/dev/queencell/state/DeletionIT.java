@@ -40,9 +40,6 @@ class DeletionIT {
   /** Queues by tenant. */
   private final Map<String, NavigableSet<String>> queues = new ConcurrentHashMap<>();
 
-  /** The broker ignores the parameter that deletes queues, like one of an older release. */
-  private volatile boolean isOldBroker;
-
   private final AtomicInteger failures = new AtomicInteger();
   private HttpServer broker;
   private RunningState state;
@@ -166,12 +163,12 @@ class DeletionIT {
   }
 
   @Test
-  void aPurgeWaitsForABrokerThatCanDeleteEverything() throws Exception {
-    isOldBroker = true;
+  void aTenantStaysUntilItsBrokerHasPurgedIt() throws Exception {
+    failures.set(Integer.MAX_VALUE);
     tenant("acme", "a");
     delete("acme");
     client.post("/api/cp/tenants/acme/purge", "{}");
-    Await.until("the reason is kept", () -> lastError("acme").contains("release 0.5"));
+    Await.until("the reason is kept", () -> lastError("acme").contains("503"));
     assertEquals("not_purged", client.delete("/api/cp/tenants/acme").code());
   }
 
@@ -259,10 +256,8 @@ class DeletionIT {
       }
       var mine = queues.getOrDefault(tenant, new ConcurrentSkipListSet<>());
       var body = Json.object().put("complete", true);
-      if (!isOldBroker) {
-        body.put("queues", mine.size()).put("partitions", 2 * mine.size());
-        mine.clear();
-      }
+      body.put("queues", mine.size()).put("partitions", 2 * mine.size());
+      mine.clear();
       send(exchange, body);
     }
   }

@@ -84,7 +84,9 @@ class EdgeSharingIT {
     assertEquals(List.of("a"), queues(cluster), "a name may come again");
     assertEquals(List.of("a"), queues(other), "another tenant's queue of that name stays");
     assertEquals(
-        "cluster_unknown", inventory("00000000-0000-0000-0000-000000000009", 0L, true, "a").code());
+        200,
+        inventory("00000000-0000-0000-0000-000000000009", 0L, true, "a").status(),
+        "a cluster that is gone");
   }
 
   @Test
@@ -232,7 +234,8 @@ class EdgeSharingIT {
   }
 
   private boolean storage(String cluster, Long bytes) {
-    return inventory(cluster, bytes, true).body().at("/blocks/storage").booleanValue();
+    inventory(cluster, bytes, true);
+    return state.view(cluster).at("/blocks/storage").booleanValue();
   }
 
   private StateClient.Response inventory(
@@ -242,7 +245,7 @@ class EdgeSharingIT {
     for (var queue : queues) {
       list.addObject().put("name", queue).put("partitions", 3);
     }
-    return state.edge("PUT", "/api/edge/clusters/" + cluster + "/inventory", body);
+    return state.report(cluster, body);
   }
 
   private List<String> queues(String cluster) {

@@ -144,13 +144,7 @@ class EveryMutationIT {
         1,
         1,
         "storage_quota_blocked",
-        () ->
-            state.edge(
-                "PUT",
-                "/api/edge/clusters/" + cluster + "/inventory",
-                Json.object()
-                    .put("retained_bytes", 1L << 50)
-                    .set("queues", Json.mapper().createArrayNode())));
+        () -> state.report(cluster, Json.object().put("retained_bytes", 1L << 50)));
   }
 
   private void endTenant() throws SQLException {

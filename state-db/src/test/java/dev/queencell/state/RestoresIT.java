@@ -41,12 +41,7 @@ class RestoresIT extends ControlPlaneFixture {
     assertEquals(copy.get("broker_tenant_uuid"), gauges().at("/muted_clusters/copy"));
 
     var id = copy.get("id").stringValue();
-    client.call(
-        "PUT",
-        "/api/edge/clusters/" + id + "/inventory",
-        "{\"retained_bytes\": 1000000000000, \"queues\": []}",
-        "x-queen-edge-token",
-        StateClient.EDGE_TOKEN);
+    state.report(id, Json.object().put("retained_bytes", 1L << 40));
     assertEquals(1, count("SELECT count(*) FROM queen_proxy.storage_states WHERE over_quota"));
     assertEquals(0, count("SELECT count(*) FROM queen_proxy.outbox"), "nobody is mailed");
 

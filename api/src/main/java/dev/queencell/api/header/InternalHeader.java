@@ -58,7 +58,6 @@ public enum InternalHeader {
   DONE(HttpProblem.DONE_HEADER, Use.RESPONSE),
   SQS_MESSAGES(SqsHeaders.MESSAGES, Use.RESPONSE),
   SQS_LIMIT(SqsHeaders.LIMIT, Use.RESPONSE),
-  SQS_DELETED(SqsHeaders.DELETED, Use.RESPONSE),
   LIMITED(PlanHeaders.LIMITED, Use.PUBLIC_RESPONSE),
   /** The inputs of a request that had no effect. */
   IGNORED("x-queen-ignored", Use.PUBLIC_RESPONSE),

@@ -45,11 +45,5 @@ public final class SqsHeaders {
   /** Of an {@code OverLimit}: {@code queues} or {@code message_groups}. */
   public static final String LIMIT = "x-queen-sqs-limit";
 
-  /**
-   * In a response: the name of the queue that was deleted. Only a proxy of release 0.4 or older
-   * reads it.
-   */
-  public static final String DELETED = "x-queen-sqs-deleted";
-
   private SqsHeaders() {}
 }

@@ -1,6 +1,5 @@
 package dev.queencell.broker.engine;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.queencell.api.plan.Holdings;
 import java.util.List;
 import java.util.UUID;
@@ -21,12 +20,6 @@ public record Inventory(
    *
    * @param emptyPartitions those of its partitions that have no uncompleted message, and so count
    *     against no cap
-   * @param partitionNames null for a queue with more partitions than were requested
    */
-  public record QueueRow(
-      String name,
-      int partitions,
-      int emptyPartitions,
-      long retainedBytes,
-      @JsonInclude(JsonInclude.Include.NON_NULL) List<String> partitionNames) {}
+  public record QueueRow(String name, int partitions, int emptyPartitions, long retainedBytes) {}
 }

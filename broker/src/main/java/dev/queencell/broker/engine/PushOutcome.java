@@ -46,7 +46,7 @@ public record PushOutcome(Status status, UUID messageId, Slice transactionId, Fa
   /**
    * Why the push of one message failed.
    *
-   * @param code for programs; null when an owner of an earlier release sent none
+   * @param code for programs
    * @param text for people; null where there is none
    */
   public record Failure(Cause cause, String code, String text) {

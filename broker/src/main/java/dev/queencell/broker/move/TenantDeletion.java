@@ -41,7 +41,7 @@ public record TenantDeletion(WriterCalls calls, Consumer<UUID> onDeleted, Set<UU
    * Deletes everything. The tenant's requests are refused until a response says {@code complete}.
    */
   public Document deleteAll(UUID tenant) {
-    var inventory = new QueueCalls(calls).inventories(List.of(tenant), -1, 1).getFirst();
+    var inventory = new QueueCalls(calls).inventories(List.of(tenant), 1).getFirst();
     List<Inventory.QueueRow> queues = Objects.requireNonNullElse(inventory.queues(), List.of());
     return whileShut(
         tenant,

@@ -30,11 +30,8 @@ public final class InventoryRoutes {
   private static final int TENANTS_MAX = 500;
   private static final int UUID_BYTES = 36;
 
-  /** A response ends after the tenant that brings it to this many queues and partition names. */
+  /** A response ends after the tenant that brings it to this many queues. */
   private static final int ROWS_MAX = 10_000;
-
-  /** A queue with more partitions is listed without their names. */
-  private static final int NAMES_MAX = 16;
 
   private final WriterCalls calls;
   private final Schedules schedules;
@@ -63,9 +60,8 @@ public final class InventoryRoutes {
     var body = Fields.of(request.body());
     var tenants = tenants(body.require("tenants"), "tenants");
     var blocked = Set.copyOf(tenants(body, "blocked"));
-    int namesMax = body.flagOr(false, "partitionNames") ? NAMES_MAX : -1;
     var plans = body.texts("plans", TENANTS_MAX, PlanHeaders.CODE_CHARS_MAX);
-    var found = new QueueCalls(calls).inventories(tenants, namesMax, ROWS_MAX);
+    var found = new QueueCalls(calls).inventories(tenants, ROWS_MAX);
     changes.noteRead(found);
     notePlans(found, plans);
     var listed = found.stream().map(Inventory::tenant).toList();

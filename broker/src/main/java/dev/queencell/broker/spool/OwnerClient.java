@@ -17,7 +17,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -35,10 +34,6 @@ import tools.jackson.databind.JsonNode;
  */
 public final class OwnerClient implements AutoCloseable {
   public static final String PATH = "/internal/api/spool";
-
-  /** An owner of an earlier release sends no {@code cause}, only these fixed errors. */
-  private static final Map<String, String> FORMER_CAUSES =
-      Map.of("not committed", "NOT_COMMITTED", "its commit is in doubt", "IN_DOUBT");
 
   private static final Logger LOG = LoggerFactory.getLogger(OwnerClient.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -139,7 +134,7 @@ public final class OwnerClient implements AutoCloseable {
   /** The failure in an element of the owner's response; an unknown cause counts as a refusal. */
   static PushOutcome.Failure failure(JsonNode row) {
     var text = row.path("error").asString(null);
-    var name = row.path("cause").asString(text == null ? "" : FORMER_CAUSES.getOrDefault(text, ""));
+    var name = row.path("cause").asString("");
     var cause = Stream.of(PushOutcome.Cause.values()).filter(one -> one.name().equals(name));
     return new PushOutcome.Failure(
         cause.findFirst().orElse(PushOutcome.Cause.REFUSED), row.path("code").asString(null), text);

@@ -245,7 +245,6 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     var queue = existing(call, call.queueName(parameters));
     schedules.cancelAll(queue.tenant(), queue.name());
     calls.delete(queue);
-    call.exchange.responseHeader(SqsHeaders.DELETED, queue.name());
     return call.result();
   }
 

@@ -31,12 +31,4 @@ class OwnerClientTest {
     assertEquals(failed.failure(), OwnerClient.failure(row));
     assertEquals(Cause.REFUSED, causeOf("{\"cause\":\"OF_A_LATER_RELEASE\"}"));
   }
-
-  @Test
-  void anOwnerOfAnEarlierReleaseIsUnderstood() {
-    assertEquals(Cause.IN_DOUBT, causeOf("{\"error\":\"its commit is in doubt\"}"));
-    assertEquals(Cause.NOT_COMMITTED, causeOf("{\"error\":\"not committed\"}"));
-    assertEquals(Cause.REFUSED, causeOf("{\"error\":\"queue is full\"}"));
-    assertEquals(Cause.REFUSED, causeOf("{}"));
-  }
 }

@@ -29,7 +29,7 @@ class InventoryFingerprintTest {
     return term.ask(
         TENANT,
         writer -> {
-          var inventory = writer.inventories.list(List.of(TENANT), -1, 1).getFirst();
+          var inventory = writer.inventories.list(List.of(TENANT), 1).getFirst();
           return new Reading(
               inventory.queues().getFirst().emptyPartitions(), inventory.fingerprint());
         });

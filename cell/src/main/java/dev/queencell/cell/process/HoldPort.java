@@ -2,7 +2,6 @@ package dev.queencell.cell.process;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -19,10 +18,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Opens a listening socket, or copies another process's, and then executes another program, which
- * inherits the socket as its standard input. A supervisor that is started this way keeps the port
- * open while its service restarts, and clients wait in the kernel's accept queue. Under systemd a
- * socket unit does the same.
+ * Opens a listening socket, and then executes another program, which inherits the socket as its
+ * standard input. A supervisor that is started this way keeps the port open while its service
+ * restarts, and clients wait in the kernel's accept queue. Under systemd a socket unit does the
+ * same.
  *
  * <p>Java can neither move a file descriptor nor replace its process, so this calls the C library.
  */
@@ -33,25 +32,15 @@ public final class HoldPort {
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
   private static final int F_SETFD = 2;
   private static final int FD_CLOEXEC = 1;
-  private static final long SYS_PIDFD_OPEN = 434;
-  private static final long SYS_PIDFD_GETFD = 438;
 
   private HoldPort() {}
 
-  /**
-   * Takes a host and a port, or {@code --from} and a process whose standard input is the socket;
-   * then the command with its arguments.
-   */
+  /** Takes a host and a port, and then the command with its arguments. */
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) throws Throwable {
     var command = List.of(arguments).subList(2, arguments.length);
     try (var socket = ServerSocketChannel.open()) {
-      if (!arguments[0].equals("--from")) {
-        listen(socket, arguments[0], Integer.parseInt(arguments[1]));
-      } else if (!copyStandardInput(Long.parseLong(arguments[1]))) {
-        System.err.println("the kernel refuses to copy the socket of process " + arguments[1]);
-        System.exit(1);
-      }
+      listen(socket, arguments[0], Integer.parseInt(arguments[1]));
       exec(command);
     }
     System.err.println("can't run " + command.getFirst());
@@ -78,18 +67,6 @@ public final class HoldPort {
         }
       }
     }
-  }
-
-  /** Needs Linux 5.6, and the right to trace that process. */
-  private static boolean copyStandardInput(long pid) throws Throwable {
-    var syscall =
-        function(
-            "syscall",
-            List.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG),
-            Linker.Option.firstVariadicArg(1));
-    long process = (int) syscall.invokeExact(SYS_PIDFD_OPEN, pid, 0L, 0L);
-    int copy = (int) syscall.invokeExact(SYS_PIDFD_GETFD, process, 0L, 0L);
-    return copy >= 0 && (int) function("dup2", List.of(JAVA_INT, JAVA_INT)).invoke(copy, 0) == 0;
   }
 
   /** Returns only if the command can't be run. */

@@ -43,7 +43,6 @@ final class LinkClient extends LinkEnd implements Transport {
   static final int CREDIT_BYTES = 1024 * 1024;
 
   private final SelectorClient selectorClient;
-  private final boolean grantsCredit;
 
   /** The flow-control credit that the server has not used yet. */
   private long creditBytes;
@@ -57,11 +56,9 @@ final class LinkClient extends LinkEnd implements Transport {
 
   private long leavingSinceNanos;
 
-  LinkClient(
-      EndPoint endPoint, Executor executor, SelectorClient selectorClient, boolean grantsCredit) {
+  LinkClient(EndPoint endPoint, Executor executor, SelectorClient selectorClient) {
     super(endPoint, executor, selectorClient.selector, selectorClient.scheduler());
     this.selectorClient = selectorClient;
-    this.grantsCredit = grantsCredit;
   }
 
   /** True when the server is shutting down, and would refuse a call over HTTP too. */
@@ -99,7 +96,7 @@ final class LinkClient extends LinkEnd implements Transport {
    */
   private void grantCredit() {
     long free = CREDIT_BYTES - creditBytes - selector.unwrittenBytes();
-    if (grantsCredit && free >= LARGE_CHUNK_BYTES_MAX) {
+    if (free >= LARGE_CHUNK_BYTES_MAX) {
       int given = (int) Math.min(free, CREDIT_BYTES);
       creditBytes += given;
       writeFrame(Kind.CREDIT, given);

@@ -34,14 +34,14 @@ abstract class LinkEnd extends AbstractConnection {
   /** The protocol that the upgrade names. */
   static final String PROTOCOL = "queencell-link-1";
 
-  /** The upgrade header of a client that supports {@link Kind#LAST}. */
-  static final String KNOWS_LAST = "Queencell-Link-Last";
-
   /**
-   * The header of an upgrade, and of its response, from an end that supports the kinds after {@link
-   * Kind#LAST}. Those kinds are used only if both ends have sent the header.
+   * The headers that ask for the protocol, and that confirm it. Without the last two, a peer of
+   * release 1.0 would use no kind of frame after {@link Kind#ALIVE}.
    */
-  static final String KNOWS_COUNTS = "Queencell-Link-Counts";
+  static final String UPGRADE_HEADERS =
+      "Connection: Upgrade\r\nUpgrade: "
+          + PROTOCOL
+          + "\r\nQueencell-Link-Last: 1\r\nQueencell-Link-Counts: 1\r\n";
 
   /** The path of the upgrade request. */
   static final String PATH = "/link";
@@ -72,7 +72,7 @@ abstract class LinkEnd extends AbstractConnection {
     ALIVE(8),
     /**
      * The server is shutting down: it completes the open requests and takes no new one. Belongs to
-     * no request; sent only to a client that has announced {@link #KNOWS_LAST}.
+     * no request.
      */
     LAST(9),
     /**

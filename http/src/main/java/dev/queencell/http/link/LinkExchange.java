@@ -204,7 +204,7 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public void responseCount(MessageCount stated) {
-    count = link.knowsCounts ? stated : null;
+    count = stated;
   }
 
   @Override

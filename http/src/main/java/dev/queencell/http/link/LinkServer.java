@@ -46,8 +46,6 @@ public final class LinkServer extends LinkEnd {
   }
 
   private final Handler handler;
-  private final boolean knowsLast;
-  final boolean knowsCounts;
   private volatile boolean shutdownAnnounced;
 
   /** The remaining flow-control credit from the client; may be a little below 0. */
@@ -55,12 +53,9 @@ public final class LinkServer extends LinkEnd {
 
   private final Map<Integer, LinkExchange> open = new HashMap<>();
 
-  private LinkServer(
-      ClientEndPoint endPoint, Connector connector, Handler handler, HttpFields upgrade) {
+  private LinkServer(ClientEndPoint endPoint, Connector connector, Handler handler) {
     super(endPoint, connector.getExecutor(), endPoint.selector(), connector.getScheduler());
     this.handler = handler;
-    this.knowsLast = upgrade.contains(KNOWS_LAST);
-    this.knowsCounts = upgrade.contains(KNOWS_COUNTS);
   }
 
   /** Whether a request is an upgrade to a link. */
@@ -75,10 +70,8 @@ public final class LinkServer extends LinkEnd {
    * gone.
    */
   public static boolean upgrade(
-      ClientEndPoint socket, SelectorConnector connector, HttpFields request, Handler handler) {
-    var response =
-        "HTTP/1.1 101 Switching Protocols\r\nUpgrade: %s\r\nConnection: Upgrade\r\n%s: 1\r\n\r\n"
-            .formatted(PROTOCOL, KNOWS_COUNTS);
+      ClientEndPoint socket, SelectorConnector connector, Handler handler) {
+    var response = "HTTP/1.1 101 Switching Protocols\r\n" + UPGRADE_HEADERS + "\r\n";
     try {
       // These few bytes fit the socket's buffer if the client has read its earlier responses.
       if (!socket.flush(ByteBuffer.wrap(response.getBytes(StandardCharsets.US_ASCII)))) {
@@ -87,11 +80,10 @@ public final class LinkServer extends LinkEnd {
     } catch (IOException e) {
       return false;
     }
-    var fields = request.asImmutable();
     connector.upgrade(
         socket,
         handler.place(connector.selectors()),
-        placed -> new LinkServer(placed, connector, handler, fields));
+        placed -> new LinkServer(placed, connector, handler));
     return true;
   }
 
@@ -151,10 +143,8 @@ public final class LinkServer extends LinkEnd {
 
   /** Announces to the client that this server is shutting down. Any thread may call it. */
   public void announceShutdown() {
-    if (knowsLast) {
-      shutdownAnnounced = true;
-      selector.later(() -> writeFrame(Kind.LAST, 0));
-    }
+    shutdownAnnounced = true;
+    selector.later(() -> writeFrame(Kind.LAST, 0));
   }
 
   /**

@@ -63,8 +63,6 @@ final class Links {
     /** Made on another thread, and {@link #link} once the selector serves it. */
     private volatile LinkClient made;
 
-    private volatile boolean knowsCounts;
-
     private long notBeforeNanos = System.nanoTime();
 
     Peer(AsyncClient.Address address) {
@@ -116,17 +114,10 @@ final class Links {
         var socket = channel.socket();
         socket.setSoTimeout(HANDSHAKE_TIMEOUT_MS);
         var request =
-            "GET %s HTTP/1.1\r\nHost: %s:%d\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s: 1\r\n%s: 1\r\n\r\n"
-                .formatted(
-                    LinkEnd.PATH,
-                    address.host(),
-                    address.port(),
-                    LinkEnd.PROTOCOL,
-                    LinkEnd.KNOWS_LAST,
-                    LinkEnd.KNOWS_COUNTS);
+            "GET %s HTTP/1.1\r\nHost: %s:%d\r\n%s\r\n"
+                .formatted(LinkEnd.PATH, address.host(), address.port(), LinkEnd.UPGRADE_HEADERS);
         socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
         var head = head(socket.getInputStream());
-        knowsCounts = head.contains("\r\n" + LinkEnd.KNOWS_COUNTS + ":");
         return head.substring(head.indexOf(' ') + 1);
       } catch (IOException | RuntimeException e) {
         channel.close();
@@ -149,7 +140,7 @@ final class Links {
 
     @Override
     public Connection connection(EndPoint endPoint, Executor executor) {
-      made = new LinkClient(endPoint, executor, selectorClient, knowsCounts);
+      made = new LinkClient(endPoint, executor, selectorClient);
       return made;
     }
 

@@ -282,7 +282,7 @@ final class ServerConnection extends AbstractConnection {
     }
     input.skip(head.headBytes());
     // The protocol forbids bytes before the response to the upgrade.
-    if (!input.isEmpty() || !LinkServer.upgrade(socket, connector, head.fields, dispatcher)) {
+    if (!input.isEmpty() || !LinkServer.upgrade(socket, connector, dispatcher)) {
       close();
     }
     state = State.CLOSING;

@@ -8,8 +8,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 
@@ -19,7 +17,6 @@ import java.util.concurrent.CountDownLatch;
 final class BreakingServer implements AutoCloseable {
   final CountDownLatch isLinked = new CountDownLatch(1);
   final List<String> overHttp = new CopyOnWriteArrayList<>();
-  final Set<LinkEnd.Kind> kinds = ConcurrentHashMap.newKeySet();
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
 
   BreakingServer() throws IOException {
@@ -57,7 +54,6 @@ final class BreakingServer implements AutoCloseable {
           .write("HTTP/1.1 101 Switching Protocols\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       while (true) {
         var frame = in.readNBytes(in.readInt());
-        kinds.add(LinkEnd.Kind.of(frame[0]));
         if (new String(frame, StandardCharsets.US_ASCII).contains("GET /pop")) {
           return;
         }

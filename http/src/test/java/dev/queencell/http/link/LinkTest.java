@@ -306,7 +306,6 @@ class LinkTest {
       assertEquals("", pop.text());
       assertTrue(broken.overHttp.contains("GET /pop HTTP/1.1"), broken.overHttp::toString);
       assertFalse(broken.overHttp.contains("POST /push HTTP/1.1"), broken.overHttp::toString);
-      assertFalse(broken.kinds.contains(LinkEnd.Kind.CREDIT), "its upgrade has not offered that");
     }
   }
 

@@ -308,16 +308,10 @@ public final class ChangeFollower implements AutoCloseable {
     var stamp = directory.freshness.stamp(0);
     try {
       var page = service.directoryPage(from.afterSlug(), from.afterHash());
-      if (page.isEmpty()) {
-        // An older tenant state: each name is looked up when it is used.
-        directory.recall();
-        loading = null;
-        return;
-      }
-      var listing = Listing.of(page.get());
+      var listing = Listing.of(page);
       directory.take(listing, stamp);
       pageMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
-      if (page.get().path("more").asBoolean(false)) {
+      if (page.path("more").asBoolean(false)) {
         loading =
             new Cursor(
                 listing.bySlug().isEmpty()

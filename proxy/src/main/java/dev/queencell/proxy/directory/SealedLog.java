@@ -24,8 +24,7 @@ import javax.crypto.spec.SecretKeySpec;
  * An append-only file of records that are encrypted and authenticated (AES-GCM) with a key derived
  * from the proxy's token for the tenant-state service. The file begins with a format marker. A
  * record is four bytes of length, a nonce and the ciphertext; its tag also covers the nonce of the
- * previous record, so that records can't be moved, or removed except from the end. A file without
- * the marker has the older format: one nonce and one ciphertext.
+ * previous record, so that records can't be moved, or removed except from the end.
  *
  * <p>Not thread-safe.
  */
@@ -34,7 +33,6 @@ final class SealedLog implements AutoCloseable {
   private static final int NONCE_BYTES = 12;
   private static final int TAG_BITS = 128;
   private static final int RECORD_BYTES_MAX = 16 * 1024 * 1024;
-  private static final long FIRST_FORMAT_BYTES_MAX = 256L * 1024 * 1024;
 
   private final Path file;
   private final Path next;
@@ -57,17 +55,12 @@ final class SealedLog implements AutoCloseable {
    * Hands over the records in order. A last record that a crash has cut off is left out.
    *
    * @param lastOnly opens only the last record, which costs next to nothing
-   * @param firstFormat gets the whole text of a file of the first format
    */
-  void read(boolean lastOnly, Consumer<byte[]> records, Consumer<byte[]> firstFormat)
+  void read(boolean lastOnly, Consumer<byte[]> records)
       throws IOException, GeneralSecurityException {
     try (var in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
       if (!Arrays.equals(MARK, in.readNBytes(MARK.length))) {
-        if (Files.size(file) > FIRST_FORMAT_BYTES_MAX) {
-          throw new IOException("it is too large");
-        }
-        firstFormat.accept(opened(Files.readAllBytes(file), new byte[0]));
-        return;
+        throw new IOException("it has an unknown format");
       }
       lastNonce = MARK;
       readBytes = MARK.length;
@@ -146,9 +139,6 @@ final class SealedLog implements AutoCloseable {
   }
 
   private byte[] opened(byte[] record, byte[] before) throws GeneralSecurityException {
-    if (record.length < NONCE_BYTES) {
-      throw new GeneralSecurityException("it is truncated");
-    }
     return cipher(Cipher.DECRYPT_MODE, record, before)
         .doFinal(record, NONCE_BYTES, record.length - NONCE_BYTES);
   }

@@ -260,10 +260,7 @@ public final class Snapshot implements AutoCloseable {
   private Listing read(boolean lastOnly, Consumer<JsonNode> eachRecord) {
     var kept = new Listing();
     try {
-      log.read(
-          lastOnly,
-          record -> eachRecord.accept(replay(Json.mapper().readTree(record), kept)),
-          whole -> restoreFirstFormat(Json.mapper().readTree(whole)));
+      log.read(lastOnly, record -> eachRecord.accept(replay(Json.mapper().readTree(record), kept)));
     } catch (NoSuchFileException e) {
       LOG.debug("there is no snapshot of the tenant directory");
     } catch (IOException | GeneralSecurityException | JacksonException e) {
@@ -290,30 +287,6 @@ public final class Snapshot implements AutoCloseable {
       directory.position = record.has("epoch") ? StateClient.Position.of(record) : null;
       directory.proxies = record.path("proxies").asInt(1);
       rewriteAtBytes = record.path("rewrite_at_bytes").asLong(0);
-    }
-  }
-
-  /** One document, in which each entry has its own age. */
-  private void restoreFirstFormat(JsonNode document) {
-    long sinceMs = System.currentTimeMillis() - document.path("written_ms").asLong();
-    long oldestMs = -1;
-    for (var list : List.of("clusters", "keys")) {
-      for (var entry : document.path(list)) {
-        long ageMs = sinceMs + entry.path("age_ms").asLong();
-        if (directory.freshness.isUsable(ageMs)) {
-          var listing = new Listing();
-          if (entry.has("hash")) {
-            listing.keys().put(entry.get("hash").stringValue(), KeyView.of(entry.path("view")));
-          } else {
-            listing.add(ClusterView.of(entry.path("view")));
-          }
-          directory.take(listing, directory.freshness.stamp(ageMs));
-          oldestMs = Math.max(oldestMs, ageMs);
-        }
-      }
-    }
-    if (oldestMs >= 0) {
-      directory.freshness.restored(oldestMs);
     }
   }
 }

@@ -8,7 +8,6 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -36,6 +35,13 @@ public final class StateClient {
     public StateUnavailableException unexpected() {
       return new StateUnavailableException(
           "the tenant-state service is unavailable: it returned " + status, null);
+    }
+
+    Response accepted() {
+      if (status != 200) {
+        throw unexpected();
+      }
+      return this;
     }
 
     /**
@@ -67,8 +73,7 @@ public final class StateClient {
    * One response of the tenant-state service's change feed: the changes since the requested
    * position, the new position, and some figures for the proxy's metrics.
    *
-   * @param complete whether the service publishes every change at present; an older service never
-   *     does
+   * @param complete whether the service publishes every change at present
    * @param proxies the number of live proxies; 0 when the service does not know it
    * @param ages the ages of snapshots and slots in the service's database
    * @param mail the service's counts of sent and failed mails
@@ -88,7 +93,6 @@ public final class StateClient {
   /** The timeout while the change feed responds: the service is then slow, not unavailable. */
   static final long PATIENT_MS = 8_000;
 
-  private static final int FULLEST_QUOTAS = 200;
   private static final long LEAVE_TIMEOUT_MS = 300;
   private static final List<Header> JSON =
       List.of(new BasicHeader("Content-Type", ContentType.APPLICATION_JSON));
@@ -131,27 +135,14 @@ public final class StateClient {
 
   /** The 200 fullest quotas of all clusters. */
   public List<QuotaUse> fullestQuotas() {
-    var fullest = get("/api/edge/quotas");
-    if (fullest.isPresent()) {
-      return fullest.get().path("quotas").valueStream().map(QuotaUse::ofRow).toList();
-    }
-    // An older service has only the list of all clusters.
-    return allQuotas().stream()
-        .sorted(Comparator.comparingDouble(QuotaUse::ratio).reversed())
-        .limit(FULLEST_QUOTAS)
-        .toList();
+    return require("/api/edge/quotas").path("quotas").valueStream().map(QuotaUse::ofRow).toList();
   }
 
   /** The quotas of every cluster, at a call for each 200 clusters. */
   public List<QuotaUse> allQuotas() {
     var quotas = new ArrayList<QuotaUse>();
     for (var query = ""; query != null; ) {
-      var page =
-          get("/api/edge/clusters" + query)
-              .orElseThrow(
-                  () ->
-                      new StateUnavailableException(
-                          "the tenant-state service returned no list of clusters", null));
+      var page = require("/api/edge/clusters" + query);
       page.path("clusters").valueStream().flatMap(QuotaUse::of).forEach(quotas::add);
       query =
           page.path("next_after")
@@ -170,9 +161,9 @@ public final class StateClient {
         .map(JsonNode::booleanValue);
   }
 
-  /** A page of all clusters and live keys; nothing from a service that has no such pages. */
-  Optional<ObjectNode> directoryPage(String afterSlug, String afterHash) {
-    return get(
+  /** A page of all clusters and live keys. */
+  ObjectNode directoryPage(String afterSlug, String afterHash) {
+    return require(
         "/api/edge/directory?"
             + (afterSlug.isEmpty() ? "" : "after=" + encode(afterSlug) + "&")
             + (afterHash.isEmpty() ? "" : "after_key=" + encode(afterHash)));
@@ -182,15 +173,8 @@ public final class StateClient {
   Listing lookUp(Names names) {
     if (names.size() > 1) {
       var body = Json.object().putPOJO("slugs", names.slugs()).putPOJO("ids", names.ids());
-      var response =
-          send("POST", "/api/edge/directory", body.putPOJO("key_hashes", names.keyHashes()));
-      if (response.status() == 200) {
-        return Listing.of(response.json());
-      }
-      // An older service takes one name at a time.
-      if (response.status() != 404) {
-        throw response.unexpected();
-      }
+      body.putPOJO("key_hashes", names.keyHashes());
+      return Listing.of(require("POST", "/api/edge/directory", body, timeoutMs()).json());
     }
     var found = new Listing();
     for (var slug : names.slugs()) {
@@ -206,7 +190,7 @@ public final class StateClient {
     return found;
   }
 
-  /** The clusters of at most 1,000 tenants of brokers; none from an older service. */
+  /** The clusters of at most 1,000 tenants of brokers. */
   Listing lookUpBrokerTenants(Set<UUID> tenants) {
     var body = Json.object().putPOJO("broker_tenant_uuids", tenants);
     List.of("slugs", "ids", "key_hashes").forEach(body::putArray);
@@ -245,12 +229,7 @@ public final class StateClient {
       path += follower;
     }
     try {
-      var page =
-          get(path, waitMs + timeoutMs())
-              .orElseThrow(
-                  () ->
-                      new StateUnavailableException(
-                          "the tenant-state service has no change feed", null));
+      var page = require(path, waitMs + timeoutMs());
       feedResponds.set(true);
       return new Feed(
           Position.of(page),
@@ -297,11 +276,7 @@ public final class StateClient {
 
   /** The same for a caller that needs the response and can't wait long. */
   public Response require(String method, String path, ObjectNode body, long timeoutMs) {
-    var response = carry(method, path, JSON, Json.bytes(body), timeoutMs);
-    if (response.status() != 200) {
-      throw response.unexpected();
-    }
-    return response;
+    return carry(method, path, JSON, Json.bytes(body), timeoutMs).accepted();
   }
 
   /** Sends any request, including one that is forwarded for a client. */
@@ -344,16 +319,16 @@ public final class StateClient {
 
   /** The object at a path, or nothing if there is none. */
   private Optional<ObjectNode> get(String pathAndQuery) {
-    return get(pathAndQuery, timeoutMs());
+    var response = carry("GET", pathAndQuery, List.of(), new byte[0], timeoutMs());
+    return response.status() == 404 ? Optional.empty() : Optional.of(response.accepted().json());
   }
 
-  private Optional<ObjectNode> get(String pathAndQuery, long timeoutMs) {
-    var response = carry("GET", pathAndQuery, List.of(), new byte[0], timeoutMs);
-    return switch (response.status()) {
-      case 200 -> Optional.of(response.json());
-      case 404 -> Optional.empty();
-      default -> throw response.unexpected();
-    };
+  private ObjectNode require(String pathAndQuery) {
+    return require(pathAndQuery, timeoutMs());
+  }
+
+  private ObjectNode require(String pathAndQuery, long timeoutMs) {
+    return carry("GET", pathAndQuery, List.of(), new byte[0], timeoutMs).accepted().json();
   }
 
   private long timeoutMs() {

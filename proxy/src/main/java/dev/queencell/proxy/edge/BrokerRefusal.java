@@ -8,7 +8,6 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Numbers;
 import dev.queencell.proxy.limit.Denial;
 import java.util.Objects;
-import java.util.Set;
 
 /**
  * A parsed 503 or redirect from a broker that can't serve requests at present, because it is
@@ -27,9 +26,6 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
 
   /** The code for a retried push that deduplication can't cover; another retry would not help. */
   private static final String IN_DOUBT_CODE = "in_doubt";
-
-  /** Codes that mean "not carried out" from an older broker that sends no {@code x-queen-done}. */
-  private static final Set<String> NOT_DONE_CODES = Set.of("loading", "standby", "stopping");
 
   static boolean isOne(int status) {
     return status == UNAVAILABLE || status == ELSEWHERE;
@@ -68,8 +64,6 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
       code = "standby";
     } else if (done != null && !IN_DOUBT_CODE.equals(code)) {
       trouble = done.equals("no") ? Trouble.REFUSED : Trouble.IN_DOUBT;
-    } else if (code != null && NOT_DONE_CODES.contains(code)) {
-      trouble = Trouble.REFUSED;
     }
     int seconds = (int) Numbers.parse(retryAfter, 0, Integer.MAX_VALUE).orElse(0);
     var problem = Refusals.retryable(UNAVAILABLE, text, code, seconds);

@@ -52,24 +52,7 @@ record Reports(StateClient state) {
   private void post(List<ObjectNode> reports) {
     var body = Json.object();
     body.putArray("clusters").addAll(reports);
-    int status = state.send("POST", "/api/edge/inventories", body).status();
-    if (status == 404) {
-      // An older tenant state takes one cluster at a time.
-      for (var report : reports) {
-        var path = "/api/edge/clusters/%s/inventory".formatted(report.get("id").stringValue());
-        requireTaken(state.send("PUT", path, report).status());
-      }
-    } else {
-      requireTaken(status);
-    }
-  }
-
-  /** A cluster that is gone needs no report. */
-  private static void requireTaken(int status) {
-    if (status != 200 && status != 404) {
-      throw new StateUnavailableException(
-          "the tenant-state service responded to an inventory report with " + status, null);
-    }
+    state.require("POST", "/api/edge/inventories", body);
   }
 
   private static ObjectNode report(ClusterView cluster, Inventory.Queues found, int queuesMax) {

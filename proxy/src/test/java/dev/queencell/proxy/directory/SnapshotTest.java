@@ -7,21 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.benmanes.caffeine.cache.Ticker;
 import dev.queencell.platform.Json;
-import dev.queencell.platform.token.Sha256;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
 import java.net.URI;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
-import javax.crypto.Cipher;
-import javax.crypto.spec.GCMParameterSpec;
-import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -159,25 +153,6 @@ class SnapshotTest {
   void anotherTokenOpensNothing() throws Exception {
     writeThenRevoke(directory());
     assertEquals(0, restored("another token").keys());
-  }
-
-  @Test
-  void aFileOfTheFirstFormatOpensWithTheAgeOfEachEntry() throws Exception {
-    var document =
-        """
-        {"written_ms":%d,"clusters":[{"age_ms":5,"view":%s}],
-         "keys":[{"hash":"young","age_ms":5,"view":%s},{"hash":"old","age_ms":700000,"view":%s}]}"""
-            .formatted(System.currentTimeMillis(), CLUSTER, KEY.json(), KEY.json());
-    var key = new SecretKeySpec(Sha256.of("queencell directory snapshot\n" + TOKEN), "AES");
-    var nonce = new byte[12];
-    var cipher = Cipher.getInstance("AES/GCM/NoPadding");
-    cipher.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(128, nonce));
-    var sealed = cipher.doFinal(document.getBytes(StandardCharsets.UTF_8));
-    Files.write(file(), ByteBuffer.allocate(12 + sealed.length).put(nonce).put(sealed).array());
-    var next = restored(TOKEN);
-    assertNull(next.position);
-    assertEquals(ClusterStatus.SUSPENDED, next.byId.held("c1").status());
-    assertEquals(Set.of("young"), next.keys.names());
   }
 
   /** Writes 2,000 keys, then the revocation of one; returns the file's size between the two. */

@@ -15,7 +15,7 @@ class BrokerRefusalTest {
         "503, unknown, database_unavailable, IN_DOUBT",
         // A retry would get the same response, and only delay the client.
         "503, unknown, in_doubt, -",
-        "503, -, loading, REFUSED",
+        "503, no, loading, REFUSED",
         "503, -, busy, -",
         "307, -, -, REFUSED"
       })

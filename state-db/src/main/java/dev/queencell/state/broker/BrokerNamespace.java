@@ -31,7 +31,6 @@ public final class BrokerNamespace implements AutoCloseable {
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(20);
   private static final int SMALL_RESPONSE_BYTES_MAX = 64 * 1024;
   private static final int OK = 200;
-  private static final int SERVER_ERROR = 500;
 
   private final List<String> brokerUrls;
   private final String secret;
@@ -54,16 +53,10 @@ public final class BrokerNamespace implements AutoCloseable {
   public Deleted deleteAll() throws IOException {
     var response = call("DELETE", "/api/v1/system/state?all=true", null, SMALL_RESPONSE_BYTES_MAX);
     var body = Json.readObjectOrEmpty(response.body());
-    // An older broker refuses the parameter, or ignores it and keeps the queues.
-    if (response.status() != OK || !body.has("queues")) {
+    if (response.status() != OK) {
       throw new IOException(
-          "the broker responded with %d: %s%s"
-              .formatted(
-                  response.status(),
-                  body.path("error").asString("no reason given"),
-                  response.status() < SERVER_ERROR
-                      ? " (a purge needs a broker of release 0.5 or later)"
-                      : ""));
+          "the broker responded with %d: %s"
+              .formatted(response.status(), body.path("error").asString("no reason given")));
     }
     return new Deleted(
         body.path("queues").asLong(0),

@@ -65,7 +65,6 @@ record EdgeRoutes(
     routes.get("/api/edge/clusters", json(this::clusters));
     routes.get("/api/edge/settings", json(ctx -> transactions.rows("edge/settings").getFirst()));
     routes.post("/api/edge/usage", json(this::usage));
-    routes.put("/api/edge/clusters/{id}/inventory", json(this::inventory));
     routes.post("/api/edge/inventories", json(this::inventories));
     routes.get("/api/edge/quotas", json(_ -> fullestQuotas()));
     routes.get("/api/edge/clusters/{id}/queues", json(this::queues));
@@ -180,12 +179,6 @@ record EdgeRoutes(
         "applied", transactions.write(tx -> Metering.count(tx, batchId, samples, quotas)));
   }
 
-  private Object inventory(Context ctx) {
-    var seen = Map.of(Field.path(ctx, "id", "id").uuid(), inventoryOf(Field.body(ctx)));
-    take(seen);
-    return clusterById(ctx).retain("blocks");
-  }
-
   private Object inventories(Context ctx) {
     var reports =
         Field.body(ctx)
@@ -195,12 +188,7 @@ record EdgeRoutes(
                 one -> Map.entry(one.required("id").uuid(), inventoryOf(one)));
     refuseRepeats(reports, Map.Entry::getKey, "clusters[%d] repeats the id of another cluster");
     var seen = reports.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
-    take(seen);
-    return JsonResponses.ok();
-  }
-
-  /** Uses two transactions, so that neither holds the locks of both storage and usage. */
-  private void take(Map<UUID, Storage.Inventory> seen) {
+    // Two transactions, so that neither holds the locks of both storage and usage.
     transactions.change(tx -> Storage.report(tx, seen, quotas.warnPercent()));
     var runs =
         seen.keySet().stream()
@@ -209,6 +197,7 @@ record EdgeRoutes(
     if (!runs.isEmpty()) {
       transactions.change(tx -> Metering.countRuns(tx, runs, quotas));
     }
+    return JsonResponses.ok();
   }
 
   private static Storage.Inventory inventoryOf(Field report) {

@@ -53,8 +53,8 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
           queue.partitionRowBytes());
     }
 
-    Inventory.QueueRow row(List<String> names) {
-      return new Inventory.QueueRow(name, partitions, emptyPartitions, retainedBytes, names);
+    Inventory.QueueRow row() {
+      return new Inventory.QueueRow(name, partitions, emptyPartitions, retainedBytes);
     }
 
     Holdings.Queue holding() {
@@ -65,10 +65,10 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
   }
 
   /**
-   * The inventories of the first tenants of a list, until they hold so many queues and names. The
-   * inventory of an unloaded tenant has no queues; see {@link #ofUnloaded}.
+   * The inventories of the first tenants of a list, until they hold so many queues. The inventory
+   * of an unloaded tenant has no queues; see {@link #ofUnloaded}.
    */
-  public List<Inventory> list(List<UUID> ids, int namesMax, int rowsMax) {
+  public List<Inventory> list(List<UUID> ids, int rowsMax) {
     var listed = new ArrayList<Inventory>();
     long rows = 0;
     while (listed.size() < ids.size() && rows < rowsMax) {
@@ -78,38 +78,25 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
         listed.add(new Inventory(tenant, fingerprint(tenant), null, 0, null));
         rows += summary == null ? 0 : summary.queues();
       } else {
-        listed.add(inventory(tenant, fingerprint(tenant), sizes(tenant), namesMax));
-        rows += rowsOf(listed.getLast().queues());
+        listed.add(inventory(tenant, fingerprint(tenant), sizes(tenant)));
+        rows += listed.getLast().queues().size();
       }
     }
     return listed;
-  }
-
-  private static long rowsOf(List<Inventory.QueueRow> queues) {
-    return queues.stream()
-        .mapToLong(queue -> 1L + (queue.partitionNames() == null ? 0 : queue.partitions()))
-        .sum();
   }
 
   private List<Size> sizes(UUID tenant) {
     return directory.queuesOf(tenant).stream().map(Size::of).toList();
   }
 
-  private List<String> names(UUID tenant, Size size, int namesMax) {
-    var queue = size.partitions <= namesMax ? directory.find(tenant, size.name) : null;
-    return queue == null || queue.pagedOut().count() > 0
-        ? null
-        : List.copyOf(queue.partitions.keySet());
-  }
-
   /** Completes an unloaded tenant's inventory from its summary row's JSON. For any thread. */
   public Inventory ofUnloaded(Inventory listed, String json) {
     var sizes = List.of(Json.mapper().readValue(json, Size[].class));
-    return inventory(listed.tenant(), listed.fingerprint(), sizes, -1);
+    return inventory(listed.tenant(), listed.fingerprint(), sizes);
   }
 
-  private Inventory inventory(UUID tenant, long fingerprint, List<Size> sizes, int namesMax) {
-    var rows = sizes.stream().map(size -> size.row(names(tenant, size, namesMax))).toList();
+  private Inventory inventory(UUID tenant, long fingerprint, List<Size> sizes) {
+    var rows = sizes.stream().map(Size::row).toList();
     return new Inventory(
         tenant, fingerprint, rows, bytesBesideQueues(tenant), holdings(tenant, sizes));
   }

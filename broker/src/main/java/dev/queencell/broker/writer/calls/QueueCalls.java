@@ -137,19 +137,16 @@ public record QueueCalls(WriterCalls calls) {
 
   /**
    * The inventories of the first tenants of a list. That of an unloaded tenant comes from the row
-   * of its summary. A tenant is loaded if it has no summary, or if names are requested: a push is
-   * waiting then. The call waits only for small tenants; the inventory of any other then has no
-   * names, or without a summary no queues.
+   * of its summary. A tenant without a summary is loaded. The call waits only for small tenants;
+   * the inventory of any other then has no queues.
    *
-   * @param namesMax a queue with more partitions is listed without their names
-   * @param rowsMax the result ends with the tenant that brings it to so many queues and names
+   * @param rowsMax the result ends with the tenant that brings it to so many queues
    */
-  public List<Inventory> inventories(List<UUID> tenants, int namesMax, int rowsMax) {
+  public List<Inventory> inventories(List<UUID> tenants, int rowsMax) {
     return calls.inOneTerm(
         term -> {
-          load(term, tenants, namesMax >= 0);
-          var listed =
-              term.call(null, writer -> writer.inventories.list(tenants, namesMax, rowsMax));
+          loadUnknown(term, tenants);
+          var listed = term.call(null, writer -> writer.inventories.list(tenants, rowsMax));
           var unloaded =
               listed.stream()
                   .filter(
@@ -160,12 +157,12 @@ public record QueueCalls(WriterCalls calls) {
         });
   }
 
-  /** Loads some unloaded tenants, or only those without a summary, if that is quick. */
-  private static void load(Term term, List<UUID> tenants, boolean all) {
+  /** Loads the tenants that have no summary, if that is quick. */
+  private static void loadUnknown(Term term, List<UUID> tenants) {
     var unloaded = new ArrayList<UUID>();
     for (var tenant : tenants) {
       var summary = term.tenants.summary(tenant);
-      if (summary != null && (all || !summary.isKnown())) {
+      if (summary != null && !summary.isKnown()) {
         unloaded.add(tenant);
       }
     }
