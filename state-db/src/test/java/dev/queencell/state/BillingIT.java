@@ -185,7 +185,7 @@ class BillingIT {
     state.override(cluster, "{\"max_retained_bytes\":100}");
     for (int bytes : List.of(79, 80, 10, 90, 101, 10, 101, 85)) {
       var report = Json.object().put("retained_bytes", bytes);
-      assertEquals(200, state.report(cluster, report).status());
+      assertEquals(200, state.client().report(cluster, report).status());
     }
     assertEquals(
         "cluster_storage_quota_warning 80,cluster_storage_quota_blocked 101",

@@ -233,6 +233,20 @@ class EdgeSharingIT {
     assertTrue(wrong.error().contains("asks[0].want"), wrong.error());
   }
 
+  @Test
+  void aLargerPlanReplacesTheQuotaThatAnUpgradeHasRaised() throws Exception {
+    var cluster = state.tenant("raised");
+    state.override(cluster, "{\"max_retained_bytes\": 12800}");
+    storage(cluster, 6400L);
+    state.execute(
+        "UPDATE queen_proxy.storage_states SET raised_quota = 12800 WHERE cluster_id = '%s'"
+            .formatted(cluster));
+
+    state.client().put("/api/cp/clusters/" + cluster + "/plan", "{\"plan\": \"pro\"}");
+
+    assertEquals(20L << 30, state.view(cluster).at("/limits/max_retained_bytes").longValue());
+  }
+
   private boolean storage(String cluster, Long bytes) {
     inventory(cluster, bytes, true);
     return state.view(cluster).at("/blocks/storage").booleanValue();
@@ -245,7 +259,7 @@ class EdgeSharingIT {
     for (var queue : queues) {
       list.addObject().put("name", queue).put("partitions", 3);
     }
-    return state.report(cluster, body);
+    return state.client().report(cluster, body);
   }
 
   private List<String> queues(String cluster) {

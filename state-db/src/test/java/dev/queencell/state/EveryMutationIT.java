@@ -144,7 +144,7 @@ class EveryMutationIT {
         1,
         1,
         "storage_quota_blocked",
-        () -> state.report(cluster, Json.object().put("retained_bytes", 1L << 50)));
+        () -> state.client().report(cluster, Json.object().put("retained_bytes", 1L << 50)));
   }
 
   private void endTenant() throws SQLException {

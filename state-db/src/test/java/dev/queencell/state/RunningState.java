@@ -111,14 +111,6 @@ final class RunningState implements AutoCloseable {
     }
   }
 
-  /** Reports one cluster's inventory as a proxy does. */
-  StateClient.Response report(String clusterId, ObjectNode inventory) {
-    var body = Json.object();
-    inventory.withArrayProperty("queues");
-    body.putArray("clusters").add(inventory.put("id", clusterId));
-    return edge("POST", "/api/edge/inventories", body);
-  }
-
   StateClient.Response edge(String method, String path, ObjectNode body) {
     return client.call(
         method,

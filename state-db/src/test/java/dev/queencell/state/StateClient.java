@@ -37,6 +37,14 @@ final class StateClient implements AutoCloseable {
     return call("POST", path, body, "x-queen-cp-token", ADMIN_TOKEN);
   }
 
+  /** Reports one cluster's inventory as a proxy does. */
+  Response report(String clusterId, ObjectNode inventory) {
+    var body = Json.object();
+    inventory.withArrayProperty("queues");
+    body.putArray("clusters").add(inventory.put("id", clusterId));
+    return call("POST", "/api/edge/inventories", body.toString(), "x-queen-edge-token", EDGE_TOKEN);
+  }
+
   Response put(String path, String body) {
     return call("PUT", path, body, "x-queen-cp-token", ADMIN_TOKEN);
   }

@@ -183,7 +183,6 @@ record CellStatus(
    * @param promisedBytes the sum of the storage quotas of the cell's clusters; null when it is
    *     unknown, or the messages are on another disk
    * @param plansWithoutRetention the codes of plans that have no default retention
-   * @param raisedQuotas the clusters whose storage quota an upgrade has raised
    * @param lateDeletions deleted tenants that still have rows, each with the reason
    */
   record Disk(
@@ -194,7 +193,6 @@ record CellStatus(
       long freeBytes,
       Long promisedBytes,
       List<String> plansWithoutRetention,
-      List<String> raisedQuotas,
       List<String> lateDeletions) {
     /** What the messages take already, and may take yet. */
     long capacityBytes() {

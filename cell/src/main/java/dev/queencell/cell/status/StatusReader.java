@@ -194,7 +194,6 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
         freeBytes,
         home.get("PG_MODE").equals("external") ? null : promisedBytes(),
         ask("STATEPG", "plans-without-retention.sql", String.class),
-        ask("STATEPG", "raised-quotas.sql", String.class),
         Stream.concat(
                 ask("STATEPG", "late-purges.sql", String.class).stream(),
                 ask("PG", "late-reclaims.sql", String.class).stream())

@@ -12,7 +12,6 @@ import java.util.StringJoiner;
 
 /** Formats a queue installation's status as text for a terminal. */
 final class StatusText {
-  private static final int CLUSTERS_NAMED_MAX = 20;
 
   /** The threshold of the alert in docs/monitoring/alerts.yml. */
   private static final long BACKUP_AGE_SECONDS_MAX = 26 * 3_600;
@@ -41,7 +40,6 @@ final class StatusText {
         .disk()
         .lateDeletions()
         .forEach(late -> text.append(line("a deleted tenant still has rows: " + late, true)));
-    text.append(raisedQuotas(status.disk().raisedQuotas()));
     text.append(retentionAdvice(status.disk().plansWithoutRetention()));
     text.append(backup(status.backupAgeSeconds()));
     text.append(status.archive().text());
@@ -195,17 +193,6 @@ final class StatusText {
             + " default retention:%n    tools/tenant.sh define-plan PLAN"
             + " default_retention_seconds=86400%n")
         .formatted(String.join(", ", plans));
-  }
-
-  private static String raisedQuotas(List<String> clusters) {
-    if (clusters.isEmpty()) {
-      return "";
-    }
-    var named = clusters.stream().limit(CLUSTERS_NAMED_MAX).toList();
-    int more = clusters.size() - named.size();
-    return "  an upgrade counts more data as storage, and has raised max_retained_bytes of: %s%s%n"
-        .formatted(
-            String.join(", ", named), more == 0 ? "" : " and " + more + " more (see --json)");
   }
 
   private static String overPromise(CellStatus.Disk disk) {

@@ -75,7 +75,6 @@ class StatusOutputTest {
             7 * GIB,
             21 * GIB,
             List.of("dev", "free"),
-            List.of("acme"),
             List.of("cluster old, for 2 h: no route")),
         27 * 3_600L,
         new ArchiveStatus(
@@ -271,7 +270,6 @@ class StatusOutputTest {
     assertTrue(
         text.contains("plans promise 21.0 GiB of storage; this disk has room for 7.0 GiB"), text);
     assertEquals(21 * GIB, StatusJson.of(status).at("/disk/promisedBytes").longValue());
-    assertTrue(text.contains("raised max_retained_bytes of: acme\n"), text);
     assertTrue(text.contains("still has rows: cluster old, for 2 h: no route"), text);
     assertTrue(text.contains("for ever under the plans dev, free;"), text);
     assertTrue(text.contains("define-plan PLAN default_retention_seconds="), text);

@@ -3,7 +3,6 @@ package dev.queencell.proxy.directory;
 import dev.queencell.api.grant.Grants;
 import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.plan.PlanHeaders;
-import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Feature;
 import dev.queencell.proxy.upstream.CellBrokers;
 import java.util.EnumSet;
@@ -51,18 +50,13 @@ public record ClusterView(
   /** A cluster without names yet. */
   static ClusterView ofTerms(JsonNode view) {
     var secret = view.at("/cell/secret");
-    var limits = (ObjectNode) view.get("limits").deepCopy();
-    if (view.path("awaits_recount").asBoolean(false)) {
-      // After an upgrade, the cluster's first inventory may raise its storage quota.
-      limits.remove(PlanLimit.MAX_RETAINED_BYTES.column());
-    }
     return new ClusterView(
         "",
         "",
         "",
         ClusterStatus.of(view.path("status").asString(null)),
         view.path("plan_code").stringValueOpt().filter(PLAN_CODE.asMatchPredicate()).orElse(""),
-        ClusterLimits.of(limits),
+        ClusterLimits.of(view.get("limits")),
         features(view.path("features")),
         view.at("/blocks/monthly").asBoolean(false),
         view.at("/cell/slug").stringValue(),

@@ -109,7 +109,6 @@ public final class EdgeViews {
                 row.get("storage_bytes").longValue());
     var quota = limits.get(PlanLimit.MONTHLY_MSGS_QUOTA);
     boolean monthly = quota != null && row.get("month_msgs").longValue() >= quota;
-    boolean awaitsRecount = row.get("awaits_recount").booleanValue() && !storage;
     row.set("features", Features.effective(row.get("features"), row.get("overrides")));
     var view =
         row.retain(
@@ -117,6 +116,6 @@ public final class EdgeViews {
     view.put("status", status.wireName());
     view.set("limits", EffectiveLimits.toJson(limits));
     view.putObject("blocks").put("storage", storage).put("monthly", monthly);
-    return awaitsRecount ? view.put("awaits_recount", true) : view;
+    return view;
   }
 }

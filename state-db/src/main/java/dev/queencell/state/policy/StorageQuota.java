@@ -24,20 +24,6 @@ public final class StorageQuota {
     return over ? measuredBytes > releaseBytes(capBytes) : measuredBytes > capBytes;
   }
 
-  /**
-   * The cap after an upgrade has changed how bytes are counted. It rises until the cluster uses the
-   * same part of it as before, or half of it, whichever takes less.
-   *
-   * @param formerBytes the last measurement by the former rules
-   */
-  public static long capAfterRecount(long capBytes, long formerBytes, long measuredBytes) {
-    if (capBytes == 0 || measuredBytes <= formerBytes) {
-      return capBytes;
-    }
-    double usedPart = Math.max(0.5, (double) formerBytes / capBytes);
-    return Math.max(capBytes, (long) Math.ceil(measuredBytes / usedPart));
-  }
-
   private static long releaseBytes(long capBytes) {
     return capBytes / PARTS * RELEASE_PARTS + capBytes % PARTS * RELEASE_PARTS / PARTS;
   }

@@ -52,8 +52,7 @@ public final class Storage {
       ObjectNode overrides,
       Long retainedBytes,
       JsonNode holdings,
-      boolean overQuota,
-      boolean awaitsRecount)
+      boolean overQuota)
       implements ClusterRow {}
 
   public static final int QUEUES_MAX = 10_000;
@@ -98,10 +97,6 @@ public final class Storage {
     var capBytes =
         EffectiveLimits.one(
             PlanLimit.MAX_RETAINED_BYTES, known.maxRetainedBytes(), known.overrides());
-    // A broker that reports no holdings still counts by the former rules.
-    if (known.awaitsRecount() && seen.holdings() != null) {
-      capBytes = recount(tx, known, capBytes, measuredBytes);
-    }
     boolean over = StorageQuota.over(known.overQuota(), capBytes, measuredBytes);
     if (over != known.overQuota()) {
       tx.auditSystem(
@@ -126,36 +121,7 @@ public final class Storage {
         known.overrides(),
         measuredBytes,
         known.holdings(),
-        over,
-        known.awaitsRecount());
-  }
-
-  /**
-   * Takes the first measurement that includes the overhead of rows. A cluster that was within its
-   * quota gets an override if it needs one, so that the upgrade does not block it.
-   *
-   * @return the quota from now on; null for none
-   */
-  private static Long recount(Mutation tx, Known known, Long capBytes, long measuredBytes)
-      throws SQLException {
-    long formerBytes = known.retainedBytes();
-    var newCapBytes = capBytes;
-    if (capBytes != null && !StorageQuota.over(known.overQuota(), capBytes, formerBytes)) {
-      newCapBytes = StorageQuota.capAfterRecount(capBytes, formerBytes, measuredBytes);
-    }
-    boolean isRaised = !Objects.equals(newCapBytes, capBytes);
-    tx.change("storage/end_recount", isRaised ? newCapBytes : null, known.id());
-    if (isRaised) {
-      var change =
-          Json.object()
-              .put("former_retained_bytes", formerBytes)
-              .put("retained_bytes", measuredBytes)
-              .put("from", capBytes)
-              .put("to", newCapBytes);
-      tx.auditSystem(AuditSubject.of(known), "storage_quota_raised", change);
-    }
-    tx.clusterChanged(known);
-    return newCapBytes;
+        over);
   }
 
   /** Puts a notice of each level into the outbox once a month, however often the bytes cross it. */

@@ -5,8 +5,7 @@ SELECT pg_advisory_xact_lock(7140230916);
 -- name: clusters
 -- Primary keys.
 SELECT c.id, c.slug, c.tenant_id, p.max_retained_bytes, coalesce(c.limit_overrides, '{}') AS overrides,
-       s.retained_bytes, s.holdings, coalesce(s.over_quota, false) AS over_quota,
-       coalesce(s.awaits_recount, false) AS awaits_recount
+       s.retained_bytes, s.holdings, coalesce(s.over_quota, false) AS over_quota
 FROM queen_proxy.clusters c
 JOIN queen_proxy.plans p ON p.id = c.plan_id
 LEFT JOIN queen_proxy.storage_states s ON s.cluster_id = c.id
@@ -91,17 +90,8 @@ SELECT id, date_trunc('month', now() AT TIME ZONE 'UTC')::date, ?2::text FROM qu
 ON CONFLICT (cluster_id, month) DO UPDATE SET storage_announced = excluded.storage_announced
 WHERE m.storage_announced NOT IN ('blocked', excluded.storage_announced);
 
--- name: end_recount
--- Primary keys. The first parameter is the raised quota, or null.
-WITH ended AS (
-  UPDATE queen_proxy.storage_states SET awaits_recount = false, raised_quota = ?1::bigint WHERE cluster_id = ?2
-)
-UPDATE queen_proxy.clusters
-SET limit_overrides = coalesce(limit_overrides, '{}') || jsonb_build_object('max_retained_bytes', ?1::bigint)
-WHERE id = ?2 AND ?1::bigint IS NOT NULL;
-
 -- name: drop_raised_quota
--- Primary keys. The override that a recount has set must not undercut a larger plan.
+-- Primary keys. The override that an upgrade from release 0.3 has set must not undercut a larger plan.
 UPDATE queen_proxy.clusters c
 SET limit_overrides = nullif(c.limit_overrides - 'max_retained_bytes', '{}')
 FROM queen_proxy.storage_states s, queen_proxy.plans p
