@@ -94,7 +94,6 @@ class OpenApiResponsesIT extends BrokerCase {
 
   private void recover() {
     post("/api/v1/purge", "{\"queue\":\"n.t.q\"}");
-    delete("/api/v1/resources/queues/{queue}/messages", "/api/v1/resources/queues/n.t.q/messages");
     post("/api/v1/dlq/replay", "{\"queue\":\"n.t.q\"}");
     get("/api/v1/dlq/replay", "/api/v1/dlq/replay");
     var job = client.get("/api/v1/dlq/replay").json().at("/jobs/0/job").stringValue();

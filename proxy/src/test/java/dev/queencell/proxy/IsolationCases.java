@@ -153,7 +153,6 @@ final class IsolationCases {
       DELETE /api/v1/consumer-groups/{group}/queues/{queue} | ?deleteMetadata=true |
       DELETE /api/v1/consumer-groups/{group}             | ?deleteMetadata=true |
       POST   /api/v1/purge                               |  | {"queue":"{queue}"}
-      DELETE /api/v1/resources/queues/{queue}/messages   |  |
       DELETE /api/v1/resources/queues/                   |  |
       DELETE /api/v1/resources/queues/{queue}            |  |
       """;

@@ -34,7 +34,6 @@ public final class NamedPaths {
           new Template("GET", "resources/queues/", ""),
           new Template("PUT", "resources/queues/", "/target"),
           new Template("DELETE", "resources/queues/", "/target"),
-          new Template("DELETE", "resources/queues/", "/messages"),
           new Template("DELETE", "resources/queues/", ""),
           new Template("GET", "status/queues/", ""),
           new Template("POST", "messages/", "/", "/retry"),

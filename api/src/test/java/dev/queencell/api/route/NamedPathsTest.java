@@ -33,7 +33,7 @@ class NamedPathsTest {
     "GET, pop/queue//a/, pop/queue/%2Fa%2F",
     "GET, resources/queues/a/b/depth, resources/queues/a%2Fb/depth",
     "DELETE, resources/queues/a/depth, resources/queues/a%2Fdepth",
-    "DELETE, resources/queues/a/b/messages, resources/queues/a%2Fb/messages",
+    "DELETE, resources/queues/a/b/messages, resources/queues/a%2Fb%2Fmessages",
     "GET, status/queues/a/b, status/queues/a%2Fb",
     "GET, consumer-groups/a/b, consumer-groups/a%2Fb",
     "DELETE, consumer-groups/a/b/queues/c/d, consumer-groups/a%2Fb/queues/c%2Fd",

@@ -9,33 +9,23 @@ import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.timers.Schedules;
 import dev.queencell.broker.writer.calls.QueueCalls;
-import dev.queencell.platform.HttpProblem;
 import java.util.UUID;
 
 /**
- * The HTTP routes that delete and purge queues. {@code POST /api/v1/purge} has the queue's name in
- * the body, where it is unambiguous. A name in a path can have two meanings, because clients leave
- * slashes unencoded:
- *
- * <ul>
- *   <li>{@code chat/messages} is a queue, or the purge of {@code chat};
- *   <li>{@code App/Jobs} is a queue, or {@code App\Jobs} as a browser's URL spells it.
- * </ul>
- *
- * <p>The second meaning is never assumed if a queue with the literal name exists, or is among the
- * {@link DeletedNames}. So a retried deletion destroys no other queue's messages.
+ * The HTTP routes that delete and purge queues. Clients leave slashes in a path unencoded, so
+ * {@code App/Jobs} is a queue, or {@code App\Jobs} as a browser's URL spells it. The second meaning
+ * is never assumed if a queue with the literal name exists, or is among the {@link DeletedNames}.
+ * So a retried deletion destroys no other queue's messages.
  */
 public record QueueRemovals(
     Engine engine, QueueCalls purges, DeletedNames deletedNames, Schedules schedules) {
   private static final String ONE = "/api/v1/resources/queues/{queue}";
-  private static final String PURGE_SUFFIX = "/messages";
 
   public void register(ApiRoutes routes) {
-    routes.post("/api/v1/purge", this::purgeByBody);
+    routes.post("/api/v1/purge", this::purge);
     routes.delete(ONE, request -> delete(request.tenant(), resolveQueue(request)));
     // Older versions accepted the empty name.
     routes.delete("/api/v1/resources/queues/", request -> delete(request.tenant(), ""));
-    routes.delete(ONE + PURGE_SUFFIX, this::purgeByPath);
   }
 
   /** Deletes a queue with its schedules. */
@@ -52,43 +42,14 @@ public record QueueRemovals(
     return existed ? response : response.put("message", "Queue not found, nothing was deleted");
   }
 
-  private Document purgeByBody(ApiRequest request) {
+  private Document purge(ApiRequest request) {
     var tenant = request.tenant();
     var body = request.utf8Json();
     var queue = ApiRequest.text(body, "queue");
     if (queue == null) {
       throw BodyScan.bad("queue is missing");
     }
-    return purge(tenant, queue, ApiRequest.text(body, "partition"));
-  }
-
-  private Document purgeByPath(ApiRequest request) {
-    var tenant = request.tenant();
-    var queue = resolveQueue(request);
-    var query = request.query();
-    // An empty name, as from an unset variable, must not mean all partitions.
-    var partition = query.textOrEmpty("partition");
-    if (query.flag("purge")) {
-      return purge(tenant, queue, partition);
-    }
-    if (query.textOrEmpty("purge") != null) {
-      throw HttpProblem.badRequest("bad query: purge takes only true, and nothing was done");
-    }
-    var namesake = request.path("queue") + PURGE_SUFFIX;
-    if (!existsOrExisted(tenant, namesake)) {
-      return purge(tenant, queue, partition);
-    }
-    if (partition == null && !exists(tenant, queue)) {
-      return delete(tenant, namesake);
-    }
-    throw new HttpProblem(
-        409,
-        "POST /api/v1/purge or ?purge=true purges '%s'; write %%2Fmessages to delete '%s'"
-            .formatted(queue, namesake),
-        "ambiguous_path");
-  }
-
-  private Document purge(UUID tenant, String queue, String partition) {
+    var partition = ApiRequest.text(body, "partition");
     long deleted =
         purges
             .purge(tenant, queue, partition)
@@ -104,8 +65,7 @@ public record QueueRemovals(
   }
 
   private boolean hasSecondReading(UUID tenant, String name) {
-    return name.endsWith(PURGE_SUFFIX)
-        || (name.contains("/") && exists(tenant, name.replace('/', '\\')));
+    return name.contains("/") && exists(tenant, name.replace('/', '\\'));
   }
 
   /**

@@ -93,7 +93,7 @@ class StandstillIT extends BrokerCase {
     assertTrue(group("consuming").get("lastPopAt").isString());
     client.configure("q", "{\"delayedProcessing\":600}");
     group("delayed");
-    client.delete("resources/queues/q/messages");
+    client.post("purge", Json.object().put("queue", "q"));
     assertTrue(group("caught_up").get("head").isNull());
     client.configure("q", "{\"paused\":{\"pops\":true}}");
     assertEquals("queue", group("paused").get("pausedBy").stringValue());

@@ -315,7 +315,7 @@ class DeliveryModesIT extends SkippingBrokerCase {
     assertFalse(client.ack(held.getFirst(), "completed").get("success").booleanValue());
     assertEquals(List.of(1, 1), pop(2).stream().map(Message::attempt).toList());
 
-    client.delete("resources/queues/q/messages");
+    client.post("purge", Json.object().put("queue", "q"));
     restart();
     assertEquals(0, group().get("openMessages").intValue());
   }

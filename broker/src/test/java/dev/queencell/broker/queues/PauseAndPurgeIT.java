@@ -98,7 +98,7 @@ class PauseAndPurgeIT extends BrokerCase {
     client.push("q", "p", "dead", "held", "waits");
     client.ack(client.pop("q", "batch=1").getFirst(), "dlq");
     var held = client.pop("q", "batch=1").getFirst();
-    assertEquals(3, client.delete(QUEUE + "/messages").json().get("deleted").intValue());
+    assertEquals(3, purge());
     assertFalse(client.ack(held, "failed").get("success").booleanValue());
     assertEquals(0, client.get(QUEUE).json().get("retainedBytes").intValue());
     client.push("q", "p", "after");
@@ -114,55 +114,36 @@ class PauseAndPurgeIT extends BrokerCase {
   }
 
   @Test
-  void aPurgeOfOnePartitionLeavesTheOthers() {
-    assertEquals(404, client.delete(QUEUE + "/messages").status());
-    client.push("q", "p", "goes");
-    client.push("q", "other", "stays");
-    assertEquals(404, client.delete(QUEUE + "/messages?partition=").status());
-    assertEquals(
-        1, client.delete(QUEUE + "/messages?partition=p").json().get("deleted").intValue());
-    assertEquals(List.of("stays"), texts(client.pop("q", "batch=9&partitions=0")));
-  }
-
-  @Test
-  void aQueueWhoseNameEndsLikeThePathOfAPurgeIsNotMistaken() {
+  void aPathThatEndsInMessagesNamesAQueue() {
+    client.push("q", "p", "stays");
     client.push("q/messages", "p", "a");
     assertTrue(client.delete(QUEUE + "/messages").json().get("existed").booleanValue());
-    client.push("q/messages", "p", "a");
-    client.push("q", "p", "b", "c");
-    assertEquals(409, client.delete(QUEUE + "/messages").status());
-    assertEquals(2, client.delete(QUEUE + "/messages?purge=true").json().get("deleted").intValue());
-    assertTrue(client.delete(QUEUE + "%2Fmessages").json().get("existed").booleanValue());
+    assertFalse(client.delete(QUEUE + "/messages").json().get("existed").booleanValue());
+    assertEquals(List.of("stays"), texts(client.pop("q", "batch=9")));
   }
 
   @Test
   void aRepeatedDeletionReachesNoOtherQueueAlsoAfterARestart() {
-    client.push("q/messages", "p", "a");
     client.push("a/b", "p", "a");
     client.push("a\\b", "p", "stays");
-    assertTrue(client.delete(QUEUE + "/messages").json().get("existed").booleanValue());
     assertTrue(client.delete("resources/queues/a/b").json().get("existed").booleanValue());
     restart();
-    assertFalse(client.delete(QUEUE + "/messages").json().get("existed").booleanValue());
     assertFalse(client.delete("resources/queues/a/b").json().get("existed").booleanValue());
     assertEquals(200, client.get("resources/queues/a%5Cb").status());
-    client.push("q", "p", "b", "c");
-    assertEquals(409, client.delete(QUEUE + "/messages").status());
-    assertEquals(409, client.delete(QUEUE + "/messages?partition=p").status());
-    var purged = client.post("purge", Json.object().put("queue", "q"));
-    assertEquals(2, purged.json().get("deleted").intValue());
   }
 
   @Test
   void theNamesOfDeletedQueuesGoWithTheirTenant() {
-    client.push("q/messages", "p", "a");
-    client.delete(QUEUE + "%2Fmessages");
+    client.push("a/b", "p", "a");
+    client.push("a\\b", "p", "a");
+    client.delete("resources/queues/a/b");
     client.delete("system/state");
-    assertEquals(404, client.delete(QUEUE + "/messages").status());
+    assertTrue(client.delete("resources/queues/a/b").json().get("existed").booleanValue());
   }
 
   @Test
-  void aPurgeByItsOwnAddressTakesTheNamedPartitionOfTheNamedQueue() {
+  void aPurgeTakesTheNamedPartitionOfTheNamedQueue() {
+    assertEquals(404, client.post("purge", Json.object().put("queue", "q")).status());
     client.push("q/messages", "p", "goes");
     client.push("q/messages", "other", "stays");
     client.push("q", "p", "stays");
@@ -193,11 +174,10 @@ class PauseAndPurgeIT extends BrokerCase {
       delimiter = '|',
       textBlock =
           """
-          DELETE | resources/queues/q/messages?partition               | ''
-          DELETE | resources/queues/q/messages?partition=p&partition=o | ''
-          DELETE | resources/queues/q/messages?purge=false             | ''
-          DELETE | resources/queues/q/messages                         | {"partition":"o"}
-          DELETE | resources/queues/q/messages                         | partition=o
+          DELETE | resources/queues/q?partition                        | ''
+          DELETE | dlq?queue=q&queue=o                                 | ''
+          DELETE | resources/queues/q                                  | {"partition":"o"}
+          DELETE | resources/queues/q                                  | partition=o
           POST   | purge?partition=o                                   | {"queue":"q"}
           POST   | purge                                               | {"queue":"q","partition":["o"]}
           POST   | purge                                               | {"queue":"o","queue":"q"}
@@ -225,10 +205,14 @@ class PauseAndPurgeIT extends BrokerCase {
             Thread::startVirtualThread);
     int deleted = 0;
     while (!producer.isDone()) {
-      deleted += client.delete(QUEUE + "/messages").json().get("deleted").intValue();
+      deleted += purge();
     }
     producer.join();
     assertEquals(200, deleted + client.pop("q", "batch=200").size());
+  }
+
+  private int purge() {
+    return client.post("purge", Json.object().put("queue", "q")).json().get("deleted").intValue();
   }
 
   private static long segments(Message message) {
