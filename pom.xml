@@ -96,7 +96,6 @@
     <!-- The module http relies on Jetty's internals: see docs/contributors/internals/requests.md. -->
     <jetty.version>12.1.16</jetty.version>
     <jmustache.version>1.16</jmustache.version>
-    <jmh.version>1.37</jmh.version>
     <!-- Releases from 1.10 on print text into every test log. -->
     <jqwik.version>1.9.3</jqwik.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
@@ -259,11 +258,6 @@
             <artifactId>driver-bundle</artifactId>
           </exclusion>
         </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-core</artifactId>
-        <version>${jmh.version}</version>
       </dependency>
       <dependency>
         <groupId>com.samskivert</groupId>

@@ -13,5 +13,4 @@ JAR=tests/bench/target/bench.jar
 if [[ ! -f $JAR ]]; then die "$JAR is missing; build it with: mvn -DskipTests package"; fi
 planned=$("$QUEENCELL_JDK/bin/java" -jar cell/target/cell.jar plan --cpus 0 --mem 0 --jvm broker)
 read -r -a flags <<<"${planned//$'\n'/ } ${JAVA_OPTS:-}"
-exec "$QUEENCELL_JDK/bin/java" "${flags[@]}" --enable-native-access=ALL-UNNAMED -Djava.io.tmpdir="${TMPDIR:-/tmp}" \
-  -cp "$JAR" dev.queencell.enginebench.EngineBench "$@"
+exec "$QUEENCELL_JDK/bin/java" "${flags[@]}" --enable-native-access=ALL-UNNAMED -Djava.io.tmpdir="${TMPDIR:-/tmp}" -jar "$JAR" "$@"

@@ -10,21 +10,16 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>bench</artifactId>
-  <name>Queen Cell: benchmarks of the inner parts</name>
+  <name>Queen Cell: the engine's benchmark</name>
 
   <properties>
-    <main.class>org.openjdk.jmh.Main</main.class>
+    <main.class>dev.queencell.enginebench.EngineBench</main.class>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>dev.queencell</groupId>
       <artifactId>broker</artifactId>
-      <scope>compile</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.queencell</groupId>
-      <artifactId>proxy</artifactId>
       <scope>compile</scope>
     </dependency>
     <dependency>
@@ -44,29 +39,10 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <dependency>
-      <groupId>org.openjdk.jmh</groupId>
-      <artifactId>jmh-core</artifactId>
-    </dependency>
   </dependencies>
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <!-- Most of what is compiled here is written by JMH's processor: no checks of style. -->
-          <compilerArgs combine.self="override"/>
-          <annotationProcessorPaths combine.self="override">
-            <path>
-              <groupId>org.openjdk.jmh</groupId>
-              <artifactId>jmh-generator-annprocess</artifactId>
-              <version>${jmh.version}</version>
-            </path>
-          </annotationProcessorPaths>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>

@@ -11,13 +11,12 @@ use_jdk
 WORK=$(mktemp -d)
 trap 'rm -rf -- "$WORK"' EXIT
 
-# The benchmarks are left out, as in their pom.
-mapfile -t modules < <(modules_but tests/bench)
+mapfile -t modules < <(modules_but '')
 if (($# == 0)); then
   for module in "${modules[@]}"; do find "$module/src" -regex "$module/src/[a-z]*/java/.*\.java"; done
 else
   printf '%s\n' "$@"
-fi | sort | awk -F /java/ '!/^tests\/bench\// && !(/package-info/ && described[$2]++)' >"$WORK/sources"
+fi | sort | awk -F /java/ '!(/package-info/ && described[$2]++)' >"$WORK/sources"
 if [[ ! -s $WORK/sources ]]; then exit 0; fi
 
 tools/lib/proxied-maven.sh mvn -B -q -N -P error-prone dependency:build-classpath -DincludeScope=runtime -Dmdep.outputFile="$WORK/error-prone"

@@ -26,8 +26,8 @@ import servers
 import table
 
 # SQS takes batches of at most ten, so its rows are measured apart.
-EXTRA_ROWS = ["ordered", "sqs", "elasticmq"]
-ROWS = [row for row in ("proxy", "ack-and-pop", "broker", "library", "haproxy", *servers.PEERS) if row not in EXTRA_ROWS]
+EXTRA_ROWS = ["ordered", "sqs"]
+ROWS = [row for row in ("proxy", "ack-and-pop", "broker", "haproxy", *servers.PEERS) if row not in EXTRA_ROWS]
 PORTS = 7
 WORK = "/var/cache/queencell-peers"
 
@@ -170,13 +170,11 @@ def measure(options, chosen):
     succeeded = True
     for server in chosen * options.rounds:
         first, later = (options.warm, options.warm / 3) if server.warms_up else (options.warm / 10,) * 2
-        searches = [(title, batch) for batch in options.batches for title, flags in server.rows.items()
-                    if batch == 1 or "-library" not in flags]
+        searches = [(title, batch) for batch in options.batches for title in server.rows]
         try:
             with start(options, server) as group:
                 for i, (title, batch) in enumerate(searches):
-                    is_new_jvm = i == 0 or "-library" in server.rows[title]
-                    succeeded &= search(options, server, title, batch, first if is_new_jvm else later)
+                    succeeded &= search(options, server, title, batch, first if i == 0 else later)
                 if "haproxy" in options.rows and isinstance(server, servers.Cell):
                     succeeded &= compare_with_haproxy(options, server, group)
         except host.Failure as failure:

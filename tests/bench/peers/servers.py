@@ -17,8 +17,7 @@ import host
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-NATS, RABBITMQ, KAFKA = "2.15.3", "4.1.3", "4.1.1"
-ELASTICMQ, QUEEN_MQ = "1.7.1", "1.3.0"
+NATS, RABBITMQ, QUEEN_MQ = "2.15.3", "4.1.3", "1.3.0"
 PASSWORD = secrets.token_hex(16)
 GO_ENV = os.environ | {"CGO_ENABLED": "0"}
 
@@ -42,12 +41,9 @@ class Cell:
             "proxy": ("through the proxy", "-system", "proxy"),
             "broker": ("at the broker", "-system", "broker"),
             "ordered": ("through the proxy, in order", "-system", "proxy", "-ordered"),
-            "library": ("through the proxy; the Java library gathers single sends", "-system", "proxy", "-ack-and-pop", "-take", 5000),
             "ack-and-pop": ("through the proxy; acks go with the next pop", "-system", "proxy", "-ack-and-pop"),
             "sqs": ("as SQS through the proxy", "-system", "sqs"),
         }
-        if "library" in options.rows:
-            ways["library"] += ("-java", java(), "-library", f"{ROOT}/tests/bench/target/classes:{checkout}/loader/target/loader.jar")
         overloads = [flag for factor in options.overloads for flag in ("-overload", factor)]
         # -keep: a cell deletes a queue in the background, which would slow the next search.
         self.rows = {
@@ -242,68 +238,10 @@ class QueenMq(OnPostgres):
         return "sh", "-c", both, self.prefix / "bin/queen", *postgres
 
 
-class Kafka(Peer):
-    syncs, warms_up = False, True
-
-    def __init__(self, options):
-        super().__init__(options, f"Kafka {KAFKA}, default; the client gathers single sends", "kafka")
-        self.prefix = self.work / f"kafka-{KAFKA}"
-
-    def install(self):
-        if not (self.prefix / "installed").exists():
-            self.prefix.mkdir(exist_ok=True)
-            shutil.copy(HERE / "kafka.xml", self.prefix / "pom.xml")
-            host.run("mvn", "-q", "-B", "dependency:copy-dependencies", f"-Dkafka.version={KAFKA}",
-                     "-DoutputDirectory=lib", "-DincludeScope=runtime", cwd=self.prefix)
-            (self.prefix / "installed").touch()
-
-    def configure(self):
-        controller = f"127.0.0.1:{self.port + 1}"
-        settings = self.write(
-            "server.properties", "process.roles=broker,controller", "node.id=1", f"log.dirs={self.folder}/data",
-            f"listeners=PLAINTEXT://{self.address},CONTROLLER://{controller}", "controller.listener.names=CONTROLLER",
-            f"controller.quorum.voters=1@{controller}", "offsets.topic.replication.factor=1",
-            "group.initial.rebalance.delay.ms=0")
-        jvm = [java(), "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", self.prefix / "lib/*"]
-        self.run(*jvm, "kafka.tools.StorageTool", "format", f"--cluster-id={secrets.token_urlsafe(16)}", "-c", settings)
-        # Heap and collector as in Kafka's own start scripts.
-        return (*jvm, "-Xms1G", "-Xmx1G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
-                "-XX:InitiatingHeapOccupancyPercent=35", "kafka.Kafka", settings)
-
-
-class ElasticMq(Peer):
-    syncs, warms_up = False, True
-
-    def __init__(self, options):
-        super().__init__(options, f"ElasticMQ {ELASTICMQ}, with its message storage", "sqs", "-keep")
-        self.prefix = self.work / f"elasticmq-{ELASTICMQ}"
-
-    def install(self):
-        if not (self.prefix / "installed").exists():
-            self.prefix.mkdir(exist_ok=True)
-            shutil.copy(HERE / "elasticmq.xml", self.prefix / "pom.xml")
-            host.run("mvn", "-q", "-B", "dependency:copy-dependencies", f"-Delasticmq.version={ELASTICMQ}",
-                     "-DoutputDirectory=lib", "-DincludeScope=runtime", cwd=self.prefix)
-            (self.prefix / "installed").touch()
-
-    def configure(self):
-        settings = self.write(
-            "elasticmq.conf", 'include classpath("application.conf")',
-            f'node-address {{ host = "127.0.0.1", port = {self.port} }}',
-            f'rest-sqs {{ bind-hostname = "127.0.0.1", bind-port = {self.port} }}',
-            f'messages-storage {{ enabled = true, uri = "jdbc:h2:{self.folder}/data" }}',
-            "pekko.http.server { max-connections = 4096, backlog = 4096 }")
-        logging = self.write("logback.xml", '<configuration><root level="WARN"/></configuration>')
-        return (java(), "-Xms2G", "-Xmx2G", f"-Dconfig.file={settings}", f"-Dlogback.configurationFile={logging}",
-                "-cp", self.prefix / "lib/*", "org.elasticmq.server.Main")
-
-
 PEERS = {
     "rabbitmq": RabbitMq,
     "nats-sync": functools.partial(Nats, syncs=True),
     "queen-mq": QueenMq,
     "pgmq": Pgmq,
     "nats": functools.partial(Nats, syncs=False),
-    "kafka": Kafka,
-    "elasticmq": ElasticMq,
 }

@@ -22,9 +22,9 @@ const (
 
 type options struct {
 	system, address, home, cgroup, pgmqSQL, runID string
-	via, java, library                            string
+	via                                           string
 	batch, take, connections, consumers, search   int
-	frontPid, libraryPid                          int
+	frontPid                                      int
 	overloads                                     []float64
 	rate, warm, seconds                           float64
 	ordered, atomic, keep, ackAndPop, closedLoop  bool
@@ -42,19 +42,17 @@ type driver interface {
 
 var drivers = map[string]func(*options, *ledger) (driver, error){
 	"proxy": openQueen, "broker": openQueen, "queen-mq": openQueen,
-	"rabbitmq": openRabbit, "nats": openNats, "pgmq": openPgmq, "kafka": openKafka, "sqs": openSQS,
+	"rabbitmq": openRabbit, "nats": openNats, "pgmq": openPgmq, "sqs": openSQS,
 }
 
 func parseOptions() (*options, error) {
 	o := &options{runID: strconv.FormatInt(time.Now().UnixMilli(), 36)}
-	flag.StringVar(&o.system, "system", "", "proxy or broker (of a cell), queen-mq, rabbitmq, nats, pgmq, kafka, or sqs (a cell or ElasticMQ)")
+	flag.StringVar(&o.system, "system", "", "proxy or broker (of a cell), queen-mq, rabbitmq, nats, pgmq, or sqs (of a cell)")
 	flag.StringVar(&o.home, "home", "", "the home of a running cell with 4 provisioned tenants")
 	flag.StringVar(&o.address, "address", "", "a peer's HOST:PORT; PEERS_PASSWORD holds the password of the user peers")
 	flag.StringVar(&o.cgroup, "cgroup", "", "a peer's control group, for its CPU time")
 	flag.StringVar(&o.via, "via", "", "cell: HOST:PORT of a reverse proxy in front of it")
 	flag.IntVar(&o.frontPid, "front-pid", 0, "the process of a proxy, whose own CPU time is reported too")
-	flag.StringVar(&o.library, "library", "", "proxy: send through the Java library; the class path of LibrarySends")
-	flag.StringVar(&o.java, "java", "java", "the program that runs LibrarySends")
 	flag.StringVar(&o.pgmqSQL, "pgmq-sql", "", "pgmq: the file that creates its schema")
 	flag.Float64Var(&o.rate, "rate", 0, "messages a second; 0 sends as fast as messages are delivered")
 	flag.IntVar(&o.search, "search", 0, "search for the highest rate with this many paced points")
@@ -77,9 +75,6 @@ func parseOptions() (*options, error) {
 	flag.Parse()
 	if drivers[o.system] == nil || (o.home == "") == (o.address == "") || flag.NArg() > 0 {
 		return nil, errors.New("give -system, and either -home or -address; -h lists the options")
-	}
-	if o.library != "" && o.system != "proxy" {
-		return nil, errors.New("-library needs -system proxy")
 	}
 	return o, errors.Join(
 		within("rate", o.rate, 0, 1e7), within("search", o.search, 0, 20),

@@ -47,11 +47,6 @@ func openQueen(o *options, l *ledger) (driver, error) {
 			go func() { l.failed(q.consume(tenant)) }()
 		}
 	}
-	if o.library != "" {
-		library, err := q.startLibrary()
-		q.producers = append(q.producers, library)
-		return q, err
-	}
 	groups, connections := tenants, cmp.Or(o.connections, max(16, 128/o.batch))
 	if o.ordered {
 		groups, connections = partitions, 1

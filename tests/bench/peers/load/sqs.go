@@ -13,7 +13,7 @@ import (
 
 const sqsBatchMax = 10
 
-// sqs drives a cell's proxy or ElasticMQ with signed calls in the JSON protocol of SQS: a standard queue
+// sqs drives a cell's proxy with signed calls in the JSON protocol of SQS: a standard queue
 // for each tenant, and sends, waiting receives and deletes that each carry at most one batch.
 type sqs struct {
 	*options
@@ -53,14 +53,8 @@ func openSQS(o *options, l *ledger) (driver, error) {
 	return s, nil
 }
 
-// findPairs asks a cell for its tenants' pairs. ElasticMQ takes any pair.
+// findPairs asks a cell for its tenants' pairs.
 func (s *sqs) findPairs() error {
-	if s.home == "" {
-		for tenant := range s.pairs {
-			s.pairs[tenant] = sqsPair{"made-up", "made-up"}
-		}
-		return nil
-	}
 	s.system = "proxy"
 	cell := &queen{options: s.options}
 	if err := cell.readHome(); err != nil {

@@ -26,11 +26,9 @@ func (b *bench) usage() usage {
 	b.ledger.failed(err)
 	machine, err := machineSeconds()
 	b.ledger.failed(err)
-	library, err := processSeconds(b.libraryPid)
-	b.ledger.failed(err)
 	front, err := processSeconds(b.frontPid)
 	b.ledger.failed(err)
-	return usage{b.ledger.tally(), time.Now(), server, float64(own.Utime.Nano()+own.Stime.Nano())/1e9 + library, machine, front}
+	return usage{b.ledger.tally(), time.Now(), server, float64(own.Utime.Nano()+own.Stime.Nano()) / 1e9, machine, front}
 }
 
 // processSeconds reads the CPU time of all threads of a process. The process 0 reads as 0.
