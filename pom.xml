@@ -71,6 +71,7 @@
     <cron-utils.version>9.2.1</cron-utils.version>
     <checker-qual.version>3.55.1</checker-qual.version>
     <commons-compress.version>1.28.0</commons-compress.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <commons-statistics.version>1.2</commons-statistics.version>
     <echarts.version>6.0.0</echarts.version>
     <!-- The versions inside ECharts. The packages take only their licences. -->
@@ -436,6 +437,11 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>commons-io</groupId>
+        <artifactId>commons-io</artifactId>
+        <version>${commons-io.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.commons</groupId>

@@ -17,6 +17,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>platform</artifactId>
+    </dependency>
+    <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.page.Page;
 import dev.queencell.measure.series.Measured;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

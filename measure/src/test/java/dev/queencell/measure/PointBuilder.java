@@ -1,11 +1,11 @@
 package dev.queencell.measure;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.point.Interval;
 import dev.queencell.measure.point.Latencies;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.sample.Sample;
 import dev.queencell.measure.series.Measured;
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.Map;
 import tools.jackson.databind.JsonNode;

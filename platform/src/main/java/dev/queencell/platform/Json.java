@@ -46,6 +46,11 @@ public final class Json {
     return MAPPER.writeValueAsBytes(value);
   }
 
+  /** The document for people to read, without a line end. */
+  public static String indented(Object value) {
+    return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(value);
+  }
+
   /**
    * Reads a request body that must be one JSON object; an empty body reads as an empty object.
    *

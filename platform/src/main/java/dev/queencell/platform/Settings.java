@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Reads and validates a service's settings from its environment, once, at start. Every read names
@@ -23,7 +22,6 @@ import java.util.regex.Pattern;
  * unknown name is an error too.
  */
 public final class Settings {
-  private static final Pattern LINE_ENDS_AROUND = Pattern.compile("\\A[\\r\\n]+|[\\r\\n]+\\z");
 
   private final Map<String, String> environment;
   private final SettingsOrigin origin;
@@ -98,7 +96,7 @@ public final class Settings {
     }
     lines.add("%s_FILE = %s".formatted(name, file));
     try {
-      var text = LINE_ENDS_AROUND.matcher(TextFile.read(Path.of(file))).replaceAll("");
+      var text = TextFile.secret(Path.of(file));
       if (!text.isBlank()) {
         return text;
       }

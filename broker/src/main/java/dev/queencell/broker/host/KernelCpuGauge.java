@@ -1,8 +1,8 @@
 package dev.queencell.broker.host;
 
-import static dev.queencell.platform.process.KernelText.lines;
-import static dev.queencell.platform.process.KernelText.number;
-import static dev.queencell.platform.process.KernelText.words;
+import static dev.queencell.platform.process.KernelFile.lines;
+import static dev.queencell.platform.process.KernelFile.number;
+import static dev.queencell.platform.process.KernelFile.words;
 
 import dev.queencell.platform.process.CgroupFiles;
 import java.io.IOException;

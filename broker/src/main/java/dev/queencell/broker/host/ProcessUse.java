@@ -1,6 +1,6 @@
 package dev.queencell.broker.host;
 
-import dev.queencell.platform.process.KernelText;
+import dev.queencell.platform.process.KernelFile;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ public final class ProcessUse {
 
   /** Resident memory; 0 where the system reports none. */
   public static long residentBytes() {
-    return (long) (KernelText.number(KernelText.words(MEMORY), 1) * PAGE_BYTES);
+    return (long) (KernelFile.number(KernelFile.words(MEMORY), 1) * PAGE_BYTES);
   }
 
   public static Cpu cpu() {
@@ -57,6 +57,6 @@ public final class ProcessUse {
 
   /** The machine's name. */
   public static String hostName() {
-    return KernelText.lines(HOST_NAME).stream().findFirst().orElse("localhost").strip();
+    return KernelFile.lines(HOST_NAME).stream().findFirst().orElse("localhost").strip();
   }
 }

@@ -1,7 +1,7 @@
 package dev.queencell.broker.host;
 
 import dev.queencell.platform.Waits;
-import dev.queencell.platform.process.KernelText;
+import dev.queencell.platform.process.KernelFile;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ final class SystemHost implements Host, Clock {
    * Linux's monotonic clock counts from the boot. Elsewhere only this process is known to share it.
    */
   private static String readBootId() {
-    var lines = KernelText.lines(Path.of("/proc/sys/kernel/random/boot_id"));
+    var lines = KernelFile.lines(Path.of("/proc/sys/kernel/random/boot_id"));
     return lines.isEmpty() ? UUID.randomUUID().toString() : lines.getFirst().strip();
   }
 

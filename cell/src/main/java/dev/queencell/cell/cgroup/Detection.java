@@ -1,6 +1,6 @@
 package dev.queencell.cell.cgroup;
 
-import dev.queencell.cell.kernel.KernelFile;
+import dev.queencell.platform.process.KernelFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

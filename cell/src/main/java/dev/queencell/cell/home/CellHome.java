@@ -1,5 +1,6 @@
 package dev.queencell.cell.home;
 
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -72,7 +73,7 @@ public record CellHome(Path folder, Map<String, String> settings) {
   public Map<String, String> brokerHeaders() {
     try {
       return Map.of(
-          "Authorization", "Bearer " + PasswordFile.read(Path.of(get("BROKER_TOKEN_FILE"))));
+          "Authorization", "Bearer " + TextFile.secret(Path.of(get("BROKER_TOKEN_FILE"))));
     } catch (IOException e) {
       return Map.of();
     }

@@ -1,5 +1,6 @@
 package dev.queencell.cell.kernel;
 
+import dev.queencell.platform.process.KernelFile;
 import java.nio.file.Path;
 import java.util.Optional;
 

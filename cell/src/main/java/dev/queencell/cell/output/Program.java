@@ -1,5 +1,6 @@
 package dev.queencell.cell.output;
 
+import dev.queencell.platform.Resources;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -43,7 +44,7 @@ public abstract class Program implements Runnable {
 
   /** The release of this jar, like {@code 2.0.0}. */
   public static String version() {
-    return Resource.text(Program.class, "version.txt").strip();
+    return Resources.text(Program.class, "version.txt").strip();
   }
 
   private static String nameOf(Class<?> subcommand) {

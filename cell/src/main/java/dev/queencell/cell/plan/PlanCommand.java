@@ -1,7 +1,7 @@
 package dev.queencell.cell.plan;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.cell.output.Subcommand;
+import dev.queencell.platform.Json;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -68,7 +68,7 @@ public final class PlanCommand extends Subcommand implements Runnable {
     var plan = CellPlan.of(Budget.of(cpus, memoryGib, Budget.Host.here()));
     var printer = new PlanPrinter(plan);
     if (format.json) {
-      print(Json.text(printer.json()) + "\n");
+      print(Json.indented(printer.json()) + "\n");
     } else if (format.explain) {
       print(printer.explain());
     } else if (format.postgres) {

@@ -1,7 +1,6 @@
 package dev.queencell.cell.postgres;
 
-import dev.queencell.cell.home.PasswordFile;
-import dev.queencell.cell.home.TextFile;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -58,7 +57,7 @@ public final class ConnectionOptions {
     var roots = source.getSslRootCert();
     try {
       if (roots != null) {
-        source.setSslRootCert(TextFile.withoutMark(Path.of(roots)).toString());
+        source.setSslRootCert(TextFile.inUtf8(Path.of(roots)).toString());
       }
     } catch (IOException e) {
       // The driver says that it can't read the file, where it needs the file.
@@ -74,7 +73,7 @@ public final class ConnectionOptions {
   /** What the file of {@code --password-file} holds. */
   private static String password(Path file) {
     try {
-      var password = PasswordFile.read(file);
+      var password = TextFile.secret(file);
       if (password.isEmpty()) {
         throw new IllegalArgumentException("--password-file " + file + " is empty");
       }

@@ -1,6 +1,6 @@
 package dev.queencell.cell.postgres;
 
-import dev.queencell.cell.output.Resource;
+import dev.queencell.platform.Resources;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -67,7 +67,7 @@ public final class ExistingServer {
 
   private static Facts facts(Connection connected) throws SQLException {
     try (var query = connected.createStatement();
-        var row = query.executeQuery(Resource.text(ExistingServer.class, "server-facts.sql"))) {
+        var row = query.executeQuery(Resources.text(ExistingServer.class, "server-facts.sql"))) {
       row.next();
       return new Facts(
           row.getInt("version_number") / 10_000,
@@ -104,7 +104,7 @@ public final class ExistingServer {
 
   private static int servedBy(Connection connected) throws SQLException {
     try (var query = connected.createStatement();
-        var row = query.executeQuery(Resource.text(ExistingServer.class, "served-by.sql"))) {
+        var row = query.executeQuery(Resources.text(ExistingServer.class, "served-by.sql"))) {
       row.next();
       return row.getInt(1);
     }

@@ -1,7 +1,7 @@
 package dev.queencell.cell.postgres;
 
-import dev.queencell.cell.output.Resource;
 import dev.queencell.cell.output.Subcommand;
+import dev.queencell.platform.Resources;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +35,7 @@ final class PgEmptyCommand extends Subcommand implements Runnable {
     long start = System.nanoTime();
     try (var connected = connection.connect();
         var statement = connected.createStatement()) {
-      var facts = statement.executeQuery(Resource.text(PgEmptyCommand.class, "schema-facts.sql"));
+      var facts = statement.executeQuery(Resources.text(PgEmptyCommand.class, "schema-facts.sql"));
       facts.next();
       requireAllowed(facts);
       if (checkOnly) {
@@ -44,7 +44,7 @@ final class PgEmptyCommand extends Subcommand implements Runnable {
       boolean mayCheckpoint = facts.getBoolean("may_checkpoint");
       // All of the schema goes, or nothing.
       connected.setAutoCommit(false);
-      statement.execute(Resource.text(PgEmptyCommand.class, "drop-schema.sql"));
+      statement.execute(Resources.text(PgEmptyCommand.class, "drop-schema.sql"));
       connected.commit();
       connected.setAutoCommit(true);
       if (mayCheckpoint) {

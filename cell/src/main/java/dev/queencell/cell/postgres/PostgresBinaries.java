@@ -1,9 +1,9 @@
 package dev.queencell.cell.postgres;
 
-import dev.queencell.cell.output.Resource;
 import dev.queencell.cell.process.Command;
 import dev.queencell.cell.process.ServiceUser;
 import dev.queencell.cell.process.Trees;
+import dev.queencell.platform.Resources;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -87,7 +87,7 @@ public record PostgresBinaries(Path bin) {
 
   /** The packaged version, like {@code 18.6.0}. */
   public static String version() {
-    return Resource.text(PostgresBinaries.class, "binaries.properties").split("=", 2)[1].strip();
+    return Resources.text(PostgresBinaries.class, "binaries.properties").split("=", 2)[1].strip();
   }
 
   /** The major version of the packaged programs. */

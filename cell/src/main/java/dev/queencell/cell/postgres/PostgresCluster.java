@@ -1,9 +1,9 @@
 package dev.queencell.cell.postgres;
 
-import dev.queencell.cell.home.PasswordFile;
 import dev.queencell.cell.process.Command;
 import dev.queencell.cell.process.ServiceUser;
 import dev.queencell.cell.process.Trees;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -191,7 +191,7 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
   private Connection connectWithPresentPassword(PGSimpleDataSource source)
       throws IOException, SQLException {
     try {
-      return source.getConnection(source.getUser(), PasswordFile.read(data.resolve(PASSWORD_FILE)));
+      return source.getConnection(source.getUser(), TextFile.secret(data.resolve(PASSWORD_FILE)));
     } catch (NoSuchFileException | SQLException e) {
       // The server may have the new password already.
       return source.getConnection();

@@ -1,11 +1,11 @@
 package dev.queencell.cell.prepare;
 
 import dev.queencell.cell.home.CellHome;
-import dev.queencell.cell.home.PasswordFile;
 import dev.queencell.cell.plan.CellPlan;
 import dev.queencell.cell.postgres.PostgresBinaries;
 import dev.queencell.cell.postgres.PostgresCluster;
 import dev.queencell.cell.process.ServiceUser;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ record Servers(
         var url = home.get(key + "_JDBC_URL");
         cluster.initialise(
             home.get(key + "_USER"),
-            PasswordFile.read(Path.of(home.get(key + "_PASSWORD_FILE"))),
+            TextFile.secret(Path.of(home.get(key + "_PASSWORD_FILE"))),
             List.of(url.substring(url.lastIndexOf('/') + 1)),
             isDisposable
                 ? new String[] {SMALL_WAL_FILES, "--no-sync"}

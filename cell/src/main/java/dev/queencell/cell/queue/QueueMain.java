@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.queencell.cell.api.Api;
 import dev.queencell.cell.home.CertificateFile;
-import dev.queencell.cell.home.TextFile;
+import dev.queencell.platform.TextFile;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package dev.queencell.cell.queue;
 import static dev.queencell.cell.queue.QueueCommands.body;
 
 import dev.queencell.cell.api.Api;
-import dev.queencell.cell.home.TextFile;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

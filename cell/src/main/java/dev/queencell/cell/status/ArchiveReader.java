@@ -1,7 +1,7 @@
 package dev.queencell.cell.status;
 
 import dev.queencell.cell.home.CellHome;
-import dev.queencell.cell.home.TextFile;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

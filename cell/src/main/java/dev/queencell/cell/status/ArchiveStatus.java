@@ -1,6 +1,6 @@
 package dev.queencell.cell.status;
 
-import dev.queencell.cell.output.Json;
+import dev.queencell.platform.Json;
 import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 

@@ -3,6 +3,7 @@ package dev.queencell.cell.status;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 
+import dev.queencell.platform.sql.DatabaseAges;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -94,7 +95,7 @@ record CellStatus(
   }
 
   /** The ages in the database of a service, {@code broker} or {@code state}; null when unknown. */
-  Ages ages(String service) {
+  DatabaseAges ages(String service) {
     return processes.stream()
         .filter(one -> one.name().equals(service))
         .findFirst()

@@ -1,5 +1,7 @@
 package dev.queencell.cell.status;
 
+import dev.queencell.platform.sql.DatabaseAges;
+
 /**
  * The result of a health check of one process.
  *
@@ -13,7 +15,7 @@ package dev.queencell.cell.status;
 record Health(
     boolean isHealthy,
     String detail,
-    Ages ages,
+    DatabaseAges ages,
     Clocks clocks,
     boolean isWarming,
     Boolean isEnforcing) {
@@ -25,7 +27,7 @@ record Health(
     return new Health(false, detail, null, null, false, null);
   }
 
-  Health with(Ages reported, Clocks read) {
+  Health with(DatabaseAges reported, Clocks read) {
     return new Health(isHealthy, detail, reported, read, isWarming, isEnforcing);
   }
 

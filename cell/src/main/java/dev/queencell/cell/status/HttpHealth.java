@@ -1,7 +1,8 @@
 package dev.queencell.cell.status;
 
-import dev.queencell.cell.home.PasswordFile;
-import dev.queencell.cell.output.Json;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.TextFile;
+import dev.queencell.platform.sql.DatabaseAges;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -45,7 +46,7 @@ final class HttpHealth implements AutoCloseable {
               : Health.unwell(
                   "answered %d %s".formatted(response.statusCode(), shortened(response.body())));
       return health
-          .with(Ages.of(json), Clocks.of(json, Clocks.SYSTEM_RULES))
+          .with(ages(json.at("/primary/ages")), Clocks.of(json, Clocks.SYSTEM_RULES))
           .withWarming(json.path("warming").asBoolean(false))
           .withEnforcing(json.path("enforce").booleanValueOpt().orElse(null));
     } catch (IOException e) {
@@ -67,7 +68,7 @@ final class HttpHealth implements AutoCloseable {
     try {
       var request =
           HttpRequest.newBuilder(URI.create(url))
-              .header("x-queen-cp-token", PasswordFile.read(tokenFile))
+              .header("x-queen-cp-token", TextFile.secret(tokenFile))
               .timeout(responseDeadline);
       return parsed(client.send(request.build(), HttpResponse.BodyHandlers.ofString()).body());
     } catch (IOException e) {
@@ -78,6 +79,10 @@ final class HttpHealth implements AutoCloseable {
   @Override
   public void close() {
     client.shutdownNow();
+  }
+
+  private static DatabaseAges ages(JsonNode reported) {
+    return reported.isObject() ? DatabaseAges.of(reported) : null;
   }
 
   private static JsonNode parsed(String body) {

@@ -1,7 +1,7 @@
 package dev.queencell.cell.status;
 
 import dev.queencell.cell.cgroup.Caps;
-import dev.queencell.cell.kernel.KernelFile;
+import dev.queencell.platform.process.KernelFile;
 import java.math.BigInteger;
 import java.nio.file.Path;
 

@@ -1,7 +1,7 @@
 package dev.queencell.cell.status;
 
-import dev.queencell.cell.home.PasswordFile;
-import dev.queencell.cell.output.Resource;
+import dev.queencell.platform.Resources;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -37,11 +37,11 @@ record PostgresView(
         var query = connection.createStatement()) {
       query.setQueryTimeout((int) responseDeadline.toSeconds());
       var settings = new TreeMap<String, String>();
-      var changed = query.executeQuery(Resource.text(PostgresView.class, "changed-settings.sql"));
+      var changed = query.executeQuery(Resources.text(PostgresView.class, "changed-settings.sql"));
       while (changed.next()) {
         settings.put(changed.getString("name"), changed.getString("value"));
       }
-      var size = query.executeQuery(Resource.text(PostgresView.class, "database-size.sql"));
+      var size = query.executeQuery(Resources.text(PostgresView.class, "database-size.sql"));
       size.next();
       var version = connection.getMetaData().getDatabaseProductVersion().split(" ", 2)[0];
       return new PostgresView(Health.well(""), version, settings, OptionalLong.of(size.getLong(1)));
@@ -57,7 +57,7 @@ record PostgresView(
       throws IOException, SQLException {
     var options = new Properties();
     options.setProperty("user", user);
-    options.setProperty("password", PasswordFile.read(passwordFile));
+    options.setProperty("password", TextFile.secret(passwordFile));
     options.setProperty("connectTimeout", Long.toString(responseDeadline.toSeconds()));
     options.setProperty("socketTimeout", Long.toString(responseDeadline.toSeconds()));
     options.setProperty("ApplicationName", "vm-cell status");

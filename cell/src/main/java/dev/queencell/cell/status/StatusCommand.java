@@ -2,8 +2,8 @@ package dev.queencell.cell.status;
 
 import dev.queencell.cell.cgroup.Detection;
 import dev.queencell.cell.home.CellHome;
-import dev.queencell.cell.output.Json;
 import dev.queencell.cell.output.Subcommand;
+import dev.queencell.platform.Json;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -46,7 +46,7 @@ public final class StatusCommand extends Subcommand implements Callable<Integer>
     }
     var status =
         new StatusReader(home, Detection.present(), Duration.ofSeconds(responseSeconds)).read();
-    print(json ? Json.text(StatusJson.of(status)) + "\n" : StatusText.of(status));
+    print(json ? Json.indented(StatusJson.of(status)) + "\n" : StatusText.of(status));
     return status.exitCode();
   }
 }

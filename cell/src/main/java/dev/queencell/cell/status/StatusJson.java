@@ -1,8 +1,9 @@
 package dev.queencell.cell.status;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.cell.output.Program;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.sql.DatabaseAges;
 import java.util.Locale;
 import java.util.OptionalLong;
 import tools.jackson.databind.node.ObjectNode;
@@ -94,7 +95,7 @@ final class StatusJson {
     return json;
   }
 
-  private static ObjectNode postgres(PostgresView view, Ages ages) {
+  private static ObjectNode postgres(PostgresView view, DatabaseAges ages) {
     var json = Json.object();
     json.put("healthy", view.health().isHealthy());
     json.put("detail", view.health().detail());

@@ -2,12 +2,12 @@ package dev.queencell.cell.status;
 
 import dev.queencell.cell.cgroup.Cgroups;
 import dev.queencell.cell.home.CellHome;
-import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.cell.kernel.ProcessStat;
-import dev.queencell.cell.output.Resource;
 import dev.queencell.cell.status.CellStatus.Caps;
 import dev.queencell.cell.status.CellStatus.Disk;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
+import dev.queencell.platform.Resources;
+import dev.queencell.platform.process.KernelFile;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -215,7 +215,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
                 home.get(database + "_USER"),
                 passwordFile,
                 responseDeadline);
-        var query = connection.prepareStatement(Resource.text(StatusReader.class, file))) {
+        var query = connection.prepareStatement(Resources.text(StatusReader.class, file))) {
       for (int i = 0; i < parameters.length; i++) {
         query.setString(i + 1, parameters[i]);
       }

@@ -3,6 +3,7 @@ package dev.queencell.cell.status;
 import dev.queencell.cell.output.Program;
 import dev.queencell.cell.output.TextTable;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
+import dev.queencell.platform.sql.DatabaseAges;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -12,6 +13,12 @@ import java.util.StringJoiner;
 
 /** Formats a queue installation's status as text for a terminal. */
 final class StatusText {
+  // The thresholds of the alerts in docs/monitoring/alerts.yml.
+  private static final long SNAPSHOT_SECONDS_MAX = 900;
+  private static final long SLOT_SECONDS_MAX = 3_600;
+  private static final long SLOT_WAL_BYTES_MAX = 512L << 20;
+  private static final long ARCHIVE_SECONDS_MAX = 60;
+  private static final long TRANSACTION_IDS_MAX = 500_000_000;
 
   /** The threshold of the alert in docs/monitoring/alerts.yml. */
   private static final long BACKUP_AGE_SECONDS_MAX = 26 * 3_600;
@@ -219,7 +226,7 @@ final class StatusText {
     return text.toString();
   }
 
-  private static String ages(Ages ages) {
+  private static String ages(DatabaseAges ages) {
     if (ages == null) {
       return "  ages: unknown; its service reports none%n".formatted();
     }
@@ -237,16 +244,18 @@ final class StatusText {
             : "%s keeps %s of WAL; the longest time without a consumer is %s"
                 .formatted(
                     ages.slot(), bytes(ages.slotWalBytes()), duration(ages.slotSeconds() * 1000));
-    return line("oldest snapshot: " + snapshot, ages.isSnapshotOld())
-        + line("replication slots: " + slots, ages.isSlotBehind())
+    return line("oldest snapshot: " + snapshot, ages.snapshotSeconds() > SNAPSHOT_SECONDS_MAX)
+        + line(
+            "replication slots: " + slots,
+            ages.slotSeconds() > SLOT_SECONDS_MAX || ages.slotWalBytes() > SLOT_WAL_BYTES_MAX)
         + line(
             "transaction ids: %d old, of about 2 billion".formatted(ages.transactionIds()),
-            ages.areTransactionIdsOld())
+            ages.transactionIds() > TRANSACTION_IDS_MAX)
         + archiveWarning(ages);
   }
 
-  private static String archiveWarning(Ages ages) {
-    if (!ages.isArchivingFailing()) {
+  private static String archiveWarning(DatabaseAges ages) {
+    if (ages.archiveFailedWal().isEmpty() && ages.archiveSeconds() <= ARCHIVE_SECONDS_MAX) {
       return "";
     }
     var file = ages.archiveFailedWal().isEmpty() ? "a WAL file" : ages.archiveFailedWal();

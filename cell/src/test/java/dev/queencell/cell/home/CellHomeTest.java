@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -55,7 +56,7 @@ class CellHomeTest {
   @Test
   void aPasswordKeepsItsBlanks() throws IOException {
     var file = Files.writeString(folder.resolve("password"), " a b \r\n");
-    assertEquals(" a b ", PasswordFile.read(file));
+    assertEquals(" a b ", TextFile.secret(file));
   }
 
   @Test
@@ -95,7 +96,7 @@ class CellHomeTest {
           folder.resolve("cell.env"), "\uFEFF# ours\rQUEENCELL_CAP='none'\r", charset);
       assertEquals("none", CellHome.read(folder).get("CAP"));
       var password = Files.writeString(folder.resolve("password"), "\uFEFFsésame \r\n", charset);
-      assertEquals("sésame ", PasswordFile.read(password));
+      assertEquals("sésame ", TextFile.secret(password));
     }
   }
 
@@ -109,7 +110,7 @@ class CellHomeTest {
             .formatted(Base64.getMimeEncoder().encodeToString(known.getEncoded()));
     var file = Files.writeString(folder.resolve("cert.pem"), pem + pem);
     assertEquals(List.of(known, known), CertificateFile.read(file));
-    try (var in = Files.newInputStream(TextFile.withoutMark(file))) {
+    try (var in = Files.newInputStream(TextFile.inUtf8(file))) {
       assertEquals(known, CertificateFactory.getInstance("X.509").generateCertificate(in));
     }
   }

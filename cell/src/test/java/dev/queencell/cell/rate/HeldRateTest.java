@@ -3,7 +3,7 @@ package dev.queencell.cell.rate;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.queencell.cell.output.Json;
+import dev.queencell.platform.Json;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.ObjectNode;
 

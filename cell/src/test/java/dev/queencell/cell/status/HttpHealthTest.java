@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.queencell.platform.sql.DatabaseAges;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -62,8 +63,8 @@ class HttpHealthTest {
   @Test
   void theAgesInTheDatabaseAreKeptAlsoFromAServiceThatIsNotWell() throws IOException {
     var body = "{\"primary\":{\"ages\":{\"snapshotSeconds\":5,\"transactionIds\":9}}}";
-    assertEquals(new Ages(5, 0, "", 0, 0, "", 9, 0, ""), responded(200, body).ages());
-    assertEquals(new Ages(5, 0, "", 0, 0, "", 9, 0, ""), responded(503, body).ages());
+    assertEquals(new DatabaseAges(5, 0, "", 0, 0, "", 9, 0, ""), responded(200, body).ages());
+    assertEquals(new DatabaseAges(5, 0, "", 0, 0, "", 9, 0, ""), responded(503, body).ages());
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.queencell.cell.cgroup.GroupUsage;
 import dev.queencell.cell.status.CellStatus.Caps;
 import dev.queencell.cell.status.CellStatus.Disk;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
+import dev.queencell.platform.sql.DatabaseAges;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -168,7 +169,7 @@ class StatusOutputTest {
   @Test
   void everyKeyForMachinesIsInTheReferenceAndNoOther() throws IOException {
     var keys = new TreeSet<String>();
-    var health = Health.well("").with(new Ages(0, 0, "", 0, 0, "", 1, 0, ""), null);
+    var health = Health.well("").with(new DatabaseAges(0, 0, "", 0, 0, "", 1, 0, ""), null);
     collect(StatusJson.of(cell(caps(CAPPED), broker(RUNNING, health))), "", keys);
     var reference = Files.readString(Path.of("../docs/reference.md"));
     var section = reference.split("\n## The status for machines\n", -1)[1].split("\n## ", 2)[0];
@@ -246,7 +247,8 @@ class StatusOutputTest {
   @Test
   void theAgesInADatabaseAreReportedAndOldOnesAreMarked() {
     var ages =
-        new Ages(3_725, 144_000, "process 7 of ann (psql)", 60, 5 << 20, "copy", 900, 75, "");
+        new DatabaseAges(
+            3_725, 144_000, "process 7 of ann (psql)", 60, 5 << 20, "copy", 900, 75, "");
     var status = cell(caps(CAPPED), broker(RUNNING, Health.well("").with(ages, null)));
     var text = StatusText.of(status);
     var told =

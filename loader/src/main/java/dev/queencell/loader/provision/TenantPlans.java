@@ -1,7 +1,7 @@
 package dev.queencell.loader.provision;
 
-import dev.queencell.cell.home.PasswordFile;
 import dev.queencell.loader.options.Home;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +37,7 @@ public final class TenantPlans {
     if (url == null || tokenFile == null) {
       return Map.of();
     }
-    try (var control = new ControlPlane(url, PasswordFile.read(Path.of(tokenFile)), DEADLINE)) {
+    try (var control = new ControlPlane(url, TextFile.secret(Path.of(tokenFile)), DEADLINE)) {
       return control.plansOfClusters();
     } catch (IOException | IllegalStateException | IllegalArgumentException e) {
       return Map.of();

@@ -1,7 +1,7 @@
 package dev.queencell.loader.record;
 
-import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.platform.process.CgroupFiles;
+import dev.queencell.platform.process.KernelFile;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;

@@ -1,8 +1,8 @@
 package dev.queencell.loader.record;
 
-import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.loader.measure.SteadyWindow;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.process.KernelFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,8 +1,8 @@
 package dev.queencell.loader.record;
 
-import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.loader.measure.Reason;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.process.KernelFile;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;

@@ -1,10 +1,10 @@
 package dev.queencell.loader.run;
 
-import dev.queencell.cell.home.PasswordFile;
 import dev.queencell.client.Caller;
 import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.Options;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -36,7 +36,7 @@ public final class BrokerToken {
             ? home.get("QUEENCELL_BROKER_TOKEN_FILE", null)
             : given;
     try {
-      return file == null ? Caller.ANONYMOUS : Caller.withApiKey(PasswordFile.read(Path.of(file)));
+      return file == null ? Caller.ANONYMOUS : Caller.withApiKey(TextFile.secret(Path.of(file)));
     } catch (IOException e) {
       if (given != null) {
         throw new SetupException("-broker-token-file %s can't be read".formatted(file));

@@ -3,7 +3,7 @@ package dev.queencell.measure.chaos;
 import dev.queencell.cell.api.Api;
 import dev.queencell.cell.api.Api.Response;
 import dev.queencell.cell.home.CellHome;
-import dev.queencell.cell.output.Json;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

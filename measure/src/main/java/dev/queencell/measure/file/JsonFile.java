@@ -1,6 +1,6 @@
 package dev.queencell.measure.file;
 
-import dev.queencell.cell.output.Json;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ public final class JsonFile {
 
   /** Writes a document; see {@link #replace}. */
   public static void write(Path file, Object document) throws IOException {
-    replace(file, Json.text(document) + "\n");
+    replace(file, Json.indented(document) + "\n");
   }
 
   /** Writes a file atomically, so that a reader never sees half of it. */

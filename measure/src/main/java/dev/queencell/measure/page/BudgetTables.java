@@ -1,10 +1,10 @@
 package dev.queencell.measure.page;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.cell.plan.PlanCommand;
 import dev.queencell.measure.figure.Unit;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.sample.Sample;
+import dev.queencell.platform.Json;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;

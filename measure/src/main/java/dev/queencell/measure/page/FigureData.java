@@ -1,9 +1,9 @@
 package dev.queencell.measure.page;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.figure.Figure;
 import dev.queencell.measure.figure.Group;
 import dev.queencell.measure.figure.Series;
+import dev.queencell.platform.Json;
 import java.util.HashMap;
 import java.util.List;
 import tools.jackson.core.JsonGenerator;

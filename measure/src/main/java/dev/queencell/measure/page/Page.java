@@ -1,7 +1,6 @@
 package dev.queencell.measure.page;
 
 import com.samskivert.mustache.Mustache;
-import dev.queencell.cell.output.Resource;
 import dev.queencell.measure.figure.Figure;
 import dev.queencell.measure.figure.Figures;
 import dev.queencell.measure.figure.Group;
@@ -11,6 +10,7 @@ import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Comparisons;
 import dev.queencell.measure.series.Measured;
 import dev.queencell.measure.summary.Flatness;
+import dev.queencell.platform.Resources;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -116,9 +116,9 @@ public final class Page {
 
   public String html() throws IOException {
     var library = closed(chartLibrary());
-    var script = closed(Resource.text(Page.class, "report.js"));
+    var script = closed(Resources.text(Page.class, "report.js"));
     page.put("figures", FigureData.json(groups));
-    page.put("style", Resource.text(Page.class, "report.css"));
+    page.put("style", Resources.text(Page.class, "report.css"));
     page.put("library", library);
     page.put("script", script);
     page.put("libraryHash", hash(library));
@@ -133,10 +133,10 @@ public final class Page {
   }
 
   private String rendered(Mustache.Compiler compiler, String template, String table) {
-    var tables = Resource.text(Page.class, table + ".mustache");
+    var tables = Resources.text(Page.class, table + ".mustache");
     return compiler
         .withLoader(name -> new StringReader(tables))
-        .compile(Resource.text(Page.class, template + ".mustache"))
+        .compile(Resources.text(Page.class, template + ".mustache"))
         .execute(page);
   }
 
@@ -164,8 +164,8 @@ public final class Page {
   /** The "common" build of ECharts, which lacks the series type "lines" of CVE-2026-45249. */
   private static String chartLibrary() throws IOException {
     var properties = new Properties();
-    properties.load(new StringReader(Resource.text(Page.class, CHART_POM)));
-    return Resource.text(
+    properties.load(new StringReader(Resources.text(Page.class, CHART_POM)));
+    return Resources.text(
         Page.class,
         "/META-INF/resources/_static/echarts/%s/dist/echarts.common.min.js"
             .formatted(properties.getProperty("version")));

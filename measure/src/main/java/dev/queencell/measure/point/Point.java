@@ -1,10 +1,10 @@
 package dev.queencell.measure.point;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.cell.rate.HeldRate;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.sample.Sample;
 import dev.queencell.measure.sample.SampleFile;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package dev.queencell.measure.point;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.CsvFile;
 import dev.queencell.measure.sample.Sample;
 import dev.queencell.measure.sample.SampleFile;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.queencell.measure.sample;
 
-import dev.queencell.cell.output.Resource;
 import dev.queencell.measure.file.CsvFile;
+import dev.queencell.platform.Resources;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -20,9 +20,9 @@ final class DatabaseProbe implements Sampling.Probe {
   private static final int TABLES_EVERY_SAMPLES = 5;
   private static final int OLDEST_RELEASE = 14;
   private static final Set<String> STATES = Set.of("databaseBytes", "liveTuples", "deadTuples");
-  private static final String TABLES = Resource.text(Postgres.class, "tables.sql");
-  private static final String WAITS = Resource.text(Postgres.class, "waits.sql");
-  private static final String JOURNAL = Resource.text(Postgres.class, "journal.sql");
+  private static final String TABLES = Resources.text(Postgres.class, "tables.sql");
+  private static final String WAITS = Resources.text(Postgres.class, "waits.sql");
+  private static final String JOURNAL = Resources.text(Postgres.class, "journal.sql");
 
   private final Postgres postgres;
   private final CsvFile.Writer counters;
@@ -43,7 +43,7 @@ final class DatabaseProbe implements Sampling.Probe {
   @Override
   public void sample(Clock.Instant now) throws SQLException, IOException {
     if (query == null) {
-      query = Resource.text(Postgres.class, queryOf(postgres.server().getDatabaseMajorVersion()));
+      query = Resources.text(Postgres.class, queryOf(postgres.server().getDatabaseMajorVersion()));
     }
     var rows = postgres.outside(query, postgres.database());
     if (rows.isEmpty()) {

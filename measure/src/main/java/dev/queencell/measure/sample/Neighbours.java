@@ -1,6 +1,6 @@
 package dev.queencell.measure.sample;
 
-import dev.queencell.cell.output.Json;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package dev.queencell.measure.sample;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.cell.output.Subcommand;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import dev.queencell.cell.cgroup.Caps;
 import dev.queencell.cell.cgroup.Detection;
 import dev.queencell.cell.cgroup.GroupUsage;
 import dev.queencell.cell.home.CellHome;
-import dev.queencell.cell.home.PasswordFile;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -90,7 +90,7 @@ record SampledCell(CellHome home, Groups groups, Path proc) {
       throw new IOException("cell.env has no QUEENCELL_PG_JDBC_URL");
     }
     var file = home.get("PG_PASSWORD_FILE");
-    var password = file.isEmpty() ? "" : PasswordFile.read(Path.of(file));
+    var password = file.isEmpty() ? "" : TextFile.secret(Path.of(file));
     return new Postgres(url, home.get("PG_USER"), password);
   }
 

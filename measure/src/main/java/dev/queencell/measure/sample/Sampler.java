@@ -1,8 +1,8 @@
 package dev.queencell.measure.sample;
 
 import dev.queencell.cell.cgroup.Caps;
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.JsonFile;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;

@@ -1,7 +1,7 @@
 package dev.queencell.measure.sample;
 
-import dev.queencell.cell.kernel.KernelFile;
-import dev.queencell.cell.output.Resource;
+import dev.queencell.platform.Resources;
+import dev.queencell.platform.process.KernelFile;
 import java.sql.SQLException;
 import java.util.TreeMap;
 
@@ -83,7 +83,7 @@ final class Shape {
     }
     try {
       line("version", postgres.server().getDatabaseProductVersion());
-      for (var row : postgres.outside(Resource.text(Postgres.class, "settings.sql"))) {
+      for (var row : postgres.outside(Resources.text(Postgres.class, "settings.sql"))) {
         line(row.get("name"), row.get("setting"));
       }
     } catch (SQLException e) {

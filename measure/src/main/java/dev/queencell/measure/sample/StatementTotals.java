@@ -1,7 +1,7 @@
 package dev.queencell.measure.sample;
 
-import dev.queencell.cell.output.Resource;
 import dev.queencell.measure.file.CsvFile;
+import dev.queencell.platform.Resources;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -18,8 +18,8 @@ import java.util.Optional;
  * pg_stat_statements}, where it is loaded, and writes the difference between them. Not thread-safe.
  */
 record StatementTotals(Map<String, Map<String, Object>> before) {
-  private static final String QUERY = Resource.text(Postgres.class, "statements.sql");
-  private static final String HAS_VIEW = Resource.text(Postgres.class, "has-statements.sql");
+  private static final String QUERY = Resources.text(Postgres.class, "statements.sql");
+  private static final String HAS_VIEW = Resources.text(Postgres.class, "has-statements.sql");
   private static final List<String> NUMBERS =
       List.of("calls", "rows", "execMicros", "walBytes", "blocksHit", "blocksRead");
 

@@ -1,7 +1,7 @@
 package dev.queencell.measure.sample;
 
-import dev.queencell.cell.kernel.KernelFile;
 import dev.queencell.measure.file.CsvFile;
+import dev.queencell.platform.process.KernelFile;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;

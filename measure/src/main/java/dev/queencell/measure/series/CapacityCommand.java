@@ -2,12 +2,12 @@ package dev.queencell.measure.series;
 
 import dev.queencell.cell.api.Api;
 import dev.queencell.cell.output.Csv;
-import dev.queencell.cell.output.Json;
 import dev.queencell.cell.plan.Budget;
 import dev.queencell.cell.plan.CellPlan;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Point;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package dev.queencell.measure.series;
 
 import dev.queencell.cell.output.Csv;
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Point;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package dev.queencell.measure.series;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.point.PointReader;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

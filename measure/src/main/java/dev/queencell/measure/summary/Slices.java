@@ -1,8 +1,8 @@
 package dev.queencell.measure.summary;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.point.MeasuredSpan;
 import dev.queencell.measure.point.Point;
+import dev.queencell.platform.Json;
 import java.util.List;
 import tools.jackson.databind.JsonNode;
 

@@ -1,11 +1,11 @@
 package dev.queencell.measure.summary;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.point.Growth;
 import dev.queencell.measure.point.MeasuredSpan;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.sample.Sample;
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;

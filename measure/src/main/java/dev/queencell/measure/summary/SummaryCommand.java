@@ -1,10 +1,10 @@
 package dev.queencell.measure.summary;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.cell.output.Subcommand;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.sample.SampleFile;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;

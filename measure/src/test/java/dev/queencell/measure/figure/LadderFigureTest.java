@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.PointBuilder;
 import dev.queencell.measure.figure.Series.Mark;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Climb;
 import dev.queencell.measure.series.Measured;
 import dev.queencell.measure.series.Rung;
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -3,10 +3,10 @@ package dev.queencell.measure.figure;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.PointBuilder;
 import dev.queencell.measure.figure.Series.Dot;
 import dev.queencell.measure.sample.Sample;
+import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.cell.home.CellHome;
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.CsvFile;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.PostgresServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;

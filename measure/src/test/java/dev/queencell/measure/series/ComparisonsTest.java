@@ -3,9 +3,9 @@ package dev.queencell.measure.series;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.PointBuilder;
 import dev.queencell.measure.point.Point;
+import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

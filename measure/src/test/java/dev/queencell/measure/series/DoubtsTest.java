@@ -3,12 +3,12 @@ package dev.queencell.measure.series;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.page.Page;
 import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.summary.PointTable;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,6 +1,6 @@
 package dev.queencell.measure.series;
 
-import dev.queencell.cell.output.Json;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +49,6 @@ final class Points {
 
   static void write(Path folder, String runId, ObjectNode summary) throws IOException {
     Files.writeString(
-        folder.resolve(runId + ".summary.json"), Json.text(summary.put("runId", runId)));
+        folder.resolve(runId + ".summary.json"), Json.indented(summary.put("runId", runId)));
   }
 }

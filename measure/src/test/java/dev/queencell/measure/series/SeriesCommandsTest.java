@@ -3,7 +3,7 @@ package dev.queencell.measure.series;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.cell.output.Json;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.cell.output.Json;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.sample.Sample;
+import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package dev.queencell.platform.process;
 
-import static dev.queencell.platform.process.KernelText.number;
-import static dev.queencell.platform.process.KernelText.words;
+import static dev.queencell.platform.process.KernelFile.number;
+import static dev.queencell.platform.process.KernelFile.words;
 
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -91,7 +91,7 @@ public record DatabaseAddress(String jdbcUrl, String user, String password, Path
       query.add("sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory");
     } else if (root != null) {
       try {
-        root = TextFile.withoutMark(Path.of(root)).toString();
+        root = TextFile.inUtf8(Path.of(root)).toString();
       } catch (IOException e) {
         settings.problem(
             "%s_SSLROOTCERT is '%s'; it takes a file that this user can read, or the word system"

@@ -72,7 +72,7 @@ public record DatabaseAges(
     return equals(NONE) ? null : Json.mapper().valueToTree(this);
   }
 
-  /** Reads another service's {@link #json}; what an older release leaves out is 0. */
+  /** Reads another service's {@link #json}. */
   public static DatabaseAges of(JsonNode json) {
     return new DatabaseAges(
         json.path("snapshotSeconds").asLong(0),

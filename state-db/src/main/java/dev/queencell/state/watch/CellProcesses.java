@@ -3,7 +3,7 @@ package dev.queencell.state.watch;
 import dev.queencell.http.BlockingClient;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
-import dev.queencell.platform.process.KernelText;
+import dev.queencell.platform.process.KernelFile;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.TransactionRunner;
 import java.io.File;
@@ -172,7 +172,7 @@ public final class CellProcesses {
 
   /** Pages that processes share count in equal parts; 0 for a process that has ended. */
   private static long memoryBytes(ProcessHandle process) {
-    return KernelText.lines(Path.of("/proc", Long.toString(process.pid()), "smaps_rollup")).stream()
+    return KernelFile.lines(Path.of("/proc", Long.toString(process.pid()), "smaps_rollup")).stream()
         .filter(line -> line.startsWith("Pss:"))
         .mapToLong(line -> 1024 * Long.parseLong(line.replaceAll("\\D", "")))
         .sum();

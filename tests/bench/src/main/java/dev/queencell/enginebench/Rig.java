@@ -5,9 +5,9 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.cell.output.Resource;
 import dev.queencell.cell.plan.Budget;
 import dev.queencell.cell.plan.CellPlan;
+import dev.queencell.platform.Resources;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.PostgresServer;
 import java.sql.SQLException;
@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class Rig implements AutoCloseable {
   private static final String DATABASE = "postgres";
-  private static final String STORED = Resource.text(Rig.class, "stored.sql");
+  private static final String STORED = Resources.text(Rig.class, "stored.sql");
   private static final Duration PATIENCE = Duration.ofMinutes(3);
   private static final int KEY_BYTES = 16;
 

@@ -36,14 +36,14 @@ class ModuleDirectionsTest {
           entry("platform", List.of()),
           entry("http", List.of("platform")),
           entry("api", List.of("platform", "http")),
-          entry("cell", List.of()),
+          entry("cell", List.of("platform")),
           entry("client", List.of()),
           entry("console", List.of("platform", "http")),
           entry("broker", List.of("platform", "http", "api", "console")),
           entry("state", List.of("platform", "http", "api")),
           entry("proxy", List.of("platform", "http", "api", "console")),
           entry("loader", List.of("platform", "http", "api", "cell", "client")),
-          entry("measure", List.of("cell")));
+          entry("measure", List.of("platform", "cell")));
 
   /** Files that refer to each other, directly or through others. */
   private static final int CIRCLE_FILES_MAX = 12;

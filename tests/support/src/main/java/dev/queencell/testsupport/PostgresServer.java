@@ -1,12 +1,12 @@
 package dev.queencell.testsupport;
 
-import dev.queencell.cell.kernel.KernelFile;
-import dev.queencell.cell.output.Resource;
 import dev.queencell.cell.postgres.PostgresBinaries;
 import dev.queencell.cell.postgres.PostgresCluster;
 import dev.queencell.cell.process.Command;
 import dev.queencell.cell.process.ServiceUser;
 import dev.queencell.cell.process.Trees;
+import dev.queencell.platform.Resources;
+import dev.queencell.platform.process.KernelFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -79,7 +79,7 @@ public final class PostgresServer implements AutoCloseable {
     user.own(folder);
     this.password = password;
     this.cluster = new PostgresCluster(PostgresBinaries.install(), user, folder.resolve("data"));
-    var cleanUp = Resource.text(PostgresServer.class, "clean-up.sh");
+    var cleanUp = Resources.text(PostgresServer.class, "clean-up.sh");
     this.guard = OrphanGuard.start(user, cleanUp, List.of(folder.toString()));
     try {
       var copy = List.of("cp", "-a", original.toString(), folder.toString());

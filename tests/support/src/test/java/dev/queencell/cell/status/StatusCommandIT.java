@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.queencell.cell.kernel.ProcessStat;
-import dev.queencell.cell.output.Json;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.PostgresServer;
 import java.io.IOException;
 import java.io.PrintWriter;

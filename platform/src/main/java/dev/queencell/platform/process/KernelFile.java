@@ -1,4 +1,4 @@
-package dev.queencell.cell.kernel;
+package dev.queencell.platform.process;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,6 +30,16 @@ public final class KernelFile {
   public static String firstLine(Path file) {
     var lines = lines(file);
     return lines.isEmpty() ? "" : lines.getFirst();
+  }
+
+  public static List<String> words(Path file) {
+    return List.of(String.join(" ", lines(file)).split(" +", -1));
+  }
+
+  /** NaN for a word that is missing or no number, such as {@code max}. */
+  public static double number(List<String> words, int index) {
+    var number = index < words.size() ? parse(words.get(index)) : OptionalLong.empty();
+    return number.isPresent() ? number.getAsLong() : Double.NaN;
   }
 
   /** A file with one number; {@code max} and anything else that is none reads as empty. */
