@@ -2,8 +2,8 @@ package dev.queencell.cell.plan;
 
 import static dev.queencell.cell.plan.Budget.MIB;
 
-import dev.queencell.cell.output.TextTable;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.TextTable;
 import java.util.List;
 import java.util.stream.Collectors;
 import tools.jackson.databind.node.ObjectNode;

@@ -3,6 +3,7 @@ package dev.queencell.cell.queue;
 import static dev.queencell.cell.api.Api.encode;
 import static dev.queencell.cell.queue.QueueCommands.body;
 
+import dev.queencell.platform.TextTable;
 import tools.jackson.databind.util.RawValue;
 
 /**
@@ -31,7 +32,7 @@ record MessageCommands(QueueCommands calls, QueueOptions options) {
     }
     calls.show(
         response.body(),
-        new Table("STATUS ID").row(result.path("status"), result.path("transaction_id")));
+        new TextTable("STATUS", "ID").row(result.path("status"), result.path("transaction_id")));
   }
 
   void pop() throws InterruptedException {
@@ -44,7 +45,7 @@ record MessageCommands(QueueCommands calls, QueueOptions options) {
                 .formatted(options.limit.isEmpty() ? "1" : options.limit, options.waits)
             + (options.group.isEmpty() ? "" : "&consumerGroup=" + encode(options.group));
     var response = calls.api().get(path);
-    var table = new Table("PARTITION PARTITION-ID ID LEASE PAYLOAD");
+    var table = new TextTable("PARTITION", "PARTITION-ID", "ID", "LEASE", "PAYLOAD");
     if (response.status() == NO_CONTENT) {
       calls.show("{\"messages\":[]}", table);
       return;
@@ -55,7 +56,7 @@ record MessageCommands(QueueCommands calls, QueueOptions options) {
           message.path("partitionId"),
           message.path("transactionId"),
           message.path("leaseId"),
-          Table.excerpt(message.path("data")));
+          QueueCommands.excerpt(message.path("data")));
     }
     calls.show(response.body(), table);
   }
@@ -81,7 +82,8 @@ record MessageCommands(QueueCommands calls, QueueOptions options) {
       throw new IllegalStateException(
           result.path("error").asString("the acknowledgement was refused"));
     }
-    calls.show(response.body(), new Table("STATUS ID").row(options.status, options.transactionId));
+    calls.show(
+        response.body(), new TextTable("STATUS", "ID").row(options.status, options.transactionId));
   }
 
   void configure() throws InterruptedException {
@@ -89,7 +91,7 @@ record MessageCommands(QueueCommands calls, QueueOptions options) {
         calls.post(
             "configure",
             body("queue", options.name).putRawValue("options", new RawValue(options.queueOptions)));
-    var table = new Table("OPTION VALUE");
+    var table = new TextTable("OPTION", "VALUE");
     response
         .json()
         .path("options")

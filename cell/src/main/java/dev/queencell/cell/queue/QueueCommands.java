@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.toMap;
 
 import dev.queencell.cell.api.Api;
 import dev.queencell.cell.api.Api.Response;
+import dev.queencell.platform.TextTable;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Map;
@@ -22,6 +23,7 @@ import tools.jackson.databind.node.ObjectNode;
  * server's error message.
  */
 record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter err) {
+  private static final int EXCERPT_CHARACTERS_MAX = 100;
   private static final String ROWS_DEFAULT = "20";
   private static final String PAGE_ROWS = "1000";
   private static final String QUEUE_MODE_GROUP = "__QUEUE_MODE__";
@@ -115,7 +117,18 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
       }
     }
     var table =
-        new Table("QUEUE GROUP BACKLOG AGE-S WAITING REASON PARTITION UNTIL OFFSET BY ERROR");
+        new TextTable(
+            "QUEUE",
+            "GROUP",
+            "BACKLOG",
+            "AGE-S",
+            "WAITING",
+            "REASON",
+            "PARTITION",
+            "UNTIL",
+            "OFFSET",
+            "BY",
+            "ERROR");
     var targets =
         groups.valueStream().anyMatch(QueueCommands::mayAwaitTarget)
             ? troubledTargets()
@@ -190,7 +203,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
                 message.path("partition"),
                 message.path("transactionId"),
                 message.path("status"),
-                Table.excerpt(message.path("payload"))));
+                excerpt(message.path("payload"))));
     if (!found.path("complete").asBoolean(true)) {
       note(
           "the broker reached its scan limit and left messages out; narrow the search with"
@@ -221,7 +234,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
     var cursor = response.json();
     show(
         response.body(),
-        new Table("QUEUE GROUP PARTITION " + heading)
+        new TextTable("QUEUE", "GROUP", "PARTITION", heading)
             .row(
                 cursor.path("queueName"),
                 cursor.path("consumerGroup"),
@@ -260,7 +273,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   }
 
   private static String asShown(String cause) {
-    return Table.printable(cause).stripTrailing();
+    return TextTable.printable(cause).stripTrailing();
   }
 
   private void letters() throws InterruptedException {
@@ -287,8 +300,8 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
                 letter.path("failedAt"),
                 letter.path("consumerGroup"),
                 letter.path("partition"),
-                Table.excerpt(letter.path("errorMessage")),
-                Table.excerpt(letter.path("data"))));
+                excerpt(letter.path("errorMessage")),
+                excerpt(letter.path("data"))));
   }
 
   private void replay() throws InterruptedException {
@@ -358,12 +371,12 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   }
 
   private void showJob(Response job) {
-    var table = new Table(JOB_HEADINGS);
+    var table = new TextTable(JOB_HEADINGS.split(" ", -1));
     addJob(table, job.json());
     show(job.body(), table);
   }
 
-  private static void addJob(Table table, JsonNode job) {
+  private static void addJob(TextTable table, JsonNode job) {
     table.row(
         job.path("job"),
         job.path("state"),
@@ -390,7 +403,8 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
     var queue = response.json();
     show(
         response.body(),
-        new Table("QUEUE PAUSED").row(queue.path("queue"), pauses(queue.at("/options/paused"))));
+        new TextTable("QUEUE", "PAUSED")
+            .row(queue.path("queue"), pauses(queue.at("/options/paused"))));
   }
 
   private void purge() throws InterruptedException {
@@ -398,7 +412,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
     var purged = response.json();
     show(
         response.body(),
-        new Table("QUEUE PARTITION DELETED")
+        new TextTable("QUEUE", "PARTITION", "DELETED")
             .row(purged.path("queue"), purged.path("partition"), purged.path("deleted")));
   }
 
@@ -457,18 +471,18 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   }
 
   private void show(
-      String json, String headings, JsonNode rows, BiConsumer<Table, JsonNode> addRow) {
-    var table = new Table(headings);
+      String json, String headings, JsonNode rows, BiConsumer<TextTable, JsonNode> addRow) {
+    var table = new TextTable(headings.split(" ", -1));
     rows.forEach(row -> addRow.accept(table, row));
     show(json, table);
   }
 
-  void show(String json, Table table) {
+  void show(String json, TextTable table) {
     out.append(options.json ? json + "\n" : table.render()).flush();
   }
 
   void note(String text) {
-    err.printf("queue.sh: %s%n", Table.printable(text));
+    err.printf("queue.sh: %s%n", TextTable.printable(text));
   }
 
   /** What is paused, such as {@code pops,pushes}; null when nothing is. */
@@ -484,7 +498,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
 
   /** Who a client is; null when there is none. */
   private static String client(JsonNode client) {
-    return Table.isMissing(client)
+    return isMissing(client)
         ? null
         : Stream.of("name", "address", "userAgent")
             .filter(client::hasNonNull)
@@ -493,10 +507,22 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   }
 
   private static JsonNode either(JsonNode first, JsonNode second) {
-    return Table.isMissing(first) ? second : first;
+    return isMissing(first) ? second : first;
   }
 
   private static String text(JsonNode object, String field) {
     return object.path(field).asString("");
+  }
+
+  private static boolean isMissing(JsonNode value) {
+    return value.isNull() || value.isMissingNode();
+  }
+
+  /** The beginning of a value, as JSON. */
+  static String excerpt(JsonNode value) {
+    var json = value.isMissingNode() ? "null" : value.toString();
+    return json.codePointCount(0, json.length()) <= EXCERPT_CHARACTERS_MAX
+        ? json
+        : json.substring(0, json.offsetByCodePoints(0, EXCERPT_CHARACTERS_MAX - 1)) + "…";
   }
 }

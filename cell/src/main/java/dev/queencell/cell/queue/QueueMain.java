@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.queencell.cell.api.Api;
 import dev.queencell.cell.home.CertificateFile;
 import dev.queencell.platform.TextFile;
+import dev.queencell.platform.TextTable;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -64,7 +65,7 @@ public final class QueueMain {
       err.printf("queue.sh: %s%n  look further: tools/queue.sh -h%n", e.getMessage());
       return ExitCode.USAGE;
     } catch (IllegalStateException | IllegalArgumentException e) {
-      err.printf("queue.sh: %s%n", Table.printable(e.getMessage()));
+      err.printf("queue.sh: %s%n", TextTable.printable(e.getMessage()));
       return ExitCode.SOFTWARE;
     }
   }

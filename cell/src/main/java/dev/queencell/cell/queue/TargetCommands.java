@@ -4,6 +4,7 @@ import static dev.queencell.cell.queue.QueueCommands.body;
 
 import dev.queencell.cell.api.Api;
 import dev.queencell.platform.TextFile;
+import dev.queencell.platform.TextTable;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -44,7 +45,7 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
       return;
     }
     var response = calls.call("GET", "resources/targets", "");
-    var table = new Table("QUEUE URL STATE SINCE FAILED-AT LAST-ERROR");
+    var table = new TextTable("QUEUE", "URL", "STATE", "SINCE", "FAILED-AT", "LAST-ERROR");
     for (var one : response.json().path("targets")) {
       table.row(
           one.path("queue"),
@@ -149,7 +150,7 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
             "the test message is still waiting; 'groups' shows a pause or a backlog before it");
       }
     }
-    calls.show("{\"completed\":true}", new Table("STATUS ID").row("completed", message));
+    calls.show("{\"completed\":true}", new TextTable("STATUS", "ID").row("completed", message));
   }
 
   /** Returns the message's transaction id. */
@@ -177,14 +178,14 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
     if (!response.json().path("deleted").asBoolean()) {
       throw new IllegalStateException("the queue '%s' has no target".formatted(options.name));
     }
-    calls.show(response.body(), new Table("QUEUE TARGET").row(options.name, "removed"));
+    calls.show(response.body(), new TextTable("QUEUE", "TARGET").row(options.name, "removed"));
   }
 
-  private static Table details(JsonNode target) {
+  private static TextTable details(JsonNode target) {
     var url = target.path("url").asString() + (target.path("hasQuery").asBoolean() ? "?…" : "");
     var headers = target.path("headerNames").valueStream().map(JsonNode::asString).toList();
     var table =
-        new Table("FIELD VALUE")
+        new TextTable("FIELD", "VALUE")
             .row("url", url)
             .row("headers", headers.isEmpty() ? null : String.join(", ", headers))
             .row("timeout", target.path("timeoutSeconds") + " s")

@@ -1,8 +1,8 @@
 package dev.queencell.cell.sql;
 
 import dev.queencell.cell.output.Subcommand;
-import dev.queencell.cell.output.TextTable;
 import dev.queencell.cell.postgres.ConnectionOptions;
+import dev.queencell.platform.TextTable;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

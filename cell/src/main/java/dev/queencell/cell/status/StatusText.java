@@ -1,8 +1,8 @@
 package dev.queencell.cell.status;
 
 import dev.queencell.cell.output.Program;
-import dev.queencell.cell.output.TextTable;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
+import dev.queencell.platform.TextTable;
 import dev.queencell.platform.sql.DatabaseAges;
 import java.time.Duration;
 import java.util.List;

@@ -78,14 +78,8 @@ class QueueMainTest {
   }
 
   @Test
-  void aTableAlignsByCharactersAndPrintsNoControlCharacter() {
-    var table = new Table("NAME N").row("𝄞\u001b\u009b", null).row("longer", 7);
-    assertEquals("NAME    N\n𝄞       -\nlonger  7\n", table.render());
-  }
-
-  @Test
   void aLongPayloadIsCutBetweenCharacters() {
     var payload = JsonNodeFactory.instance.stringNode("𝄞".repeat(200));
-    assertEquals('"' + "𝄞".repeat(98) + "…", Table.excerpt(payload));
+    assertEquals('"' + "𝄞".repeat(98) + "…", QueueCommands.excerpt(payload));
   }
 }

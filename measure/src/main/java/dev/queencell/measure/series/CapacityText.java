@@ -1,7 +1,7 @@
 package dev.queencell.measure.series;
 
-import dev.queencell.cell.output.TextTable;
 import dev.queencell.measure.file.Numbers;
+import dev.queencell.platform.TextTable;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package dev.queencell.measure.series;
 
-import dev.queencell.cell.output.TextTable;
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Doubt;
+import dev.queencell.platform.TextTable;
 import java.util.ArrayList;
 import java.util.List;
 

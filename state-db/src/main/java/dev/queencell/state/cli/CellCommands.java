@@ -37,7 +37,7 @@ final class CellCommands {
       var response = commands.plane.get("/cells");
       commands.print(
           response,
-          Table.of(
+          Commands.table(
               response.get("cells"),
               "slug",
               "class",

@@ -4,6 +4,7 @@ import static dev.queencell.state.cli.ControlPlane.part;
 
 import dev.queencell.api.grant.Grants;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.TextTable;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -113,7 +114,7 @@ final class Commands {
     var rows = response.get("clusters").deepCopy();
     rows.forEach(row -> ((ObjectNode) row).set("in_force", inForce(row)));
     var clusters =
-        Table.of(
+        table(
             rows,
             "slug",
             "status",
@@ -387,7 +388,7 @@ final class Commands {
     var text = new StringBuilder("%s  %s".formatted(slug, text(response, "month")));
     for (var cluster : response.get("clusters")) {
       var counts =
-          Table.of(cluster.get("classes"), "op_class", "reqs", "msgs", "bytes_in", "bytes_out");
+          table(cluster.get("classes"), "op_class", "reqs", "msgs", "bytes_in", "bytes_out");
       text.append(
           "\n\ncluster %s  plan %s  messages %s\n%s"
               .formatted(
@@ -475,7 +476,7 @@ final class Commands {
   }
 
   private void printTable(JsonNode response, String list, String... columns) {
-    print(response, Table.of(response.get(list), columns));
+    print(response, table(response.get(list), columns));
   }
 
   void print(JsonNode response, String text) {
@@ -493,5 +494,10 @@ final class Commands {
 
   private static String text(JsonNode node, String name) {
     return node.path(name).asString("-");
+  }
+
+  /** Some fields of objects as a table, without its last line end. */
+  static String table(JsonNode objects, String... fields) {
+    return TextTable.of(objects, fields).render().stripTrailing();
   }
 }

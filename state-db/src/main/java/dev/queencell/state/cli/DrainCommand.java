@@ -127,7 +127,8 @@ final class DrainCommand implements Callable<Void> {
         (cluster, why) -> failed.addObject().put("cluster", cluster).put("error", why));
     if (cell.get("clusters").asLong() > 0 || hasMoves(cell)) {
       commands.print(
-          result, failed.isEmpty() ? "moved: " + moved : Table.of(failed, "cluster", "error"));
+          result,
+          failed.isEmpty() ? "moved: " + moved : Commands.table(failed, "cluster", "error"));
       throw new CommandException(
           "cell %s is not empty (clusters: %s, unfinished moves: %s); back up every cell, and run this again"
               .formatted(slug, cell.get("clusters"), cell.get("unfinished_moves")));

@@ -53,7 +53,7 @@ final class ListCommands {
       } while (next != null && rows == null);
       commands.print(
           rows == null ? all : all.put("next_after", next),
-          Table.of(list, "slug", "status", "name", "last_activity_at"));
+          Commands.table(list, "slug", "status", "name", "last_activity_at"));
       if (next != null) {
         commands.progress.println("the next page: --after " + next);
       }
@@ -100,7 +100,7 @@ final class ListCommands {
                   + parameter("offset", offset));
       commands.print(
           page,
-          Table.of(
+          Commands.table(
               page.get("standings"),
               "tenant",
               "tenant_status",
@@ -148,7 +148,7 @@ final class ListCommands {
                   .put("terms_accepted_at", row.at("/accepted_terms/at").asString(null)));
       commands.print(
           response,
-          Table.of(
+          Commands.table(
               rows,
               "slug",
               "status",

@@ -57,7 +57,8 @@ final class NoticeCommands {
               ? commands.plane.get(path)
               : commands.plane.put(path, Json.object().put("mail_enabled", mail.equals("on")));
       var table =
-          Table.of(response.get("incidents"), "kind", "queue", "name", "count", "since", "reason");
+          Commands.table(
+              response.get("incidents"), "kind", "queue", "name", "count", "since", "reason");
       var muted = response.path("muted_queues");
       commands.print(
           response,

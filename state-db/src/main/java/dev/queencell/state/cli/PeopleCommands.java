@@ -30,7 +30,7 @@ final class PeopleCommands {
     }
     if (!response.path("keys").isEmpty()) {
       text.append("\nthe former admin may have these API keys; rotate or revoke them:\n")
-          .append(Table.of(response.get("keys"), "id", "name", "scopes", "created_by"));
+          .append(Commands.table(response.get("keys"), "id", "name", "scopes", "created_by"));
     }
     return text.toString();
   }
@@ -139,7 +139,7 @@ final class PeopleCommands {
       var waiting = response.get("waiting");
       return waiting.isEmpty()
           ? rules
-          : rules + "\n\n" + Table.of(waiting, "id", "email", "link_shown");
+          : rules + "\n\n" + Commands.table(waiting, "id", "email", "link_shown");
     }
   }
 
@@ -171,7 +171,7 @@ final class PeopleCommands {
       var response = commands.plane.get("/tenants/" + part(slug) + "/users");
       commands.print(
           response,
-          Table.of(
+          Commands.table(
               response.get("users"),
               "email",
               "roles",

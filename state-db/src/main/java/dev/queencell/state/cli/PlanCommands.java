@@ -48,12 +48,12 @@ final class PlanCommands {
             .properties()
             .forEach(
                 term -> terms.addObject().put("term", term.getKey()).set("value", term.getValue()));
-        commands.print(plan, Table.of(terms, "term", "value"));
+        commands.print(plan, Commands.table(terms, "term", "value"));
         return;
       }
       commands.print(
           response,
-          Table.of(
+          Commands.table(
               response.get("plans"),
               "code",
               "max_req_per_sec",
@@ -108,7 +108,7 @@ final class PlanCommands {
           response.get("created").asBoolean()
               ? "made"
               : changed.isEmpty() ? "unchanged" : "changed";
-      var table = changed.isEmpty() ? "" : "\n" + Table.of(changed, "term", "before", "now");
+      var table = changed.isEmpty() ? "" : "\n" + Commands.table(changed, "term", "before", "now");
       commands.print(response, "plan %s %s%s".formatted(code, done, table));
     }
   }

@@ -1,4 +1,4 @@
-package dev.queencell.cell.output;
+package dev.queencell.platform;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -21,6 +21,13 @@ class TextTableTest {
   @Test
   void aColumnWithOneWordInItIsText() {
     assertEquals("v\n1\nmax\n", new TextTable("v").row(1).row("max").render());
+  }
+
+  @Test
+  void aTableAlignsByCharactersAndPrintsNoControlCharacter() {
+    var rows = "[{\"name\":\"𝄞\\u001b\\u009b\"},{\"name\":[\"a\",\"longer\"],\"n\":17}]";
+    var table = TextTable.of(Json.mapper().readTree(rows), "name", "n");
+    assertEquals("name       n\n𝄞          -\na,longer  17\n", table.render());
   }
 
   @Test
