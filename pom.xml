@@ -72,6 +72,7 @@
     <checker-qual.version>3.55.1</checker-qual.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <commons-io.version>2.22.0</commons-io.version>
+    <commons-csv.version>1.14.1</commons-csv.version>
     <commons-statistics.version>1.2</commons-statistics.version>
     <echarts.version>6.0.0</echarts.version>
     <!-- The versions inside ECharts. The packages take only their licences. -->
@@ -442,6 +443,11 @@
         <groupId>commons-io</groupId>
         <artifactId>commons-io</artifactId>
         <version>${commons-io.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-csv</artifactId>
+        <version>${commons-csv.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.commons</groupId>

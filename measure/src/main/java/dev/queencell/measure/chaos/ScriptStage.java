@@ -174,7 +174,9 @@ final class ScriptStage implements Stage, AutoCloseable {
   public List<Double> deliveredBySecond(String runId) throws IOException {
     var delivered = new ArrayList<Double>();
     CsvFile.each(
-        out.resolve(runId + "-interval.csv"), row -> delivered.add(row.decimal("delivered")));
+        out.resolve(runId + "-interval.csv"),
+        "delivered",
+        row -> delivered.add(row.decimal("delivered")));
     return delivered;
   }
 

@@ -60,6 +60,7 @@ public record Interval(double endSeconds, double spanSeconds, Map<String, Double
     var intervals = new Thinning<>(SHOWN_MAX, Interval::and);
     CsvFile.each(
         file,
+        "seconds",
         row -> {
           var counts = row.decimals();
           var end = counts.remove("seconds");

@@ -159,6 +159,7 @@ public final class PointReader {
     var largest = new HashMap<String, Double>();
     CsvFile.each(
         file,
+        "series",
         row -> {
           double value = metric(row);
           if (!Double.isNaN(value)) {

@@ -101,7 +101,8 @@ public record SampleFile(String suffix, List<String> labels, List<String> number
   public List<Sample> read(Path folder, String runId) throws IOException {
     var samples = new ArrayList<Sample>();
     var shared = new HashMap<Map<String, String>, Map<String, String>>();
-    CsvFile.each(folder.resolve(runId + suffix), row -> samples.add(sample(row, shared)));
+    CsvFile.each(
+        folder.resolve(runId + suffix), "monotonicMs", row -> samples.add(sample(row, shared)));
     return samples;
   }
 

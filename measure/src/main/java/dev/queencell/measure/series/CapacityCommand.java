@@ -1,9 +1,9 @@
 package dev.queencell.measure.series;
 
 import dev.queencell.cell.api.Api;
-import dev.queencell.cell.output.Csv;
 import dev.queencell.cell.plan.Budget;
 import dev.queencell.cell.plan.CellPlan;
+import dev.queencell.measure.file.CsvFile;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Point;
@@ -296,8 +296,8 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     findings.putPOJO("advice", advice(plan, ladders, costs));
     findings.put("capacity", costs.map(CapacityText::capacity).orElse(null));
     var head = row("", new TenantLadder.Step(0, Point.of("", Json.object()), "")).keySet();
-    var csv = new StringBuilder(Csv.line(List.copyOf(head)));
-    steps.forEach(row -> csv.append(Csv.line(new ArrayList<>(row.values()))));
+    var csv = new StringBuilder(CsvFile.line(List.copyOf(head)));
+    steps.forEach(row -> csv.append(CsvFile.line(new ArrayList<>(row.values()))));
     folder.write(plan, findings, csv);
   }
 

@@ -1,6 +1,6 @@
 package dev.queencell.measure.series;
 
-import dev.queencell.cell.output.Csv;
+import dev.queencell.measure.file.CsvFile;
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Point;
 import dev.queencell.platform.Json;
@@ -175,8 +175,8 @@ public final class LadderCommand extends SeriesCommand<LadderPlan> {
         .put("text", LadderText.ceiling(ladder));
     var rows = ladder.rungs().stream().map(LadderCommand::row).toList();
     var head = row(new Rung(0, Point.of("", Json.object()), "")).keySet();
-    var csv = new StringBuilder(Csv.line(List.copyOf(head)));
-    rows.forEach(row -> csv.append(Csv.line(new ArrayList<>(row.values()))));
+    var csv = new StringBuilder(CsvFile.line(List.copyOf(head)));
+    rows.forEach(row -> csv.append(CsvFile.line(new ArrayList<>(row.values()))));
     folder.write(ladder.plan(), findings.putPOJO("rungs", rows), csv);
   }
 

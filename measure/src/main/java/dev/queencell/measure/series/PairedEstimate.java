@@ -1,6 +1,6 @@
 package dev.queencell.measure.series;
 
-import dev.queencell.cell.output.Csv;
+import dev.queencell.measure.file.CsvFile;
 import dev.queencell.measure.file.Numbers;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
@@ -116,7 +116,7 @@ public record PairedEstimate(double a, double b, double margin, int rounds) {
   /** Both sides, the difference, the margin and the rounds, behind these labels. */
   String csvLine(String... labels) {
     var numbers = Stream.of(a, b, difference(), margin, (double) rounds).map(Numbers::exact);
-    return Csv.line(Stream.concat(Stream.of(labels), numbers).toList());
+    return CsvFile.line(Stream.concat(Stream.of(labels), numbers).toList());
   }
 
   /** Rounds to the margin's second significant digit; without a margin, to the sides' third. */

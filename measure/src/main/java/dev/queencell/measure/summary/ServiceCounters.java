@@ -44,7 +44,7 @@ final class ServiceCounters {
   /** Reads {@code RUN-ID.metrics.csv}; there are no counters when there is no such file. */
   static ServiceCounters read(Path file) throws IOException {
     var counters = new ServiceCounters();
-    CsvFile.each(file, counters::add);
+    CsvFile.each(file, "series", counters::add);
     return counters;
   }
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.queencell.measure.file.CsvFile;
+import dev.queencell.measure.file.CsvRows;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -65,7 +65,7 @@ class MetricsProbeTest {
     } finally {
       server.stop(0);
     }
-    var rows = CsvFile.tail(folder.resolve("r1.metrics.csv"), 4096);
+    var rows = CsvRows.of(folder.resolve("r1.metrics.csv"), "series");
     assertEquals(3, rows.size());
     assertEquals("a", rows.getLast().text("series"));
     assertEquals("2", rows.getLast().text("value"));

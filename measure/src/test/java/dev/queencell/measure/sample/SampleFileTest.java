@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.queencell.measure.file.CsvFile;
+import dev.queencell.measure.file.CsvRows;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -67,7 +67,7 @@ class SampleFileTest {
     }
     assertEquals(
         List.of(List.of("say \"hi\", you", "one two")),
-        CsvFile.tail(file, 4096).stream().map(CsvFile.Row::cells).toList());
+        CsvRows.of(file, "a").stream().map(row -> row.cells().toList()).toList());
   }
 
   @Test
@@ -83,15 +83,19 @@ class SampleFileTest {
     // It leaves empty cells at the end of a line out.
     var samples =
         database(
-            "\uFEFFmonotonicMs;\"epochMs\";spanMs;commits;deadTuples\r\n4;5;1000\r\n5;6;1000;77;3\r\n");
+            "\uFEFFmonotonicMs,\"epochMs\",spanMs,commits,deadTuples\r\n4,5,1000\r\n5,6,1000,77,3\r\n");
     assertEquals(2, samples.size());
     assertEquals(Sample.UNKNOWN, samples.getFirst().value("commits"));
     assertEquals(77, samples.getLast().value("commits"));
-    var half = new ArrayList<Double>();
-    CsvFile.each(
-        Files.writeString(folder.resolve("x.csv"), "a;b\n1,5;2\n"),
-        row -> half.add(row.decimal("a")));
-    assertEquals(List.of(1.5), half);
+  }
+
+  @Test
+  void aFileWithAnotherSeparatorIsRefusedWithTheCause() {
+    var refusal =
+        assertThrows(IllegalArgumentException.class, () -> database("monotonicMs;epochMs\n1;2\n"));
+    assertEquals(
+        "r1.pg.csv has no column monotonicMs; it takes a header, and commas between the columns",
+        refusal.getMessage());
   }
 
   @Test

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.cell.home.CellHome;
-import dev.queencell.measure.file.CsvFile;
+import dev.queencell.measure.file.CsvRows;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.PostgresServer;
 import java.io.IOException;
@@ -133,7 +133,7 @@ class SamplerIT {
           "a line after the crash",
           probe,
           () -> sum(SampleFile.DATABASE.read(folder, "r1"), "tuplesInserted") > 0);
-      for (var line : CsvFile.tail(folder.resolve("r1.pg.csv"), Integer.MAX_VALUE)) {
+      for (var line : CsvRows.of(folder.resolve("r1.pg.csv"), "epochMs")) {
         line.decimals().forEach((column, value) -> assertTrue(value >= 0, column));
       }
     }
