@@ -73,6 +73,7 @@
     <commons-compress.version>1.28.0</commons-compress.version>
     <commons-io.version>2.22.0</commons-io.version>
     <commons-csv.version>1.14.1</commons-csv.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <commons-statistics.version>1.2</commons-statistics.version>
     <echarts.version>6.0.0</echarts.version>
     <!-- The versions inside ECharts. The packages take only their licences. -->
@@ -450,6 +451,11 @@
         <version>${commons-csv.version}</version>
       </dependency>
       <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.apache.commons</groupId>
         <artifactId>commons-compress</artifactId>
         <version>${commons-compress.version}</version>
@@ -638,6 +644,21 @@
                     <excludes>
                       <exclude>META-INF/versions/**</exclude>
                     </excludes>
+                  </filter>
+                  <!-- Only the reader of PEM is used; the JDK has the algorithms. -->
+                  <filter>
+                    <artifact>org.bouncycastle:*</artifact>
+                    <includes>
+                      <include>META-INF/LICENSE*</include>
+                      <include>org/bouncycastle/asn1/**</include>
+                      <include>org/bouncycastle/cert/*.class</include>
+                      <include>org/bouncycastle/jcajce/util/**</include>
+                      <include>org/bouncycastle/math/**</include>
+                      <include>org/bouncycastle/openssl/**</include>
+                      <include>org/bouncycastle/operator/*.class</include>
+                      <include>org/bouncycastle/pkcs/*.class</include>
+                      <include>org/bouncycastle/util/**</include>
+                    </includes>
                   </filter>
                   <!-- A cell runs on Linux only. -->
                   <filter>

@@ -3,8 +3,11 @@ package dev.queencell.broker.auth;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.token.Pem;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
 import java.security.Key;
 import java.security.PublicKey;
+import java.security.interfaces.EdECPublicKey;
+import java.security.interfaces.RSAPublicKey;
 import java.util.function.LongSupplier;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -28,13 +31,23 @@ final class KeyRing implements AutoCloseable {
             ? null
             : new SecretKeySpec(config.secret().getBytes(StandardCharsets.UTF_8), "Hmac");
     pem = config.publicKeyPem() != null;
-    rsa = pem ? Pem.publicKey(config.publicKeyPem(), "RSA").orElse(null) : null;
-    ed25519 = pem ? Pem.publicKey(config.publicKeyPem(), "Ed25519").orElse(null) : null;
+    var configured = pem ? publicKey(config.publicKeyPem()) : null;
+    rsa = configured instanceof RSAPublicKey ? configured : null;
+    ed25519 = configured instanceof EdECPublicKey ? configured : null;
     requireUsable(config);
     jwks =
         pem || config.jwksUrl() == null
             ? null
             : new Jwks(config.jwksUrl(), config.jwksTimeout(), config.jwksRefresh(), nanoTime);
+  }
+
+  private static PublicKey publicKey(String pem) {
+    try {
+      return new Pem(pem).publicKey();
+    } catch (GeneralSecurityException e) {
+      // The start is refused if the algorithm needs this key.
+      return null;
+    }
   }
 
   private void requireUsable(AuthConfig config) {

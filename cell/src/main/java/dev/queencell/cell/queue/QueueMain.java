@@ -3,9 +3,9 @@ package dev.queencell.cell.queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.queencell.cell.api.Api;
-import dev.queencell.cell.home.CertificateFile;
 import dev.queencell.platform.TextFile;
 import dev.queencell.platform.TextTable;
+import dev.queencell.platform.token.Pem;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -126,13 +126,12 @@ public final class QueueMain {
       return List.of();
     }
     try {
-      var certificates = CertificateFile.read(file.get());
-      if (certificates.isEmpty() && caFile != null) {
-        throw new CertificateException("it is empty");
-      }
-      return certificates;
+      return Pem.read(file.get()).certificates();
     } catch (IOException | CertificateException e) {
-      throw new IllegalStateException("can't read a certificate in " + file.get(), e);
+      if (caFile == null) {
+        return List.of();
+      }
+      throw new IllegalStateException("can't read a certificate in " + caFile, e);
     }
   }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.TextFile;
+import dev.queencell.platform.token.Pem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -109,7 +110,7 @@ class CellHomeTest {
         "\uFEFF-----BEGIN CERTIFICATE-----\r%s\r-----END CERTIFICATE-----\r"
             .formatted(Base64.getMimeEncoder().encodeToString(known.getEncoded()));
     var file = Files.writeString(folder.resolve("cert.pem"), pem + pem);
-    assertEquals(List.of(known, known), CertificateFile.read(file));
+    assertEquals(List.of(known, known), Pem.read(file).certificates());
     try (var in = Files.newInputStream(TextFile.inUtf8(file))) {
       assertEquals(known, CertificateFactory.getInstance("X.509").generateCertificate(in));
     }

@@ -58,7 +58,7 @@ final class Engines {
    *
    * @throws GeneralSecurityException when neither library can use the identity
    */
-  static Engines of(PemIdentity identity, boolean prefersNative) throws GeneralSecurityException {
+  static Engines of(Identity identity, boolean prefersNative) throws GeneralSecurityException {
     Throwable obstacle = null;
     if (prefersNative) {
       try {
@@ -79,7 +79,7 @@ final class Engines {
         null);
   }
 
-  private static Engines boringSsl(PemIdentity identity)
+  private static Engines boringSsl(Identity identity)
       throws GeneralSecurityException, SSLException {
     var provider = Conscrypt.newProvider();
     var key =

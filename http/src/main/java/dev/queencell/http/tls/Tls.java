@@ -1,9 +1,10 @@
 package dev.queencell.http.tls;
 
 import dev.queencell.platform.process.ServerHeapPlan;
-import java.io.FileInputStream;
+import dev.queencell.platform.token.Pem;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
@@ -50,7 +51,7 @@ public final class Tls implements AutoCloseable {
   private final Handshakes handshakes = new Handshakes();
   private final ScheduledExecutorService renewal =
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("tls-renewal").factory());
-  private List<String> inUse;
+  private List<Pem> inUse;
   private volatile Engines engines;
   private volatile Instant notBefore;
   private volatile Instant notAfter;
@@ -108,8 +109,8 @@ public final class Tls implements AutoCloseable {
     return handshakes.waiting();
   }
 
-  private void use(List<String> texts) throws GeneralSecurityException {
-    var identity = PemIdentity.read(texts.getFirst(), texts.getLast());
+  private void use(List<Pem> texts) throws GeneralSecurityException {
+    var identity = new Identity(texts.getFirst().certificates(), texts.getLast().privateKey());
     engines = Engines.of(identity, prefersNative);
     inUse = texts;
     notBefore = identity.chain().getFirst().getNotBefore().toInstant();
@@ -176,18 +177,15 @@ public final class Tls implements AutoCloseable {
   }
 
   private String problem(Exception e) {
-    return "can't use %s and %s for TLS: %s".formatted(certificate, key, e.getMessage());
+    return "can't use %s and %s for TLS: %s"
+        .formatted(certificate, key, e instanceof FileSystemException ? e : e.getMessage());
   }
 
-  private static String text(Path file) throws IOException {
-    try (var in = new FileInputStream(file.toFile())) {
-      var bytes = in.readNBytes(FILE_BYTES_MAX);
-      if (in.read() >= 0) {
-        throw new IOException("%s is larger than %d bytes".formatted(file, FILE_BYTES_MAX));
-      }
-      // UTF-16 of PEM is ASCII with a zero byte beside each character.
-      return new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", "");
+  private static Pem text(Path file) throws IOException {
+    if (Files.size(file) > FILE_BYTES_MAX) {
+      throw new IOException("%s is larger than %d bytes".formatted(file, FILE_BYTES_MAX));
     }
+    return Pem.read(file);
   }
 
   @Override

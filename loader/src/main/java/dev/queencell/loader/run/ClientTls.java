@@ -1,7 +1,7 @@
 package dev.queencell.loader.run;
 
-import dev.queencell.cell.home.CertificateFile;
 import dev.queencell.client.QueenTransport;
+import dev.queencell.platform.token.Pem;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -51,11 +51,7 @@ public final class ClientTls implements QueenTransport.Tls {
 
   private static List<X509Certificate> read(String file) throws IOException {
     try {
-      var certificates = CertificateFile.read(Path.of(file));
-      if (certificates.isEmpty()) {
-        throw new CertificateException("it is empty");
-      }
-      return certificates;
+      return Pem.read(Path.of(file)).certificates();
     } catch (CertificateException e) {
       throw new SetupException(
           "%s is not a PEM file of certificates: %s".formatted(file, e.getMessage()));

@@ -3,11 +3,13 @@ package dev.queencell.platform.token;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.security.KeyException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.util.Base64;
@@ -48,17 +50,18 @@ class SignedTokenTest {
         SignedToken.read(SignedToken.sign(algorithm, pair.getPrivate(), CLAIMS)).orElseThrow();
     assertEquals(Optional.of(CLAIMS), token.claims(pair.getPublic()));
     assertEquals(Optional.empty(), token.claims(SECRET));
-    checkPem(pair, kind);
+    checkPem(pair);
   }
 
-  private static void checkPem(KeyPair pair, String kind) {
+  private static void checkPem(KeyPair pair) throws GeneralSecurityException {
     var bare = Base64.getMimeEncoder().encodeToString(pair.getPublic().getEncoded());
     var pem = "-----BEGIN PUBLIC KEY-----\n" + bare + "\n-----END PUBLIC KEY-----\n";
-    for (var text : List.of(bare, pem, "a note\n" + pem, pem.replace("\n", "\\n"))) {
-      assertEquals(Optional.of(pair.getPublic()), Pem.publicKey(text, kind), text);
+    for (var text : List.of(pem.indent(2), pem, "a note\n" + pem, pem.replace("\n", "\\n"))) {
+      assertEquals(pair.getPublic(), new Pem(text).publicKey(), text);
     }
-    assertTrue(Pem.publicKey("no pem", kind).isEmpty());
-    assertTrue(Pem.privateKey(pem, kind).isEmpty());
+    assertThrows(KeyException.class, new Pem("no pem")::publicKey);
+    assertThrows(KeyException.class, new Pem(pem.replace('A', '*'))::publicKey);
+    assertThrows(KeyException.class, new Pem(pem)::privateKey);
   }
 
   @Test

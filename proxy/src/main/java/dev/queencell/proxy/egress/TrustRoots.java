@@ -1,5 +1,6 @@
 package dev.queencell.proxy.egress;
 
+import dev.queencell.platform.token.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -7,7 +8,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLContext;
@@ -41,7 +42,7 @@ final class TrustRoots {
     try {
       var roots = new ArrayList<Certificate>(ofJdk());
       roots.addAll(ofSystem());
-      roots.addAll(file == null ? List.of() : read(file));
+      roots.addAll(file == null ? List.of() : Pem.read(file).certificates());
       var store = KeyStore.getInstance(KeyStore.getDefaultType());
       store.load(null, null);
       for (int i = 0; i < roots.size(); i++) {
@@ -52,7 +53,8 @@ final class TrustRoots {
       context.getClientSessionContext().setSessionCacheSize(SESSIONS_MAX);
       return context.getSocketFactory();
     } catch (IOException | GeneralSecurityException e) {
-      throw new IllegalStateException("can't read the certificates that targets may have: " + e, e);
+      throw new IllegalStateException(
+          "can't read the certificates for targets in %s: %s".formatted(file, e), e);
     }
   }
 
@@ -60,23 +62,13 @@ final class TrustRoots {
     return List.of(((X509TrustManager) trusting(null).getTrustManagers()[0]).getAcceptedIssuers());
   }
 
-  private static List<Certificate> ofSystem() {
+  private static List<X509Certificate> ofSystem() {
     var bundle = SYSTEM_BUNDLES.stream().map(Path::of).filter(Files::isReadable).findFirst();
     try {
-      return bundle.isEmpty() ? List.of() : read(bundle.get());
+      return bundle.isEmpty() ? List.of() : Pem.read(bundle.get()).certificates();
     } catch (IOException | CertificateException e) {
       LOG.warn("calls of targets don't trust the system's certificates: {}", e.toString());
       return List.of();
-    }
-  }
-
-  private static List<Certificate> read(Path file) throws IOException, CertificateException {
-    try (var in = Files.newInputStream(file)) {
-      var found = CertificateFactory.getInstance("X.509").generateCertificates(in);
-      if (found.isEmpty()) {
-        throw new CertificateException(file + " has no certificate");
-      }
-      return List.copyOf(found);
     }
   }
 

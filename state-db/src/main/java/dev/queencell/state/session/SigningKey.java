@@ -5,9 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.Key;
 import java.security.KeyPairGenerator;
-import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.security.interfaces.EdECKey;
 import java.security.interfaces.EdECPrivateKey;
 import java.security.spec.NamedParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
@@ -43,7 +43,7 @@ public record SigningKey(String algorithm, Key signer, Key verifier) {
    * @throws IllegalArgumentException if the text is not such a key
    */
   public static SigningKey ofPrivatePem(String pem) {
-    var key = Pem.privateKey(pem, "Ed25519").orElseThrow(() -> notPem("private"));
+    var key = ed25519("private", new Pem(pem)::privateKey);
     return new SigningKey("EdDSA", key, publicOf(key));
   }
 
@@ -53,19 +53,30 @@ public record SigningKey(String algorithm, Key signer, Key verifier) {
    * @throws IllegalArgumentException if the text is not such a key
    */
   public static SigningKey ofPublicPem(String pem) {
-    var key = Pem.publicKey(pem, "Ed25519").orElseThrow(() -> notPem("public"));
-    return new SigningKey("EdDSA", null, key);
+    return new SigningKey("EdDSA", null, ed25519("public", new Pem(pem)::publicKey));
   }
 
-  private static IllegalArgumentException notPem(String half) {
-    return new IllegalArgumentException(
-        "it is not an Ed25519 %s key in PEM format".formatted(half));
+  private interface Reading {
+    Key key() throws GeneralSecurityException;
+  }
+
+  private static Key ed25519(String half, Reading reading) {
+    var refusal = "it is not an Ed25519 %s key in PEM format".formatted(half);
+    try {
+      var key = reading.key();
+      if (key instanceof EdECKey edwards && edwards.getParams().getName().equals("Ed25519")) {
+        return key;
+      }
+    } catch (GeneralSecurityException e) {
+      throw new IllegalArgumentException(refusal, e);
+    }
+    throw new IllegalArgumentException(refusal);
   }
 
   /**
    * Derives the public key, by generating a pair with the private key's bytes as its random seed.
    */
-  private static PublicKey publicOf(PrivateKey key) {
+  private static PublicKey publicOf(Key key) {
     var seed = ((EdECPrivateKey) key).getBytes().orElseThrow();
     try {
       var generator = KeyPairGenerator.getInstance("Ed25519");
