@@ -74,6 +74,7 @@
     <commons-io.version>2.22.0</commons-io.version>
     <commons-csv.version>1.14.1</commons-csv.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <jose4j.version>0.9.7</jose4j.version>
     <commons-statistics.version>1.2</commons-statistics.version>
     <echarts.version>6.0.0</echarts.version>
     <!-- The versions inside ECharts. The packages take only their licences. -->
@@ -454,6 +455,11 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bitbucket.b_c</groupId>
+        <artifactId>jose4j</artifactId>
+        <version>${jose4j.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.commons</groupId>

@@ -1,23 +1,22 @@
 package dev.queencell.broker.auth;
 
 import dev.queencell.http.BlockingClient;
-import dev.queencell.platform.Json;
-import dev.queencell.platform.token.Jwk;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
-import java.security.GeneralSecurityException;
+import java.nio.charset.StandardCharsets;
 import java.security.PublicKey;
-import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import org.jose4j.jwk.JsonWebKey;
+import org.jose4j.jwk.JsonWebKeySet;
+import org.jose4j.jwk.SimpleJwkFilter;
+import org.jose4j.jwk.Use;
+import org.jose4j.lang.JoseException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import tools.jackson.core.JacksonException;
-import tools.jackson.databind.JsonNode;
 
 /**
  * A cached JSON Web Key Set (RFC 7517). The set is fetched at its first use and again when it is
@@ -42,14 +41,7 @@ final class Jwks implements AutoCloseable {
   private volatile boolean tried;
   private volatile long triedAtNanos;
 
-  private record Key(String id, String algorithm, PublicKey key) {
-    boolean fits(String wanted) {
-      return key instanceof RSAPublicKey == Algorithms.isRsa(wanted)
-          && (algorithm == null || algorithm.equals(wanted));
-    }
-  }
-
-  private record Fetched(List<Key> keys, boolean there, long atNanos) {}
+  private record Fetched(List<JsonWebKey> keys, boolean there, long atNanos) {}
 
   Jwks(String url, Duration timeout, Duration refresh, LongSupplier nanoTime) {
     this.url = URI.create(url);
@@ -91,13 +83,15 @@ final class Jwks implements AutoCloseable {
   }
 
   private PublicKey lookUp(String keyId, String algorithm) {
-    for (var key : fetched.keys()) {
-      boolean wanted = keyId == null || keyId.isEmpty() || keyId.equals(key.id());
-      if (wanted && key.fits(algorithm)) {
-        return key.key();
-      }
+    var filter = new SimpleJwkFilter();
+    filter.setKty(Algorithms.isRsa(algorithm) ? "RSA" : "OKP");
+    filter.setAlg(algorithm, SimpleJwkFilter.OMITTED_OKAY);
+    filter.setUse(Use.SIGNATURE, SimpleJwkFilter.OMITTED_OKAY);
+    if (keyId != null && !keyId.isEmpty()) {
+      filter.setKid(keyId, SimpleJwkFilter.VALUE_REQUIRED);
     }
-    return null;
+    var fitting = filter.filter(fetched.keys());
+    return fitting.isEmpty() ? null : (PublicKey) fitting.getFirst().getKey();
   }
 
   /**
@@ -118,42 +112,20 @@ final class Jwks implements AutoCloseable {
       triedAtNanos = now;
       tried = true;
       fetched = new Fetched(read(), true, now);
-    } catch (IOException | JacksonException e) {
+    } catch (IOException | JoseException | ClassCastException e) {
       LOG.warn("can't read the JWKS at {}: {}", url, e.toString());
     } finally {
       fetching.unlock();
     }
   }
 
-  private List<Key> read() throws IOException {
+  private List<JsonWebKey> read() throws IOException, JoseException {
     var response = client.fetch(HttpRequest.newBuilder(url).timeout(timeout), DOCUMENT_BYTES_MAX);
     if (response.statusCode() != 200) {
       throw new IOException("status " + response.statusCode());
     }
-    var array = Json.mapper().readTree(response.body()).get("keys");
-    if (array == null || !array.isArray()) {
-      throw new IOException("the document has no array named keys");
-    }
-    return array.valueStream().map(Jwks::key).filter(Objects::nonNull).limit(KEYS_MAX).toList();
-  }
-
-  /** A key that can verify, or null: sets hold keys of other kinds and for other purposes too. */
-  private static Key key(JsonNode node) {
-    var use = node.path("use").stringValue(null);
-    if (use != null && !use.equals("sig")) {
-      return null;
-    }
-    try {
-      return Jwk.read(node)
-          .map(
-              key ->
-                  new Key(
-                      node.path("kid").stringValue(null), node.path("alg").stringValue(null), key))
-          .orElse(null);
-    } catch (GeneralSecurityException e) {
-      LOG.warn("ignoring a key of the JWKS: {}", e.getMessage());
-      return null;
-    }
+    var set = new JsonWebKeySet(new String(response.body(), StandardCharsets.UTF_8));
+    return set.getJsonWebKeys().stream().limit(KEYS_MAX).toList();
   }
 
   @Override

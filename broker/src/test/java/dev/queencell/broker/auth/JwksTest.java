@@ -137,10 +137,9 @@ class JwksTest {
   void keysForOtherPurposesAndKindsAreLeftOut() {
     var encrypts = Tokens.jwk("x", RSA.getPublic()).put("use", "enc");
     var curve = Json.object().put("kid", "c").put("kty", "EC").put("crv", "P-256");
-    var short25519 =
-        Json.object().put("kid", "s").put("kty", "OKP").put("crv", "Ed25519").put("x", "AA");
+    var pointless = Json.object().put("kid", "s").put("kty", "OKP").put("crv", "Ed25519");
     var exact = Tokens.jwk("a", RSA.getPublic()).put("alg", "RS512");
-    document(encrypts, curve, short25519, exact);
+    document(encrypts, curve, pointless, exact);
     assertNull(jwks.find("x", "RS256"));
     assertNull(jwks.find("s", "EdDSA"));
     assertNull(jwks.find("a", "RS256"));

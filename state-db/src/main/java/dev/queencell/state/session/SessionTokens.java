@@ -1,7 +1,6 @@
 package dev.queencell.state.session;
 
 import dev.queencell.platform.Json;
-import dev.queencell.platform.token.Jwk;
 import dev.queencell.platform.token.SignedToken;
 import java.security.PublicKey;
 import java.time.Duration;
@@ -11,6 +10,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jose4j.jwk.OctetKeyPairJsonWebKey;
+import org.jose4j.jwk.Use;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -100,7 +101,10 @@ public final class SessionTokens {
     var set = Json.object();
     var keys = set.putArray("keys");
     if (key.verifier() instanceof PublicKey verifier) {
-      keys.add(Jwk.ofEd25519(verifier));
+      var jwk = new OctetKeyPairJsonWebKey(verifier);
+      jwk.setAlgorithm(key.algorithm());
+      jwk.setUse(Use.SIGNATURE);
+      keys.add(Json.mapper().readTree(jwk.toJson()));
     }
     return set;
   }
