@@ -1,6 +1,6 @@
 package dev.queencell.broker.auth;
 
-import dev.queencell.http.BlockingClient;
+import dev.queencell.platform.BlockingClient;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;

@@ -6,7 +6,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Status;
-import dev.queencell.http.BlockingClient;
+import dev.queencell.platform.BlockingClient;
 import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.io.InputStream;

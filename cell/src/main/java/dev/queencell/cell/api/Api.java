@@ -1,12 +1,10 @@
 package dev.queencell.cell.api;
 
+import dev.queencell.platform.BlockingClient;
 import java.io.IOException;
-import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -14,9 +12,6 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import tools.jackson.core.JacksonException;
@@ -46,7 +41,7 @@ public final class Api implements AutoCloseable {
   private final String url;
   private final Map<String, String> headers;
   private final Duration deadline;
-  private final HttpClient client;
+  private final BlockingClient client;
 
   /**
    * The status and body of an HTTP response.
@@ -81,8 +76,8 @@ public final class Api implements AutoCloseable {
     this.url = url;
     this.headers = Map.copyOf(headers);
     this.deadline = deadline;
-    var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
-    client = (trusted.isEmpty() ? builder : builder.sslContext(trusting(trusted))).build();
+    var plain = new BlockingClient(deadline);
+    client = trusted.isEmpty() ? plain : plain.with(trusting(trusted));
   }
 
   /**
@@ -109,28 +104,28 @@ public final class Api implements AutoCloseable {
   /** Sends a JSON body, or none when {@code body} is empty. */
   public Response send(String method, String path, String body) throws InterruptedException {
     var request =
-        HttpRequest.newBuilder(URI.create(url + path))
+        BlockingClient.request(url + path, deadline, null)
             .header("Content-Type", "application/json")
             .method(
                 method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body));
     headers.forEach(request::header);
-    var call = client.sendAsync(request.build(), BodyHandlers.ofString());
     try {
-      var response = call.get(deadline.toMillis(), TimeUnit.MILLISECONDS);
-      return new Response(response.statusCode(), response.body());
-    } catch (ExecutionException e) {
-      var cause = e.getCause();
-      return new Response(0, cause.getMessage() == null ? "can't connect" : cause.getMessage());
-    } catch (TimeoutException e) {
+      var response = client.fetch(request, Integer.MAX_VALUE);
+      return new Response(
+          response.statusCode(), new String(response.body(), StandardCharsets.UTF_8));
+    } catch (HttpTimeoutException e) {
       return new Response(0, "timed out after %d s".formatted(deadline.toSeconds()));
-    } finally {
-      call.cancel(true);
+    } catch (IOException e) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
+      return new Response(0, e.getMessage() == null ? "can't connect" : e.getMessage());
     }
   }
 
   @Override
   public void close() {
-    client.shutdownNow();
+    client.close();
   }
 
   private static SSLContext trusting(List<X509Certificate> trusted) {

@@ -1,13 +1,13 @@
 package dev.queencell.cell.status;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.queencell.platform.BlockingClient;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.TextFile;
 import dev.queencell.platform.sql.DatabaseAges;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,42 +18,35 @@ import tools.jackson.databind.JsonNode;
 /** Calls a service's HTTP health endpoint, and parses the response. Thread-safe. */
 final class HttpHealth implements AutoCloseable {
   private static final int DETAIL_CHARACTERS_MAX = 120;
+  private static final int RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
   private final Duration responseDeadline;
-  private final HttpClient client;
+  private final BlockingClient client;
 
   /** Creates a client with a timeout for each response. */
   HttpHealth(Duration responseDeadline) {
     this.responseDeadline = responseDeadline;
-    this.client =
-        HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(responseDeadline)
-            .build();
+    this.client = new BlockingClient(responseDeadline);
   }
 
   /** The health by {@code url}: 200 is well; a broker that is not the leader says so in "role". */
   Health ask(String url) {
     try {
-      var response =
-          client.send(
-              HttpRequest.newBuilder(URI.create(url)).timeout(responseDeadline).build(),
-              HttpResponse.BodyHandlers.ofString());
-      var json = parsed(response.body());
+      var response = client.fetch(request(url), RESPONSE_BYTES_MAX);
+      var json = Json.readObjectOrEmpty(response.body());
       var health =
           response.statusCode() == 200
               ? responded(json)
               : Health.unwell(
-                  "answered %d %s".formatted(response.statusCode(), shortened(response.body())));
+                  "answered %d %s"
+                      .formatted(
+                          response.statusCode(), shortened(new String(response.body(), UTF_8))));
       return health
           .with(ages(json.at("/primary/ages")), Clocks.of(json, Clocks.SYSTEM_RULES))
           .withWarming(json.path("warming").asBoolean(false))
           .withEnforcing(json.path("enforce").booleanValueOpt().orElse(null));
     } catch (IOException e) {
       return Health.unwell("no response (%s)".formatted(e.getClass().getSimpleName()));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return Health.unwell("interrupted");
     }
   }
 
@@ -64,13 +57,10 @@ final class HttpHealth implements AutoCloseable {
   }
 
   /** The response of a route that needs the admin token; an empty object if there is none. */
-  JsonNode askControlPlane(String url, Path tokenFile) throws InterruptedException {
+  JsonNode askControlPlane(String url, Path tokenFile) {
     try {
-      var request =
-          HttpRequest.newBuilder(URI.create(url))
-              .header("x-queen-cp-token", TextFile.secret(tokenFile))
-              .timeout(responseDeadline);
-      return parsed(client.send(request.build(), HttpResponse.BodyHandlers.ofString()).body());
+      var request = request(url).header("x-queen-cp-token", TextFile.secret(tokenFile));
+      return Json.readObjectOrEmpty(client.fetch(request, RESPONSE_BYTES_MAX).body());
     } catch (IOException e) {
       return Json.object();
     }
@@ -78,19 +68,15 @@ final class HttpHealth implements AutoCloseable {
 
   @Override
   public void close() {
-    client.shutdownNow();
+    client.close();
   }
 
   private static DatabaseAges ages(JsonNode reported) {
     return reported.isObject() ? DatabaseAges.of(reported) : null;
   }
 
-  private static JsonNode parsed(String body) {
-    try {
-      return Json.mapper().readTree(body);
-    } catch (JacksonException e) {
-      return Json.object();
-    }
+  private HttpRequest.Builder request(String url) {
+    return BlockingClient.request(url, responseDeadline, null);
   }
 
   /** A proxy whose certificate has expired serves no client that checks it. */

@@ -1,11 +1,10 @@
 package dev.queencell.measure.sample;
 
 import dev.queencell.measure.file.CsvFile;
+import dev.queencell.platform.BlockingClient;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,8 +30,7 @@ final class MetricsProbe implements Sampling.Probe {
   private final Map<String, Source> sources;
   private final Map<String, String> last = new HashMap<>();
   private final CsvFile.Writer out;
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(TIMEOUT).build();
+  private final BlockingClient http = new BlockingClient(TIMEOUT);
 
   /**
    * Opens the record.
@@ -77,10 +75,10 @@ final class MetricsProbe implements Sampling.Probe {
     }
   }
 
-  private Map<String, String> scrape(Source source) throws IOException, InterruptedException {
+  private Map<String, String> scrape(Source source) throws IOException {
     var request = HttpRequest.newBuilder(source.url()).timeout(TIMEOUT);
     source.headers().forEach(request::header);
-    var response = http.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
+    var response = http.stream(request.build());
     try (var body = response.body()) {
       var bytes = body.readNBytes(RESPONSE_BYTES_MAX);
       if (response.statusCode() != 200) {

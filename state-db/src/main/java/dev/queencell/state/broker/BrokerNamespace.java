@@ -1,6 +1,6 @@
 package dev.queencell.state.broker;
 
-import dev.queencell.http.BlockingClient;
+import dev.queencell.platform.BlockingClient;
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Refusal;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.queencell.state.cli;
 
-import dev.queencell.http.BlockingClient;
+import dev.queencell.platform.BlockingClient;
 import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.net.URLEncoder;

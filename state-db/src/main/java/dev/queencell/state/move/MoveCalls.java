@@ -3,7 +3,7 @@ package dev.queencell.state.move;
 import static java.net.URLEncoder.encode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.queencell.http.BlockingClient;
+import dev.queencell.platform.BlockingClient;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;

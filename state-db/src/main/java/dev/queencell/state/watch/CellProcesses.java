@@ -1,6 +1,6 @@
 package dev.queencell.state.watch;
 
-import dev.queencell.http.BlockingClient;
+import dev.queencell.platform.BlockingClient;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.KernelFile;

@@ -1,4 +1,4 @@
-package dev.queencell.http;
+package dev.queencell.platform;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,11 +14,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLContext;
 
 /**
- * A blocking HTTP/1.1 client for a service's occasional calls; only {@link #start} does not wait.
- * An interrupt ends a call with {@link InterruptedIOException}, and the thread's interrupt flag
- * stays set. Thread-safe.
+ * A blocking HTTP/1.1 client for occasional calls; only {@link #start} does not wait. An interrupt
+ * ends a call with {@link InterruptedIOException}, and the thread's interrupt flag stays set.
+ * Thread-safe.
  */
 public final class BlockingClient implements AutoCloseable {
   private final HttpClient.Builder settings;
@@ -35,6 +36,12 @@ public final class BlockingClient implements AutoCloseable {
   public BlockingClient(Duration connectTimeout, HttpClient.Redirect redirects) {
     var builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
     settings = builder.connectTimeout(connectTimeout).followRedirects(redirects);
+  }
+
+  /** Before the first call: trusts only the certificates of this context. */
+  public BlockingClient with(SSLContext tls) {
+    settings.sslContext(tls);
+    return this;
   }
 
   /** Built at the first call: that reads the trust store, and many processes never call. */
