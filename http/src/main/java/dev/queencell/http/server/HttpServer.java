@@ -32,7 +32,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BinaryOperator;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.zip.ZipException;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpHeader;
@@ -392,7 +391,7 @@ public final class HttpServer implements AutoCloseable {
       if (isTimeout(e)) {
         return bodyTimedOut();
       }
-      if (e instanceof ZipException) {
+      if (e instanceof PlainBody.UndecodableException) {
         return HttpProblem.badRequest("bad body: " + e.getMessage());
       }
     }

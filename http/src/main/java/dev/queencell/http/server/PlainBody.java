@@ -9,6 +9,7 @@ import java.io.InputStreamReader;
 import java.io.PushbackInputStream;
 import java.io.Reader;
 import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.security.DigestInputStream;
@@ -50,6 +51,15 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
 
   /** The end of the body or the failure, which every later read repeats. */
   private Content.Chunk end;
+
+  /** The body is not in the compression or the charset that its headers name. */
+  static final class UndecodableException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    UndecodableException(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
 
   /** True when a request's body is compressed, or not in UTF-8. */
   static boolean isNeeded(HttpFields fields) {
@@ -103,16 +113,20 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
     try {
       if (bytes == null) {
         bytes = unpacked();
-        text = charset == null ? null : new InputStreamReader(bytes, charset);
+        text = charset == null ? null : new InputStreamReader(bytes, charset.newDecoder());
       }
       var chunk = text == null ? nextBytes() : nextText();
       if (chunk != null) {
         return Content.Chunk.from(chunk, false);
       }
       end = Content.Chunk.EOF;
+    } catch (CharacterCodingException e) {
+      end = Content.Chunk.from(new UndecodableException("it has a byte that is not " + charset, e));
     } catch (ZipException | EOFException e) {
       var failure =
-          encoding == null ? e : new ZipException("it can't be decompressed as " + encoding);
+          encoding == null
+              ? e
+              : new UndecodableException("it can't be decompressed as " + encoding, e);
       end = Content.Chunk.from(failure);
     } catch (IOException | RuntimeException e) {
       end = Content.Chunk.from(e);

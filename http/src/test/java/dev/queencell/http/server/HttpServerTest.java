@@ -193,6 +193,10 @@ class HttpServerTest {
       }
       var unknown = echo(server, "Content-Type", "application/json;charset=klingon", new byte[1]);
       assertEquals(415, unknown.statusCode());
+      var utf8 = "\"”\"".getBytes(StandardCharsets.UTF_8);
+      var wrong = echo(server, "Content-Type", "application/json; charset=windows-1252", utf8);
+      assertEquals(400, wrong.statusCode());
+      assertTrue(wrong.body().contains("a byte that is not windows-1252"), wrong.body());
     }
   }
 
