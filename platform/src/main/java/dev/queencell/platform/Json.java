@@ -64,9 +64,7 @@ public final class Json {
     try {
       node = MAPPER.readTree(body);
     } catch (JacksonException e) {
-      // The parser's own text speaks of its settings; where it stopped is what helps.
-      long at = e.getLocation() == null ? 0 : e.getLocation().getByteOffset();
-      throw HttpProblem.badRequest("bad body: not valid JSON at byte " + Math.max(0, at));
+      throw refusal(e);
     }
     if (node instanceof ObjectNode object) {
       return object;
@@ -74,9 +72,15 @@ public final class Json {
     throw HttpProblem.badRequest("bad body: expected a JSON object");
   }
 
+  /** The parser's own text speaks of its settings; where it stopped is what helps. */
+  public static HttpProblem refusal(JacksonException e) {
+    long at = e.getLocation() == null ? 0 : e.getLocation().getByteOffset();
+    return HttpProblem.badRequest("bad body: not valid JSON at byte " + Math.max(0, at));
+  }
+
   /**
-   * The same for a tree that a request keeps while it waits. A tree takes up to thirty times the
-   * bytes of its text, so the tokens are counted before it is built.
+   * Like {@link #readObject}, for a tree that a request keeps while it waits. A tree takes up to
+   * thirty times the bytes of its text, so the tokens are counted before it is built.
    *
    * @throws HttpProblem 413 when the body has more names, values and brackets than any call needs
    */

@@ -134,6 +134,14 @@ class PlanLimitIT extends EdgeFixture {
   }
 
   @Test
+  void aBrokenBodyOfKeysIsRefusedWithItsPlace() {
+    var tenant = state.tenant("free");
+    var response = client.post("/api/v1/kv").as(tenant).body("[{\"op\":\"get\",}]").send();
+    assertEquals(400, response.status());
+    assertTrue(response.text().contains("byte 13"), response.text());
+  }
+
+  @Test
   void aBrokenPushBodyIsTheBrokersToRefuse() {
     var tenant = state.tenant("free");
     broker.respondWith(

@@ -44,7 +44,7 @@ public record KnownInputs(List<String> parameters, List<String> fields) {
     try (var parser = Json.mapper().createParser(body)) {
       checkBody(parser);
     } catch (JacksonException e) {
-      throw HttpProblem.badRequest("bad body: not valid JSON");
+      throw Json.refusal(e);
     }
   }
 

@@ -107,6 +107,16 @@ public final class PushScan {
     }
   }
 
+  /** The cause and its place, for a body that {@link #scan} could not read. */
+  public static String whyUnreadable(byte[] body, Shape shape) {
+    try {
+      var _ = body(new JsonScan(body), shape);
+    } catch (HttpProblem refusal) {
+      return refusal.getMessage();
+    }
+    throw new IllegalArgumentException("the body is readable");
+  }
+
   private static Found body(JsonScan scan, Shape shape) {
     if (scan.kind() != Kind.OBJECT) {
       boolean mayBeBare = shape == Shape.KV || shape == Shape.TIMERS;

@@ -142,7 +142,7 @@ record Inspection(ProxyExchange exchange) {
         // The broker can't read it either, and responds in the format of a transaction.
         return;
       }
-      throw Refusals.invalidRequest("bad body: not valid JSON");
+      throw Refusals.invalidRequest(PushScan.whyUnreadable(body, shape));
     }
     var state = found.state();
     if (state.hasKv()) {
