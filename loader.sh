@@ -27,6 +27,7 @@ fi
 resolve_home "${OPT_HOME:-}"
 # The loader reads the home's cell.env for its defaults.
 export QUEENCELL_HOME
+find_jdk
 # A load that names no address of its own goes to those of the home.
 if [[ " $* " == *-mode[\ =]* && ! " $* " =~ \ --?(url|state-url|broker-url|h|help)[\ =] ]]; then
   (
@@ -35,7 +36,6 @@ if [[ " $* " == *-mode[\ =]* && ! " $* " =~ \ --?(url|state-url|broker-url|h|hel
     if [[ -e $QUEENCELL_HOME/up && " $* " != *-list\ * && " $* " != *-mode[\ =]provision\ * ]]; then await_warm_cell; fi
   )
 fi
-find_jdk
 if [[ ! -f $(jar_path loader) ]]; then
   die "loader/target/loader.jar is not built" "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" up)"
 fi

@@ -99,13 +99,14 @@ start_cell() {
       "$QUEENCELL_ROOT/loader.sh" --home "$CELL" -mode provision -tenants 3
   } >"$OUT/up.txt" 2>&1 || die "the cell does not come up" "$(quoted cat "$OUT/up.txt")"
   need_running_cell "$CELL"
+  find_jdk
 }
 
 # followed SWITCHES: whether broker and tenant state write again, after so many promotions.
 followed() {
   sleep 0.5
-  http_ok "$QUEENCELL_PORT_BROKER" /health && [[ $HTTP_BODY == *"\"switches\":$1,"* ]] &&
-    http_ok "$QUEENCELL_PORT_STATE" /healthz && [[ $HTTP_BODY == *"\"switches\":$1,"* ]]
+  http_ok "$QUEENCELL_PORT_BROKER" /health && json_lists /primary/switches "$1" &&
+    http_ok "$QUEENCELL_PORT_STATE" /healthz && json_lists /primary/switches "$1"
 }
 
 switch_in_order() {

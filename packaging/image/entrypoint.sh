@@ -10,6 +10,9 @@ done
 
 STATE_PORT=${QUEENCELL_STATE_PORT:-6720}
 SHORT_JVM=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -Xmx48m)
+# For json_at.
+JAVA=java CELL_JVM=("${SHORT_JVM[@]:1}")
+tools_jar_path() { printf '%s/lib/cell.jar' "$ROOT"; }
 
 # secret NAME: from the file that NAME_FILE names, else from the variable.
 secret() {
@@ -45,7 +48,7 @@ register() {
     is_alive $$ || die 'the tenant-state service did not become healthy'
   done
   control GET cells ''
-  if [[ ${HTTP_BODY##*'"removed":'} == '['*"$cell"* ]]; then
+  if json_lists /removed "$QUEENCELL_STATE_CELL"; then
     note "the cell $cell was removed, and gets no clusters; to use it again: queencell tenant cell $QUEENCELL_STATE_CELL $QUEENCELL_BROKER_URL"
     return
   fi

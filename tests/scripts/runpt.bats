@@ -73,6 +73,7 @@ summary() { tr -d ' \n' <"$RECORD/p1.summary.json"; }
 @test "the load begins only after the cell's warm-up" {
   cd "$BATS_TEST_TMPDIR"
   echo '{"warming":true}' >live
+  ln -s -- "$ROOT/cell/target/cell.jar" "$CELL/lib/cell.jar"
   timeout 600 python3 -u -m http.server --bind 127.0.0.1 0 >served 2>requests 3>&- &
   POINT=$!
   eventually 20 grep -q port served

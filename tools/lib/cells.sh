@@ -9,7 +9,7 @@ BACKUP_REPORT_S=5
 is_removed_cell() {
   tell_state GET /api/cp/cells ''
   if [[ $HTTP_STATUS != 200 ]]; then die_with_log "$(state_failure)" "$(unit_log state)" "$(cell_command logs state)"; fi
-  [[ ${HTTP_BODY##*'"removed":'} == '['*"\"$QUEENCELL_CELL_SLUG\""* ]]
+  json_lists /removed "$QUEENCELL_CELL_SLUG"
 }
 
 # check_placements: after a restore. The cell serves whatever the check finds, so `up` does not fail for it.

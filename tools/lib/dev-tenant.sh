@@ -66,11 +66,12 @@ dev_push_settled() {
 
 # fetch_sqs_pair: sets DEV_ENVIRONMENT to the variables that clients read.
 fetch_sqs_pair() {
-  local pair='"access_key_id":"([A-Z0-9]+)".*"secret_access_key":"([0-9a-f]+)"'
+  local -a pair
   as_dev_tenant POST sqs/credentials
-  [[ $HTTP_BODY =~ $pair ]] || die "the request for the SQS pair returned $HTTP_STATUS ${HTTP_BODY:0:200}"
-  DEV_ENVIRONMENT=("QUEEN_URL=$QUEENCELL_PROXY_URL" "QUEEN_KEY=$DEV_KEY" "AWS_ACCESS_KEY_ID=${BASH_REMATCH[1]}"
-    "AWS_SECRET_ACCESS_KEY=${BASH_REMATCH[2]}" "AWS_ENDPOINT_URL_SQS=$QUEENCELL_PROXY_URL")
+  mapfile -t pair < <(json_at /access_key_id /secret_access_key)
+  ((${#pair[@]} == 2)) || die "the request for the SQS pair returned $HTTP_STATUS ${HTTP_BODY:0:200}"
+  DEV_ENVIRONMENT=("QUEEN_URL=$QUEENCELL_PROXY_URL" "QUEEN_KEY=$DEV_KEY" "AWS_ACCESS_KEY_ID=${pair[0]}"
+    "AWS_SECRET_ACCESS_KEY=${pair[1]}" "AWS_ENDPOINT_URL_SQS=$QUEENCELL_PROXY_URL")
 }
 
 mark_dev_ready() { say "$QUEENCELL_PROXY_URL $DEV_KEY" | write_file "$DEV_READY_FILE" 0600; }

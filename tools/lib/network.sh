@@ -135,12 +135,14 @@ take_shared_token() {
 
 join_cell() {
   local body="\"url\":\"$QUEENCELL_BROKER_URL\"${FORMER_BROKER_URL:+,\"former_url\":\"$FORMER_BROKER_URL\"}"
+  local -a facts
   http GET "$(endpoint "$QUEENCELL_BROKER_URL")" /status
-  if [[ $HTTP_BODY =~ \"role\":\"standby\".*\"ownerUrl\":\"([^\"]+)\" ]]; then
-    body+=",\"owner_url\":\"${BASH_REMATCH[1]}\"" STEP_NOTE+=", standby of ${BASH_REMATCH[1]}"
+  mapfile -t facts < <(json_at /role /ownerUrl)
+  if [[ ${facts[0]:-} == standby && -n ${facts[1]:-} ]]; then
+    body+=",\"owner_url\":\"${facts[1]}\"" STEP_NOTE+=", standby of ${facts[1]}"
   fi
   tell_state POST "/api/cp/cells/$QUEENCELL_CELL_SLUG/brokers" "{$body$(secret_field)}"
-  if [[ $HTTP_STATUS == 409 && $HTTP_BODY =~ \"error\":\"([^\"]+)\" ]]; then
-    die "${BASH_REMATCH[1]}. To join, use that cell's --pg while its owner runs; for a new cell, pass --cell NAME; if those brokers are permanently gone, pass --replace-brokers"
+  if [[ $HTTP_STATUS == 409 ]]; then
+    die "$(json_at /error). To join, use that cell's --pg while its owner runs; for a new cell, pass --cell NAME; if those brokers are permanently gone, pass --replace-brokers"
   fi
 }

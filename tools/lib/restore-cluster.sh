@@ -45,7 +45,7 @@ restore_cluster() {
 # present_namespace CLUSTER: a colon and its namespace at the brokers, if the serving cell has that cluster.
 present_namespace() {
   tell_state GET "/api/cp/clusters/$1" ''
-  if [[ $HTTP_BODY =~ \"broker_tenant_uuid\":\"([0-9a-f-]{36})\" ]]; then printf ':%s' "${BASH_REMATCH[1]}"; fi
+  if [[ $HTTP_STATUS == 200 ]]; then printf ':%s' "$(json_at /broker_tenant_uuid)"; fi
 }
 
 restore_lock() { printf '%s/conf/restore.unit.lock' "$QUEENCELL_HOME"; }

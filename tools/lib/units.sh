@@ -301,16 +301,22 @@ warm_up_ms() {
 }
 
 # await_warm_up: broker and proxy serve while they warm up, so one that takes too long fails nothing.
-await_warm_up() { wait_until "$((UNIT_READY_DEADLINE_MS + WARM_UP_MS_TLS))" is_warm || STEP_NOTE='still running'; }
+await_warm_up() { wait_until "$((UNIT_READY_DEADLINE_MS + WARM_UP_MS_TLS))" is_warm_or_pause || STEP_NOTE='still running'; }
 
 # await_warm_cell: for the measuring tools, whose load would end the warm-up.
 await_warm_cell() { is_warm || step "wait for the cell's warm-up" await_warm_up >&2; }
 
 is_warm() {
+  local of_proxy
   http GET "${QUEENCELL_PORT_PROXY_ADMIN:-}" /healthz
-  if [[ $HTTP_BODY != *'"warming"'* ]]; then http GET "$(endpoint "${QUEENCELL_BROKER_URL:-}")" /live; fi
-  [[ $HTTP_BODY != *'"warming"'* ]]
+  of_proxy=$HTTP_BODY
+  http GET "$(endpoint "${QUEENCELL_BROKER_URL:-}")" /live
+  HTTP_BODY+=$of_proxy
+  [[ -z $HTTP_BODY || -z $(json_at /warming) ]]
 }
+
+# Each look starts a JVM, which takes CPU time from the warm-up.
+is_warm_or_pause() { is_warm || ! sleep 1; }
 
 # stop_deadline_ms: the time of all of UNIT_STOP_STEPS.
 stop_deadline_ms() {

@@ -379,7 +379,7 @@ make_operator() {
   file=$(secret_file operator-password)
   password=$(json_string "$(secret_text "$file")")
   tell_state PUT /api/cp/operators/first "{\"email\":\"$OPERATOR_EMAIL\",\"password\":$password,\"cell\":\"$QUEENCELL_CELL_SLUG\"}"
-  if [[ $HTTP_STATUS == 200 && $HTTP_BODY == *'"can_login":false'* ]]; then
+  if [[ $HTTP_STATUS == 200 && $(json_at /can_login) == false ]]; then
     QUEENCELL_OPERATOR='' QUEENCELL_OPERATOR_PASSWORD_FILE='' STEP_NOTE="$OPERATOR_EMAIL is disabled"
   elif [[ $HTTP_STATUS == 200 ]]; then
     QUEENCELL_OPERATOR=$OPERATOR_EMAIL QUEENCELL_OPERATOR_PASSWORD_FILE=$file STEP_NOTE=$OPERATOR_EMAIL
