@@ -37,8 +37,9 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
   private static final Path PROC = Path.of("/proc");
 
   CellStatus read() throws InterruptedException {
+    // Not virtual threads: those that load classes at once can pin all carriers, and deadlock.
     try (var http = new HttpHealth(responseDeadline);
-        var checks = Executors.newVirtualThreadPerTaskExecutor()) {
+        var checks = Executors.newCachedThreadPool()) {
       var pg = checks.submit(() -> postgres("PG"));
       var statePg = checks.submit(() -> postgres("STATEPG"));
       var health = new HashMap<String, Callable<Health>>();
