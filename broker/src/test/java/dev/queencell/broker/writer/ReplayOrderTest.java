@@ -173,7 +173,7 @@ class ReplayOrderTest extends PagingFixture {
   @Test
   void redeliveriesThatKeepFailingDoNotStopAReplay() {
     simulation.skipInvariants();
-    queue.configure("'delivery':'ordered','retryLimit':1000");
+    queue.configure("'delivery':'ordered','retryLimit':1000,'retryDelay':0");
     handle(0, 2 * ORDERS);
     queue.ack(queue.pop(500), AckStatus.FAILED);
     var seen = new HashSet<String>();
