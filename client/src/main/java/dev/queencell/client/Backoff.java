@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -7,6 +8,9 @@ import org.slf4j.LoggerFactory;
 
 /** Exponential backoff between a consume loop's attempts, up to a maximum. Used by one thread. */
 final class Backoff {
+  /** How long temporary errors are retried, unless the caller gives a time. */
+  static final Duration PATIENCE = Duration.ofSeconds(60);
+
   private static final Logger LOG = LoggerFactory.getLogger(Backoff.class);
   private static final long FIRST_MS = 100;
   private static final long MAX_MS = 5_000;

@@ -50,7 +50,7 @@ final class Completions implements PopOrigin.Completer {
   }
 
   private void commit(byte[] body, List<NewMessage> followUps) throws InterruptedException {
-    long deadline = System.nanoTime() + QueenClient.PATIENCE.toNanos();
+    long deadline = System.nanoTime() + Backoff.PATIENCE.toNanos();
     QueenException doubt = null;
     for (int attempt = 1; ; attempt++) {
       try {

@@ -28,9 +28,6 @@ public final class QueenClient implements Sender, JobStates {
   /** A long poll's HTTP timeout is its wait plus this margin. */
   static final long POP_MARGIN_MS = 5_000;
 
-  /** How long temporary errors are retried, unless the caller gives a time. */
-  static final Duration PATIENCE = Duration.ofSeconds(60);
-
   private static final Logger LOG = LoggerFactory.getLogger(QueenClient.class);
   private static final String PUSH = "/api/v1/push";
   private static final String TRANSACTION = "/api/v1/transaction";
@@ -146,7 +143,7 @@ public final class QueenClient implements Sender, JobStates {
    */
   @Override
   public Receipt send(NewMessage message) {
-    return sendPatiently(message, PATIENCE);
+    return sendPatiently(message, Backoff.PATIENCE);
   }
 
   /**
