@@ -18,20 +18,20 @@
   </licenses>
 
   <modules>
-    <module>platform</module>
-    <module>http</module>
-    <module>api</module>
+    <module>lib/platform</module>
+    <module>lib/http</module>
+    <module>lib/api</module>
     <module>cell</module>
     <module>tests/support</module>
     <module>client</module>
-    <module>console</module>
+    <module>lib/console</module>
     <module>broker</module>
     <module>client/junit</module>
     <module>client/spring-boot-starter</module>
     <module>state-db</module>
     <module>proxy</module>
     <module>loader</module>
-    <module>measure</module>
+    <module>tools/measure</module>
     <module>tests/bench</module>
     <module>tests/end-to-end</module>
   </modules>

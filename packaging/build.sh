@@ -104,7 +104,7 @@ unlink_sources() (
 copy_product() {
   local one
   mkdir -- "$TREE"/{bin,lib}
-  (cd -- "$QUEENCELL_ROOT" && cp -R --parents -- ./*.sh ./*.md LICENSE tools docs loader/README.md packaging/image/*.yaml "$TREE/")
+  (cd -- "$QUEENCELL_ROOT" && cp -R --parents -- ./*.sh ./*.md LICENSE tools/*.sh tools/lib docs loader/README.md packaging/image/*.yaml "$TREE/")
   rm -f -- "$TREE"/tools/test-*.sh
   unlink_sources
   for one in "$TREE"/*.sh "$TREE"/tools/*.sh; do ln -sr -- "$one" "$TREE/bin/"; done

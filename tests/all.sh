@@ -11,7 +11,7 @@ source tests/maven.sh
 source tests/reach.sh
 
 # The modules whose tests take longest start first. A module that would outlast all others is dealt out to several jobs.
-SLOW_MODULES=(tests/end-to-end broker proxy loader state-db http)
+SLOW_MODULES=(tests/end-to-end broker proxy loader state-db lib/http)
 declare -A JOBS_OF_MODULE=([broker]=2)
 # A changed service has most of a narrowed run's tests.
 JOBS_OF_CHANGED_SERVICE=3

@@ -88,7 +88,7 @@ check_classes() { quick_classes "$1" "/($CHECK_ITS)IT" | grep -vE "$NOT_IN_CHECK
 # start_check_jobs: the tests of check.sh, the longest first. With its simulations, the broker's job would outlast all others.
 start_check_jobs() {
   local module simulations=/broker/engine/
-  local -a classes slow=(broker http proxy)
+  local -a classes slow=(broker lib/http proxy)
   start_job whole-cell tests/whole-cell.sh
   mapfile -t classes < <(check_classes broker | grep -F "$simulations" | selecting)
   if ((${#classes[@]} > 0)); then start_java_job check-simulations broker "${classes[@]}"; fi

@@ -7,7 +7,7 @@ cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
 source tests/jobs.sh
 source tests/maven.sh
 
-SLOW_MODULES=(http broker)
+SLOW_MODULES=(lib/http broker)
 TEST_BREADTH=0
 
 if (($# > 0)); then SAID_STATUS=2 die 'it takes no arguments; docs/contributors/building.md says how to run a part of the tests'; fi

@@ -147,7 +147,7 @@ reach_changes() {
       examples/*.java) ;;
       *.java) if [[ -f $path ]]; then reach spotless error-prone && CHANGED_JAVA+=("$path"); fi ;;
       *.sh | *.bash | *.bats) reach lint ;;
-      *.js | *.mjs | *.cjs | *.ts | *.mts | *.py | *.go | console/*) reach languages ;;
+      *.js | *.mjs | *.cjs | *.ts | *.mts | *.py | *.go | lib/console/*) reach languages ;;
     esac
     module=$(module_of "$path")
     case $module:$path in

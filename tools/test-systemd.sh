@@ -158,10 +158,9 @@ make_kit_disk() {
   local folder=$WORK/kit module slowness=$((GUEST_SLOWNESS * PATIENCE))
   rm -rf -- "${folder:?}" "$WORK/kit.img"
   mkdir -p -- "$folder"/{repository,jdk}
-  cp -r -- "$QUEENCELL_ROOT"/*.sh "$QUEENCELL_ROOT"/{tools,tests} "$folder/repository/"
+  (cd -- "$QUEENCELL_ROOT" && cp -r --parents -- ./*.sh tools/*.sh tools/lib tests "$folder/repository/")
   for module in "${JAR_MODULES[@]}"; do
-    mkdir -p -- "$folder/repository/$module/target"
-    cp -- "$(jar_path "$module")" "$folder/repository/$module/target/"
+    install -D -m 0644 -- "$(jar_path "$module")" "$folder/repository/$(built_jar "$module")"
   done
   # What a distribution links from elsewhere comes along; what only builds software stays.
   tar -C "$QUEENCELL_JDK" --exclude=./jmods --exclude=./demo --exclude=./man --exclude=./lib/src.zip -chf - . | tar -C "$folder/jdk" --no-same-owner -xf -

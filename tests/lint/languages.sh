@@ -8,7 +8,7 @@ source tools/lib/say.sh
 
 # httpx is there for its types.
 PYTHON_TOOLS=(ruff==0.17.8 mypy==2.5.0 httpx==0.28.1)
-PRETTIER=(npx --yes prettier@3.10.3 --config console/.prettierrc --log-level warn)
+PRETTIER=(npx --yes prettier@3.10.3 --config lib/console/.prettierrc --log-level warn)
 OXLINT=(npx --yes oxlint@1.99.0 --config tests/lint/oxlint.json --deny-warnings --format unix)
 TSC=(npx --yes --package typescript@5.9.3 --package @types/node@20.19.0 --call)
 CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/queencell
@@ -60,14 +60,14 @@ check_javascript() {
   local file
   local -a others=()
   find_files 'js|mjs|cjs|ts|mts|cts'
-  if $FIX; then "${PRETTIER[@]}" --write console/src/main/resources "${FILES[@]}"; fi
-  check prettier "${PRETTIER[@]}" --check console/src/main/resources "${FILES[@]}"
-  check 'tsc of the console' "${TSC[@]}" 'tsc --checkJs --project console'
+  if $FIX; then "${PRETTIER[@]}" --write lib/console/src/main/resources "${FILES[@]}"; fi
+  check prettier "${PRETTIER[@]}" --check lib/console/src/main/resources "${FILES[@]}"
+  check 'tsc of the console' "${TSC[@]}" 'tsc --checkJs --project lib/console'
   if ((${#FILES[@]} == 0)); then return 0; fi
   check oxlint "${OXLINT[@]}" "${FILES[@]}"
   for file in "${SOURCES[@]}"; do
     if grep -Hn @ts-nocheck -- "$file"; then FAILED+=("@ts-nocheck in $file"); fi
-    if [[ $file != console/src/main/resources/* ]]; then others+=("$file"); fi
+    if [[ $file != lib/console/src/main/resources/* ]]; then others+=("$file"); fi
   done
   if ((${#others[@]} == 0)); then return 0; fi
   # shellcheck disable=SC2016 # npx puts the bin folder of its packages first on the PATH of the call

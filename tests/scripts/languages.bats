@@ -13,8 +13,8 @@ file() {
 @test "a file that the list does not name is linted, and type-checked unless it is a test" {
   cd "$BATS_TEST_TMPDIR"
   git init -q
-  (cd "$ROOT" && cp -R --parents tests/lint tools/lib console/{.prettierrc,tsconfig.json} "$BATS_TEST_TMPDIR")
-  file console/src/main/resources/page.js 'export const page = 1;'
+  (cd "$ROOT" && cp -R --parents tests/lint tools/lib lib/console/{.prettierrc,tsconfig.json} "$BATS_TEST_TMPDIR")
+  file lib/console/src/main/resources/page.js 'export const page = 1;'
   file tools/old.py 'import os'
   file tools/old.js 'debugger;'
   printf '%s\n' tools/old.{py,js} peer/old.go >tests/lint/exempt.txt

@@ -10,24 +10,22 @@ file() { mkdir -p -- "$(dirname -- "$1")" && printf '%s\n' "$2" >"$1"; }
 module() {
   local version
   version=$(sed -n 's:^  <version>\(.*\)</version>:\1:p' pom.xml)
-  file "$1/pom.xml" "<project><modelVersion>4.0.0</modelVersion><artifactId>$1</artifactId>
-    <parent><groupId>dev.queencell</groupId><artifactId>queen-cell</artifactId><version>$version</version></parent>
+  file "lib/$1/pom.xml" "<project><modelVersion>4.0.0</modelVersion><artifactId>$1</artifactId>
+    <parent><groupId>dev.queencell</groupId><artifactId>queen-cell</artifactId><version>$version</version><relativePath>../../pom.xml</relativePath></parent>
     <dependencies>${2:+<dependency><groupId>dev.queencell</groupId><artifactId>$2</artifactId></dependency>}</dependencies></project>"
 }
 
 setup() {
   cd "$BATS_TEST_TMPDIR" || return
-  mkdir tests
-  cp -R "$ROOT"/{tools,.mvn} .
-  cp "$ROOT"/tests/*.sh tests/
-  sed -E '/<module>/{/>(platform|http)</!d}' "$ROOT/pom.xml" >pom.xml
+  (cd "$ROOT" && cp -R --parents tools/lib .mvn tests/*.sh "$BATS_TEST_TMPDIR")
+  sed -E '/<module>/{/>lib\/(platform|http)</!d}' "$ROOT/pom.xml" >pom.xml
   module platform
   module http platform
-  file platform/src/main/java/Limits.java 'public class Limits { public static final int MAX = 1; }'
-  file http/src/main/java/Rule.java 'class Rule { static int max() { return Limits.MAX; } }'
-  file http/src/main/resources/old.txt 'text'
-  file http/src/test/java/Fixture.java 'class Fixture { static String state() { return Rule.max() + " " + (Rule.class.getResource("old.txt") != null); } }'
-  file http/src/test/java/RuleTest.java 'import org.junit.jupiter.api.*; class RuleTest {
+  file lib/platform/src/main/java/Limits.java 'public class Limits { public static final int MAX = 1; }'
+  file lib/http/src/main/java/Rule.java 'class Rule { static int max() { return Limits.MAX; } }'
+  file lib/http/src/main/resources/old.txt 'text'
+  file lib/http/src/test/java/Fixture.java 'class Fixture { static String state() { return Rule.max() + " " + (Rule.class.getResource("old.txt") != null); } }'
+  file lib/http/src/test/java/RuleTest.java 'import org.junit.jupiter.api.*; class RuleTest {
     @Test void holds() { Assertions.assertEquals(System.getProperty("state"), Fixture.state()); }
     @Test void fails() { Assertions.fail(); } }'
 }
@@ -36,10 +34,10 @@ setup() {
   run tests/one.sh 'RuleTest#holds' '-Dstate=1 true'
   exits 0
   has ' 1 tests successful'
-  sed -i 's/MAX = 1/MAX = 2/' platform/src/main/java/Limits.java
-  touch -d 2020-01-01 platform/src/main/java/Limits.java
-  rm http/src/main/resources/old.txt
-  run tests/one.sh http 'RuleTest#holds' '-Dstate=1 true'
+  sed -i 's/MAX = 1/MAX = 2/' lib/platform/src/main/java/Limits.java
+  touch -d 2020-01-01 lib/platform/src/main/java/Limits.java
+  rm lib/http/src/main/resources/old.txt
+  run tests/one.sh lib/http 'RuleTest#holds' '-Dstate=1 true'
   exits 1
   has 'but was: <2 false>'
 }
@@ -48,8 +46,8 @@ setup() {
   run tests/one.sh NoTest
   exits 2
   has 'there is no test class NoTest'
-  file platform/src/test/java/RuleTest.java ''
+  file lib/platform/src/test/java/RuleTest.java ''
   run tests/one.sh RuleTest
   exits 2
-  has 'both platform and http have a RuleTest'
+  has 'both lib/platform and lib/http have a RuleTest'
 }

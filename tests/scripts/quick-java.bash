@@ -15,8 +15,8 @@ make_quick_jdk() {
   ln -s -- "$real"/bin/* "$draft/bin/"
   rm -- "$draft/bin/java"
   install -m 0755 -- "$ROOT/tests/scripts/quick-java.sh" "$draft/bin/java"
-  for module in cell state-db broker proxy loader measure; do
-    if [[ -f $ROOT/$module/target/$module.jar ]]; then install -m 0644 -- "$ROOT/$module/target/$module.jar" "$draft/jars/"; fi
+  for module in cell state-db broker proxy loader tools/measure; do
+    if [[ -f $ROOT/$module/target/${module##*/}.jar ]]; then install -m 0644 -- "$ROOT/$module/target/${module##*/}.jar" "$draft/jars/"; fi
   done
   # Every HTTP client parses the trust store, and no test calls a public server. A store needs one entry.
   "$real/bin/keytool" -J-XX:TieredStopAtLevel=1 -genkeypair -keyalg EC -dname CN=nobody -storetype JKS -keystore "$draft/trusted.jks" \

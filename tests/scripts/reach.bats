@@ -9,8 +9,8 @@ commit() { git add -A && git -c user.name=test -c user.email=test@localhost comm
 
 setup() {
   cd "$BATS_TEST_TMPDIR" || return
-  (cd "$ROOT" && cp -R --parents .gitignore pom.xml ./*/pom.xml {client,tests}/*/pom.xml tests/*.sh tools/lib "$BATS_TEST_TMPDIR")
-  for module in broker proxy measure; do file "$module/src/test/java/OneTest.java"; done
+  (cd "$ROOT" && cp -R --parents .gitignore pom.xml ./*/pom.xml {client,lib,tests,tools}/*/pom.xml tests/*.sh tools/lib "$BATS_TEST_TMPDIR")
+  for module in broker proxy tools/measure; do file "$module/src/test/java/OneTest.java"; done
   file proxy/src/test/java/PageIT.java docs/reader/page.md
   file tests/end-to-end/src/test/java/tidy/TidyTest.java
   file broker/src/main/java/Old.java
@@ -31,7 +31,7 @@ runs() {
   file broker/src/main/java/New.java
   runs 'broker (1), error-prone, spotless, tests/end-to-end (1), unknown.bats'
   has 'touch their subject: chaos.bats, proxy (2)'
-  has 'does not reach them: jdk.bats, languages, lint, measure (1)'
+  has 'does not reach them: jdk.bats, languages, lint, tools/measure (1)'
 }
 
 @test "a costly test of a service runs when the change touches its subject, or when the subject is gone" {
@@ -53,7 +53,7 @@ runs() {
 }
 
 @test "a library reaches the modules that depend on it, however far" {
-  file platform/src/main/resources/text
+  file lib/platform/src/main/resources/text
   commit
   BASE=HEAD~ runs 'broker (1), chaos.bats, proxy (2), tests/end-to-end (1), unknown.bats'
 }
@@ -63,8 +63,8 @@ runs() {
   runs 'tests/end-to-end (1)'
   file docs/reader/page.md
   runs 'proxy (1), tests/end-to-end (1)'
-  git mv broker/src/main/java/Old.java measure/src/test/java/
-  runs 'broker (1), error-prone, measure (1), proxy (1), spotless, tests/end-to-end (1), unknown.bats'
+  git mv broker/src/main/java/Old.java tools/measure/src/test/java/
+  runs 'broker (1), error-prone, proxy (1), spotless, tests/end-to-end (1), tools/measure (1), unknown.bats'
 }
 
 @test "a script reaches all bats files, and an unknown file everything" {

@@ -1,14 +1,14 @@
 #!/usr/bin/env bats
-# tools/report.sh on recorded points. Needs measure/target/measure.jar (`mvn -DskipTests package`); never
+# tools/report.sh on recorded points. Needs tools/measure/target/measure.jar (`mvn -DskipTests package`); never
 # builds it.
 
 load kit
 load quick-java
 
 setup() {
-  POINTS=$ROOT/measure/src/test/resources/points
-  if [[ ! -f $ROOT/measure/target/measure.jar ]]; then
-    printf 'missing measure/target/measure.jar: mvn -DskipTests package\n' >&2
+  POINTS=$ROOT/tools/measure/src/test/resources/points
+  if [[ ! -f $ROOT/tools/measure/target/measure.jar ]]; then
+    printf 'missing tools/measure/target/measure.jar: mvn -DskipTests package\n' >&2
     return 1
   fi
   mkdir -p -- "$BATS_TEST_TMPDIR/my points"

@@ -13,9 +13,9 @@ setup() {
   cp -r -- "$ROOT/tools/lib" "$RUNPT_ROOT/tools/lib"
   cp -- "$ROOT/runpt.sh" "$RUNPT_ROOT/runpt.sh"
   cp -- "$ROOT/tools/report.sh" "$RUNPT_ROOT/tools/report.sh"
-  if [[ ! -f $ROOT/measure/target/measure.jar ]]; then skip 'measure/target/measure.jar is not built'; fi
-  mkdir -p -- "$RUNPT_ROOT/measure/target"
-  ln -s -- "$ROOT/measure/target/measure.jar" "$RUNPT_ROOT/measure/target/measure.jar"
+  if [[ ! -f $ROOT/tools/measure/target/measure.jar ]]; then skip 'tools/measure/target/measure.jar is not built'; fi
+  mkdir -p -- "$RUNPT_ROOT/tools/measure/target"
+  ln -s -- "$ROOT/tools/measure/target/measure.jar" "$RUNPT_ROOT/tools/measure/target/measure.jar"
   # Nothing listens on port 1: the sampler has a machine to look at and no database.
   cat >"$CELL/cell.env" <<'END'
 QUEENCELL_CAP='none'
@@ -337,8 +337,8 @@ start_point() {
 }
 
 @test "a sampler that can't start is told and does not end the run" {
-  rm -- "$RUNPT_ROOT/measure/target/measure.jar"
-  : >"$RUNPT_ROOT/measure/target/measure.jar"
+  rm -- "$RUNPT_ROOT/tools/measure/target/measure.jar"
+  : >"$RUNPT_ROOT/tools/measure/target/measure.jar"
   loader <<<'exit 0'
   runpt "$RECORD" p1 -- -mode max
   exits 0
@@ -346,11 +346,11 @@ start_point() {
 }
 
 @test "without the jar that measures there is no point, but what builds it" {
-  rm -- "$RUNPT_ROOT/measure/target/measure.jar"
+  rm -- "$RUNPT_ROOT/tools/measure/target/measure.jar"
   loader <<<'exit 0'
   runpt "$RECORD" p1 -- -mode max
   exits 1
-  has 'measure/target/measure.jar is not built'
-  has '-pl measure -am package'
+  has 'tools/measure/target/measure.jar is not built'
+  has '-pl :measure -am package'
   [[ ! -e $RECORD ]]
 }

@@ -10,10 +10,10 @@ setup() {
   CELL=$BATS_TEST_TMPDIR/home
   OUT=$BATS_TEST_TMPDIR/out
   CALLS=$BATS_TEST_TMPDIR/calls
-  mkdir -p -- "$TREE/tools" "$TREE/measure/target" "$CELL/run"
-  cp -r -- "$ROOT/tools/." "$TREE/tools/"
-  if [[ ! -f $ROOT/measure/target/measure.jar ]]; then skip 'measure/target/measure.jar is not built'; fi
-  ln -s -- "$ROOT/measure/target/measure.jar" "$TREE/measure/target/measure.jar"
+  mkdir -p -- "$TREE/tools/measure/target" "$CELL/run"
+  cp -r -- "$ROOT"/tools/*.sh "$ROOT/tools/lib" "$TREE/tools/"
+  if [[ ! -f $ROOT/tools/measure/target/measure.jar ]]; then skip 'tools/measure/target/measure.jar is not built'; fi
+  ln -s -- "$ROOT/tools/measure/target/measure.jar" "$TREE/tools/measure/target/measure.jar"
   for module in cell state-db broker proxy loader; do
     mkdir -p -- "$TREE/$module/target"
     : >"$TREE/$module/target/$module.jar"

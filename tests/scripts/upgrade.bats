@@ -10,9 +10,9 @@ load sender
 later() {
   local module migration=dev/queencell/state/schema/V999__later_format.sql
   mkdir -p "$LATER/${migration%/*}"
-  cp -R "$ROOT"/{vm-cell.sh,tools} "$LATER/"
-  for module in cell state-db broker proxy loader measure; do
-    install -D -m 0644 "$ROOT/$module/target/$module.jar" "$LATER/$module/target/$module.jar"
+  (cd "$ROOT" && cp -R --parents vm-cell.sh tools/*.sh tools/lib "$LATER/")
+  for module in cell state-db broker proxy loader tools/measure; do
+    install -D -m 0644 "$ROOT/$module/target/${module##*/}.jar" "$LATER/$module/target/${module##*/}.jar"
   done
   echo "$1" >"$LATER/$migration"
   (cd "$LATER" && zip -q state-db/target/state-db.jar "$migration")

@@ -1,6 +1,6 @@
 # The jars: built when missing or older than the sources, copied into the home to run from there.
 
-# Modules whose fat jar is MODULE/target/MODULE.jar.
+# Modules with a fat jar.
 JAR_MODULES=(cell state-db broker proxy loader measure)
 # Those that run inside a home.
 JAR_INSTALLED=(cell state-db broker proxy)
@@ -12,8 +12,11 @@ CELL_JVM=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xshare:auto)
 STATUS_OPTIONS=()
 if ((PATIENCE > 1)); then STATUS_OPTIONS=(--answer-seconds "$((5 * PATIENCE))"); fi
 
+# built_jar MODULE: its place in a clone.
+built_jar() { printf '%s/target/%s.jar' "${1/#measure/tools/measure}" "$1"; }
+
 jar_path() {
-  if is_package; then printf '%s/lib/%s.jar' "$QUEENCELL_ROOT" "$1"; else printf '%s/%s/target/%s.jar' "$QUEENCELL_ROOT" "$1" "$1"; fi
+  if is_package; then printf '%s/lib/%s.jar' "$QUEENCELL_ROOT" "$1"; else printf '%s/' "$QUEENCELL_ROOT" && built_jar "$1"; fi
 }
 
 # kit_version: the release that these scripts belong to.
@@ -52,19 +55,19 @@ measure_jar() { "$JAVA" "${CELL_JVM[@]}" -jar "$(jar_path measure)" "$@"; }
 
 # need_built MODULE: for what runs that module's jar and builds nothing itself.
 need_built() {
-  if [[ ! -f $(jar_path "$1") ]]; then die "$1/target/$1.jar is not built" "$(quoted mvn -f "$QUEENCELL_ROOT/pom.xml" -q -DskipTests -pl "$1" -am package)"; fi
+  if [[ ! -f $(jar_path "$1") ]]; then die "$(built_jar "$1") is not built" "$(quoted mvn -f "$QUEENCELL_ROOT/pom.xml" -q -DskipTests -pl ":$1" -am package)"; fi
 }
 
 # stale_jar: says why jars must be built; nothing when they are up to date. One that is missing comes
 # first: old ones may run all the same.
 stale_jar() {
   local module jar newer
-  local -a sources=("$QUEENCELL_ROOT/pom.xml" "$QUEENCELL_ROOT"/*/pom.xml "$QUEENCELL_ROOT"/*/src/main)
+  local -a sources=("$QUEENCELL_ROOT/pom.xml" "$QUEENCELL_ROOT"/{*,lib/*,tools/measure}/{pom.xml,src/main})
   sources+=("$QUEENCELL_ROOT"/client/spring-boot-starter/{pom.xml,src/main})
   sources+=("$QUEENCELL_ROOT"/client/python/{*.toml,queencell/*.py} "$QUEENCELL_ROOT"/client/typescript/{package.json,src})
   for module in "${JAR_MODULES[@]}"; do
     if [[ ! -f $(jar_path "$module") ]]; then
-      printf '%s is not built' "$module/target/$module.jar"
+      printf '%s is not built' "$(built_jar "$module")"
       return 0
     fi
   done
@@ -131,7 +134,7 @@ build_jars() {
 # the dependencies of both. Maven runs on the JDK that builds, so all modules share one warm compiler.
 run_maven() {
   local modules
-  modules=$(IFS=, && printf '%s' "${JAR_MODULES[*]}")
+  modules=$(IFS=, && printf '%s' "${JAR_MODULES[*]/#/:}")
   (cd -- "$QUEENCELL_ROOT" && as_caller env JAVA_HOME="$1" tools/lib/proxied-maven.sh "$MVN" -B -T2 \
     -Dmaven.test.skip=true -Dmaven.compiler.fork=false "${@:3}" -pl "$modules" -am package) >"$2" 2>&1 </dev/null 8<&- 9>&-
 }

@@ -30,7 +30,7 @@ class StandbyHeadersTest {
   void theTableHasEveryHeaderThatTheBrokerNames() throws IOException {
     var named = new TreeSet<String>();
     var literal = Pattern.compile("\"(x-queen-[a-z-]+)\"");
-    for (var module : List.of("api", "broker")) {
+    for (var module : List.of("lib/api", "broker")) {
       try (var files = Files.walk(Path.of("..", module, "src/main/java"))) {
         for (var file : files.filter(Files::isRegularFile).toList()) {
           literal

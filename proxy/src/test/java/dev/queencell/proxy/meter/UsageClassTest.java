@@ -24,7 +24,7 @@ class UsageClassTest {
 
   @Test
   void theConsoleHasATitleForEveryRefusal() throws IOException {
-    var file = "console/src/main/resources/dev/queencell/console/page/screens/usage.js";
+    var file = "lib/console/src/main/resources/dev/queencell/console/page/screens/usage.js";
     assertEquals(List.of(), refusalsMissingIn(file, " NAME: \""));
   }
 

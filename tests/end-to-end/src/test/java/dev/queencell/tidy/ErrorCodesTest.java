@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class ErrorCodesTest {
   private static final String PAGE = "docs/developers/errors.md";
   private static final Pattern SERVICE_SOURCE =
-      Pattern.compile("(api|broker|console|http|platform|proxy|state-db)/src/main/.*\\.java");
+      Pattern.compile("(lib/\\w+|broker|proxy|state-db)/src/main/.*\\.java");
 
   /** Texts that the sources call a code, but no client gets as an error. */
   private static final Map<String, String> UNLISTED_WITH_REASON =

@@ -24,12 +24,12 @@ class FoundationsTest {
   /** The formatter removes unused imports, so an import proves a use. */
   @ParameterizedTest
   @CsvSource({
-    "io.javalin, http/src/main/",
+    "io.javalin, lib/http/src/main/",
     "com.zaxxer.hikari, state-db/src/main/",
-    "org.postgresql, platform/src/main/",
+    "org.postgresql, lib/platform/src/main/",
     "io.github.bucket4j, proxy/src/main/java/dev/queencell/proxy/limit/",
     "tools.jackson, broker/src/main/",
-    "ch.qos.logback, platform/src/main/",
+    "ch.qos.logback, lib/platform/src/main/",
     "org.junit.jupiter, broker/src/test/",
     "org.testcontainers, tests/support/src/main/"
   })

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
  */
 class PlanLimitTest {
   private static List<String> missingIn(String file, String form) throws IOException {
-    var text = Files.readString(Path.of("..", file));
+    var text = Files.readString(Path.of("../..", file));
     return PlanLimit.columns().stream()
         .filter(name -> !text.contains(form.replace("NAME", name)))
         .toList();
@@ -21,7 +21,7 @@ class PlanLimitTest {
 
   @Test
   void theConsoleHasATitleForEveryLimit() throws IOException {
-    var file = "console/src/main/resources/dev/queencell/console/page/parts/plan.js";
+    var file = "lib/console/src/main/resources/dev/queencell/console/page/parts/plan.js";
     assertEquals(List.of(), missingIn(file, " NAME: ["));
   }
 

@@ -7,6 +7,7 @@
     <groupId>dev.queencell</groupId>
     <artifactId>queen-cell</artifactId>
     <version>2.0.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>console</artifactId>
   <name>Queen Cell: web console</name>
@@ -39,7 +40,7 @@
       </resource>
       <!-- The sources from which the console packs the wheel and the npm tarball. -->
       <resource>
-        <directory>../client</directory>
+        <directory>../../client</directory>
         <targetPath>dev/queencell/console/libraries</targetPath>
         <includes>
           <include>*/LICENSE</include>
@@ -50,7 +51,7 @@
         </includes>
       </resource>
       <resource>
-        <directory>../docs/developers</directory>
+        <directory>../../docs/developers</directory>
         <targetPath>dev/queencell/console/page/docs</targetPath>
       </resource>
     </resources>

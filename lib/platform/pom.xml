@@ -7,6 +7,7 @@
     <groupId>dev.queencell</groupId>
     <artifactId>queen-cell</artifactId>
     <version>2.0.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>platform</artifactId>
   <name>Queen Cell: what every service process is made of</name>

@@ -7,14 +7,25 @@
     <groupId>dev.queencell</groupId>
     <artifactId>queen-cell</artifactId>
     <version>2.0.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>api</artifactId>
-  <name>Queen Cell: the API as the services agree on it</name>
+  <artifactId>http</artifactId>
+  <name>Queen Cell: the HTTP server and the link</name>
 
   <dependencies>
     <dependency>
       <groupId>dev.queencell</groupId>
-      <artifactId>http</artifactId>
+      <artifactId>platform</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.javalin</groupId>
+      <artifactId>javalin</artifactId>
+    </dependency>
+    <!-- Only the proxy serves TLS. -->
+    <dependency>
+      <groupId>org.conscrypt</groupId>
+      <artifactId>conscrypt-openjdk-uber</artifactId>
+      <optional>true</optional>
     </dependency>
   </dependencies>
 </project>

@@ -17,7 +17,7 @@ class ManualTest {
       Pattern.compile("(?m)^- \\[[^#\\]]+]\\(/console/docs/(.+\\.md)\\): \\w");
 
   private static List<Path> files() throws IOException {
-    try (var files = Files.list(Path.of("../docs/developers"))) {
+    try (var files = Files.list(Path.of("../../docs/developers"))) {
       return files.filter(file -> file.toString().endsWith(".md")).sorted().toList();
     }
   }

@@ -7,6 +7,7 @@
     <groupId>dev.queencell</groupId>
     <artifactId>queen-cell</artifactId>
     <version>2.0.0</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>measure</artifactId>
   <name>Queen Cell: samples, summaries and reports of measured points</name>
