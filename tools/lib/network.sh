@@ -111,6 +111,7 @@ register_cell() {
 }
 
 # checks_jwts [SETTINGS]: such a broker ignores its token, and its cell has the secret that the operator has registered.
+# shellcheck disable=SC2120 # another part passes the settings
 checks_jwts() {
   local enabled
   enabled=$(fact_in "${1:-$(own_settings broker)}" JWT_ENABLED)
