@@ -77,7 +77,8 @@
               <exclude>org.postgresql</exclude>
               <exclude>org.checkerframework</exclude>
               <exclude>org.tukaani</exclude>
-              <exclude>*:commons-*</exclude>
+              <exclude>org.apache.commons</exclude>
+              <exclude>commons-codec</exclude>
             </excludes>
           </artifactSet>
         </configuration>

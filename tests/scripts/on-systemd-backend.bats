@@ -143,6 +143,7 @@ another() { local pid && pid=$(shown MainPID) && [[ $pid != 0 && $pid != "$1" ]]
 }
 
 @test "backend: a server stops before the mounts of its archive, also of one that it gets while its unit stays loaded" {
+  # shellcheck disable=SC2030 # for `shown`, in this test only
   local UNIT=queencell29000-pg.service
   archiving() {
     as_up "QUEENCELL_ARCHIVE='$1/wal' QUEENCELL_ARCHIVE_MOUNT='$1' QUEENCELL_PG_ARCHIVE=pg-1 UNIT_ENV=() UNIT_SYSTEMD=() UNIT_ARGV=(sleep 600)
