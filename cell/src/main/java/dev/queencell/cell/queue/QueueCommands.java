@@ -485,7 +485,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
     err.printf("queue.sh: %s%n", TextTable.printable(text));
   }
 
-  /** What is paused, such as {@code pops,pushes}; null when nothing is. */
+  /** What is paused, such as {@code pops,pushes}; a dash when nothing is. */
   private static String pauses(JsonNode paused) {
     var names =
         paused
@@ -493,13 +493,13 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
             .filter(pause -> pause.getValue().asBoolean(true) && !pause.getValue().isNull())
             .map(Map.Entry::getKey)
             .collect(joining(","));
-    return names.isEmpty() ? null : names;
+    return names.isEmpty() ? "-" : names;
   }
 
-  /** Who a client is; null when there is none. */
+  /** Who a client is; a dash when there is none. */
   private static String client(JsonNode client) {
     return isMissing(client)
-        ? null
+        ? "-"
         : Stream.of("name", "address", "userAgent")
             .filter(client::hasNonNull)
             .map(field -> text(client, field))

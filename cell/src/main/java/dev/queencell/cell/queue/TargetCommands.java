@@ -187,7 +187,7 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
     var table =
         new TextTable("FIELD", "VALUE")
             .row("url", url)
-            .row("headers", headers.isEmpty() ? null : String.join(", ", headers))
+            .row("headers", headers.isEmpty() ? "-" : String.join(", ", headers))
             .row("timeout", target.path("timeoutSeconds") + " s")
             .row("concurrency", target.path("concurrency"))
             .row(
