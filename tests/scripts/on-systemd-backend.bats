@@ -164,7 +164,7 @@ another() { local pid && pid=$(shown MainPID) && [[ $pid != 0 && $pid != "$1" ]]
   PROGRAM='env; exec sleep 600'
   as_up 'systemd_apply_caps; start_unit broker'
   for line in "$secret" HOME=/mine; do eventually 10 grep -qxF -- "$line" "$HOME_FOLDER/log/broker.log"; done
-  run systemctl show --all "$UNIT"
+  run systemctl show --all queencell29000-broker.service
   lacks sesame
 }
 

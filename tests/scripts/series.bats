@@ -350,7 +350,7 @@ END
   exits 0
   [[ $(points) == 'proxy-500-1 broker-500-1 proxy-500-2 broker-500-2' ]]
   [[ $(calls 'runpt.*-target proxy -rate 500 ') == 2 && $(calls 'runpt.*-target broker -rate 500 ') == 2 ]]
-  has 'The proxy costs 60.0 ± 0.0 µs of its own CPU per request and 60 ± 0 µs of the whole cell’s.'
+  has "The proxy costs 60.0 ± 0.0 µs of its own CPU per request and 60 ± 0 µs of the whole cell’s."
   has 'the proxy adds 120 ± 0 µs of CPU per message'
   has 'proxy-500-1: PASS, offered 500.0/s'
   [[ -s $OUT/compare.json && $(head -n 1 "$OUT/compare.csv") == 'ratePerSec,metric,a,b,difference,margin,rounds' ]]

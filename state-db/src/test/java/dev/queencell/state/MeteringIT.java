@@ -260,9 +260,7 @@ class MeteringIT {
     assertEquals(List.of(), currentKinds());
 
     state.override(cluster, "{\"max_retained_bytes\": 100}");
-    var inventory = Json.object().put("retained_bytes", 101);
-    inventory.putArray("queues");
-    state.edge("PUT", "/api/edge/clusters/" + cluster + "/inventory", inventory);
+    state.client().report(cluster, Json.object().put("retained_bytes", 101));
     assertEquals(List.of("cluster_storage_quota_blocked"), currentKinds());
     state.override(cluster, "{\"max_retained_bytes\": 1000}");
     assertEquals(List.of(), currentKinds());

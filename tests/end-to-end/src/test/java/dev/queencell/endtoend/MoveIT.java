@@ -684,7 +684,7 @@ class MoveIT {
     var tenant = cell.newTenant("careful", "left");
     tenant.push("orders", "p", "stored");
     assertStays("careful bench", "lacks an encryption key");
-    cell.tenantCommand("cell same http://127.0.0.1:" + PORTS.get("left"));
+    cell.tenantCommand("cell same http://localhost:" + PORTS.get("left"));
     assertStays("careful same", "holds data of the cluster already");
 
     sql("left", "CREATE TABLE queen.strange (n integer)");
