@@ -1,7 +1,8 @@
 -- A queue's options lose the flags that said which of their values applied. ttl is 0 while it is off. retryLimit, retryDelay
 -- and retryDelayMax are null while they follow the defaults of the queue's kind; see QueueOptions in the broker.
 -- Each queue keeps the values that were in force. Only a queue with the options that a push gives it, paused or not,
--- takes the new defaults. No saved state holds options.
+-- takes the new defaults; hasFormerRetries keeps the old ones for the others, so that a later target still brings its own.
+-- No saved state holds options.
 WITH defaults AS (
   SELECT '{"leaseTime": 300, "retryLimit": 3, "deadLetterQueue": true, "dlqAfterMaxRetries": true, "delayedProcessing": 0,
     "windowBuffer": 0, "minPopWaitTime": 0, "retentionEnabled": false, "retentionSeconds": 0, "completedRetentionSeconds": 0,
@@ -12,6 +13,7 @@ WITH defaults AS (
     "retryDelayEnforced": false, "retryLimitAsked": false, "sqs": null, "target": null}'::jsonb AS options
 ), stored AS (
   SELECT id, whole, whole -> 'sqs' <> 'null' AS is_sqs, whole -> 'target' <> 'null' AS has_target,
+    whole @> '{"retryDelay": 5000, "retryDelayMax": 3600000}' AS has_backoff_of_a_target,
     whole @> (defaults.options || jsonb_build_object(
       'leaseTime', 60, 'retentionEnabled', plan_seconds > 0, 'completedRetentionSeconds', plan_seconds)) AS is_of_a_push
   FROM queues, defaults, LATERAL (
@@ -21,16 +23,16 @@ WITH defaults AS (
 UPDATE queues
 SET options = (options - 'ttlEnforced' - 'retryDelayEnforced' - 'retryLimitAsked') || jsonb_build_object(
   'ttl', CASE WHEN whole -> 'ttlEnforced' = 'true' THEN whole -> 'ttl' ELSE '0' END,
-  -- It stays unset where its default is still 3.
+  'hasFormerRetries', NOT (is_sqs OR has_target OR is_of_a_push),
+  -- Each stays unset where a default applied. A target stored its defaults as if they had been sent.
   'retryLimit', CASE
-    WHEN whole -> 'retryLimitAsked' = 'true' OR whole -> 'retryLimit' <> '3' THEN whole -> 'retryLimit'
-    WHEN has_target OR (whole ->> 'delivery' = 'shared' AND NOT is_sqs) THEN '3' END,
-  -- It stays unset where the default is what applied: beside a maximum, in an SQS queue, and with a target.
+    WHEN has_target AND NOT is_sqs THEN nullif(whole -> 'retryLimit', '12')
+    WHEN has_target OR whole -> 'retryLimitAsked' = 'true' OR whole -> 'retryLimit' <> '3' THEN whole -> 'retryLimit' END,
   'retryDelay', CASE
+    WHEN has_target AND has_backoff_of_a_target THEN NULL
     WHEN whole -> 'retryDelayEnforced' = 'true' OR (whole -> 'retryDelayMax' <> '0' AND whole -> 'retryDelay' <> '1000')
-      THEN whole -> 'retryDelay'
-    WHEN whole -> 'retryDelayMax' = '0' AND NOT (is_sqs OR has_target OR is_of_a_push) THEN '0' END,
-  'retryDelayMax', nullif(whole -> 'retryDelayMax', '0'))
+      THEN whole -> 'retryDelay' END,
+  'retryDelayMax', CASE WHEN NOT (has_target AND has_backoff_of_a_target) THEN nullif(whole -> 'retryDelayMax', '0') END)
 FROM stored
 WHERE stored.id = queues.id;
 

@@ -64,6 +64,9 @@ public final class OptionsJson {
     if (current != null && current.defaultRetentionSeconds() > 0) {
       resetToPlan(result, current, changes, replace);
     }
+    if (replace || changes.path("retryLimit").isNull() || changes.path("retryDelay").isNull()) {
+      result.put("hasFormerRetries", false);
+    }
     result.set(PAUSED, paused(current, changes.path(PAUSED)));
     result.set(PAUSER, pauser(current, result.get(PAUSED), changes.get(PAUSER)));
     var options = Json.mapper().treeToValue(result, QueueOptions.class);

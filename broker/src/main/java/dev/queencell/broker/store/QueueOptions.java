@@ -15,6 +15,8 @@ import tools.jackson.databind.node.ObjectNode;
  * its name gives the value in force. A component without {@link Option} is internal state that the
  * broker records about the queue.
  *
+ * @param hasFormerRetries release 1.0 or an earlier one stored its options, and no call has reset
+ *     its retries since
  * @param delaysMessages some message of the queue has had a delay of its own
  * @param orphanedAtMicros when the deletion of the queue's last group began, if that group left
  *     waiting jobs; else 0
@@ -77,6 +79,7 @@ public record QueueOptions(
     @Option(byDefault = "0", unit = "s", min = 0, max = 31_536_000, shownAtDefault = false)
         int emptyPartitionSeconds,
     @Option(byDefault = "{\"pops\":false,\"pushes\":false}", shownAtDefault = false) Paused paused,
+    boolean hasFormerRetries,
     boolean delaysMessages,
     long orphanedAtMicros,
     long upgradedAtMicros,
@@ -148,8 +151,8 @@ public record QueueOptions(
 
     static final Retries SHARED = new Retries(10, 1_000, 60_000);
 
-    /** The visibility timeout is the backoff. */
-    static final Retries SQS = new Retries(3, 0, 0);
+    /** In an SQS queue, the visibility timeout is the backoff. */
+    static final Retries AT_ONCE = new Retries(3, 0, 0);
 
     static final Retries TARGET = new Retries(12, 5_000, 3_600_000);
   }
@@ -193,8 +196,8 @@ public record QueueOptions(
     if (target != null) {
       return Retries.TARGET;
     }
-    if (sqs != null) {
-      return Retries.SQS;
+    if (sqs != null || hasFormerRetries) {
+      return Retries.AT_ONCE;
     }
     return delivery.equals(DELIVERY_SHARED) ? Retries.SHARED : Retries.IN_ORDER;
   }

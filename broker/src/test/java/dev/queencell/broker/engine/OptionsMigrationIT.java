@@ -32,6 +32,10 @@ class OptionsMigrationIT {
   private static final String TARGET =
       "'delivery':'shared','target':{'revision':1,'consented':true}";
 
+  private static final String RETRIES_OF_A_TARGET =
+      ",'retryLimit':12,'retryLimitAsked':true,'retryDelay':5000,'retryDelayMax':3600000,"
+          + "'retryDelayEnforced':true";
+
   /** Stored options, and the values in force after the migration. */
   private record Case(ObjectNode stored, int ttl, int limit, int delay, int max, int expiries) {}
 
@@ -52,7 +56,8 @@ class OptionsMigrationIT {
           new Case(changed("'retryLimitCounts':'failures'"), 0, 3, 0, 0, 0),
           new Case(changed(SQS), 0, 3, 0, 0, 0),
           new Case(changed(SQS + ",'retryLimitAsked':true"), 0, 3, 0, 0, 8),
-          new Case(changed(TARGET), 0, 3, 5000, 3_600_000, 8));
+          new Case(changed(TARGET), 0, 3, 5000, 3_600_000, 8),
+          new Case(changed(TARGET + RETRIES_OF_A_TARGET), 0, 12, 5000, 3_600_000, 26));
 
   private static ObjectNode json(String fields) {
     return (ObjectNode) Json.mapper().readTree("{" + fields.replace('\'', '"') + "}");
@@ -104,6 +109,26 @@ class OptionsMigrationIT {
               now.retryDelayMax(),
               now.unansweredMax()));
     }
+  }
+
+  @Test
+  void retriesThatNobodyHasSetStillFollowLaterChanges() {
+    var shared = migrated(7);
+    var stored = Json.mapper().<ObjectNode>valueToTree(shared);
+    var withTarget = OptionsJson.read(stored.setAll(json(TARGET)).toString());
+    assertEquals(List.of(12, 5000, 3_600_000), retries(withTarget));
+    var withMax = OptionsJson.apply(shared, json("'retryDelayMax':9000"), false);
+    assertEquals(List.of(3, 1000, 9000), retries(withMax));
+    var reset = OptionsJson.apply(shared, json("'retryDelay':null"), false);
+    assertEquals(List.of(10, 1000, 60_000), retries(reset));
+
+    var targeted = Json.mapper().<ObjectNode>valueToTree(migrated(CASES.size() - 1));
+    var withoutTarget = OptionsJson.read(targeted.putNull("target").toString());
+    assertEquals(List.of(10, 1000, 60_000), retries(withoutTarget));
+  }
+
+  private static List<Integer> retries(QueueOptions options) {
+    return List.of(options.retryLimit(), options.retryDelay(), options.retryDelayMax());
   }
 
   @Test
