@@ -153,7 +153,11 @@ function Options({ name: queue, options: stored, hasGroups, isSqs }) {
       .map(([name, , fallback]) => [name, valueOf(texts[name], fallback)]);
     if (changes.length === 0) return notify("Nothing was changed.");
     const sent = Object.fromEntries(changes);
+    // Either half of the backoff, sent alone, would change the other.
+    const halves = ["retryDelay", "retryDelayMax"];
+    const backoff = halves.some((name) => Number.isFinite(sent[name])) ? halves : [];
     const { warning } = await configure(queue, {
+      ...Object.fromEntries(backoff.map((name) => [name, options[name]])),
       ...sent,
       dlqAfterMaxRetries: sent.deadLetterQueue,
     });
