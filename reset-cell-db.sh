@@ -28,15 +28,9 @@ take_options 'home= with-proxy destroy-data force' 0 "$@"
 
 # empty_schema [--check]
 empty_schema() {
-  local out status=0
+  local out
   out=$(tools_jar pg empty --jdbc-url "$QUEENCELL_PG_JDBC_URL" --user "$QUEENCELL_PG_USER" \
-    --password-file "$QUEENCELL_PG_PASSWORD_FILE" "$@" 2>&1) || status=$?
-  case $status in
-    0) ;;
-    # A jar that was built before these scripts came does not know the command.
-    2) die "cell.jar is older than this script; build it" "$(cell_command up --build)" ;;
-    *) die "$out" "$(cell_command psql)" ;;
-  esac
+    --password-file "$QUEENCELL_PG_PASSWORD_FILE" "$@" 2>&1) || die "$out" "$(cell_command psql)"
 }
 
 # start_stopped: at an exit that comes before the end: a broker that was stopped runs again.

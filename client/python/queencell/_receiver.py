@@ -153,9 +153,7 @@ def _reply(job: Job[Any], error: Exception | None) -> Reply:
     if error is None:
         return Reply("", 204, {})
     if (postponement := postponement_in(error)) is not None:
-        # A cell that does not know the first header takes this as a failure with the same delay.
-        seconds = str(math.ceil(retry_seconds(postponement)))
-        return Reply("", 500, {"queen-postpone": seconds, "queen-retry-after": seconds})
+        return Reply("", 500, {"queen-postpone": str(math.ceil(retry_seconds(postponement)))})
     log.warning("job %s of queue %s failed", job.transaction_id, job.queue, exc_info=error)
     if isinstance(error, PermanentFailure):
         return Reply(describe(error), 422, {**TEXT, "webhook-delivery": "abort-message"})

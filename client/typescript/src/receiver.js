@@ -127,14 +127,9 @@ function jobFields(headers) {
   };
 }
 
-/**
- * A cell that does not know the first header takes this as a failure with the same delay.
- * @param {Postpone} request
- */
+/** @param {Postpone} request */
 function postponement(request) {
-  const seconds = wholeSeconds(request);
-  const headers = { "queen-postpone": seconds, "queen-retry-after": seconds };
-  return new Response(null, { status: 500, headers });
+  return new Response(null, { status: 500, headers: { "queen-postpone": wholeSeconds(request) } });
 }
 
 /** @param {RetryLater | Postpone} thrown */

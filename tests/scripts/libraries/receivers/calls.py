@@ -140,11 +140,11 @@ class SignedCalls(unittest.TestCase):
             self.assertEqual([status_in_flask(each) for each in failing], [500] * len(failing))
         self.assertEqual([status_in_flask(each) for each in completing], [204] * len(completing))
 
-    def test_a_postponement_is_a_500_that_also_has_the_header_of_a_retry(self):
+    def test_a_postponement_is_a_500_with_its_own_header(self):
         for url in ENDPOINTS:
             response = post(url, '"busy"')
             headers = map(response.headers.get, ("queen-postpone", "queen-retry-after"))
-            self.assertEqual([response.status_code, *headers], [500, "2", "2"], url)
+            self.assertEqual([response.status_code, *headers], [500, "2", None], url)
 
     def test_an_exception_group_of_postponements_postpones_by_the_longest(self):
         def headers(*errors):

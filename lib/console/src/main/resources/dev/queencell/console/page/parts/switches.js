@@ -59,18 +59,13 @@ const SWITCHES = [
   },
 ];
 
-/** The switches with their states, and the spool. A broker of an older build has fewer switches. */
+/** The switches with their states, and the spool. */
 export async function loadSwitches(base) {
   const states = {};
-  const read = (path) =>
-    get(`${base}/system/${path}`).then(
-      (state) => (states[path] = state),
-      (error) => error.status === 404 || Promise.reject(error),
-    );
+  const read = async (path) => (states[path] = await get(`${base}/system/${path}`));
   await Promise.all([...new Set(SWITCHES.map(({ path }) => path))].map(read));
-  const rows = SWITCHES.filter(({ path }) => states[path]);
   return {
-    rows: rows.map((row) => ({ ...row, paused: row.isPaused(states[row.path]) })),
+    rows: SWITCHES.map((row) => ({ ...row, paused: row.isPaused(states[row.path]) })),
     spool: states.maintenance?.bufferStats,
   };
 }
