@@ -316,7 +316,11 @@ is_warm() {
 }
 
 # Each look starts a JVM, which takes CPU time from the warm-up.
-is_warm_or_pause() { is_warm || ! sleep 1; }
+is_warm_or_pause() {
+  if is_warm; then return 0; fi
+  sleep 1
+  return 1
+}
 
 # stop_deadline_ms: the time of all of UNIT_STOP_STEPS.
 stop_deadline_ms() {

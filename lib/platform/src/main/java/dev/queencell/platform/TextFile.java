@@ -35,7 +35,7 @@ public final class TextFile {
   /** The same of a file's bytes. */
   public static String decode(byte[] bytes) throws IOException {
     try (var in = unmarked(new ByteArrayInputStream(bytes))) {
-      return joined(new InputStreamReader(in, charset(in).newDecoder()).readAllAsString());
+      return withoutMarks(new InputStreamReader(in, charset(in).newDecoder()).readAllAsString());
     } catch (CharacterCodingException e) {
       throw new IOException("it is neither UTF-8 nor UTF-16", e);
     }
@@ -65,7 +65,7 @@ public final class TextFile {
   }
 
   /** Files that were joined with {@code cat} have marks in the middle. */
-  public static String joined(String text) {
+  public static String withoutMarks(String text) {
     return text.replace(String.valueOf(ByteOrderMark.UTF_BOM), "");
   }
 

@@ -30,7 +30,7 @@ import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 public record Pem(String text) {
   public static Pem read(Path file) throws IOException {
     try (var in = TextFile.openLeniently(file)) {
-      return new Pem(TextFile.joined(in.readAllAsString()));
+      return new Pem(TextFile.withoutMarks(in.readAllAsString()));
     }
   }
 

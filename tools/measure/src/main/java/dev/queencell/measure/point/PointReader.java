@@ -4,6 +4,7 @@ import dev.queencell.measure.file.CsvFile;
 import dev.queencell.measure.sample.Sample;
 import dev.queencell.measure.sample.SampleFile;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -140,7 +141,7 @@ public final class PointReader {
   private static ObjectNode shape(Path file) throws IOException {
     var sections = Json.object();
     var section = Json.object();
-    for (var line : Files.readString(file).replace("\uFEFF", "").lines().toList()) {
+    for (var line : TextFile.read(file).lines().toList()) {
       int colon = line.indexOf(": ");
       if (line.startsWith("# ")) {
         section = sections.putObject(line.substring(2));
