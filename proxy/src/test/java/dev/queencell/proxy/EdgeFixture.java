@@ -9,6 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -42,6 +43,12 @@ abstract class EdgeFixture {
   @AfterAll
   static void stopBench() {
     bench.close();
+  }
+
+  /** A proxy that stopped while the tenant state was away would still share the limits. */
+  @BeforeEach
+  void forgetEarlierProxies() {
+    bench.changeUnannounced("DELETE FROM queen_proxy.proxies");
   }
 
   @AfterEach
