@@ -4,9 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.SharedEngine;
+import dev.queencell.broker.WireNeighbour;
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.SharedService;
 import java.util.List;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -23,7 +26,15 @@ class DelayedPushIT {
   private static final String LATER =
       "{'queue':'q','payload':'later','transactionId':'t','delaySeconds':3600}";
 
-  private final ApiClient client = BROKER.get().api().asNewTenant();
+  private final ApiClient api = BROKER.get().api();
+  private final WireNeighbour neighbour =
+      WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
+  private final ApiClient client = api.asNewTenant();
+
+  @AfterEach
+  void theNeighbourIsUntouched() {
+    neighbour.check(api);
+  }
 
   @Test
   void aMissingQueueRefusesItAndIsNotCreated() {
