@@ -1,8 +1,8 @@
 package dev.queencell.loader.measure;
 
+import dev.queencell.platform.TextFile;
 import java.io.BufferedWriter;
 import java.io.IOException;
-import java.nio.charset.MalformedInputException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
@@ -60,20 +60,17 @@ public final class LineFile implements AutoCloseable {
    * @param reader throws any runtime exception for such a line
    */
   public static void read(Path file, String wanted, Consumer<String> reader) throws IOException {
-    try (var in = Files.newBufferedReader(file)) {
+    try (var in = TextFile.openLeniently(file)) {
       long number = 0;
       for (var line = in.readLine(); line != null; line = in.readLine()) {
         number++;
-        var text = number == 1 && line.startsWith("\uFEFF") ? line.substring(1) : line;
         try {
-          reader.accept(text);
+          reader.accept(line);
         } catch (RuntimeException e) {
-          var shown = text.substring(0, Math.min(SHOWN_CHARS_MAX, text.length()));
+          var shown = line.substring(0, Math.min(SHOWN_CHARS_MAX, line.length()));
           throw new IOException("%s line %d is '%s'%s".formatted(file, number, shown, wanted), e);
         }
       }
-    } catch (MalformedInputException e) {
-      throw new IOException(file + " is not a text file", e);
     }
   }
 }
