@@ -3,6 +3,7 @@ package dev.queencell.broker.message;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.SharedEngine;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.engine.PopRequest;
@@ -26,7 +27,7 @@ class DelayedPushIT {
   private static final String LATER =
       "{'queue':'q','payload':'later','transactionId':'t','delaySeconds':3600}";
 
-  private final ApiClient api = BROKER.get().api();
+  private final ApiFixture api = BROKER.get().api();
   private final WireNeighbour neighbour =
       WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
   private final ApiClient client = api.asNewTenant();
