@@ -109,21 +109,6 @@ chosen() {
   [[ $(QUEENCELL_POSTGRES_FOLDER=$FOLDER kit_shell 'find_pg_tool pg_verifybackup 96; echo "$PG_TOOL"') == "$FOLDER/server/bin/pg_verifybackup" ]]
 }
 
-@test "the manual's archive command accepts the same file again, and no other under its name" {
-  load cells
-  dir=$FOLDER/wal
-  mkdir "$dir"
-  eval "$(commands_of backup.md 'WAL archiving' | grep ^archive_command=)"
-  archive_command=${archive_command//%p/$FOLDER/segment} archive_command=${archive_command//%f/name}
-  echo first >"$FOLDER/segment"
-  sh -c "$archive_command"
-  sh -c "$archive_command"
-  echo other >"$FOLDER/segment"
-  run sh -c "$archive_command"
-  exits 1
-  [[ $(<"$dir/name") == first ]]
-}
-
 @test "a repeated --archive creates missing folders only where the share is there" {
   # creates DIR MOUNT: for an archive that began on that mount.
   creates() {

@@ -108,9 +108,8 @@ register_as_image() (
 @test "a cluster that has moved to a mere broker is restored from its backup, and found after the first cell's loss" {
   mkdir "$SECOND"
   tar -C "$FIRST" -c secrets/{session-secret,sqs-secret,queue-key,operator-password} | tar -C "$SECOND" -x
-  recipe=$(page 'Add only a broker' | sed "s/10.0.0.2/127.0.0.1/; s/6632/$((PORTS[$SECOND] + 3))/; s|second-token|$SECOND/secrets/broker-token|")
-  on "$SECOND" "$(grep 'new machine' <<<"$recipe")"
-  on "$FIRST" "$(grep 'first one' <<<"$recipe")"
+  on "$SECOND" './vm-cell.sh up --listen-broker 127.0.0.1'
+  on "$FIRST" "tools/tenant.sh cell second http://127.0.0.1:$((PORTS[$SECOND] + 3)) --capacity 200 --secret-file $SECOND/secrets/broker-token"
   push old
   back_up "$FIRST"
   on "$FIRST" "$(page 'Move a cluster')"

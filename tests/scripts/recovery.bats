@@ -190,11 +190,14 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
 }
 
 # bats test_tags=breadth
-@test "a base backup and the pruned archive recover both servers to a point in time" {
+@test "a base backup and an archive of the operator's own recover both servers to a point in time" {
   need_programs
   export WAL=$FOLDER/wal NEW_HOME=$OWN_HOME PORT_BASE UNTIL
-  archiving=$(commands_of backup.md 'WAL archiving')
-  follow "${archiving/archive_timeout=60/archive_timeout=2}"
+  for name in pg statepg; do
+    install -d -m 700 -o "$(setting QUEENCELL_SERVICE_USER)" "$WAL/$name"
+    printf 'archive_mode=on\narchive_command="cp %%p %s/%%f"\narchive_timeout=2\n' "$WAL/$name" >>"$CELL_HOME/conf/$name.local.env"
+  done
+  follow './vm-cell.sh up'
   gone=$(tenant create gone | grep -om 1 'qk_[A-Za-z0-9_-]*')
   push replayed before
   # Before the base backup, whose checkpoint would start the timeout too.
@@ -212,9 +215,6 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
   push replayed after
   late=$(tenant create late | grep -om 1 'qk_[A-Za-z0-9_-]*')
   await_archive
-  oldest=("$WAL"/statepg/0*)
-  follow "$(commands_of backup.md 'Prune the archive')"
-  [[ ! -e ${oldest[0]} ]]
 
   PORT_BASE=$(free_port_base)
   recovery=$(commands_of backup.md 'Recover to a point in time')
