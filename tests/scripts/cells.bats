@@ -60,7 +60,8 @@ register_as_image() (
   # shellcheck source=/dev/null # written by up
   source "$CELL_HOME/cell.env"
   ROOT=$ROOT QUEENCELL_STATE_CELL=$QUEENCELL_CELL_SLUG QUEENCELL_STATE_PORT=$QUEENCELL_PORT_STATE \
-    bash -c "$(sed '/^ROOT=/d; /^case /,$d' "$ROOT/packaging/image/entrypoint.sh"); register"
+    bash -c "$(sed '/^ROOT=/d; /^case /,$d' "$ROOT/packaging/image/entrypoint.sh")
+      ROOT=\$QUEENCELL_HOME JAVA=\$QUEENCELL_JDK/bin/java; register"
 )
 
 @test "a cell is added to a shared tenant state, drained and removed, and stays removed" {

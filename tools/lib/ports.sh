@@ -83,7 +83,11 @@ http() {
 json_at() { "$JAVA" "${CELL_JVM[@]}" -Xlog:disable -cp "$(tools_jar_path)" dev.queencell.cell.output.JsonValues "$@" <<<"$HTTP_BODY"; }
 
 # json_lists POINTER VALUE
-json_lists() { [[ $'\n'$(json_at "$1")$'\n' == *$'\n'"$2"$'\n'* ]]; }
+json_lists() {
+  local values
+  values=$(json_at "$1") || die "can't read the JSON of a response"
+  [[ $'\n'$values$'\n' == *$'\n'"$2"$'\n'* ]]
+}
 
 # json_string TEXT: in quotes, for a body.
 json_string() {
