@@ -47,15 +47,6 @@ fault_missing() {
 # unit_pid UNIT: its main process; nothing while it has none.
 unit_pid() { "${BACKEND}_pid" "$1"; }
 
-# process_tree PID: it and all its descendants, one a line.
-process_tree() {
-  local child
-  local -a children
-  printf '%s\n' "$1"
-  mapfile -t -d ' ' children < <(cat "/proc/$1/task"/*/children 2>/dev/null)
-  for child in "${children[@]}"; do process_tree "$child"; done
-}
-
 # signal_tree SIGNAL PID: PostgreSQL is many processes, and a pause must hold all of them.
 signal_tree() {
   local -a pids

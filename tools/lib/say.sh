@@ -109,6 +109,15 @@ any() {
 is_gone() { [[ ! -d /proc/$1 ]]; }
 is_alive() { kill -0 "$1" 2>/dev/null; }
 
+# process_tree PID: it and all its descendants, one a line.
+process_tree() {
+  local child
+  local -a children
+  printf '%s\n' "$1"
+  mapfile -t -d ' ' children < <(cat "/proc/$1/task"/*/children 2>/dev/null)
+  for child in "${children[@]}"; do process_tree "$child"; done
+}
+
 # send_signal SIGNAL PID…: -PID is a process group. An empty PID, or one that is gone, is no failure.
 send_signal() { kill -s "$1" -- "${@:2}" 2>/dev/null || true; }
 
