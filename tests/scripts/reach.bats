@@ -55,7 +55,7 @@ runs() {
 @test "a library reaches the modules that depend on it, however far" {
   file lib/platform/src/main/resources/text
   commit
-  BASE=HEAD~ runs 'broker (1), chaos.bats, proxy (2), tests/end-to-end (1), unknown.bats'
+  BASE=HEAD~ runs 'broker (1), chaos.bats, proxy (2), tests/end-to-end (1), tools/measure (1), unknown.bats'
 }
 
 @test "a page reaches its readers, and a moved file counts in both places" {
