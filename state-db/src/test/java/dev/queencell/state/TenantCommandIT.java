@@ -378,6 +378,9 @@ class TenantCommandIT {
     var rules =
         state.client().put("/api/cp/sign-up", "{\"mode\": \"open\", \"terms\": \"later terms\"}");
     var link = run("sign-up-link", rules.body().at("/waiting/0/id").stringValue()).out().strip();
+    var requests = state.client().get("/api/cp/sign-up").body();
+    assertEquals(0, requests.get("waiting").size(), "a script would end the link with another");
+    assertEquals("ann@acme.test", requests.at("/shown/0/email").stringValue());
     var body =
         Json.object()
             .put("token", link.split("#", -1)[1])

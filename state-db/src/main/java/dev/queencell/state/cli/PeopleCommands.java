@@ -137,9 +137,7 @@ final class PeopleCommands {
               .map(name -> "%-8s %s".formatted(name, response.get(name).asString()))
               .collect(Collectors.joining("\n"));
       var waiting = response.get("waiting");
-      return waiting.isEmpty()
-          ? rules
-          : rules + "\n\n" + Commands.table(waiting, "id", "email", "link_shown");
+      return waiting.isEmpty() ? rules : rules + "\n\n" + Commands.table(waiting, "id", "email");
     }
   }
 

@@ -61,7 +61,8 @@ record SignUpRoutes(
     return JsonResponses.tree(transactions.read(SignUp::rules))
         .put("public_url", links.address())
         .put("default_operator_enabled", transactions.read(FirstOperator::isDefaultEnabled))
-        .putPOJO("waiting", transactions.rows("sign_up/waiting", TransactionRunner.ROWS_MAX));
+        .putPOJO("waiting", transactions.rows("sign_up/waiting", TransactionRunner.ROWS_MAX))
+        .putPOJO("shown", transactions.rows("sign_up/shown", TransactionRunner.ROWS_MAX));
   }
 
   private Object setRules(Context ctx) {

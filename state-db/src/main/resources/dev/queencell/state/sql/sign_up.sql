@@ -22,10 +22,18 @@ WHERE client IS NOT NULL AND kind = 'sign_up' AND cluster_id IS NOT NULL AND exp
 UPDATE queen_proxy.links SET ended = true, cluster_id = ?, expires_at = now() + interval '1 day' WHERE id = ?;
 
 -- name: waiting
--- links_client. Open requests whose link no mail has carried.
+-- links_client. Requests whose link nobody has yet, or whose mail has failed.
 SELECT id, email, shown_to IS NOT NULL AS link_shown FROM queen_proxy.links
 WHERE client IS NOT NULL AND kind = 'sign_up' AND NOT ended AND expires_at > now()
-  AND mail_status IS DISTINCT FROM 'sent'
+  AND (token_hash IS NULL OR mail_status <> 'sent')
+ORDER BY created_at
+LIMIT ?;
+
+-- name: shown
+-- links_client. Open requests whose link an operator has taken to send by hand.
+SELECT id, email, true AS link_shown FROM queen_proxy.links
+WHERE client IS NOT NULL AND kind = 'sign_up' AND NOT ended AND expires_at > now()
+  AND token_hash IS NOT NULL AND mail_status IS NULL
 ORDER BY created_at
 LIMIT ?;
 

@@ -25,7 +25,7 @@ import { FailingMail } from "../parts/failing-mail.js";
 import { showLink } from "../parts/links.js";
 
 /** @typedef {{ id: string, email: string, link_shown: boolean }} Waiting */
-/** @typedef {{ mode: string, plan: string, per_day: number, service_name: string, contact: string, terms: string, waiting: Waiting[], default_operator_enabled: boolean }} Rules */
+/** @typedef {{ mode: string, plan: string, per_day: number, service_name: string, contact: string, terms: string, waiting: Waiting[], shown: Waiting[], default_operator_enabled: boolean }} Rules */
 
 const MODES = [
   ["off", "Closed"],
@@ -99,14 +99,14 @@ const Unbounded = () => html`
 
 /** @param {[Rules, { plans: { code: string }[] }, { cells: { capacity: number | null }[] }]} answers */
 const show = ([
-  { mode, plan, per_day, service_name, contact, terms, waiting, default_operator_enabled },
+  { mode, plan, per_day, service_name, contact, terms, waiting, shown, default_operator_enabled },
   { plans },
   { cells },
 ]) => html`
   ${mode !== "off" && cells.some(({ capacity }) => capacity === null) && html`<${Unbounded} />`}
   ${mode !== "off" && default_operator_enabled && html`<${DefaultAccount} />`}
   <${FailingMail} />
-  ${waiting.length > 0 && html`<${Requests} waiting=${waiting} />`}
+  ${waiting.length + shown.length > 0 && html`<${Requests} waiting=${[...waiting, ...shown]} />`}
   <div key="rules" class="card">
     <${Form} action="Save" onSubmit=${saveForm}
       buttons=${mode === "code" && html`<${Opens} dialog=${NewCode}>Replace invitation code<//>`}>
