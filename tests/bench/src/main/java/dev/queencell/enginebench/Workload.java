@@ -34,6 +34,8 @@ enum Workload {
 
   final int ratePerSec;
   final int partitions;
+
+  @SuppressWarnings("ImmutableEnumChecker") // a record of numbers
   final Pops pops;
 
   Workload(int ratePerSec, int partitions, Pops pops) {
