@@ -684,7 +684,8 @@ class MoveIT {
     var tenant = cell.newTenant("careful", "left");
     tenant.push("orders", "p", "stored");
     assertStays("careful bench", "lacks an encryption key");
-    cell.tenantCommand("cell same http://localhost:" + PORTS.get("left"));
+    // The same broker, under an address that its registration does not recognise.
+    cell.tenantCommand("cell same http://[::ffff:127.0.0.1]:" + PORTS.get("left"));
     assertStays("careful same", "holds data of the cluster already");
 
     sql("left", "CREATE TABLE queen.strange (n integer)");
