@@ -169,7 +169,7 @@ class PlanTermsIT extends SkippingBrokerCase {
   void theNameOfADeletedQueueGoesAfterThirtyDays() {
     for (var queue : new String[] {"old", "recent"}) {
       push(0, queue + "/messages", "p");
-      push(0, queue + "\\messages", "p");
+      push(0, queue + "\\\\messages", "p");
       client().delete("resources/queues/" + queue + "%2Fmessages");
     }
     DATABASE.number(
