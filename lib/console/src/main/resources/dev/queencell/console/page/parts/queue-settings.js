@@ -153,11 +153,11 @@ function Options({ name: queue, options: stored, hasGroups, isSqs }) {
       .map(([name, , fallback]) => [name, valueOf(texts[name], fallback)]);
     if (changes.length === 0) return notify("Nothing was changed.");
     const sent = Object.fromEntries(changes);
-    // Either half of the backoff, sent alone, would change the other.
-    const halves = ["retryDelay", "retryDelayMax"];
-    const backoff = halves.some((name) => Number.isFinite(sent[name])) ? halves : [];
+    // Either half of the backoff, sent alone, would change the other. A delay above the maximum is constant.
+    const { retryDelay, retryDelayMax } = { ...options, ...sent };
+    const setsBackoff = [sent.retryDelay, sent.retryDelayMax].some(Number.isFinite);
     const { warning } = await configure(queue, {
-      ...Object.fromEntries(backoff.map((name) => [name, options[name]])),
+      ...(setsBackoff && retryDelay <= retryDelayMax && { retryDelay, retryDelayMax }),
       ...sent,
       dlqAfterMaxRetries: sent.deadLetterQueue,
     });
