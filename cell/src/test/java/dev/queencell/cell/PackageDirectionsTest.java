@@ -52,6 +52,7 @@ class PackageDirectionsTest {
     uses("prepare", "cgroup", "home", "output", "plan", "postgres", "process");
     uses("postgres", "home", "output", "process");
     uses("sql", "postgres", "output");
+    uses("backup", "home", "output", "process");
     uses("home");
     uses("api");
     uses("rate");

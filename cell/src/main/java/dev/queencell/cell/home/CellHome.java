@@ -5,13 +5,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * The home directory of a cell (one installation), and the settings in its {@code cell.env} file.
@@ -21,12 +17,6 @@ import java.util.stream.Stream;
  * @param settings the variables of {@code cell.env}
  */
 public record CellHome(Path folder, Map<String, String> settings) {
-  /** As the kit writes it, and as a person may have changed it; see tools/lib/settings.sh. */
-  private static final Pattern LINE =
-      Pattern.compile(
-          "\\s*(?:export\\s+)?([A-Z][A-Z0-9_]*)\\s*=\\s*"
-              + "(?:'([^']*(?:'\\\\''[^']*)*)'|\"([^\"]*)\"|([^\\s'\"#]*))\\s*(?:#.*)?");
-
   /** The processes of a cell, in the order of their start. */
   public static final List<String> UNITS = List.of("pg", "statepg", "state", "broker", "proxy");
 
@@ -42,16 +32,7 @@ public record CellHome(Path folder, Map<String, String> settings) {
   public static CellHome read(Path folder) {
     var file = folder.toAbsolutePath().resolve("cell.env");
     try {
-      var settings = new HashMap<String, String>();
-      for (var line : TextFile.read(file).lines().toList()) {
-        var match = LINE.matcher(line);
-        if (match.matches()) {
-          Stream.of(match.group(2), match.group(3), match.group(4))
-              .filter(Objects::nonNull)
-              .forEach(value -> settings.put(match.group(1), value.replace("'\\''", "'")));
-        }
-      }
-      return new CellHome(folder.toAbsolutePath(), settings);
+      return new CellHome(folder.toAbsolutePath(), SettingsFile.read(file));
     } catch (NoSuchFileException e) {
       throw new IllegalArgumentException("no cell in %s: it has no cell.env".formatted(folder), e);
     } catch (IOException e) {

@@ -37,7 +37,8 @@ public final class Command {
         // It closed its input early; its exit code says whether that matters.
       }
       if (!process.waitFor(deadline.toMillis(), TimeUnit.MILLISECONDS)) {
-        process.destroyForcibly().waitFor();
+        // One that waits for a share may outlive even this signal.
+        process.destroyForcibly().waitFor(1, TimeUnit.SECONDS);
         throw new IllegalStateException(
             "%s did not finish within %d ms".formatted(command.getFirst(), deadline.toMillis()));
       }

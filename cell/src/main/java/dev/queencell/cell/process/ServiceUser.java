@@ -50,6 +50,11 @@ public record ServiceUser(Optional<String> name) {
     return new ServiceUser(usual);
   }
 
+  /** The user that a cell runs as already. */
+  public static ServiceUser named(String name) {
+    return new ServiceUser(Optional.of(name).filter(one -> !one.isEmpty() && isRoot()));
+  }
+
   /** The command line that runs {@code command} as this user, with no more rights than it has. */
   public List<String> wrap(List<String> command) {
     if (name.isEmpty()) {

@@ -1,21 +1,19 @@
 package dev.queencell.cell.status;
 
+import dev.queencell.cell.backup.ArchiveFolder;
+import dev.queencell.cell.backup.ArchiveFolder.Marker;
+import dev.queencell.cell.backup.Server;
+import dev.queencell.cell.backup.Share;
 import dev.queencell.cell.home.CellHome;
+import dev.queencell.cell.process.ServiceUser;
 import dev.queencell.platform.TextFile;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
@@ -31,12 +29,12 @@ final class ArchiveReader {
       Pattern.compile("^#.*archive_.* # off since the restore$", Pattern.MULTILINE);
 
   private final CellHome home;
-  private final Duration shareDeadline;
+  private final Share share;
   private final List<String> warnings = new ArrayList<>();
 
   ArchiveReader(CellHome home, Duration shareDeadline) {
     this.home = home;
-    this.shareDeadline = shareDeadline;
+    this.share = new Share(ServiceUser.named(home.get("SERVICE_USER")), shareDeadline);
   }
 
   /**
@@ -46,7 +44,8 @@ final class ArchiveReader {
   ArchiveStatus read(Map<String, PostgresView> servers, Callable<JsonNode> recovery)
       throws Exception {
     var own = home.units().stream().filter(servers::containsKey).toList();
-    var archiving = own.stream().filter(unit -> !folderName(unit).isEmpty()).toList();
+    var archiving =
+        Stream.of(Server.values()).filter(one -> ArchiveFolder.of(home, one).isPresent()).toList();
     if (!archiving.isEmpty()) {
       return readArchive(archiving, recovery.call());
     }
@@ -59,10 +58,6 @@ final class ArchiveReader {
               .formatted(home.get("ARCHIVE")));
     }
     return new ArchiveStatus(null, null, null, null, warnings);
-  }
-
-  private String folderName(String unit) {
-    return home.get(unit.toUpperCase(Locale.ROOT) + "_ARCHIVE");
   }
 
   private static boolean archivesNothing(PostgresView server) {
@@ -89,45 +84,49 @@ final class ArchiveReader {
     }
   }
 
-  private ArchiveStatus readArchive(List<String> units, JsonNode recovery)
-      throws InterruptedException {
+  private ArchiveStatus readArchive(List<Server> servers, JsonNode recovery) {
     var directory = home.get("ARCHIVE");
     var until = recovery.path("recoverable_until").asString(null);
     warnOfRecovery(recovery);
-    if (units.size() == 1) {
-      warnings.add("only %s is archived; the other server is external".formatted(units.getFirst()));
+    if (servers.size() == 1) {
+      warnings.add(
+          "only %s is archived; the other server is external".formatted(servers.getFirst()));
     }
     try {
-      var folders = onShare(() -> units.stream().map(unit -> readFolder(directory, unit)).toList());
-      for (var folder : folders) {
-        if (folder.missingWal() != null) {
-          until = null;
-          warnings.add("recovery needs a new backup: the archive lacks " + folder.missingWal());
+      long sizeBytes = 0;
+      var oldest = new ArrayList<Marker>();
+      for (var server : servers) {
+        var folder = ArchiveFolder.read(share, ArchiveFolder.of(home, server).orElseThrow());
+        sizeBytes += folder.sizeBytes();
+        var markers = folder.markers();
+        if (!markers.isEmpty()) {
+          oldest.add(markers.getFirst());
+          var gap = folder.firstMissing(markers.getLast().firstWal());
+          if (gap.isPresent()) {
+            until = null;
+            warnings.add("recovery needs a new backup: the archive lacks " + gap.get());
+          }
         }
       }
-      var oldest = folders.getFirst().oldestBackup();
-      if (oldest != null && onShare(() -> Files.notExists(oldest))) {
-        warnings.add(
-            "that backup was moved or deleted; if it is gone for good, release its WAL with: rm '%s'"
-                .formatted(
-                    String.join(
-                        "' '", folders.stream().map(one -> "" + one.oldestMarker()).toList())));
-      }
-      long sizeBytes = folders.stream().mapToLong(ArchiveFolder::sizeBytes).sum();
-      return new ArchiveStatus(
-          directory, sizeBytes, oldest == null ? null : oldest.toString(), until, warnings);
-    } catch (ExecutionException | TimeoutException e) {
+      return new ArchiveStatus(directory, sizeBytes, keptSince(oldest), until, warnings);
+    } catch (Share.Unreachable e) {
       warnings.add("the archive can't be read; is its share mounted?");
       return new ArchiveStatus(directory, null, null, until, warnings);
     }
   }
 
-  private ArchiveFolder readFolder(String directory, String unit) {
-    try {
-      return ArchiveFolder.read(Path.of(directory, folderName(unit)));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+  /** The backup of each server's oldest marker; null without one. */
+  private String keptSince(List<Marker> oldest) {
+    if (oldest.isEmpty()) {
+      return null;
     }
+    var backup = oldest.getFirst().backup();
+    if (share.isGone(backup)) {
+      warnings.add(
+          "that backup was moved or deleted; if it is gone for good, release its WAL with: "
+              + Marker.removal(oldest));
+    }
+    return backup.toString();
   }
 
   private void warnOfRecovery(JsonNode recovery) {
@@ -142,13 +141,5 @@ final class ArchiveReader {
       case "" -> warnings.add("the tenant-state service does not tell the recovery point");
       default -> warnings.add("recovery needs a new backup: vm-cell.sh backup DIR takes one");
     }
-  }
-
-  /** A call to a share that hangs can't be interrupted, so its thread is left behind. */
-  private <T> T onShare(Callable<T> work)
-      throws InterruptedException, ExecutionException, TimeoutException {
-    var task = new FutureTask<>(work);
-    Thread.ofPlatform().daemon().start(task);
-    return task.get(shareDeadline.toMillis(), TimeUnit.MILLISECONDS);
   }
 }
