@@ -78,7 +78,7 @@ final class Messages {
   /** Writes the lowest digits of a number. */
   private static void writeHex(byte[] to, int at, int digits, long number) {
     for (int i = 0; i < digits; i++) {
-      to[at + i] = HEX[(int) (number >>> 4 * (digits - 1 - i)) & 15];
+      to[at + i] = HEX[(int) (number >>> (4 * (digits - 1 - i))) & 15];
     }
   }
 }
