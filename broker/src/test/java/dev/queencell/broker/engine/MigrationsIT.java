@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.Database;
+import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.DatabaseAddress;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Tests that the current broker opens a database of each earlier schema version. The database is
@@ -110,7 +112,7 @@ class MigrationsIT {
   }
 
   private static void configure(String queue, String options) {
-    var node = (tools.jackson.databind.node.ObjectNode) Json.mapper().readTree(options);
+    var node = (ObjectNode) Json.mapper().readTree(options);
     cell.engine.configure(TENANT, queue, null, null, node, false);
   }
 
@@ -214,7 +216,8 @@ class MigrationsIT {
       for (var queue : List.of(KEPT, AGED, "dead")) {
         var before = cell.engine.queue(tenant, queue, null).orElseThrow();
         var after = now.engine.queue(tenant, queue, null).orElseThrow();
-        assertEquals(before.options(), OptionsJson.upgraded(after.options(), 0), queue);
+        assertEquals(
+            withFormerRetries(before.options()), OptionsJson.upgraded(after.options(), 0), queue);
         assertEquals(before.createdAt(), after.createdAt(), queue);
         assertEquals(before.retained(), after.retained(), queue);
         assertEquals(before.segments(), after.segments(), queue);
@@ -223,6 +226,12 @@ class MigrationsIT {
         assertEquals(before.deadLetters(), after.deadLetters(), queue);
       }
     }
+  }
+
+  /** Copied options are not those of an earlier push, so they keep the earlier retries. */
+  private static QueueOptions withFormerRetries(QueueOptions options) {
+    var stored = (ObjectNode) Json.mapper().readTree(OptionsJson.write(options));
+    return OptionsJson.read(stored.put("hasFormerRetries", true).toString());
   }
 
   private static void assertLeasesAndCursors(EngineFixture now) throws Exception {
