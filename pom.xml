@@ -97,7 +97,7 @@
     <!-- For the client library alone, which has to run under Spring Boot 3. -->
     <jackson2.version>2.23.1</jackson2.version>
     <javalin.version>7.2.4</javalin.version>
-    <!-- The module http relies on Jetty's internals: see docs/contributors/internals/requests.md. -->
+    <!-- The module http relies on Jetty's internals: see its package-info.java. -->
     <jetty.version>12.1.16</jetty.version>
     <jmustache.version>1.16</jmustache.version>
     <!-- Releases from 1.10 on print text into every test log. -->

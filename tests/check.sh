@@ -8,7 +8,7 @@ source tests/maven.sh
 
 TEST_BREADTH=0
 
-if (($# > 0)); then SAID_STATUS=2 die 'it takes no arguments; docs/contributors/building.md says how to run other tests'; fi
+if (($# > 0)); then SAID_STATUS=2 die 'it takes no arguments; docs/contributors/testing.md says how to run other tests'; fi
 build package
 start_check_jobs
 finish_jobs

@@ -10,7 +10,7 @@ source tests/maven.sh
 SLOW_MODULES=(lib/http broker)
 TEST_BREADTH=0
 
-if (($# > 0)); then SAID_STATUS=2 die 'it takes no arguments; docs/contributors/building.md says how to run a part of the tests'; fi
+if (($# > 0)); then SAID_STATUS=2 die 'it takes no arguments; docs/contributors/testing.md says how to run a part of the tests'; fi
 build test-compile
 for module in "${SLOW_MODULES[@]}" $(modules_but "${SLOW_MODULES[@]}"); do
   mapfile -t classes < <(quick_classes "$module" | selecting)

@@ -1,6 +1,13 @@
 # shellcheck shell=bash
 # Which tests a change reaches, for `all.sh --since`. A test is the source of a test class, a .bats file, or one of
-# the CHECKS. docs/contributors/building.md has the rules. Sourced after jobs.sh and maven.sh.
+# the CHECKS. Sourced after jobs.sh and maven.sh.
+# Every change reaches the repository's lint, the checks of its language, and the tests that name a changed path. Also:
+#   a test class       that class, the classes that name it, and the module's classes named *Test
+#   other test files   that module's tests, or that bats file
+#   a service          its own tests, commands.bats, and the costly tests of the changed part
+#   another module     its tests, those of the modules that depend on it, and the bats files that start JVMs
+#   scripts, packaging, or what the bats files share: all bats files
+#   a document: nothing more; any other file: everything
 
 CHECKS=(lint languages spotless error-prone)
 SERVICES=(broker proxy state-db)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The image in target/dist and compose.yaml under podman and runc, by the commands of docs/operators/containers.md.
-# Tests share a cell where they can, each with a tenant of its own. See docs/contributors/building.md.
+# Tests share a cell where they can, each with a tenant of its own. See docs/contributors/testing.md.
 
 load ../../tests/scripts/kit
 load podman

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The Dockerfile under podman and runc, by the commands of docs/developers/local-cell.md. See docs/contributors/building.md.
+# The Dockerfile under podman and runc, by the commands of docs/developers/local-cell.md. See docs/contributors/testing.md.
 
 load ../../tests/scripts/kit
 load ../../tests/scripts/examples

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The long proofs of the packages in target/dist, each in a file system of its own without a network. The
-# file system is the image's first layer, a Debian of essential packages. See docs/contributors/building.md.
+# file system is the image's first layer, a Debian of essential packages. See docs/contributors/testing.md.
 # shellcheck disable=SC2016 # text for other shells: $ is meant literally
 
 load ../../tests/scripts/kit
