@@ -1,4 +1,17 @@
-# A cell in containers. The secrets come from a file .env beside this one, see docs/operators/containers.md.
+# A cell in containers. The secrets come from a file .env beside this one, see docs/operators/installing.md.
+#
+# To go public, put a reverse proxy with TLS in front, since the proxy's health check uses plain HTTP. Add its address
+# as QUEENCELL_PROXY_TRUSTED_PROXIES and your host name as QUEEN_PROXY_SHARED_HOSTS to `proxy`, and
+# QUEEN_PROXY_PUBLIC_URL to `state`. Then follow docs/operators/going-public.md from its second step.
+# To deliver to tenants' endpoints, add TARGETS=public or TARGETS=trusted to .env.
+# Prometheus scrapes proxy:6712, and broker:6632 with BROKER_TOKEN. Publish neither port.
+# `docker compose exec state queencell -h` lists the commands for tenants and their queues.
+#
+# With Podman, point DOCKER_HOST to the socket of `podman system service`, and run
+# `sysctl net.ipv4.conf.all.arp_notify=1` on the host, or starting one container can break the others' DNS for half a
+# minute. With podman 4.3, every `up` recreates the containers.
+# With podman-compose 1.0.3, pull postgres:18 by its full name first, use `up -d` in place of `--wait`, and pass
+# `-t 60` to `stop` and `down`. Keep this directory's name, because the volumes are named after it.
 name: queen-cell
 
 x-service: &service
@@ -28,7 +41,7 @@ services:
     shm_size: 256m
     environment:
       POSTGRES_USER: queencell
-      POSTGRES_PASSWORD: ${PG_PASSWORD:?see docs/operators/containers.md}
+      POSTGRES_PASSWORD: ${PG_PASSWORD:?see docs/operators/installing.md}
     volumes: ["postgres:/var/lib/postgresql"]
     healthcheck:
       <<: *probe
@@ -42,19 +55,19 @@ services:
     environment:
       PXDB_HOST: postgres
       PXDB_DB: queencell
-      PXDB_PASSWORD: ${PG_PASSWORD:?see docs/operators/containers.md}
-      QUEENCELL_ADMIN_TOKEN: ${ADMIN_TOKEN:?see docs/operators/containers.md}
-      QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/operators/containers.md}
-      QUEEN_PROXY_JWT_SECRET: ${SESSION_SECRET:?see docs/operators/containers.md}
+      PXDB_PASSWORD: ${PG_PASSWORD:?see docs/operators/installing.md}
+      QUEENCELL_ADMIN_TOKEN: ${ADMIN_TOKEN:?see docs/operators/installing.md}
+      QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/operators/installing.md}
+      QUEEN_PROXY_JWT_SECRET: ${SESSION_SECRET:?see docs/operators/installing.md}
       # An optional secret has no empty default: podman-compose 1.0 would pass the whole expression on as the value.
       QUEENCELL_SQS_SECRET: ${SQS_SECRET}
-      QUEENCELL_OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see docs/operators/containers.md}
+      QUEENCELL_OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see docs/operators/installing.md}
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
       # The start of invitation and reset links. Add QUEEN_PROXY_PUBLIC_URL before you turn on mail.
       QUEENCELL_PROXY_URL: http://127.0.0.1:6711
       QUEENCELL_STATE_CELL: main
       QUEENCELL_BROKER_URL: http://broker:6632
-      QUEENCELL_BROKER_TOKEN: ${BROKER_TOKEN:?see docs/operators/containers.md}
+      QUEENCELL_BROKER_TOKEN: ${BROKER_TOKEN:?see docs/operators/installing.md}
     volumes: ["state:/var/lib/queencell"]
     healthcheck:
       <<: *probe
@@ -67,9 +80,9 @@ services:
     mem_limit: 1g
     environment:
       PG_HOST: postgres
-      PG_PASSWORD: ${PG_PASSWORD:?see docs/operators/containers.md}
+      PG_PASSWORD: ${PG_PASSWORD:?see docs/operators/installing.md}
       QUEENCELL_BROKER_URL: http://broker:6632
-      QUEENCELL_BROKER_TOKEN: ${BROKER_TOKEN:?see docs/operators/containers.md}
+      QUEENCELL_BROKER_TOKEN: ${BROKER_TOKEN:?see docs/operators/installing.md}
       QUEENCELL_QUEUE_KEY: ${QUEUE_KEY}
       QUEEN_TENANCY_HEADER: "true"
       QUEEN_KV_TRUSTED_PROXY: "true"
@@ -88,7 +101,7 @@ services:
       broker: { condition: service_healthy }
     environment:
       QUEENCELL_STATE_URL: http://state:6720
-      QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/operators/containers.md}
+      QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/operators/installing.md}
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
       QUEENCELL_PROXY_TARGETS: ${TARGETS:-off}
     ports: ["127.0.0.1:6711:6711"]

@@ -1,5 +1,5 @@
 # A cell on Kubernetes, with a PostgreSQL that somebody else runs. The Secret queen-cell holds the passwords and
-# tokens, see docs/operators/containers.md. Each JVM is sized for the limits of its container.
+# tokens, see docs/operators/installing.md. Each JVM is sized for the limits of its container. There is no standby broker.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: queen-cell }
@@ -21,13 +21,14 @@ data:
   QUEEN_TENANCY_HEADER: "true"
   QUEEN_KV_TRUSTED_PROXY: "true"
   QUEEN_PROXY_OPERATOR_ENABLED: "true"
-  # Or public or trusted, see docs/operators/targets.md.
+  # Or public or trusted, see docs/operators/going-public.md.
   QUEENCELL_PROXY_TARGETS: "off"
   # The addresses of the ingress, whose X-Forwarded-For names the client. Without them all users share one sign-in rate
   # limit. Any pod in these ranges can claim any client address, so narrow them to your ingress.
   QUEENCELL_PROXY_TRUSTED_PROXIES: 10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,100.64.0.0/10,fc00::/7
 ---
 # The broker and the tenant-state service have no TLS, so only the cell's own pods may reach them.
+# To scrape the broker, allow Prometheus here, and give it BROKER_TOKEN, with which it can act as any tenant.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: { name: queen-cell }

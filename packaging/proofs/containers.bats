@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The image in target/dist and compose.yaml under podman and runc, by the commands of docs/operators/containers.md.
+# The image in target/dist and compose.yaml under podman and runc, by the commands of docs/operators/installing.md.
 # Tests share a cell where they can, each with a tenant of its own. See docs/contributors/testing.md.
 
 load ../../tests/scripts/kit

@@ -465,9 +465,10 @@ begin_point() {
   exits 4
 }
 
-@test "the manual names the bound of every file in the home" {
+@test "every file in the home has a listed bound" {
+  bounds=$ROOT/tests/end-to-end/src/test/resources/dev/queencell/growth/bounds.md
   # The names in the first column of its table, where NAME is a process, and a folder stands for all in it.
-  mapfile -t listed < <(sed -n '/^## Files/,$p' "$ROOT/docs/operators/bounds.md" | grep '^|' | cut -d'|' -f2 | grep -o '`[^`]*`' |
+  mapfile -t listed < <(sed -n '/^## Files/,$p' "$bounds" | grep '^|' | cut -d'|' -f2 | grep -o '`[^`]*`' |
     tr -d '`' | sed 's/NAME/@(pg|statepg|state|broker|proxy)/; s|/$|/*|')
   files=$(find "$CELL_HOME" ! -type d -printf '%P\n' 2>/dev/null || true)
   [[ $files == *log/broker.log* ]]
@@ -476,7 +477,7 @@ begin_point() {
     # shellcheck disable=SC2053 # a pattern is meant
     [[ $file == $pattern ]] || printf '%s\n' "$file"
   done <<<"$files")
-  printf 'not in docs/operators/bounds.md: %s\n' "$unlisted"
+  printf 'not in %s: %s\n' "$bounds" "$unlisted"
   [[ -z $unlisted ]]
 }
 

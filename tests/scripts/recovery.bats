@@ -152,7 +152,7 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
   sign_in "$FOLDER/leaked/operator-password"
   [[ $(session) == 200 ]]
 
-  run follow "$(commands_of secrets.md 'Replace them')"
+  run follow "$(commands_of trouble.md 'Replace leaked secrets')"
   exits 0
   has 'have changed, so the cell restarts'
   push sealed after

@@ -1,5 +1,5 @@
 # The cell's secrets: made at random by the first `up`, a file each, readable by the services' user and
-# nobody else. docs/operators/secrets.md says what replacing each one ends.
+# nobody else. docs/operators/trouble.md says what replacing each one ends.
 
 SECRET_NAMES=(admin-token edge-token broker-token session-secret sqs-secret pg-password statepg-password operator-password)
 # A pattern for those that open a running cell, and that no data needs: a backup leaves them out.
@@ -63,7 +63,7 @@ changed_secrets() {
 refuse_lost_secrets() {
   local name
   if [[ ! -s $(secret_file sqs-secret) ]] && was_applied sqs-secret; then
-    die "$(secret_file sqs-secret) is missing, and all SQS credentials are derived from it; copy it from a backup, or write a new one to revoke them all (docs/operators/secrets.md)"
+    die "$(secret_file sqs-secret) is missing, and all SQS credentials are derived from it; copy it from a backup, or write a new one to revoke them all (docs/operators/trouble.md)"
   fi
   for name in pg statepg; do
     if [[ ! -s $(secret_file "$name-password") && -f $QUEENCELL_HOME/$name/PG_VERSION && ! -s $(present_password "$name") && $(pg_get "${name^^}" MODE) != external ]]; then
@@ -151,7 +151,7 @@ keeps_applied_queue_key() {
 
 # require_keys usual|anywhere [ADVICE]
 require_keys() {
-  local said advice=${2:-copy secrets/queue-key from a backup, or keep it as a former key (docs/operators/secrets.md)}
+  local said advice=${2:-copy secrets/queue-key from a backup, or keep it as a former key (docs/operators/operating.md)}
   said=$(examine_messages "$1") || case $? in
     "$LACKS_SCHEMA") ;;
     "$LACKS_KEY") die "$said; $advice; --without-key accepts that consumers get ciphertext" ;;
@@ -168,7 +168,7 @@ make_queue_key() {
     said=$(cell_jar sql --jdbc-url "$QUEENCELL_PG_JDBC_URL" --user "$QUEENCELL_PG_USER" --password-file "$QUEENCELL_PG_PASSWORD_FILE" \
       "SELECT 'schemas=' || count(to_regclass('queen.flyway_schema_history'))" 2>&1) || true
     if [[ $said != *schemas=0* ]]; then
-      note "this home has no secrets/queue-key for encrypted queues; all brokers of a database need the same one (docs/operators/encryption.md)"
+      note "this home has no secrets/queue-key for encrypted queues; all brokers of a database need the same one (docs/operators/operating.md)"
       return 0
     fi
   fi

@@ -147,7 +147,7 @@ final class ReverseProxy implements AutoCloseable {
 
   private static List<String> blocks(String language) throws IOException {
     return Pattern.compile("```" + language + "\n(.*?)```", Pattern.DOTALL)
-        .matcher(Files.readString(Path.of("../docs/operators/network.md")))
+        .matcher(Files.readString(Path.of("../docs/operators/going-public.md")))
         .results()
         .map(block -> block.group(1))
         .toList();

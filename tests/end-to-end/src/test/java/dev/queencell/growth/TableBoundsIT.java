@@ -12,21 +12,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Checks that {@code docs/operators/bounds.md} matches the tables of both schemas; {@code
- * cell.bats} checks it against the files in a cell's home.
+ * Checks that {@code bounds.md} matches the tables of both schemas; {@code cell.bats} checks it
+ * against the files in a cell's home.
  */
 class TableBoundsIT {
   @RegisterExtension static final TestDatabase DATABASE = Schemas.migrated();
 
+  private static final String BOUNDS =
+      "tests/end-to-end/src/test/resources/dev/queencell/growth/bounds.md";
   private static final Pattern SCHEMA = Pattern.compile("schema `(\\w+)`");
   private static final Pattern ROW =
       Pattern.compile("\\| (`.*`) \\| (quota|plan|age|tenants|fixed|operator) \\| .+ \\|");
 
   @Test
-  void theManualNamesTheBoundOfEveryTableAndOfNoOther() throws Exception {
+  void theListNamesTheBoundOfEveryTableAndOfNoOther() throws Exception {
     var listed = new ArrayList<String>();
-    for (var section :
-        Files.readString(Sources.root().resolve("docs/operators/bounds.md")).split("\n## ", -1)) {
+    for (var section : Files.readString(Sources.root().resolve(BOUNDS)).split("\n## ", -1)) {
       var schema = SCHEMA.matcher(section);
       if (schema.find()) {
         tablesOf(section).forEach(table -> listed.add(schema.group(1) + "." + table));
@@ -35,7 +36,7 @@ class TableBoundsIT {
     try (var session = DATABASE.connect()) {
       var unlisted = new ArrayList<>(Schemas.tables(session));
       listed.removeIf(unlisted::remove);
-      assertEquals(List.of(), unlisted, "tables without a bound in docs/operators/bounds.md");
+      assertEquals(List.of(), unlisted, "tables without a bound in " + BOUNDS);
       assertEquals(List.of(), listed, "listed twice, or in no schema");
     }
   }
