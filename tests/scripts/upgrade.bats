@@ -78,19 +78,10 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
   fake df <<<'echo "/dev/x 9 9 1024 1% /"'
   run own up
   exits 1
-  has 'from an unknown release'
   has '1 MiB are free; free some space, or upgrade with --no-way-back'
   install -D /dev/null "$OWN_HOME/before-upgrade/restoring"
   run own up
   exits 1
   has 'a rollback was interrupted'
   [[ ! -e $OWN_HOME/lib/broker.jar ]]
-}
-
-@test "a copy is made anew when the former release may have run since" {
-  for jar in {lib,before-upgrade}/{broker,state-db}.jar; do install -D "$ROOT/LICENSE" "$OWN_HOME/$jar"; done
-  touch "$OWN_HOME"/{cell.env,before-upgrade/made}
-  install -D /dev/null "$OWN_HOME/pg/stored-since"
-  kit_shell "QUEENCELL_HOME='$OWN_HOME'; find_jdk; begin_upgrade"
-  [[ -e $OWN_HOME/before-upgrade/pg/stored-since ]]
 }

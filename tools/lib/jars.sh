@@ -50,6 +50,24 @@ show_status() { exec "$JAVA" "${CELL_JVM[@]}" -jar "$(cell_jar_path)" status --h
 tools_jar() { "$JAVA" "${CELL_JVM[@]}" -jar "$(tools_jar_path)" "$@"; }
 tools_jar_path() { if [[ -f $(jar_path cell) ]]; then jar_path cell; else cell_jar_path; fi; }
 
+# decide ARRAY SUBCOMMAND…: fills an associative array with a decision of that jar (Decision.java), and prints its notes.
+# A refusal ends this script.
+decide() {
+  local -n decided=$1
+  local said line status=0
+  local -a remedy
+  said=$(tools_jar "${@:2}" 2>&1 9>&-) || status=$?
+  decided=()
+  while IFS= read -r line; do
+    if [[ $line == NOTE=* ]]; then note "${line#*=}"; fi
+    # shellcheck disable=SC2004 # the array is associative
+    if [[ $line =~ ^([A-Z_]+)=(.*)$ ]]; then decided[${BASH_REMATCH[1]}]+=${decided[${BASH_REMATCH[1]}]:+$'\n'}${BASH_REMATCH[2]}; fi
+  done <<<"$said"
+  if ((status == 0)); then return 0; fi
+  read -r -a remedy <<<"${decided[REMEDY]:-}"
+  SAID_STATUS=$((status == 2 ? 2 : 1)) die "${decided[REFUSAL]:-${said#cell.jar*: }}${remedy[*]:+: $(cell_command "${remedy[@]}")}"
+}
+
 # measure_jar SUBCOMMAND…: the part of the kit that measures.
 measure_jar() { "$JAVA" "${CELL_JVM[@]}" -jar "$(jar_path measure)" "$@"; }
 

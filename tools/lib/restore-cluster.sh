@@ -119,6 +119,11 @@ keep_only_keys() {
   printf '%s\n' wal_level=minimal max_wal_senders=0 max_wal_size=64MB min_wal_size=32MB | write_file "$(own_settings pg)" 0600
 }
 
+start_source_broker() {
+  step 'prepare the cluster for its copy' detach_cluster
+  step 'start queencell-broker' start_all broker
+}
+
 # detach_cluster: looks the cluster up in the backup, and writes run/cluster.json for RestoreCommand.java. A cell that only
 # lends its broker to another cell's tenant state has no record of the cluster, so there the given namespace counts.
 detach_cluster() {

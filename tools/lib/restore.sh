@@ -80,6 +80,20 @@ provide_restore_tools() {
   done
 }
 
+restore_cell() {
+  mark_unfinished_restore
+  check_network
+  begin_start
+  step 'copy the backup' restore_files
+  prepare_home
+  replay_archives
+  start_databases
+  step 'restore the dumps' restore_dumps
+  step 'check what was restored' check_restored
+  end_restore
+  if [[ -n ${OPT_SOURCE_OF:-} ]]; then end_start start_source_broker; else end_start start_services; fi
+}
+
 mark_unfinished_restore() {
   local name variable folder
   folder=$(unfinished_restore)

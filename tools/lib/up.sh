@@ -30,19 +30,7 @@ cmd_up() {
 
 # show_summary: the caps, the mode and the warnings of the status; all of it, with its exit code, for an unhealthy cell.
 show_summary() {
-  local text line status=0 state='up and healthy'
-  # The warm-up uses all of a small cap, and delays the first answers.
-  if [[ -n $FRESH ]]; then STATUS_OPTIONS=(--answer-seconds "$((20 * PATIENCE))"); fi
-  text=$(show_status) || status=$?
-  if ((status != 0)); then
-    say "$text"
-    exit "$status"
-  fi
-  if [[ $text == *', warming up'* ]]; then state+='; it serves while it warms up'; fi
-  say "the cell in $QUEENCELL_HOME is $state"
-  while IFS= read -r line; do
-    case $line in 'capped by '* | 'proxy  '* | 'archive '* | '  an upgrade '* | *'***'* | *FAILS*) say "$line" ;; esac
-  done <<<"$text"
+  (show_status --summary) || exit
   say "URL         $(public_url)"
   say_console
   say "next        $(quoted "$QUEENCELL_ROOT/tools/tenant.sh" ${OPT_HOME:+--home "$QUEENCELL_HOME"} create NAME)"
@@ -75,7 +63,7 @@ open_home() {
   # A new one below a link is known by its own path only once it is there.
   resolve_home "$QUEENCELL_HOME"
   lock_home
-  STARTED_UNITS=() RESTARTED_UNITS=() PORT_HELD='' MIGRATES='' TRAINED_PIDS=() FRESH='' PREPARE_PID=''
+  STARTED_UNITS=() RESTARTED_UNITS=() PORT_HELD='' TRAINED_PIDS=() FRESH='' PREPARE_PID='' EARLY_PROXY=''
   load_cell_env || true
 }
 
@@ -106,7 +94,7 @@ start_cell() {
   else
     if has_folders_of_original; then forget_archive_folders; fi
     take_settings
-    bring_up
+    if [[ -n ${OPT_RESTORE:-} ]]; then restore_cell; else bring_up; fi
   fi
   record_archiving
   end_upgrade
@@ -197,16 +185,24 @@ take_settings() {
 # bring_up [STOP]: STOP is the function that stops a cell that is up.
 # shellcheck disable=SC2120 # change.sh passes it
 bring_up() {
-  local is_new=''
-  if [[ ! -f $QUEENCELL_HOME/pg/PG_VERSION && $QUEENCELL_PG_MODE != external ]]; then is_new=1; fi
+  local has_messages=1
+  if [[ ! -f $QUEENCELL_HOME/pg/PG_VERSION && $QUEENCELL_PG_MODE != external ]]; then has_messages=''; fi
   # A new tenant state has no tenants, so the proxy may start together with the other services.
-  EARLY_PROXY=''
-  if [[ ! -f $QUEENCELL_HOME/statepg/PG_VERSION && $QUEENCELL_STATEPG_MODE != external && -z ${OPT_RESTORE:-} ]]; then EARLY_PROXY=1; fi
-  if [[ -n ${OPT_RESTORE:-} ]]; then mark_unfinished_restore; fi
+  if [[ ! -f $QUEENCELL_HOME/statepg/PG_VERSION && $QUEENCELL_STATEPG_MODE != external ]]; then EARLY_PROXY=1; fi
   check_network
-  # An interrupted rollback has emptied a data folder, and begin_upgrade says so.
-  if [[ ! -e $(way_back)/restoring ]]; then refuse_missing_data; fi
-  begin_upgrade "$@"
+  plan_upgrade
+  refuse_missing_data
+  "$@"
+  begin_upgrade
+  begin_start
+  prepare_home
+  start_databases
+  if [[ -n $has_messages ]]; then check_queue_key; fi
+  end_start start_services
+}
+
+# begin_start: from here on, a failure stops the whole cell.
+begin_start() {
   mark_unfinished_up
   FRESH=1
   # Each start of a service empties its own temporary folder; a home may also have one that all shared.
@@ -214,7 +210,10 @@ bring_up() {
   forget_replaced_databases
   step 'check ports and disk' check_room
   step 'copy the jars' install_jars
-  if [[ -n ${OPT_RESTORE:-} ]]; then step 'copy the backup' restore_files; fi
+}
+
+# prepare_home: the secrets, the data directories and the cap.
+prepare_home() {
   set_public_url
   make_secrets
   keep_external_password
@@ -232,7 +231,9 @@ bring_up() {
   exec {PREPARING}<&-
   QUEENCELL_PLANNED_CPUS=$QUEENCELL_CELL_CPUS QUEENCELL_PLANNED_MEM=$QUEENCELL_CELL_MEM
   write_cell_env
-  if [[ -n ${OPT_RESTORE:-} ]]; then replay_archives; fi
+}
+
+start_databases() {
   case $QUEENCELL_PG_MODE/$QUEENCELL_STATEPG_MODE in
     external/external) ;;
     external/*) step 'start queencell-statepg' start_all statepg ;;
@@ -240,28 +241,20 @@ bring_up() {
     *) step 'start queencell-pg and queencell-statepg' start_all pg statepg ;;
   esac
   set_database_passwords
-  if [[ -n ${OPT_RESTORE:-} ]]; then
-    step 'restore the dumps' restore_dumps
-    step 'check what was restored' check_restored
-    end_restore
-  elif [[ -z $is_new ]]; then
-    check_queue_key
-  fi
+}
+
+# end_start FUNCTION: makes the secrets that depend on the data, and has the function start the services.
+end_start() {
   make_queue_key
   make_sqs_secret
   take_shared_token
   keep_applied_secrets
   if [[ $QUEENCELL_PGSS == 1 ]]; then step 'add pg_stat_statements' create_pgss; fi
-  start_services
+  "$1"
   remove_mark "$(unfinished_up)"
 }
 
 start_services() {
-  if [[ -n ${OPT_SOURCE_OF:-} ]]; then
-    step 'prepare the cluster for its copy' detach_cluster
-    step 'start queencell-broker' start_all broker
-    return
-  fi
   if [[ -n $DEV ]]; then
     start_dev_services
     return
@@ -289,7 +282,7 @@ start_proxy() {
 
 start_state_and_broker() {
   if [[ -z ${SKIPS_TRAINING:-} ]] && aot_wanted; then
-    if [[ -z $PORT_HELD$MIGRATES ]]; then
+    if [[ -z $PORT_HELD ]] && ! migrates; then
       step 'start queencell-state, and train the JVMs for fast starts' train_aot
       step 'start queencell-broker' start_all broker
       return

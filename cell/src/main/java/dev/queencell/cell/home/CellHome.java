@@ -45,6 +45,11 @@ public record CellHome(Path folder, Map<String, String> settings) {
     return Files.exists(folder.resolve("up"));
   }
 
+  /** Whether the cell was restored from a backup, and has not taken over from its original. */
+  public boolean isRehearsal() {
+    return !get("REHEARSAL").isEmpty();
+  }
+
   /** A setting of {@code cell.env} without its {@code QUEENCELL_}; empty when it is not there. */
   public String get(String name) {
     return settings.getOrDefault("QUEENCELL_" + name, "");

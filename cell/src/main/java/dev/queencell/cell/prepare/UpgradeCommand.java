@@ -1,28 +1,22 @@
 package dev.queencell.cell.prepare;
 
-import dev.queencell.cell.output.Subcommand;
+import dev.queencell.cell.output.DecidingCommand;
+import dev.queencell.cell.output.Decision;
 import dev.queencell.cell.postgres.PostgresBinaries;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.zip.ZipException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * The subcommand {@code upgrade}, which compares the jars that last ran in a cell with the new
- * ones. It prints the migrations that would be applied, and fails if a new jar lacks one that was
- * applied.
- */
+/** The subcommand {@code upgrade}, which prints the next steps of an {@link Upgrade}. */
 @Command(
     name = "upgrade",
     description = {
-      "Prints the migrations that other jars would apply to a home's data, and nothing when there",
-      "are none. Fails when the jars are older than the data. Changes nothing."
+      "Prints the migrations that other jars would apply to a home's data, and whether to copy it",
+      "first. Fails when the jars are older than the data. Changes nothing."
     })
-public final class UpgradeCommand extends Subcommand implements Callable<Void> {
+public final class UpgradeCommand extends DecidingCommand {
 
   @Option(names = "--home", required = true, paramLabel = "DIR", description = "the cell's home")
   private Path home;
@@ -39,36 +33,23 @@ public final class UpgradeCommand extends Subcommand implements Callable<Void> {
       description = "a data directory that the PostgreSQL of this jar is to open")
   private List<Path> embedded = List.of();
 
+  @Option(
+      names = "--copy",
+      arity = "3",
+      paramLabel = "MIB",
+      description = "for a way back: the size of the data, the free space, and the cell's own need")
+  private long[] copy;
+
   @Override
-  public Void call() throws IOException {
+  protected Decision decide() throws IOException {
+    var room = copy == null ? null : new Upgrade.Room(copy[0], copy[1], copy[2]);
+    var upgrade = Upgrade.of(home, broker, state, room);
     for (var data : embedded) {
       Servers.requireRelease(data, PostgresBinaries.packagedMajor());
     }
-    print(
-        changes("messages", "broker.jar", Release.read(broker))
-            + changes("tenant state", "state-db.jar", Release.read(state)));
-    return null;
-  }
-
-  private String changes(String data, String jar, Release next) throws IOException {
-    Release last;
-    try {
-      last = Release.read(home.resolve("lib").resolve(jar));
-    } catch (NoSuchFileException | ZipException e) {
-      return "upgrade of the %s from an unknown release to %s: the missing migrations up to V%d%n"
-          .formatted(data, next.name(), next.migrations().lastKey());
-    }
-    var unknown = last.beyond(next);
-    if (!unknown.isEmpty()) {
-      throw new IllegalStateException(
-          ("the data in %s is newer than this release, %s, which lacks migration %s of the %s;"
-                  + " run %s or a later release")
-              .formatted(home, next.name(), unknown.getLast(), data, last.name()));
-    }
-    var added = next.beyond(last);
-    return added.isEmpty()
-        ? ""
-        : "upgrade of the %s from %s to %s: %s%n"
-            .formatted(data, last.name(), next.name(), String.join(", ", added));
+    return new Decision()
+        .set("CHANGES", String.join("\n", upgrade.changes()))
+        .set("DROPS_COPY", upgrade.dropsCopy())
+        .set("COPY_MB", upgrade.makesCopy() ? room.copyMb() : null);
   }
 }

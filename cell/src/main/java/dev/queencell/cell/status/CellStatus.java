@@ -17,6 +17,7 @@ import java.util.TreeMap;
  *
  * @param home the cell's home directory
  * @param isUp whether it was brought up and not taken down since
+ * @param isRehearsal whether it was restored, and has not taken over
  * @param caps the requested and the enforced CPU and memory limits
  * @param processes the cell's processes, in the order of their start
  * @param proxyAdminPort the port of the proxy's metrics and health
@@ -35,6 +36,7 @@ import java.util.TreeMap;
 record CellStatus(
     String home,
     boolean isUp,
+    boolean isRehearsal,
     Caps caps,
     List<UnitStatus> processes,
     int proxyAdminPort,

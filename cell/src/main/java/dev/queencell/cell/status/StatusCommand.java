@@ -29,6 +29,9 @@ public final class StatusCommand extends Subcommand implements Callable<Integer>
   @Option(names = "--json", description = "for machines")
   private boolean json;
 
+  @Option(names = "--summary", description = "of a healthy cell, only what up prints")
+  private boolean summary;
+
   @Option(
       names = "--answer-seconds",
       defaultValue = "5",
@@ -44,9 +47,14 @@ public final class StatusCommand extends Subcommand implements Callable<Integer>
           spec.commandLine(),
           "--answer-seconds is %d; it takes at least 1".formatted(responseSeconds));
     }
-    var status =
-        new StatusReader(home, Detection.present(), Duration.ofSeconds(responseSeconds)).read();
-    print(json ? Json.indented(StatusJson.of(status)) + "\n" : StatusText.of(status));
+    // After an up, the warm-up uses all of a small cap, and delays the first responses.
+    var deadline = Duration.ofSeconds(responseSeconds).multipliedBy(summary ? 4 : 1);
+    var status = new StatusReader(home, Detection.present(), deadline).read();
+    if (json) {
+      print(Json.indented(StatusJson.of(status)) + "\n");
+    } else {
+      print(summary ? StatusText.summary(status) : StatusText.of(status));
+    }
     return status.exitCode();
   }
 }

@@ -20,6 +20,7 @@ final class StatusJson {
     json.put("home", status.home());
     json.put("version", Program.version());
     json.put("up", status.isUp());
+    json.put("rehearsal", status.isRehearsal());
     json.put("healthy", status.exitCode() == CellStatus.EXIT_HEALTHY);
     json.set("caps", caps(status.caps()));
     var processes = json.putArray("processes");

@@ -65,6 +65,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
       return new CellStatus(
           home.get("HOME"),
           home.isUp(),
+          home.isRehearsal(),
           caps(processes),
           processes,
           home.port("proxy_admin"),
@@ -112,7 +113,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
     return new CellStatus.Targets(
         mode,
         mode.equals("trusted") && ask("STATEPG", "sign-up-mode.sql", String.class).contains("open"),
-        mode.equals("off")
+        mode.equals("off") && !home.isRehearsal()
             ? ask("PG", "active-targets.sql", Long.class).stream().findFirst().orElse(0L)
             : 0);
   }

@@ -10,6 +10,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.StringJoiner;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Formats a queue installation's status as text for a terminal. */
 final class StatusText {
@@ -26,6 +28,12 @@ final class StatusText {
   private static final String OPEN_BROKER =
       "broker *** its port is open: whoever reaches it can act as any tenant; up --broker-auth 1 closes it ***\n";
 
+  private static final Pattern IN_SUMMARY =
+      Pattern.compile("^(kind|capped|proxy|archive) |\\*\\*\\*|FAILS");
+
+  private static final String REHEARSAL =
+      "kind   *** a rehearsal, which sends nothing outside its home; up --take-over makes it replace its original ***\n";
+
   private static final double GIB = 1L << 30;
   private static final double MIB = 1L << 20;
 
@@ -35,6 +43,7 @@ final class StatusText {
     var text = new StringBuilder();
     text.append("cell ").append(status.home()).append('\n');
     text.append("version ").append(Program.version()).append('\n');
+    text.append(status.isRehearsal() ? REHEARSAL : "kind   live, not a rehearsal\n");
     text.append(caps(status.caps())).append('\n');
     text.append(processes(status)).append('\n');
     text.append("proxy  %s; admin port %d%n".formatted(mode(status), status.proxyAdminPort()));
@@ -48,7 +57,7 @@ final class StatusText {
         .lateDeletions()
         .forEach(late -> text.append(line("a deleted tenant still has rows: " + late, true)));
     text.append(retentionAdvice(status.disk().plansWithoutRetention()));
-    text.append(backup(status.backupAgeSeconds()));
+    text.append(status.isRehearsal() ? "" : backup(status.backupAgeSeconds()));
     text.append(status.archive().text());
     status.clocks().map(Clocks::text).ifPresent(text::append);
     text.append(postgres("pg", status.pgMode(), status.pg()));
@@ -63,6 +72,21 @@ final class StatusText {
               .formatted(console.email(), console.passwordFile()));
     }
     return text.toString();
+  }
+
+  /** The kind, the caps, the modes and the warnings of a healthy cell; all of another one. */
+  static String summary(CellStatus status) {
+    var all = of(status);
+    if (status.exitCode() != CellStatus.EXIT_HEALTHY) {
+      return all;
+    }
+    boolean isWarming = status.processes().stream().anyMatch(one -> one.health().isWarming());
+    return "the cell in %s is up and healthy%s\n"
+            .formatted(status.home(), isWarming ? "; it serves while it warms up" : "")
+        + all.lines()
+            .filter(IN_SUMMARY.asPredicate())
+            .map(line -> line + "\n")
+            .collect(Collectors.joining());
   }
 
   private static String caps(CellStatus.Caps caps) {

@@ -57,6 +57,7 @@ class StatusOutputTest {
     return new CellStatus(
         "/srv/cell",
         true,
+        false,
         caps,
         List.of(processes),
         6712,
@@ -100,6 +101,19 @@ class StatusOutputTest {
     assertTrue(StatusText.of(status).contains("*** targets are off, so 2 targets get no calls"));
     assertEquals(2, StatusJson.of(status).path("targetsWaiting").asLong());
     assertEquals(CellStatus.EXIT_HEALTHY, status.exitCode());
+  }
+
+  @Test
+  void theSummaryOfAHealthyCellHasItsKindCapsAndWarnings() {
+    var text = StatusText.summary(cell(caps(CAPPED), broker(RUNNING, Health.well(""))));
+    assertTrue(
+        text.startsWith(
+            "the cell in /srv/cell is up and healthy\nkind   live, not a rehearsal\ncapped by"),
+        text);
+    assertTrue(text.contains("backup *** the last one"), text);
+    assertFalse(text.contains("shared_buffers"), text);
+    var down = cell(caps(CAPPED));
+    assertEquals(StatusText.of(down), StatusText.summary(down));
   }
 
   @Test
