@@ -78,6 +78,14 @@ any. If up is killed, the next up resumes with its options. Where .cell can't li
 default home is under /var/lib/queencell for root, and under ~/.local/state/queencell for other users.
 try deletes no data, and leaves the cell running; without --warm it skips the warm-up and the caches.
 
+dev serves the API at port 6711, or at N+4 with --port-base N; with a command it picks free ports. The
+command gets QUEEN_URL, QUEEN_KEY, the AWS variables of an SQS client, and the cell's address in no_proxy.
+It gets SIGINT and SIGTERM too, and is killed 8 s after SIGTERM.
+
+Exit codes: 0 done, 1 failed, 2 wrong command line or an unreadable settings file or certificate, 130 try
+was interrupted. up exits with 3 if the cell runs but a process is unhealthy. dev with a command exits
+with 127 if there is no such program, and with 128 plus the number of a signal that stopped dev.
+
 Environment: JAVA_HOME; QUEENCELL_HOME; QUEENCELL_USER, whom the services run as when root starts
 them (default queencell, created if missing); PGSS=1 preloads pg_stat_statements at up;
 QUEENCELL_AOT=0 starts the JVMs without their ahead-of-time caches; QUEENCELL_PATIENCE=N multiplies

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A fake {@link Sender} that records the sent messages, for a test without a broker. Like a queue,
- * it stores a transaction id once in each partition. Thread-safe.
+ * it stores a transaction id once in each partition. It records the follow-ups of its jobs, but no
+ * key-value operations or timers. Thread-safe.
  */
 public final class RecordingSender implements Sender, JobStates {
   private record Id(Lane.Key partition, String transactionId) {}

@@ -51,7 +51,10 @@ public final class TimerOperation {
     return with("partition", name);
   }
 
-  /** The headers of the message. */
+  /**
+   * The headers of the message. A timer in a transaction carries a trace only if they have {@code
+   * traceparent}.
+   */
   public TimerOperation headers(Map<String, String> headers) {
     return with("headers", Map.copyOf(headers));
   }
