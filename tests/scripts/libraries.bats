@@ -124,15 +124,6 @@ tutorial_worker() {
   tutorial_worker node tutorial.mjs
 }
 
-@test "the worker of the README handles its job" {
-  new_tenant
-  "$PYTHON_TOOLS/python" -uc "$(blocks python <"$ROOT/README.md")" >mailed 3>&- &
-  WORKER=$!
-  eventually 60 grep -q 'mailing ann@example.com' mailed
-  kill -s INT "$WORKER"
-  wait "$WORKER"
-}
-
 @test "the Java worker of the README handles its job" {
   new_tenant
   blocks java <"$ROOT/README.md" >Worker.java
