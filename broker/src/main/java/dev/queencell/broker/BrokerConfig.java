@@ -158,6 +158,7 @@ record BrokerConfig(
     return new EngineConfig(
         new Database(address),
         ownUrl,
+        settings.isRehearsal(),
         settings.number("QUEENCELL_TAIL_CACHE_BYTES", planned(Part.TAIL_CACHE), 0, BYTES_MAX),
         settings.number("QUEENCELL_DEDUP_BYTES", planned(Part.DEDUP), 0, BYTES_MAX),
         cipher(settings),

@@ -80,6 +80,7 @@ record BrokerWarmUp(BrokerConfig config, Gates gates)
         new EngineConfig(
             config.engine().database(),
             "",
+            false,
             MEMORY_BYTES,
             MEMORY_BYTES,
             PayloadCipher.NONE,

@@ -95,6 +95,7 @@ public final class EngineSetup {
     return new EngineConfig(
         database,
         ownUrl,
+        false,
         tailCacheBytes,
         dedupBytes,
         cipher,

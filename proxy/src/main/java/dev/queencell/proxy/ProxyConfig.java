@@ -166,7 +166,8 @@ record ProxyConfig(
         settings.number("QUEEN_PROXY_LONGPOLL_MARGIN_MS", 10_000, 0, HOUR_MS),
         settings.number("QUEENCELL_PROXY_BROKER_WAIT_MS", 25_000, 0, HOUR_MS),
         trustedProxies(settings),
-        EgressPolicy.read(settings));
+        EgressPolicy.read(settings),
+        settings.isRehearsal());
   }
 
   private static TrustedProxies trustedProxies(Settings settings) {

@@ -26,6 +26,7 @@ import java.util.Optional;
  *     0 for never
  * @param history the sources of the metrics that are sampled for the console
  * @param home the installation's home directory, or null
+ * @param rehearsalBrokerUrl in a rehearsal, the one broker that may be called; else null
  */
 record StateConfig(
     StateApi.Access access,
@@ -37,7 +38,8 @@ record StateConfig(
     Links links,
     int incidentSeconds,
     CellHistory.Sources history,
-    Path home) {
+    Path home,
+    String rehearsalBrokerUrl) {
   /**
    * Settings for usage roll-ups and quota warnings.
    *
@@ -96,6 +98,7 @@ record StateConfig(
     var address = linkAddress(settings, smtp.isPresent());
     int incidentSeconds =
         settings.integer("QUEENCELL_INCIDENT_AFTER_S", 300, 0, INCIDENT_SECONDS_MAX);
+    var rehearsalBrokerUrl = rehearsalBrokerUrl(settings);
     settings.conclude();
     return new StateConfig(
         new StateApi.Access(host, port, adminToken, edgeToken, cookieDomain),
@@ -107,7 +110,23 @@ record StateConfig(
         new Links(address, smtp.isPresent()),
         incidentSeconds,
         history,
-        home == null ? null : Path.of(home));
+        home == null ? null : Path.of(home),
+        rehearsalBrokerUrl);
+  }
+
+  boolean isRehearsal() {
+    return rehearsalBrokerUrl != null;
+  }
+
+  private static String rehearsalBrokerUrl(Settings settings) {
+    var url = settings.text("QUEENCELL_BROKER_URL", null);
+    if (!settings.isRehearsal()) {
+      return null;
+    }
+    if (url == null) {
+      settings.problem("QUEENCELL_REHEARSAL needs QUEENCELL_BROKER_URL, the URL of its own broker");
+    }
+    return url;
   }
 
   /**

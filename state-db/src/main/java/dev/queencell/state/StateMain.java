@@ -9,6 +9,7 @@ import dev.queencell.platform.process.FatalErrorHandler;
 import dev.queencell.platform.process.LogBound;
 import dev.queencell.platform.process.ServerHeapPlan;
 import dev.queencell.state.control.KeyRotation;
+import dev.queencell.state.control.Rehearsal;
 import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.http.StateApi;
@@ -59,6 +60,7 @@ public final class StateMain implements AutoCloseable {
     this.database = database;
     feed = new ChangeFeed(database, config.sqsPairs());
     var transactions = new TransactionRunner(database, feed::committed);
+    Rehearsal.enter(transactions, config.rehearsalBrokerUrl());
     var quotas = new MonthlyQuotas(transactions, config.usage().warnPercent());
     var sessions = new Sessions(transactions, config.sessions(), InstantSource.system());
     var history = new CellHistory(config.history(), transactions);
@@ -85,10 +87,10 @@ public final class StateMain implements AutoCloseable {
             MONTH_INTERVAL_MS,
             () -> transactions.change(ChangeFeed::announceMonth))
         .every("sweep old rows", 0, SWEEP_INTERVAL_MS, new Sweeps(transactions)::run);
-    watchLeavingTenants(transactions, config);
+    if (!config.isRehearsal()) {
+      watchLeavingTenants(transactions, config);
+    }
     addingUp.every("add usage up", 0, config.usage().rollUpMs(), addUp);
-    var mailer = new Mailer(transactions, config.smtp(), config.links());
-    mailing.every("drop old mails", 0, SWEEP_INTERVAL_MS, mailer::giveUp);
     var due =
         new DueWork(
             database,
@@ -96,7 +98,7 @@ public final class StateMain implements AutoCloseable {
             expiring.onDemand("end rotated keys", () -> transactions.change(KeyRotation::expire)),
             purging.onDemand("purge", new Purger(transactions)::run),
             moving.onDemand("move clusters", new Mover(transactions)::run),
-            mailing.onDemand("send mail", mailer::run));
+            mailTrigger(transactions, config));
     polling.every("look for due work", 0, POLL_INTERVAL_MS, due::poll);
     if (config.incidentSeconds() > 0) {
       var watch = new IncidentWatch(transactions, config.incidentSeconds());
@@ -107,6 +109,15 @@ public final class StateMain implements AutoCloseable {
       long intervalMs = config.history().intervalMs();
       sampling.every("sample the cell", intervalMs, intervalMs, history::sample);
     }
+  }
+
+  private Runnable mailTrigger(TransactionRunner transactions, StateConfig config) {
+    if (config.isRehearsal()) {
+      return mailing.onDemand("drop mail", () -> transactions.change(Rehearsal::dropMail));
+    }
+    var mailer = new Mailer(transactions, config.smtp(), config.links());
+    mailing.every("drop old mails", 0, SWEEP_INTERVAL_MS, mailer::giveUp);
+    return mailing.onDemand("send mail", mailer::run);
   }
 
   private void watchLeavingTenants(TransactionRunner transactions, StateConfig config) {

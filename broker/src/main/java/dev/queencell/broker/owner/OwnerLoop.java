@@ -143,13 +143,14 @@ final class OwnerLoop implements Runnable {
         // Another broker is the owner, and its writes hide the outcome of a commit in doubt.
         database.primary().forgetFailedCommit();
         runner.refuseAll();
-        var owner = OwnerRow.read(control).url();
+        var owner = config.isRehearsal() ? null : OwnerRow.read(control).url();
         roundTripEnded(true);
         boolean predecessor =
             config.ownUrl().equals(owner) && predecessorPolls++ < PREDECESSOR_POLLS_MAX;
         // The sessions of a killed broker with this URL end soon, so requests wait instead of being
         // forwarded.
-        terms.become(predecessor ? Role.LOADING : Role.STANDBY, null, owner);
+        terms.become(
+            predecessor || config.isRehearsal() ? Role.LOADING : Role.STANDBY, null, owner);
         isClosing(predecessor ? PREDECESSOR_POLL_MS : STANDBY_POLL_MS);
       }
     }

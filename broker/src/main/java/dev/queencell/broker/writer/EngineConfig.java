@@ -14,6 +14,7 @@ import java.util.function.Consumer;
  * The settings of the broker's message engine.
  *
  * @param ownUrl where this broker serves; a standby sends clients to the owner's
+ * @param isRehearsal whether the database is a restored copy, whose owner's URL is production's
  * @param tailCacheBytes recent messages cached uncompressed
  * @param dedupBytes deduplication keys kept in memory
  * @param cipher encrypts payloads of queues that ask for it
@@ -29,6 +30,7 @@ import java.util.function.Consumer;
 public record EngineConfig(
     Database database,
     String ownUrl,
+    boolean isRehearsal,
     long tailCacheBytes,
     long dedupBytes,
     PayloadCipher cipher,

@@ -71,6 +71,14 @@ public final class Settings {
     return flag;
   }
 
+  /**
+   * Whether the service belongs to a restored cell that has not taken over, and so must send
+   * nothing outside its home.
+   */
+  public boolean isRehearsal() {
+    return flag("QUEENCELL_REHEARSAL", false);
+  }
+
   /** One of a fixed set of values. */
   public String choice(String name, String fallback, String... accepted) {
     var value = raw(name);

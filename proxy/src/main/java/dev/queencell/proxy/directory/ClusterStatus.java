@@ -7,7 +7,14 @@ package dev.queencell.proxy.directory;
 public enum ClusterStatus {
   ACTIVE,
   PUSH_BLOCKED,
-  SUSPENDED;
+  SUSPENDED,
+  /** This installation is a rehearsal, and the cluster is on another one. */
+  OUT_OF_REACH;
+
+  /** Whether any call may go to the cluster's broker. */
+  public boolean isServed() {
+    return this == ACTIVE || this == PUSH_BLOCKED;
+  }
 
   /** An unknown status counts as suspended. */
   static ClusterStatus of(String wireName) {

@@ -54,7 +54,9 @@ public record ClusterView(
         "",
         "",
         "",
-        ClusterStatus.of(view.path("status").asString(null)),
+        view.at("/cell/out_of_reach").asBoolean(false)
+            ? ClusterStatus.OUT_OF_REACH
+            : ClusterStatus.of(view.path("status").asString(null)),
         view.path("plan_code").stringValueOpt().filter(PLAN_CODE.asMatchPredicate()).orElse(""),
         ClusterLimits.of(view.get("limits")),
         features(view.path("features")),

@@ -69,7 +69,10 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
     this.edge = edge;
     this.sqs = sqs;
     this.knowsTenants = knowsTenants;
-    this.console = new ConsolePage(EdgeApi::visitor, new KeptLibraries(edge.state));
+    this.console =
+        new ConsolePage(
+            ctx -> visitor(ctx).put("isRehearsal", edge.policy.isRehearsal()),
+            new KeptLibraries(edge.state));
     this.stateForwarder =
         new StateForwarder(
             edge.state,

@@ -26,6 +26,7 @@ import java.util.Set;
  * @param brokerWaitMs how long a request waits for an unavailable broker
  * @param trustedProxies the reverse proxies that are trusted to report a client's address
  * @param targets which of the tenants' HTTP endpoints may be called
+ * @param isRehearsal whether the cell is a restored one that has not taken over
  */
 public record EdgePolicy(
     boolean enforce,
@@ -44,7 +45,8 @@ public record EdgePolicy(
     long longPollMarginMs,
     long brokerWaitMs,
     TrustedProxies trustedProxies,
-    EgressPolicy targets) {
+    EgressPolicy targets,
+    boolean isRehearsal) {
 
   /** Published clients time out after 30 s, so the proxy's own refusal has to come sooner. */
   private static final long DEADLINE_MS_DEFAULT = 29_000;
@@ -79,7 +81,8 @@ public record EdgePolicy(
         longPollMarginMs,
         brokerWaitMs,
         trustedProxies,
-        targets);
+        targets,
+        isRehearsal);
   }
 
   /**

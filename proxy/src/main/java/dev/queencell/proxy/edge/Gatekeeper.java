@@ -324,6 +324,10 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
     if (cluster.status() == ClusterStatus.SUSPENDED) {
       throw new HttpProblem(403, "this cluster is suspended", "cluster_suspended");
     }
+    if (cluster.status() == ClusterStatus.OUT_OF_REACH) {
+      throw new HttpProblem(
+          403, "this is a rehearsal, which serves no cluster of another cell", "rehearsal");
+    }
     if (route.operation().alwaysGrows()) {
       var block = pushBlock(cluster);
       if (block != null) {

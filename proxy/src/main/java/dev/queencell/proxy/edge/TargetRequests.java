@@ -11,7 +11,6 @@ import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.LocalExchange;
 import dev.queencell.platform.Json;
 import dev.queencell.proxy.body.BodyMemory;
-import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.heap.ProxyHeapPlan;
 import java.io.IOException;
@@ -50,8 +49,7 @@ public final class TargetRequests {
 
   /** Whether a cluster's status and plan let its targets be called. */
   public static boolean allows(ClusterView cluster) {
-    return cluster.status() != ClusterStatus.SUSPENDED
-        && cluster.features().contains(Feature.TARGETS);
+    return cluster.status().isServed() && cluster.features().contains(Feature.TARGETS);
   }
 
   /** For how long the cluster's message rate holds back its next pop. */

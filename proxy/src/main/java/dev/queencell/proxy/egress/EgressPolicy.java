@@ -32,7 +32,7 @@ public record EgressPolicy(Mode mode, URI proxy, Path rootsFile) {
     var mode = settings.choice("QUEENCELL_PROXY_TARGETS", "off", "off", "public", "trusted");
     var roots = settings.text("QUEENCELL_PROXY_TARGETS_CA_FILE", null);
     return new EgressPolicy(
-        Mode.valueOf(mode.toUpperCase(Locale.ROOT)),
+        settings.isRehearsal() ? Mode.OFF : Mode.valueOf(mode.toUpperCase(Locale.ROOT)),
         proxy(settings),
         roots == null ? null : Path.of(roots));
   }

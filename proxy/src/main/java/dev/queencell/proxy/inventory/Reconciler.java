@@ -5,7 +5,6 @@ import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.proxy.directory.CacheMissException;
 import dev.queencell.proxy.directory.ChangeFollower;
-import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.QuotaUse;
@@ -212,7 +211,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
   }
 
   private static boolean isCapped(ClusterView cluster) {
-    return cluster.status() != ClusterStatus.SUSPENDED
+    return cluster.status().isServed()
         && (cluster.limits().has(PlanLimit.MAX_RETAINED_BYTES) || cluster.limits().capsQueues());
   }
 

@@ -140,7 +140,7 @@ public final class CellBroker {
   }
 
   private Cells.Cell find(String cell) {
-    return transactions.read(tx -> Cells.resolve(tx, cell));
+    return transactions.read(tx -> Cells.toCall(tx, cell));
   }
 
   private Response callIn(Cluster cluster, String method, String path, byte[] body) {

@@ -4,6 +4,7 @@ import static dev.queencell.state.cli.ControlPlane.part;
 
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
+import dev.queencell.state.control.Rehearsal;
 import dev.queencell.state.move.RestoreCopy;
 import dev.queencell.state.move.RestoreCopy.Content;
 import java.io.IOException;
@@ -240,6 +241,9 @@ final class RestoreCommand implements Runnable {
             .filter(one -> one.get("slug").equals(cluster.get("cell")))
             .findFirst()
             .orElseThrow();
+    if (cell.get("out_of_reach").asBoolean()) {
+      throw new CommandException(Rehearsal.refusal(text(cell, "slug")).getMessage());
+    }
     return new Cells.Cell(
         null,
         cell.get("slug").asString(),

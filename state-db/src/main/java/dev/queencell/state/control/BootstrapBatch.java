@@ -54,7 +54,7 @@ public record BootstrapBatch(List<String> slugs, String plan, String cell, Strin
   }
 
   private Map<String, Tenant> makeNew(Mutation tx) throws SQLException {
-    var place = Cells.resolve(tx, cell);
+    var place = Cells.toCall(tx, cell);
     var planId = Clusters.planId(tx, plan);
     var clusters =
         tx.list("tenants/insert_with_clusters", NewCluster.class, slugs, place.cellId(), planId);

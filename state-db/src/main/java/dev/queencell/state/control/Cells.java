@@ -150,6 +150,7 @@ public final class Cells {
     if (cell == null) {
       return false;
     }
+    Rehearsal.requireInReach(tx, slug);
     var cluster = tx.one("cells/first_cluster", String.class, cell.cellId());
     if (cluster.isPresent()) {
       throw Refusal.conflict(
@@ -179,6 +180,17 @@ public final class Cells {
   public static Cell resolve(Tx tx, String reference) throws SQLException {
     return tx.one("cells/by_reference", Cell.class, reference)
         .orElseThrow(() -> Refusal.invalid("cell: there is no cell '" + reference + "'"));
+  }
+
+  /**
+   * The same for a caller of its brokers, or for work that will call them.
+   *
+   * @throws HttpProblem 409 for a cell that a {@link Rehearsal} leaves alone
+   */
+  public static Cell toCall(Tx tx, String reference) throws SQLException {
+    var cell = resolve(tx, reference);
+    Rehearsal.requireInReach(tx, cell.slug());
+    return cell;
   }
 
   /** The cell with the most free capacity for a new cluster of a plan. */

@@ -142,6 +142,7 @@ public final class Clusters {
 
   private static Cluster changed(Mutation tx, Cluster before, String action, ObjectNode meta)
       throws SQLException {
+    Rehearsal.requireInReach(tx, before.cell());
     tx.audit(AuditSubject.of(before), action, meta);
     tx.clusterChanged(before);
     return get(tx, before.id());
@@ -164,7 +165,7 @@ public final class Clusters {
       var cell =
           wanted.cell() == null
               ? Cells.mostFreeCapacity(tx, plan)
-              : Cells.resolve(tx, wanted.cell());
+              : Cells.toCall(tx, wanted.cell());
       var made =
           tx.one("clusters/insert", UUID.class, wanted.slug(), tenantId, cell.cellId(), plan);
       if (made.isPresent()) {

@@ -48,6 +48,7 @@ public final class Tenants {
     var id = tenant.tenantId();
     var clusters = tx.list("clusters/of_tenant", ClusterRef.class, id);
     if (!tenant.status().equals(status)) {
+      Rehearsal.requireTenantInReach(tx, id);
       // What was deleted can't be served again.
       if (tx.holds("tenants/purge_begun", id)) {
         throw Refusal.deleting("the messages of tenant %s are being deleted".formatted(slug));

@@ -45,6 +45,7 @@ public final class Mailer {
   private record Subject(String tenantName, String clusterSlug, String tenantSlug) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(Mailer.class);
+  private static final int RETRY_HOURS_MAX = 24;
 
   private final Links links;
   private final TransactionRunner transactions;
@@ -72,7 +73,7 @@ public final class Mailer {
 
   /** Drops the mails that have failed for a day. */
   public void giveUp() {
-    long dropped = transactions.write(tx -> tx.number("mail/give_up"));
+    long dropped = transactions.write(tx -> tx.number("mail/give_up", RETRY_HOURS_MAX));
     if (dropped > 0) {
       LOG.warn("dropped {} mails that could not be sent for a day", dropped);
     }

@@ -225,7 +225,7 @@ public final class Mover {
   }
 
   private MoveCalls calls(String cell, Move move) {
-    var resolved = transactions.read(tx -> Cells.resolve(tx, cell));
+    var resolved = transactions.read(tx -> Cells.toCall(tx, cell));
     return new MoveCalls(resolved, move.brokerTenantUuid(), move.id(), move.maxSeconds());
   }
 }

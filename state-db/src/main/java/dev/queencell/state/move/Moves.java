@@ -8,6 +8,7 @@ import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.Rehearsal;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -61,7 +62,7 @@ public final class Moves {
       throws SQLException {
     tx.change("moves/take_turn");
     var cluster = Clusters.lock(tx, clusterId);
-    var target = Cells.resolve(tx, cell).slug();
+    var target = Cells.toCall(tx, cell).slug();
     var last = last(tx, clusterId);
     var same = last.filter(move -> move.target().equals(target));
     boolean underWay = last.filter(Move::holdsCluster).isPresent();
@@ -72,7 +73,7 @@ public final class Moves {
     if (underWay || cluster.cell().equals(target)) {
       return same;
     }
-    requireMovable(cluster);
+    requireMovable(tx, cluster);
     var rival = rival(tx, List.of(cluster.cell(), target));
     if (rival.isPresent()) {
       throw Refusal.conflict(rival.get());
@@ -92,10 +93,10 @@ public final class Moves {
     tx.change("moves/take_turn");
     var cluster = Clusters.lock(tx, clusterId);
     var running = last(tx, clusterId).filter(Move::holdsCluster);
-    if (running.isPresent() || !cluster.cell().equals(Cells.resolve(tx, cell).slug())) {
+    if (running.isPresent() || !cluster.cell().equals(Cells.toCall(tx, cell).slug())) {
       return running;
     }
-    requireMovable(cluster);
+    requireMovable(tx, cluster);
     var target = Cells.nextFor(tx, cluster);
     var cells = List.of(cluster.cell(), target);
     var backup =
@@ -116,7 +117,8 @@ public final class Moves {
     return last(tx, cluster.id());
   }
 
-  private static void requireMovable(Clusters.Cluster cluster) {
+  private static void requireMovable(Tx tx, Clusters.Cluster cluster) throws SQLException {
+    Rehearsal.requireInReach(tx, cluster.cell());
     cluster.requireStaying();
     if (cluster.brokerTenantUuid().equals(Clusters.DEFAULT_NAMESPACE)) {
       throw Refusal.conflict(

@@ -6,6 +6,7 @@ import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Clusters.Cluster;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.Rehearsal;
 import dev.queencell.state.control.TransactionRunner;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -39,7 +40,7 @@ public record Placements(TransactionRunner transactions) {
    */
   public ObjectNode check(UUID from, Set<String> skipped) {
     var horizon = horizon();
-    var survey = Survey.ofPage(cells(), skipped, from, PAGE_ROWS);
+    var survey = Survey.ofPage(transactions, skipped, from, PAGE_ROWS);
     var page = Json.object().putPOJO("next_from", survey.next());
     List.of("moved", "lost", "stale", "unknown", "silent").forEach(page::putArray);
     var unknown = new LinkedHashMap<>(survey.copies());
@@ -85,7 +86,8 @@ public record Placements(TransactionRunner transactions) {
    * cells keep their copies, but close them, so that they take no push and fire no timer.
    */
   public Cluster repoint(Cluster cluster, String cell) {
-    var target = transactions.read(tx -> Cells.resolve(tx, cell)).slug();
+    var target = transactions.read(tx -> Cells.toCall(tx, cell)).slug();
+    transactions.change(tx -> Rehearsal.requireInReach(tx, cluster.cell()));
     // Every broker has a default namespace of its own.
     if (!cluster.brokerTenantUuid().equals(Clusters.DEFAULT_NAMESPACE)) {
       var placement = placementOf(cluster, target);
@@ -125,7 +127,7 @@ public record Placements(TransactionRunner transactions) {
 
   /** Deletes the outdated copy that a cell has of a cluster; false if it has none. */
   public boolean deleteStale(Cluster cluster, String cell) {
-    var slug = transactions.read(tx -> Cells.resolve(tx, cell)).slug();
+    var slug = transactions.read(tx -> Cells.toCall(tx, cell)).slug();
     var placement = placementOf(cluster, slug);
     var copy = placement.copyOn(slug).filter(Copy::isKept).orElse(null);
     if (copy == null) {
@@ -150,7 +152,7 @@ public record Placements(TransactionRunner transactions) {
    * the broker refuses the step if a real move has come in between.
    */
   private void take(Copy copy, String step) {
-    var cell = transactions.read(tx -> Cells.resolve(tx, copy.cell()));
+    var cell = transactions.read(tx -> Cells.toCall(tx, copy.cell()));
     long id = copy.isServed() ? copy.move() + 1 : copy.move();
     try (var calls = new MoveCalls(cell, copy.namespace(), id, 0)) {
       calls.take(step);
@@ -163,7 +165,7 @@ public record Placements(TransactionRunner transactions) {
   private Placement placementOf(Cluster cluster, String neededCell) {
     var namespace = cluster.brokerTenantUuid();
     var horizon = horizon();
-    var survey = Survey.ofOne(cells(), namespace);
+    var survey = Survey.ofOne(transactions, namespace);
     if (survey.failures().containsKey(neededCell)) {
       throw Refusal.unavailable(survey.failures().get(neededCell));
     }
@@ -181,10 +183,6 @@ public record Placements(TransactionRunner transactions) {
 
   private Horizon horizon() {
     return transactions.list("moves/horizon", Horizon.class).getFirst();
-  }
-
-  private List<Cells.Cell> cells() {
-    return transactions.list("cells/all", Cells.Cell.class);
   }
 
   private static RuntimeException moving(Cluster cluster) {

@@ -2,6 +2,8 @@ package dev.queencell.state.move;
 
 import dev.queencell.state.control.Cells.Cell;
 import dev.queencell.state.control.Clusters;
+import dev.queencell.state.control.Rehearsal;
+import dev.queencell.state.control.TransactionRunner;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,19 +28,21 @@ record Survey(Map<UUID, List<Copy>> copies, Map<String, String> failures, UUID n
   private static final Comparator<UUID> ORDER = Comparator.comparing(UUID::toString);
 
   /** A range that includes this namespace. */
-  static Survey ofOne(List<Cell> cells, UUID namespace) {
-    return ofPage(cells, Set.of(), namespace, 1);
+  static Survey ofOne(TransactionRunner transactions, UUID namespace) {
+    return ofPage(transactions, Set.of(), namespace, 1);
   }
 
   /** The range that begins at {@code from}, and ends before any cell has more than so many rows. */
-  static Survey ofPage(List<Cell> cells, Set<String> skipped, UUID from, int rows) {
+  static Survey ofPage(TransactionRunner transactions, Set<String> skipped, UUID from, int rows) {
     var pages = new ConcurrentHashMap<String, List<Copy>>();
     var failures = new ConcurrentSkipListMap<String, String>();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (var cell : cells) {
+      for (var cell : transactions.list("cells/all", Cell.class)) {
         // Stands until the cell has responded, whatever ends its call.
         failures.put(cell.slug(), "cell %s: it has not listed its tenants".formatted(cell.slug()));
-        if (!skipped.contains(cell.slug())) {
+        if (transactions.read(tx -> tx.holds("rehearsal/is_out_of_reach", cell.slug()))) {
+          failures.put(cell.slug(), Rehearsal.refusal(cell.slug()).getMessage());
+        } else if (!skipped.contains(cell.slug())) {
           threads.execute(
               () -> {
                 try (var calls = new MoveCalls(cell, from, 0, 0)) {

@@ -7,6 +7,7 @@ import dev.queencell.state.control.ClusterRow;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
+import dev.queencell.state.control.Rehearsal;
 import java.sql.SQLException;
 import java.util.UUID;
 
@@ -56,6 +57,7 @@ public final class ClusterDeletion {
       throw Refusal.deleting(
           "tenant %s is being deleted, with all its clusters".formatted(cluster.tenantSlug()));
     }
+    Rehearsal.requireInReach(tx, cluster.cell());
     if (tx.holds("moves/is_unfinished", cluster.id())) {
       throw Refusal.conflict("cluster %s is moving; wait for that".formatted(cluster.slug()));
     }

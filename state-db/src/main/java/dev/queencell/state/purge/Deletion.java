@@ -8,6 +8,7 @@ import dev.queencell.state.control.Accounts;
 import dev.queencell.state.control.AdminRemoval;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Mutation;
+import dev.queencell.state.control.Rehearsal;
 import dev.queencell.state.control.Tenants.Tenant;
 import java.sql.SQLException;
 import java.util.List;
@@ -121,6 +122,7 @@ public final class Deletion {
               .formatted(tenant.slug(), tenant.status()),
           "not_deleting");
     }
+    Rehearsal.requireTenantInReach(tx, tenant.tenantId());
     var clusters = tx.list("purges/progress_of_tenant", Progress.class, tenant.tenantId());
     if (clusters.stream()
         .anyMatch(cluster -> cluster.brokerTenantUuid().equals(Clusters.DEFAULT_NAMESPACE))) {

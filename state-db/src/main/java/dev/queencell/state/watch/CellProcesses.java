@@ -115,7 +115,7 @@ public final class CellProcesses {
         var broker =
             fetch(
                 http,
-                transactions.read(tx -> Cells.resolve(tx, sources.cell())).baseUrl() + "/health");
+                transactions.read(tx -> Cells.toCall(tx, sources.cell())).baseUrl() + "/health");
         health.put("broker", of(broker));
         broker
             .map(

@@ -24,6 +24,7 @@ RETURNING id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacit
 -- clusters_cell, moves_due
 SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class,
        cell_secret IS NOT NULL AS has_secret, extract(epoch FROM now() - backed_up_at)::bigint AS backup_age_seconds,
+       id IN (SELECT id FROM queen_proxy.cells_out_of_reach) AS out_of_reach,
        (SELECT count(*) FROM queen_proxy.clusters c WHERE c.cell_id = cells.id) AS clusters,
        (SELECT count(*) FROM queen_proxy.moves
         WHERE state NOT IN ('done', 'undone') AND cells.slug IN (source, target)) AS unfinished_moves
@@ -81,5 +82,6 @@ CROSS JOIN LATERAL (
 LEFT JOIN loads ON loads.cell_id = l.id
 WHERE (l.class = p.cell_class OR NOT EXISTS (SELECT FROM queen_proxy.cells o WHERE o.class = p.cell_class))
   AND (l.capacity_slots IS NULL OR used.clusters < l.capacity_slots) AND l.slug IS DISTINCT FROM ?5::text
+  AND l.id NOT IN (SELECT id FROM queen_proxy.cells_out_of_reach)
 ORDER BY coalesce(l.capacity_slots, ?2) - used.clusters - floor(coalesce(loads.places, 0)) DESC, l.created_at
 LIMIT 1;

@@ -1,8 +1,10 @@
 -- name: cluster_by_id
 SELECT c.id, c.slug, c.tenant_id, c.broker_tenant_uuid, p.code AS plan_code, c.status, coalesce(c.limit_overrides, '{}') AS overrides,
        t.status AS tenant_status,
-       jsonb_build_object('slug', l.slug, 'base_url', l.base_url, 'standby_urls', l.standby_urls,
-                          'secret', l.cell_secret) AS cell,
+       coalesce((SELECT jsonb_build_object('slug', slug, 'base_url', rehearsal_broker_url, 'out_of_reach', true)
+                 FROM queen_proxy.cells_out_of_reach WHERE id = l.id),
+                jsonb_build_object('slug', l.slug, 'base_url', l.base_url, 'standby_urls', l.standby_urls,
+                                   'secret', l.cell_secret)) AS cell,
        to_jsonb(p) AS plan, p.features,
        coalesce(s.over_quota, false) AS storage_over,
        coalesce(s.retained_bytes, 0) AS storage_bytes, coalesce(m.msgs, 0) AS month_msgs
@@ -19,8 +21,10 @@ WHERE c.id = ?;
 -- Walks clusters_slug_key upwards from a slug.
 SELECT c.id, c.slug, c.tenant_id, c.broker_tenant_uuid, p.code AS plan_code, c.status, coalesce(c.limit_overrides, '{}') AS overrides,
        t.status AS tenant_status,
-       jsonb_build_object('slug', l.slug, 'base_url', l.base_url, 'standby_urls', l.standby_urls,
-                          'secret', l.cell_secret) AS cell,
+       coalesce((SELECT jsonb_build_object('slug', slug, 'base_url', rehearsal_broker_url, 'out_of_reach', true)
+                 FROM queen_proxy.cells_out_of_reach WHERE id = l.id),
+                jsonb_build_object('slug', l.slug, 'base_url', l.base_url, 'standby_urls', l.standby_urls,
+                                   'secret', l.cell_secret)) AS cell,
        to_jsonb(p) AS plan, p.features,
        coalesce(s.over_quota, false) AS storage_over,
        coalesce(s.retained_bytes, 0) AS storage_bytes, coalesce(m.msgs, 0) AS month_msgs

@@ -35,10 +35,10 @@ UPDATE queen_proxy.outbox SET mail_at = NULL WHERE id = ?;
 DELETE FROM queen_proxy.outbox WHERE id = ?;
 
 -- name: give_up
--- outbox_mail. After a day a mail is dropped, and a notice stays only for the operator.
+-- outbox_mail. After so many hours a mail is dropped, and a notice stays only for the operator.
 WITH dropped AS (
   DELETE FROM queen_proxy.outbox
-  WHERE mail_at IS NOT NULL AND recipient IS NOT NULL AND created_at < now() - interval '1 day'
+  WHERE mail_at IS NOT NULL AND recipient IS NOT NULL AND created_at < now() - make_interval(hours => ?1)
   RETURNING kind, payload
 ), of_links AS (
   UPDATE queen_proxy.links SET mail_status = 'dropped'
@@ -47,7 +47,7 @@ WITH dropped AS (
   UPDATE queen_proxy.mail_health SET dropped = dropped + (SELECT count(*) FROM dropped) WHERE EXISTS (SELECT FROM dropped)
 ), stale AS (
   UPDATE queen_proxy.outbox SET mail_at = NULL
-  WHERE mail_at IS NOT NULL AND recipient IS NULL AND created_at < now() - interval '1 day'
+  WHERE mail_at IS NOT NULL AND recipient IS NULL AND created_at < now() - make_interval(hours => ?1)
 )
 SELECT count(*) FROM dropped;
 

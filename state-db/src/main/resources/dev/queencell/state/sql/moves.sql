@@ -32,6 +32,7 @@ SET next_attempt_at = now() + make_interval(secs => ?)
 WHERE id IN (
   SELECT id FROM queen_proxy.moves
   WHERE state NOT IN ('done', 'undone') AND next_attempt_at <= now()
+    AND NOT ARRAY[source, target] && ARRAY(SELECT slug FROM queen_proxy.cells_out_of_reach)
   LIMIT 16
   FOR UPDATE SKIP LOCKED)
 RETURNING id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target, max_seconds, drop_ephemeral, state,

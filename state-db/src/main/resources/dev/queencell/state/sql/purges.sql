@@ -38,6 +38,7 @@ FROM (
   JOIN queen_proxy.clusters dc ON dc.id = d.cluster_id
   JOIN queen_proxy.tenants dt ON dt.id = dc.tenant_id
   WHERE d.finished_at IS NULL AND d.next_attempt_at <= now() AND (d.removes_cluster OR dt.status = 'deleting')
+    AND dc.cell_id NOT IN (SELECT id FROM queen_proxy.cells_out_of_reach)
   ORDER BY d.next_attempt_at
   LIMIT 1
   FOR UPDATE OF d SKIP LOCKED

@@ -3,11 +3,15 @@ package dev.queencell.endtoend;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -73,6 +77,38 @@ class PlacementsIT {
 
     assertSays("cell second http://127.0.0.1:" + PORT, 0, "cell second is at");
     assertTrue(cell.control("GET", "/api/cp/cells", "").get("removed").isEmpty());
+  }
+
+  @Test
+  void aRehearsalServesOnlyItsOwnClustersAndCallsNoTarget() throws IOException {
+    var near = cell.newTenant("near", "bench");
+    var far = cell.newTenant("far", "second");
+    far.push("orders", "p", "kept");
+    var settings = new HashMap<>(CellProcesses.SHARED_HOST);
+    settings.putAll(Map.of("QUEENCELL_REHEARSAL", "1", "QUEENCELL_PROXY_TARGETS", "trusted"));
+    cell.restartState(Map.of("QUEENCELL_REHEARSAL", "1", "QUEENCELL_BROKER_URL", cell.brokerUrl()));
+    cell.restartProxy(settings);
+    try {
+      near.push("orders", "p", "rehearsed");
+      assertEquals("rehearsal", refusal(far, ApiRequest.get("/api/v1/pop/queue/orders")));
+      var target = new ApiRequest("PUT", "/api/v1/resources/queues/orders/target", "{}");
+      assertEquals("targets_off", refusal(near, target));
+      assertSays("delete far --yes", 1, "this is a rehearsal, which leaves cell second alone");
+      var visitor = near.send(ApiRequest.get("/console/visitor")).ok();
+      assertTrue(visitor.get("isRehearsal").asBoolean());
+    } finally {
+      cell.restartState(Map.of());
+      cell.restartProxy(CellProcesses.SHARED_HOST);
+    }
+    Await.until(
+        "the other cell's cluster is served",
+        () -> refusal(far, ApiRequest.get("/api/v1/resources/queues")).isEmpty());
+    assertEquals(List.of("kept"), far.take("orders"));
+    assertSays("move far bench", 0, "");
+  }
+
+  private static String refusal(ApiClient tenant, ApiRequest request) {
+    return tenant.send(request).json().path("code").asString("");
   }
 
   @Test

@@ -31,6 +31,7 @@ import { ClusterNotices } from "./parts/cluster-notices.js";
 import { Leave, LeaveCluster } from "./parts/leave.js";
 import { NoAccess } from "./parts/no-access.js";
 import { ChangePassword } from "./parts/password.js";
+import { RehearsalNotice } from "./parts/rehearsal.js";
 import { Security } from "./parts/security.js";
 import { SCREENS } from "./screens.js";
 import { Docs } from "./screens/docs.js";
@@ -116,6 +117,7 @@ function Frame({ path, query }) {
     <div class="frame">
       ${isKnown ? html`<${Menu} screens=${screens} current=${screen?.under ?? screen?.path ?? ""} />` : html`<aside />`}
       <main ref=${main} tabindex="-1">
+        <${RehearsalNotice} />
         ${screen?.section !== "Cell" && html`<${ClusterNotices} from=${cluster} />`}
         ${
           screen

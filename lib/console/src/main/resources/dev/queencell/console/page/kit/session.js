@@ -13,6 +13,8 @@ export const session = {
   signedIn: false,
   /** A broker serves the page: there are no tenants, and a token stands in for an account. */
   atBroker: false,
+  /** The cell is a restored one that has not taken over. */
+  isRehearsal: false,
   email: null,
   operator: false,
   /** For an operator only the first few. */
@@ -45,6 +47,7 @@ export async function openSession(cluster) {
   for (const name in identity) delete identity[name];
   const visitor = await get("/console/visitor");
   session.atBroker = Boolean(visitor.atBroker);
+  session.isRehearsal = Boolean(visitor.isRehearsal);
   try {
     if (session.atBroker) await openAtBroker(visitor.levels);
     else if (visitor.hasSession) await openAtProxy(cluster);

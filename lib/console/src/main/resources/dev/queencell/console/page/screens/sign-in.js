@@ -1,6 +1,7 @@
 // @ts-nocheck
 import { Field, Form, Strip, address, html, session, signIn, useEffect, useState } from "../kit.js";
 import { CodeField } from "../parts/code-field.js";
+import { RehearsalNotice } from "../parts/rehearsal.js";
 import { WaysIn } from "./link.js";
 
 const Account = () => html`
@@ -28,6 +29,7 @@ export default function SignIn({ onDone }) {
   return html`
     <main class="sign-in">
       <div class="brand"><img src="/console/icon.svg" alt="" /><h1>Queen Cell</h1></div>
+      <${RehearsalNotice} />
       ${farewell && html`<${Strip} role="status">${farewell}<//>`}
       <div class="card" onInput=${forgetCode}>
         <${Form} action="Sign in" onSubmit=${submit}>
