@@ -59,3 +59,33 @@ ALTER TABLE dead_letters ADD COLUMN signature text NOT NULL GENERATED ALWAYS AS 
 
 -- Null for a replay of all errors.
 ALTER TABLE replay_jobs ADD COLUMN error_contains text;
+
+
+-- The slots of the rings for lifetimes of minutes. V3, V10 and V36 explain their settings.
+DO $$
+BEGIN
+  FOR bucket IN 19..24 LOOP
+    EXECUTE format('CREATE TABLE segments_%1$s PARTITION OF segments FOR VALUES IN (%1$s) WITH (toast_tuple_target = 8160,'
+      ' autovacuum_vacuum_insert_scale_factor = 0, autovacuum_vacuum_insert_threshold = 200000)', bucket);
+  END LOOP;
+  FOR bucket IN 13..16 LOOP
+    EXECUTE format('CREATE TABLE transaction_hashes_%1$s PARTITION OF transaction_hashes FOR VALUES IN (%1$s)'
+      ' WITH (toast_tuple_target = 8160)', bucket);
+    EXECUTE format('CREATE TABLE transaction_keys_%1$s PARTITION OF transaction_keys FOR VALUES IN (%1$s)', bucket);
+  END LOOP;
+END
+$$;
+
+ALTER TABLE segments
+  ALTER partition_id SET STATISTICS 10, ALTER base_offset SET STATISTICS 10, ALTER message_count SET STATISTICS 10,
+  ALTER codec SET STATISTICS 10, ALTER bucket SET STATISTICS 10, ALTER created_at_micros SET STATISTICS 10,
+  ALTER frames SET STATISTICS 0;
+
+ALTER TABLE transaction_hashes
+  ALTER partition_id SET STATISTICS 10, ALTER base_offset SET STATISTICS 10, ALTER bucket SET STATISTICS 10,
+  ALTER created_at_micros SET STATISTICS 10, ALTER hashes SET STATISTICS 0;
+
+-- Rows of a queue are in bucket 0, or between its bucket_min and bucket_max; see SlotRange in the broker.
+ALTER TABLE queues
+  ADD COLUMN bucket_min smallint NOT NULL DEFAULT 1,
+  ADD COLUMN hash_bucket_min smallint NOT NULL DEFAULT 1;

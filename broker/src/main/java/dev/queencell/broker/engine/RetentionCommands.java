@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.store.SlotRange;
 import java.util.List;
 
 /** The values that the writer thread and the retention thread exchange to delete old messages. */
@@ -14,9 +15,9 @@ public interface RetentionCommands {
   /**
    * The oldest offset that a partition keeps; retention deletes the rows below it.
    *
-   * @param slotMax the highest table slot that its queue has ever written
+   * @param slots the table slots that may hold its segments
    */
-  record Start(long partitionId, long firstOffset, short slotMax) {}
+  record Start(long partitionId, long firstOffset, SlotRange slots) {}
 
   /**
    * What the writer has expired in one round of retention.

@@ -10,6 +10,7 @@ import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
 import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.SlotRange;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -66,8 +67,8 @@ final class PostgresQueues implements StoredQueues {
         row.getString("task"),
         row.getString("options"),
         row.getLong("created_at_micros"),
-        row.getShort("bucket_max"),
-        row.getShort("hash_bucket_max"),
+        new SlotRange(row.getShort("bucket_min"), row.getShort("bucket_max")),
+        new SlotRange(row.getShort("hash_bucket_min"), row.getShort("hash_bucket_max")),
         row.getBoolean("awaited"));
   }
 

@@ -84,8 +84,10 @@ final class RareRows {
         row.namespace(),
         row.task(),
         row.optionsJson(),
-        row.slotMax(),
-        row.hashSlotMax(),
+        row.slots().first(),
+        row.slots().last(),
+        row.hashSlots().first(),
+        row.hashSlots().last(),
         row.createdAtMicros(),
         row.awaited());
   }

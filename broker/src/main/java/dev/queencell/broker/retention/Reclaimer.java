@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.RetentionCommands;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.PartitionIds;
 import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.store.SlotRange;
 import dev.queencell.broker.store.TenantTable;
 import dev.queencell.broker.store.TenantTable.Owner;
 import dev.queencell.platform.sql.Statements;
@@ -122,7 +123,9 @@ public final class Reclaimer {
       return true;
     }
     var starts =
-        ids.stream().map(id -> new RetentionCommands.Start(id, Long.MAX_VALUE, (short) 0)).toList();
+        ids.stream()
+            .map(id -> new RetentionCommands.Start(id, Long.MAX_VALUE, SlotRange.NONE))
+            .toList();
     var array = ids.stream().mapToLong(Long::longValue).toArray();
     boolean all = segments.sweep(starts, batchSize) < batchSize;
     for (var table : tables(one -> one.owner() == Owner.PARTITION && !one.is("segments"))) {

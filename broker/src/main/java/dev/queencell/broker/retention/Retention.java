@@ -126,12 +126,14 @@ public final class Retention implements Runnable {
       while (!term.awaitEnd(waitMs)) {
         // A stage that fails for lack of disk must not keep the others from freeing some.
         boolean done = attempt(this::cycle);
+        done &= attempt(this::tendSlots);
         done &= attempt(this::reclaim);
         done &= attempt(this::compact);
         done &= attempt(this::sweepDeletedTenants);
         boolean more =
             writer.hasOrphanedRows()
                 || tracesDue
+                || slots.isUnderWay()
                 || compaction.isUnderWay()
                 || deletedTenants.isUnderWay();
         waitMs = done && more ? 0 : config.intervalMs();
@@ -193,8 +195,14 @@ public final class Retention implements Runnable {
       var traces = new TraceRemoval(term, session);
       tracesDue = inSteps(() -> traces.expire(config.traceDays()));
     }
-    slots.tend(session);
     pruner.tick();
+  }
+
+  private void tendSlots(Connection session) throws SQLException, InterruptedException {
+    slots.tend(session);
+    if (slots.isUnderWay()) {
+      inSteps(() -> slots.step(session));
+    }
   }
 
   private void reclaim(Connection session) throws SQLException, InterruptedException {

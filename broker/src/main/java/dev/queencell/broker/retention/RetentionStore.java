@@ -35,7 +35,6 @@ public final class RetentionStore {
 
   /** For each partition its oldest live segments, in order and at most {@code headsMax}. */
   public Map<Long, List<Head>> heads(List<Start> starts, int headsMax) throws SQLException {
-    var slotsMax = starts.stream().map(Start::slotMax).toArray(Short[]::new);
     Map<Long, List<Head>> found = new HashMap<>();
     Tx.Visitor add =
         row ->
@@ -43,7 +42,13 @@ public final class RetentionStore {
                 .computeIfAbsent(row.getLong(1), id -> new ArrayList<>())
                 .add(new Head(row.getLong(2), row.getLong(3), row.getInt(4)));
     tx.visit(
-        "retention_heads", add, partitionIds(starts), firstOffsets(starts), slotsMax, headsMax);
+        "retention_heads",
+        add,
+        partitionIds(starts),
+        firstOffsets(starts),
+        starts.stream().map(start -> start.slots().first()).toArray(Short[]::new),
+        starts.stream().map(start -> start.slots().last()).toArray(Short[]::new),
+        headsMax);
     return found;
   }
 
@@ -56,6 +61,11 @@ public final class RetentionStore {
   int sweep(short slot, List<Start> starts, int rowsMax) throws SQLException {
     Object[] bounds = {partitionIds(starts), firstOffsets(starts), rowsMax, rowsMax, rowsMax};
     return (int) tx.onTables(slot).number("retention_sweep", bounds);
+  }
+
+  /** Moves up to {@code rowsMax} live rows from a slot of a ring to slot 0. */
+  void move(short slot, List<Start> starts, int rowsMax) throws SQLException {
+    tx.onTables(slot).change("slots/move", partitionIds(starts), firstOffsets(starts), rowsMax);
   }
 
   /**

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import dev.queencell.broker.engine.RetentionCommands.Start;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Ring.Kind;
+import dev.queencell.broker.store.SlotRange;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.calls.RetentionCalls;
 import dev.queencell.platform.sql.Statements;
@@ -13,8 +14,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * period is over, and truncates slots without live rows. A slot of segments is truncated only when
  * each of its partitions is deleted or starts after the slot's rows. A slot of keys is truncated
  * when it is older than the longest deduplication window of its ring. Segments that outlive their
- * slot are moved to the permanent slot 0, a few at a time.
+ * slot are moved to the permanent slot 0, so that one tenant's backlog does not stop the ring.
  *
  * <p>TRUNCATE also hides rows from older snapshots, and a dump takes its snapshot before its locks.
  * A dead slot therefore waits for every snapshot that may still need its rows.
@@ -38,16 +41,20 @@ final class Slots {
   private static final long MICROS = 1_000_000L;
   private static final int SCAN_PARTITIONS_MAX = 1_000;
 
-  /** The most scans per cycle; a slot with more partitions takes several cycles. */
-  private static final int SCANS_MAX = 20;
+  /** After a start, retention has this long to expire what came due meanwhile; none of it moves. */
+  private static final long CATCH_UP_NANOS = 60_000_000_000L;
 
   private static final String LOCK_NOT_AVAILABLE = "55P03";
 
   private final Term term;
   private final RetentionCalls writer;
   private final int batchSize;
+  private final long startNanos;
   private final Map<Ring, Slot> open = new EnumMap<>(Ring.class);
   private final Map<Ring, List<Closed>> closed = new EnumMap<>(Ring.class);
+
+  /** The closed slots that may be ready for truncation. They take turns at {@link #step}. */
+  private final SequencedSet<Closed> due = new LinkedHashSet<>();
 
   /**
    * A rotating child table that is in use, and the period in which it was written. {@code
@@ -64,6 +71,10 @@ final class Slots {
     boolean isLive() {
       return firstOffset != null && lastBase >= firstOffset;
     }
+
+    Start start() {
+      return new Start(partitionId, requireNonNullElse(firstOffset, Long.MAX_VALUE), SlotRange.ALL);
+    }
   }
 
   /**
@@ -71,6 +82,7 @@ final class Slots {
    * below {@code liveFrom} have no live rows in it.
    */
   private static final class Closed {
+    final Ring ring;
     final short number;
     long newestMicros;
     long liveFrom = Long.MIN_VALUE;
@@ -78,7 +90,8 @@ final class Slots {
     /** The first transaction that had not ended when the slot was found dead; 0 before. */
     long deadSinceXid;
 
-    Closed(short number, long newestMicros) {
+    Closed(Ring ring, short number, long newestMicros) {
+      this.ring = ring;
       this.number = number;
       this.newestMicros = newestMicros;
     }
@@ -88,6 +101,7 @@ final class Slots {
     this.term = term;
     this.writer = new RetentionCalls(term);
     this.batchSize = batchSize;
+    this.startNanos = term.clock.nanoTime();
   }
 
   /** Loads which slots are in use, and passes them to the writer, which does not run yet. */
@@ -108,7 +122,7 @@ final class Slots {
         if (newest != slot.closedAtMicros()) {
           tx.change("slots/close", newest, ring.kind.table, slot.number());
         }
-        waiting.add(new Closed(slot.number(), newest));
+        waiting.add(new Closed(ring, slot.number(), newest));
       } else if (open.put(ring, slot) != null) {
         throw new IllegalStateException("two open slots in ring " + ring);
       }
@@ -140,12 +154,14 @@ final class Slots {
     open.put(ring, new Slot(number, now, null));
   }
 
-  /** Truncates and rotates the slots that are due. */
+  /** Rotates the slots whose period is over, and finds those that {@link #step} should look at. */
   void tend(Connection connection) throws SQLException {
     var tx = new Tx(connection, SQL);
     long now = term.nowMicros();
     for (var ring : Ring.values()) {
-      empty(tx, ring, now);
+      long leastSeconds =
+          ring.kind == Kind.HASHES ? ring.longestLifeSeconds() : ring.periodSeconds / 2;
+      closed.get(ring).stream().filter(slot -> isOlder(slot, leastSeconds)).forEach(due::add);
       if (now - open.get(ring).openedAtMicros() >= ring.periodSeconds * MICROS) {
         rotate(tx, ring);
       }
@@ -158,7 +174,7 @@ final class Slots {
     }
     var before = open.get(ring);
     // The time of the slot's newest row is unknown until the writer has left the slot.
-    var waiting = new Closed(before.number(), Long.MAX_VALUE);
+    var waiting = new Closed(ring, before.number(), Long.MAX_VALUE);
     closed.get(ring).add(waiting);
     tx.change("slots/close", Long.MAX_VALUE, ring.kind.table, before.number());
     open(tx, ring);
@@ -168,16 +184,60 @@ final class Slots {
     waiting.newestMicros = newest;
   }
 
-  private void empty(Tx tx, Ring ring, long now) throws SQLException {
-    for (var slot : List.copyOf(closed.get(ring))) {
-      long age = now - term.timeline().ageFrom(slot.newestMicros);
-      boolean dead =
-          ring.kind == Kind.HASHES
-              ? age > ring.longestLifeSeconds() * MICROS
-              : age > ring.periodSeconds * MICROS / 2 && isDead(tx, ring, slot, age);
-      if (dead && !isInOlderSnapshot(tx, slot) && truncate(tx, ring, slot)) {
-        closed.get(ring).remove(slot);
+  /** Takes a bounded step towards the truncation of a slot; false when none is left to take. */
+  boolean step(Connection session) throws SQLException {
+    if (isUnderWay()) {
+      var slot = due.removeFirst();
+      if (slot.ring.kind == Kind.HASHES) {
+        release(session, slot);
+      } else if (clear(session, slot)) {
+        due.add(slot);
       }
+    }
+    return isUnderWay();
+  }
+
+  boolean isUnderWay() {
+    return !due.isEmpty();
+  }
+
+  private boolean isOlder(Closed slot, long seconds) {
+    return term.nowMicros() - term.timeline().ageFrom(slot.newestMicros) > seconds * MICROS;
+  }
+
+  /**
+   * Looks at the next partitions in a slot of segments, and releases it after the last. Returns
+   * false when the slot is done with, or must wait for its live rows to expire.
+   */
+  private boolean clear(Connection session, Closed slot) throws SQLException {
+    var found = scan(session, slot.number, slot.liveFrom);
+    var live = found.stream().filter(SlotRows::isLive).map(SlotRows::start).toList();
+    if (live.isEmpty()) {
+      if (found.size() < SCAN_PARTITIONS_MAX) {
+        release(session, slot);
+        return false;
+      }
+      slot.liveFrom = found.getLast().partitionId() + 1;
+      return true;
+    }
+    // The rows of earlier partitions stay dead, so the next scan starts here.
+    slot.liveFrom = live.getFirst().partitionId();
+    // The ring needs the slot in half a period. A moved row takes twice its space until then.
+    boolean moves =
+        isOlder(slot, slot.ring.longestLifeSeconds() + slot.ring.periodSeconds / 2)
+            && term.clock.nanoTime() - startNanos > CATCH_UP_NANOS
+            && !term.isDiskShort();
+    if (moves) {
+      new RetentionStore(session).move(slot.number, live, batchSize);
+    }
+    return moves;
+  }
+
+  /** Truncates a slot without live rows, unless somebody may still read it. */
+  private void release(Connection session, Closed slot) throws SQLException {
+    var tx = new Tx(session, SQL);
+    if (!isInOlderSnapshot(tx, slot) && truncate(tx, slot)) {
+      closed.get(slot.ring).remove(slot);
     }
   }
 
@@ -188,62 +248,24 @@ final class Slots {
     return tx.holds("slots/older_snapshot", slot.deadSinceXid);
   }
 
-  /** Whether a slot has no live rows. Moves the live rows of an overdue slot to slot 0. */
-  private boolean isDead(Tx tx, Ring ring, Closed slot, long age) throws SQLException {
-    // A moved row takes twice its space until the slot is truncated.
-    boolean overdue =
-        age > (ring.longestLifeSeconds() + ring.periodSeconds) * MICROS && !term.isDiskShort();
-    int moved = 0;
-    for (int scans = 0; scans < SCANS_MAX; scans++) {
-      var found = scan(tx, slot.number, slot.liveFrom, SCAN_PARTITIONS_MAX);
-      for (var partition : found) {
-        if (partition.isLive()) {
-          // The rows of earlier partitions stay dead, so the next scan starts here.
-          slot.liveFrom = partition.partitionId();
-          moved += overdue ? move(tx, slot.number, partition, batchSize - moved) : 0;
-          if (!overdue || moved >= batchSize || stays(tx, slot, partition)) {
-            return false;
-          }
-        }
-      }
-      if (found.size() < SCAN_PARTITIONS_MAX) {
-        return true;
-      }
-      slot.liveFrom = found.getLast().partitionId() + 1;
-    }
-    return false;
-  }
-
-  private static boolean stays(Tx tx, Closed slot, SlotRows partition) throws SQLException {
-    return scan(tx, slot.number, partition.partitionId(), 1).stream()
-        .anyMatch(now -> now.partitionId() == partition.partitionId() && now.isLive());
-  }
-
   /**
    * The first offsets of the next partitions with segments in a slot; {@link Long#MAX_VALUE} for a
    * deleted partition.
    */
   static List<Start> starts(Connection session, short slot, long from) throws SQLException {
-    return scan(new Tx(session, SQL), slot, from, SCAN_PARTITIONS_MAX).stream()
-        .map(
-            one ->
-                new Start(
-                    one.partitionId(), requireNonNullElse(one.firstOffset(), Long.MAX_VALUE), slot))
-        .toList();
+    return scan(session, slot, from).stream().map(SlotRows::start).toList();
   }
 
-  /** Up to {@code max} partitions that have rows in a slot of segments, in id order. */
-  private static List<SlotRows> scan(Tx tx, short slot, long from, int max) throws SQLException {
-    return tx.list("slots/scan", SlotRows.class, slot, from, slot, max, slot);
-  }
-
-  /** Moves up to {@code rowsMax} live rows to slot 0; returns how many. */
-  private static int move(Tx tx, short slot, SlotRows kept, int rowsMax) throws SQLException {
-    return tx.change("slots/move", slot, kept.partitionId(), kept.firstOffset(), rowsMax, slot);
+  /** The next partitions that have rows in a slot of segments, in id order. */
+  private static List<SlotRows> scan(Connection session, short slot, long from)
+      throws SQLException {
+    return new Tx(session, SQL)
+        .list("slots/scan", SlotRows.class, slot, from, slot, SCAN_PARTITIONS_MAX, slot);
   }
 
   /** Empties a slot and frees it; false when readers hold it for too long. */
-  private static boolean truncate(Tx tx, Ring ring, Closed slot) throws SQLException {
+  private static boolean truncate(Tx tx, Closed slot) throws SQLException {
+    var ring = slot.ring;
     try {
       var tables =
           ring.kind.tables().stream()

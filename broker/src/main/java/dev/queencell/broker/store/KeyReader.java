@@ -25,13 +25,13 @@ public final class KeyReader implements StoredKeys {
   private final Tx tx;
   private final Disk disk;
   private final long id;
-  private final short slotMax;
+  private final SlotRange slots;
 
   /** Reads through {@code tx}, which has the statements of this package. */
   public KeyReader(Tx tx, Source source, Disk disk) {
     this.disk = disk;
     this.id = source.partitionId();
-    this.slotMax = source.slotMax();
+    this.slots = source.slots();
     this.tx = tx;
   }
 
@@ -53,11 +53,13 @@ public final class KeyReader implements StoredKeys {
 
   @Override
   public void each(long from, long to, Visitor visitor) throws SQLException {
-    tx.visit("read_hashes", row -> visit(row, visitor), id, slotMax, from, to);
+    tx.visit("read_hashes", row -> visit(row, visitor), id, slots.first(), slots.last(), from, to);
   }
 
   /** See {@code Storage.Reader.keyTails}. */
   public static Set<Long> tails(Tx tx, List<StoredKeys.Tail> tails) throws SQLException {
+    var slots =
+        tails.stream().map(tail -> tail.source().slots()).reduce(SlotRange.NONE, SlotRange::with);
     var tooShort = new HashSet<Long>();
     tx.visit(
         "read_hash_tails",
@@ -71,26 +73,35 @@ public final class KeyReader implements StoredKeys {
         },
         tails.stream().mapToLong(tail -> tail.source().partitionId()).toArray(),
         tails.stream().mapToLong(StoredKeys.Tail::from).toArray(),
-        (short) tails.stream().mapToInt(tail -> tail.source().slotMax()).max().orElse(0));
+        slots.first(),
+        slots.last());
     return tooShort;
   }
 
   @Override
   public long firstSince(long from, long to, long sinceMicros) throws SQLException {
-    return SegmentReader.firstSince(
-        tx, "hashes_at", new Source(id, slotMax), from, to, sinceMicros);
+    return SegmentReader.firstSince(tx, "hashes_at", new Source(id, slots), from, to, sinceMicros);
   }
 
   @Override
   public void index(long from, long sinceMicros) throws SQLException {
-    Object[] step = {id, slotMax, from, INDEX_ROWS_MAX, INDEX_BYTES_MAX, id, id, sinceMicros};
+    Object[] step = {
+      id, slots.first(), slots.last(), from, INDEX_ROWS_MAX, INDEX_BYTES_MAX, id, id, sinceMicros
+    };
     disk.write(() -> tx.change("index_keys", step));
   }
 
   @Override
   public void probe(long sinceMicros, List<byte[]> keys, Visitor visitor) throws SQLException {
     var requested = keys.toArray(byte[][]::new);
-    tx.visit("probe_keys", row -> visit(row, visitor), requested, id, slotMax, sinceMicros);
+    tx.visit(
+        "probe_keys",
+        row -> visit(row, visitor),
+        requested,
+        id,
+        slots.first(),
+        slots.last(),
+        sinceMicros);
   }
 
   /** Reads keys of consecutive offsets, 16 bytes each; zero stands for a message without a key. */

@@ -10,12 +10,14 @@ import java.util.List;
  *
  * <p>The column {@code bucket} holds a row's slot. Slot 0 belongs to no ring. It holds the rows
  * that are kept forever, and those whose lifetimes are too short or too varied for a ring; its rows
- * are deleted one by one.
+ * are deleted one by one. The rings of a table are listed by rising lifetime.
  */
 public enum Ring {
+  SEGMENTS_MINUTES(Kind.SEGMENTS, 19, 6, 120),
   SEGMENTS_HOUR(Kind.SEGMENTS, 1, 6, 900),
   SEGMENTS_DAY(Kind.SEGMENTS, 7, 6, 21_600),
   SEGMENTS_WEEK(Kind.SEGMENTS, 13, 6, 151_200),
+  HASHES_MINUTES(Kind.HASHES, 13, 4, 450),
   HASHES_HOUR(Kind.HASHES, 1, 4, 1_800),
   HASHES_DAY(Kind.HASHES, 5, 4, 43_200),
   HASHES_WEEK(Kind.HASHES, 9, 4, 302_400);

@@ -14,8 +14,8 @@ public final class Rows {
    * A row of the table {@code queues}.
    *
    * @param optionsJson the queue's options in their stored form
-   * @param slotMax the highest table slot that may hold its segments, see {@link Ring}
-   * @param hashSlotMax the same for its deduplication keys
+   * @param slots the table slots that may hold its segments
+   * @param hashSlots the same for its deduplication keys
    * @param awaited consumers wait for the queue, but no push has created it yet
    */
   public record QueueRow(
@@ -26,8 +26,8 @@ public final class Rows {
       String task,
       String optionsJson,
       long createdAtMicros,
-      short slotMax,
-      short hashSlotMax,
+      SlotRange slots,
+      SlotRange hashSlots,
       boolean awaited) {}
 
   /** A tenant's plan limits, stored as JSON. */

@@ -33,33 +33,26 @@ public final class SegmentReader implements StoredSegments {
     this.tx = tx;
   }
 
-  /**
-   * A partition to read from, and the child tables (slots) that may hold its rows.
-   *
-   * @param slotMax the highest slot that its queue has ever written
-   */
-  public record Source(long partitionId, short slotMax) {
+  /** A partition to read from, and the child tables (slots) that may hold its rows. */
+  public record Source(long partitionId, SlotRange slots) {
     /** A source that covers all table slots, for rare reads. */
     public static Source of(long partitionId) {
-      return new Source(partitionId, Short.MAX_VALUE);
+      return new Source(partitionId, SlotRange.ALL);
     }
   }
 
   @Override
   public List<Segment> forward(Source source, long from, long to, int segmentsMax, long bytesMax)
       throws SQLException {
-    long id = source.partitionId();
-    short slotMax = source.slotMax();
     var found = new Found(segmentsMax, bytesMax);
     long next = from;
     while (next < to && found.wantsMore()) {
       tx.visit(
           "read_segments",
           found,
-          id,
-          slotMax,
-          id,
-          slotMax,
+          source.partitionId(),
+          source.slots().first(),
+          source.slots().last(),
           next,
           to,
           found.segmentsLeft(),
@@ -79,7 +72,8 @@ public final class SegmentReader implements StoredSegments {
           "read_segments_back",
           found,
           source.partitionId(),
-          source.slotMax(),
+          source.slots().first(),
+          source.slots().last(),
           first,
           below,
           found.segmentsLeft(),
@@ -176,12 +170,13 @@ public final class SegmentReader implements StoredSegments {
       throws SQLException {
     record Span(long base, int count, long createdAtMicros) {}
     Tx.Row<Span> spans = row -> new Span(row.getLong(1), row.getInt(2), row.getLong(3));
+    var slots = source.slots();
     long low = from;
     long high = to;
     while (low < high) {
       long middle = (low + high) >>> 1;
       var span =
-          tx.one(statement, spans, source.partitionId(), source.slotMax(), low, middle)
+          tx.one(statement, spans, source.partitionId(), slots.first(), slots.last(), low, middle)
               .orElse(null);
       if (span == null) {
         low = middle + 1;

@@ -1,7 +1,8 @@
 -- name: queues
 -- A range of the index on the queues' names for each tenant.
 SELECT id, tenant, name, namespace, task, options::text AS options,
-  (extract(epoch FROM created_at) * 1000000)::bigint AS created_at_micros, bucket_max, hash_bucket_max, awaited,
+  (extract(epoch FROM created_at) * 1000000)::bigint AS created_at_micros,
+  bucket_min, bucket_max, hash_bucket_min, hash_bucket_max, awaited,
   (SELECT state FROM queen.saved_queues WHERE queue_id = id) AS saved, paged.state AS paging, paged.times
 FROM queen.queues LEFT JOIN LATERAL (
   SELECT state, times FROM queen.paged_queues WHERE queue_id = id ORDER BY generation DESC LIMIT 1) paged ON true

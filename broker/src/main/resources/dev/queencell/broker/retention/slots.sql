@@ -36,16 +36,23 @@ WHERE step.partition_id IS NOT NULL
 ORDER BY step.partition_id;
 
 -- name: move
--- Moves what a partition must keep out of a slot that is to be emptied; a bounded number of rows, oldest first,
--- by primary key.
-UPDATE queen.segments m SET bucket = 0
-FROM (
-  SELECT partition_id, base_offset FROM queen.segments
-  WHERE bucket = ? AND partition_id = ? AND base_offset >= ?
-  ORDER BY base_offset
-  LIMIT ?
-) kept
-WHERE m.bucket = ? AND m.partition_id = kept.partition_id AND m.base_offset = kept.base_offset;
+-- Moves the rows that some partitions must keep from a slot to slot 0; a bounded number, oldest first, by primary key.
+-- Ends after 2 MiB, since it writes them to the WAL.
+WITH live AS (
+  SELECT s.ctid, sum(s.bytes) OVER (ROWS UNBOUNDED PRECEDING) - s.bytes < 2097152 AS goes
+  FROM unnest(?1::bigint[], ?2::bigint[]) AS p (id, first_offset)
+  CROSS JOIN LATERAL (
+    SELECT ctid, octet_length(frames) AS bytes FROM queen.segments_%1$d
+    WHERE partition_id = p.id AND base_offset >= p.first_offset
+    ORDER BY base_offset
+    LIMIT ?3
+  ) s
+  LIMIT ?3
+), gone AS (
+  DELETE FROM queen.segments_%1$d WHERE ctid = ANY (ARRAY(SELECT ctid FROM live WHERE goes)) RETURNING *
+)
+INSERT INTO queen.segments_0 (partition_id, base_offset, message_count, codec, bucket, created_at_micros, frames)
+SELECT partition_id, base_offset, message_count, codec, 0, created_at_micros, frames FROM gone;
 
 -- name: next_xid
 -- Every transaction that has ended lies below this one. Reads no table.

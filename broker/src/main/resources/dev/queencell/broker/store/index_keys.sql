@@ -7,7 +7,7 @@ WITH step AS MATERIALIZED (
     SELECT base_offset, bucket, created_at_micros, hashes,
       sum(octet_length(hashes)) OVER (ORDER BY base_offset) - octet_length(hashes) AS bytes_before
     FROM queen.transaction_hashes
-    WHERE partition_id = ? AND bucket BETWEEN 0 AND ? AND base_offset >= ?
+    WHERE partition_id = ? AND (bucket = 0 OR bucket BETWEEN ? AND ?) AND base_offset >= ?
     ORDER BY base_offset
     LIMIT ?
   ) h

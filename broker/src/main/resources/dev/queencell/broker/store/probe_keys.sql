@@ -5,7 +5,7 @@ FROM unnest(?::bytea[]) AS k (key)
 CROSS JOIN LATERAL (
   SELECT message_offset, created_at_micros
   FROM queen.transaction_keys
-  WHERE partition_id = ? AND key = k.key AND bucket BETWEEN 0 AND ? AND created_at_micros >= ?
+  WHERE partition_id = ? AND key = k.key AND (bucket = 0 OR bucket BETWEEN ? AND ?) AND created_at_micros >= ?
   ORDER BY message_offset DESC
   LIMIT 1
 ) f

@@ -2,5 +2,5 @@
 -- Looks into no bucket that its queue has never written.
 SELECT base_offset, created_at_micros, hashes
 FROM queen.transaction_hashes
-WHERE partition_id = ? AND bucket BETWEEN 0 AND ? AND base_offset >= ? AND base_offset < ?
+WHERE partition_id = ? AND (bucket = 0 OR bucket BETWEEN ? AND ?) AND base_offset >= ? AND base_offset < ?
 ORDER BY base_offset

@@ -6,14 +6,14 @@ FROM (
   SELECT base_offset, message_count, codec, created_at_micros, frames,
     sum(octet_length(frames)) OVER (ORDER BY base_offset) - octet_length(frames) AS bytes_before
   FROM queen.segments
-  WHERE partition_id = ?
-    AND bucket BETWEEN 0 AND ?
+  WHERE partition_id = ?1
+    AND (bucket = 0 OR bucket BETWEEN ?2 AND ?3)
     AND base_offset >= coalesce(
       (SELECT max(base_offset) FROM queen.segments
-        WHERE partition_id = ? AND bucket BETWEEN 0 AND ? AND base_offset <= ?), 0)
-    AND base_offset < ?
+        WHERE partition_id = ?1 AND (bucket = 0 OR bucket BETWEEN ?2 AND ?3) AND base_offset <= ?4), 0)
+    AND base_offset < ?5
   ORDER BY base_offset
-  LIMIT ?
+  LIMIT ?6
 ) s
-WHERE bytes_before < ?
+WHERE bytes_before < ?7
 ORDER BY base_offset

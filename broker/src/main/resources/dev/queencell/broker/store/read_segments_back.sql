@@ -5,7 +5,7 @@ FROM (
   SELECT base_offset, message_count, codec, created_at_micros, frames,
     sum(octet_length(frames)) OVER (ORDER BY base_offset DESC) - octet_length(frames) AS bytes_before
   FROM queen.segments
-  WHERE partition_id = ? AND bucket BETWEEN 0 AND ? AND base_offset >= ? AND base_offset < ?
+  WHERE partition_id = ? AND (bucket = 0 OR bucket BETWEEN ? AND ?) AND base_offset >= ? AND base_offset < ?
   ORDER BY base_offset DESC
   LIMIT ?
 ) s

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.PushOutcome.Status;
+import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(120)
 class RingsIT {
   private static final String QUEUE = "hourly";
+  private static final long CATCH_UP_MS = 60_000;
   private static final String ASKED_FOR_SNAPSHOTS =
       "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid() AND query LIKE '%age(backend' || '_xmin)%'";
 
@@ -139,6 +141,7 @@ class RingsIT {
     hoursPass(1);
     Await.until("the slot is closed", () -> slots() >= 1);
     hoursPass(5);
+    cell.pass(CATCH_UP_MS);
     Await.until("all is moved on", () -> rows("segments_0") == 20);
     Await.until("the slot is free", () -> slots() == 0);
     cell.push(QUEUE, "p", "last");
@@ -163,6 +166,7 @@ class RingsIT {
       hoursPass(1);
       Await.until("the slot is closed", () -> slots() >= 1);
       hoursPass(5);
+      cell.pass(CATCH_UP_MS);
       Await.until("the row is moved on", () -> rows("segments_0") == 1);
       Await.until(
           "retention has decided about the slot",
@@ -220,7 +224,7 @@ class RingsIT {
     Await.until("the ring that was written is turned", () -> slots() == 1);
     hoursPass(1);
     Await.until("the slot is free again", () -> slots() == 0);
-    assertEquals(6, DATABASE.number("SELECT count(*) FROM queen.buckets"));
+    assertEquals(Ring.values().length, DATABASE.number("SELECT count(*) FROM queen.buckets"));
   }
 
   @Test

@@ -86,7 +86,7 @@ record MemoryKeys(MemoryTables tables, Source source, Index index) implements St
 
   private Stream<HashRow> rowsFrom(long offset) {
     return tables.hashesOf(source.partitionId()).tailMap(offset).values().stream()
-        .filter(row -> row.slot() <= source.slotMax());
+        .filter(row -> MemorySegments.reaches(source, row.slot()));
   }
 
   private static void visit(HashRow row, Visitor visitor) {

@@ -1,6 +1,7 @@
 package dev.queencell.broker.journal;
 
 import dev.queencell.broker.store.ReadAhead;
+import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Segment;
@@ -59,7 +60,7 @@ record MemorySegments(MemoryTables tables) implements StoredSegments {
   @Override
   public long firstSince(Source source, long from, long to, long sinceMicros) {
     return tables.segmentsOf(source.partitionId()).tailMap(from).values().stream()
-        .filter(row -> row.slot() <= source.slotMax() && row.createdAtMicros() >= sinceMicros)
+        .filter(row -> reaches(source, row.slot()) && row.createdAtMicros() >= sinceMicros)
         .findFirst()
         .map(row -> Math.min(row.base(), to))
         .orElse(to);
@@ -73,7 +74,7 @@ record MemorySegments(MemoryTables tables) implements StoredSegments {
       Source source, Stream<SegmentRow> rows, int segmentsMax, long bytesMax) {
     var found = new ArrayList<Segment>();
     long bytes = 0;
-    var next = rows.filter(row -> row.slot() <= source.slotMax()).iterator();
+    var next = rows.filter(row -> reaches(source, row.slot())).iterator();
     while (found.size() < segmentsMax && bytes < bytesMax && next.hasNext()) {
       found.add(unpacked(next.next()));
       bytes += found.getLast().frames().length;
@@ -107,5 +108,10 @@ record MemorySegments(MemoryTables tables) implements StoredSegments {
       bytes += found.getLast().map(one -> one.frames().length).orElse(0);
     }
     return found;
+  }
+
+  /** Whether a read looks into a table slot. */
+  static boolean reaches(Source source, short slot) {
+    return slot == Ring.KEPT || (source.slots().first() <= slot && slot <= source.slots().last());
   }
 }

@@ -22,6 +22,7 @@ import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.ReadAhead;
+import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.ClockRow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CopyRow;
@@ -46,6 +47,7 @@ import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentCodec;
 import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.SlotRange;
 import dev.queencell.broker.store.StoredKeys;
 import dev.queencell.broker.store.StoredKeys.Mark;
 import dev.queencell.broker.store.StoredSize;
@@ -77,7 +79,17 @@ abstract class StorageContract extends StorageFixture {
   @Test
   void queuesAndGroupsComeBackAsTheyWereLastWritten() throws SQLException {
     var changed =
-        new QueueRow(id, tenant, "q", "space", "task", "{\"ttl\": 5}", start, SLOT, SLOT, false);
+        new QueueRow(
+            id,
+            tenant,
+            "q",
+            "space",
+            "task",
+            "{\"ttl\": 5}",
+            start,
+            SLOTS,
+            SlotRange.of(Ring.HASHES_MINUTES),
+            false);
     var subscribed = new GroupRow(id, id, "g", true, "timestamp", start - 7, true, true, start);
     write(commit -> commit.queues.add(changed), commit -> commit.groups.add(subscribed));
     assertEquals(List.of(changed, subscribed), queuesAndGroups());
@@ -429,13 +441,15 @@ abstract class StorageContract extends StorageFixture {
   void segmentsAreReadByOffsetWithinTheirBounds() throws SQLException {
     writeThreeSegments();
     var segments = reader.segments();
-    var source = new Source(id, SLOT);
+    var source = new Source(id, SLOTS);
     assertEquals(List.of(0L, 2L, 4L), bases(segments.forward(source, 1, 5, 9, 1_000)));
     assertEquals(List.of(2L), bases(segments.forward(source, 2, 4, 9, 1_000)));
     assertEquals(List.of(0L, 2L), bases(segments.forward(source, 0, 6, 2, 1_000)));
     assertEquals(List.of(0L, 2L), bases(segments.forward(source, 0, 6, 9, FRAME_BYTES + 1)));
     assertEquals(List.of(), bases(segments.forward(source, 3, 3, 9, 1_000)));
-    assertEquals(List.of(), bases(segments.forward(new Source(id, (short) 0), 0, 6, 9, 1_000)));
+    for (var others : List.of(SlotRange.NONE, SlotRange.of(Ring.SEGMENTS_MINUTES))) {
+      assertEquals(List.of(), bases(segments.forward(new Source(id, others), 0, 6, 9, 1_000)));
+    }
     assertEquals(List.of(), bases(segments.forward(Source.of(neighbour), 0, 6, 9, 1_000)));
     assertEquals(List.of(4L, 2L, 0L), bases(segments.backward(source, 0, 6, 9, 1_000)));
     assertEquals(List.of(2L), bases(segments.backward(source, 2, 4, 9, 1_000)));
@@ -448,7 +462,7 @@ abstract class StorageContract extends StorageFixture {
   void aCommitStoresEachOfItsSegmentsWhole(int count) throws SQLException {
     var rows = IntStream.range(0, count).mapToObj(i -> segment(2L * i, 2, i)).toList();
     write(commit -> rows.forEach(commit::segment));
-    var read = reader.segments().forward(new Source(id, SLOT), 0, 2L * count, count, 1_000_000);
+    var read = reader.segments().forward(new Source(id, SLOTS), 0, 2L * count, count, 1_000_000);
     assertEquals(count, read.size());
     for (int i = 0; i < count; i++) {
       var segment = read.get(i);
@@ -463,7 +477,7 @@ abstract class StorageContract extends StorageFixture {
   void segmentsAreFoundByTime() throws SQLException {
     writeThreeSegments();
     var segments = reader.segments();
-    var source = new Source(id, SLOT);
+    var source = new Source(id, SLOTS);
     assertEquals(2, segments.firstSince(source, 0, 6, start + 11));
     assertEquals(2, segments.firstSince(source, 0, 6, start + 20));
     assertEquals(4, segments.firstSince(source, 3, 6, 0));
@@ -521,7 +535,7 @@ abstract class StorageContract extends StorageFixture {
   void transactionKeysAreReadInOrderAndThroughTheirIndex() throws SQLException {
     write(commit -> commit.hashes.add(new HashRow(id, 0, SLOT, start + 10, keys(7, 0, 8))));
     write(commit -> commit.hashes.add(new HashRow(id, 3, SLOT, start + 20, keys(9, 7))));
-    var keys = reader.keys(new Source(id, SLOT));
+    var keys = reader.keys(new Source(id, SLOTS));
     var seen = new ArrayList<String>();
     keys.each(0, 5, (_, low, offset, at) -> seen.add(low + "@" + offset + "+" + (at - start)));
     assertEquals(List.of("7@0+10", "8@2+10", "9@3+20", "7@4+20"), seen);
@@ -538,7 +552,7 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(List.of("7@4"), seen);
     assertEquals(0, keys.ranges().length);
     keys.writeRanges(keys(1));
-    assertArrayEquals(keys(1), reader.keys(new Source(id, SLOT)).ranges());
+    assertArrayEquals(keys(1), reader.keys(new Source(id, SLOTS)).ranges());
     assertEquals(0, reader.keys(Source.of(neighbour)).mark(start).nextOffset());
   }
 
@@ -548,7 +562,7 @@ abstract class StorageContract extends StorageFixture {
     write(commit -> commit.hashes.add(new HashRow(id, 3, SLOT, start + 20, keys(9))));
     var seen = new ArrayList<String>();
     StoredKeys.Visitor note = (_, low, offset, _) -> seen.add(low + "@" + offset);
-    var source = new Source(id, SLOT);
+    var source = new Source(id, SLOTS);
     var tails =
         List.of(
             new StoredKeys.Tail(Source.of(neighbour), 5, 0, note),

@@ -9,6 +9,7 @@ import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.store.SlotRange;
 import dev.queencell.broker.store.TenantSummary;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
  */
 abstract class StorageFixture {
   static final short SLOT = 1;
+  static final SlotRange SLOTS = new SlotRange(SLOT, SLOT);
   static final int FRAME_BYTES = Long.BYTES;
 
   private static final AtomicLong IDS = new AtomicLong();
@@ -92,12 +94,13 @@ abstract class StorageFixture {
   }
 
   QueueRow queue(long queueId) {
-    return new QueueRow(queueId, new UUID(0, queueId), "q", "", "", "{}", start, SLOT, SLOT, false);
+    return new QueueRow(
+        queueId, new UUID(0, queueId), "q", "", "", "{}", start, SLOTS, SLOTS, false);
   }
 
   /** Another queue with the name of the test's queue. */
   QueueRow namesake() {
-    return new QueueRow(neighbour + 1, tenant, "q", "", "", "{}", start, SLOT, SLOT, false);
+    return new QueueRow(neighbour + 1, tenant, "q", "", "", "{}", start, SLOTS, SLOTS, false);
   }
 
   GroupRow group(long groupId) {

@@ -45,7 +45,7 @@ class HotStatementsIT {
   /** The transaction key of the n-th row. */
   private static final String KEY = "decode(md5(n::text), 'hex')";
 
-  private static final Pattern PARAMETER = Pattern.compile("\\?");
+  private static final Pattern PARAMETER = Pattern.compile("\\?(\\d*)");
 
   /** Touched at each backlog, by statement. */
   private static final Map<String, List<Touched>> TOUCHED = new LinkedHashMap<>();
@@ -147,7 +147,8 @@ class HotStatementsIT {
     var numbered = new StringBuilder();
     var matcher = PARAMETER.matcher(sql);
     for (int n = 1; matcher.find(); n++) {
-      matcher.appendReplacement(numbered, "\\$" + n);
+      matcher.appendReplacement(
+          numbered, "\\$" + (matcher.group(1).isEmpty() ? n : matcher.group(1)));
     }
     matcher.appendTail(numbered);
     statement.execute("PREPARE " + name.replace('/', '_') + " AS " + numbered);
@@ -158,14 +159,15 @@ class HotStatementsIT {
     explain(
         statement,
         "read_segments",
-        "1, 0, 1, 0, %d, %d, 10, 1000000".formatted(middle, middle + 20));
-    explain(statement, "read_segments_back", "1, 0, 0, %d, 10, 1000000".formatted(middle));
-    explain(statement, "segment_at", "1, 0, 0, " + middle);
+        "1, 19, 24, %d, %d, 10, 1000000".formatted(middle, middle + 20));
+    explain(statement, "read_segments_back", "1, 19, 24, 0, %d, 10, 1000000".formatted(middle));
+    explain(statement, "segment_at", "1, 19, 24, 0, " + middle);
     explain(
         statement,
         "retention_heads",
-        "%s, array_fill(%d::bigint, ARRAY[10]), array_fill(0::smallint, ARRAY[10]), 2"
-            .formatted(ids(), middle));
+        "%s, array_fill(%d::bigint, ARRAY[10]), array_fill(1::smallint, ARRAY[10]),"
+                .formatted(ids(), middle)
+            + " array_fill(0::smallint, ARRAY[10]), 2");
     explain(statement, "retention_sweep", ids() + ", array_fill(2::bigint, ARRAY[10]), 10, 10, 10");
     explainKeys(statement, backlog);
     explainOpenMessages(statement);
@@ -250,16 +252,16 @@ class HotStatementsIT {
   private static void explainKeys(Statement statement, int backlog) throws SQLException {
     int end = (backlog + 1) / 2 * 2;
     int tail = Math.max(0, end - 2 * BATCH);
-    explain(statement, "read_hashes", "1, 1, " + tail + ", " + (tail + BATCH));
+    explain(statement, "read_hashes", "1, 1, 1, " + tail + ", " + (tail + BATCH));
     explain(statement, "key_mark", "1, 0");
-    explain(statement, "hashes_at", "1, 1, 0, " + end / 2);
+    explain(statement, "hashes_at", "1, 1, 1, 0, " + end / 2);
     var keys = new ArrayList<String>();
     for (int i = 0; i < BATCH; i++) {
       keys.add("decode(md5('%d'), 'hex')".formatted(i * (backlog / BATCH) + i));
     }
-    explain(statement, "probe_keys", "ARRAY[" + String.join(", ", keys) + "], 1, 1, 0");
+    explain(statement, "probe_keys", "ARRAY[" + String.join(", ", keys) + "], 1, 1, 1, 0");
     // Each of its keys is looked for and written: a few stand for many.
-    explain(statement, "index_keys", "1, 1, 0, 3, 1000, 1, 1, 0");
+    explain(statement, "index_keys", "1, 1, 1, 0, 3, 1000, 1, 1, 0");
   }
 
   private static String ids() {
@@ -318,6 +320,18 @@ class HotStatementsIT {
                     .formatted(name, BACKLOGS[i], touched.rows(), touched.plan()));
           }
         });
+  }
+
+  @Test
+  void aReadLooksOnlyIntoSlotZeroAndItsQueuesSlots() {
+    var slot = Pattern.compile("\"Relation Name\": \"segments_(\\d+)\"");
+    for (var name : List.of("read_segments", "read_segments_back", "segment_at")) {
+      var plan = TOUCHED.get(name).getLast().plan();
+      assertEquals(
+          List.of("0", "19", "20", "21", "22", "23", "24"),
+          slot.matcher(plan).results().map(found -> found.group(1)).distinct().toList(),
+          plan);
+    }
   }
 
   @Test

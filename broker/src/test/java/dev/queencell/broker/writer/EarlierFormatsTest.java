@@ -132,8 +132,8 @@ class EarlierFormatsTest extends PagingFixture {
         row.task(),
         options,
         row.createdAtMicros(),
-        row.slotMax(),
-        row.hashSlotMax(),
+        row.slots(),
+        row.hashSlots(),
         row.awaited());
   }
 

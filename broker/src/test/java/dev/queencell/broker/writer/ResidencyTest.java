@@ -506,8 +506,8 @@ class ResidencyTest {
                 "",
                 json,
                 row.createdAtMicros(),
-                row.slotMax(),
-                row.hashSlotMax(),
+                row.slots(),
+                row.hashSlots(),
                 false));
   }
 

@@ -93,12 +93,12 @@ public record PageIn(
             pageSize(queue),
             isAheadOfOthers(group) ? group.id : 0,
             placedEpoch);
-    short slotMax = queue.slotMax();
+    var slots = queue.slots();
     reader.askInSteps(
         queue.key.tenant(),
         stored -> {
           read.rows.addAll(stored.paged().candidates(wanted));
-          return read.readDetails(stored).shortBacklogs(stored, group.id, placedEpoch, slotMax);
+          return read.readDetails(stored).shortBacklogs(stored, group.id, placedEpoch, slots);
         },
         segments -> segments.values().stream().mapToLong(Segment::bytesOf).sum(),
         segments -> {

@@ -10,6 +10,7 @@ import dev.queencell.broker.store.Rows.RetryRow;
 import dev.queencell.broker.store.ScatteredRead;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.SlotRange;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeferredMessages;
 import dev.queencell.broker.writer.delivery.MessageCursor;
@@ -219,11 +220,11 @@ final class PartitionRead {
    *
    * @param placedEpoch that of the group's last placement. In a partition of an earlier epoch the
    *     cursor's row is outdated, and the cursor is assumed to be at the beginning
-   * @param slotMax the highest of the segment tables that may hold the queue's messages
+   * @param slots the table slots that may hold the queue's messages
    * @return the segments by partition id
    */
   Map<Long, List<Segment>> shortBacklogs(
-      Storage.Reader stored, long groupId, long placedEpoch, short slotMax) throws SQLException {
+      Storage.Reader stored, long groupId, long placedEpoch, SlotRange slots) throws SQLException {
     var reads = new ArrayList<ScatteredRead>();
     for (var row : rows) {
       var contents = row.contents();
@@ -233,7 +234,7 @@ final class PartitionRead {
       long messages = contents.nextOffset() - from;
       if (messages > 0 && ColdReader.isShort(contents.bytes(), contents.segments(), messages)) {
         var offsets = LongStream.range(from, from + messages).boxed().toList();
-        reads.add(new ScatteredRead(new Source(row.identity().id(), slotMax), from, 0, offsets));
+        reads.add(new ScatteredRead(new Source(row.identity().id(), slots), from, 0, offsets));
       }
     }
     var found = ScatteredRead.together(stored.segments(), reads, ColdReader.BATCH_BYTES_MAX);

@@ -331,7 +331,7 @@ public final class RetentionSchedule {
 
   /** A partition's first kept offset, with the table slots of its rows. */
   public static Start start(Partition partition) {
-    return new Start(partition.id, partition.firstOffset(), partition.queue.slotMax());
+    return new Start(partition.id, partition.firstOffset(), partition.queue.slots());
   }
 
   /**

@@ -411,12 +411,12 @@ public final class Partition {
 
   /** The table slots that may hold the partition's segments. */
   public Source source() {
-    return new Source(id, queue.slotMax);
+    return new Source(id, queue.slots);
   }
 
   /** The table slots that may hold the partition's transaction keys. */
   public Source keySource() {
-    return new Source(id, queue.hashSlotMax);
+    return new Source(id, queue.hashSlots);
   }
 
   /** Whether the partition is empty, and no lease, read or commit needs it. */

@@ -9,6 +9,7 @@ import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.SlotRange;
 import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.HashMap;
@@ -72,10 +73,10 @@ public final class Queue {
 
   private Ring hashRing;
 
-  /** The highest slots that rows of this queue may be in. */
-  short slotMax;
+  /** The slots that rows of this queue may be in. */
+  SlotRange slots = SlotRange.NONE;
 
-  short hashSlotMax;
+  SlotRange hashSlots = SlotRange.NONE;
 
   /** Dead letters of all its partitions; counted with every change, read by the metrics. */
   public final AtomicLong deadLetters = new AtomicLong();
@@ -116,15 +117,13 @@ public final class Queue {
     retention = RetentionPolicy.of(changed);
     segmentRing = retention.segmentRing();
     hashRing = retention.hashRing();
-    mayBeIn(
-        segmentRing == null ? Ring.KEPT : segmentRing.lastSlot,
-        hashRing == null ? Ring.KEPT : hashRing.lastSlot);
+    mayBeIn(SlotRange.of(segmentRing), SlotRange.of(hashRing));
   }
 
   /** Widens the range of table slots that reads of this queue must cover. */
-  void mayBeIn(short segments, short hashes) {
-    slotMax = (short) Math.max(slotMax, segments);
-    hashSlotMax = (short) Math.max(hashSlotMax, hashes);
+  void mayBeIn(SlotRange segments, SlotRange hashes) {
+    slots = slots.with(segments);
+    hashSlots = hashSlots.with(hashes);
   }
 
   QueueRow toRow() {
@@ -136,8 +135,8 @@ public final class Queue {
         task,
         OptionsJson.write(options),
         createdAtMicros,
-        slotMax,
-        hashSlotMax,
+        slots,
+        hashSlots,
         awaited);
   }
 
@@ -312,8 +311,8 @@ public final class Queue {
     return hashRing;
   }
 
-  public short slotMax() {
-    return slotMax;
+  public SlotRange slots() {
+    return slots;
   }
 
   public long deadLetterBytes() {

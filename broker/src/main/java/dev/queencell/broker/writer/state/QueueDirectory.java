@@ -311,7 +311,7 @@ public final class QueueDirectory {
   /** Takes a stored queue into memory. */
   public Queue load(QueueRow row) {
     var queue = newQueue(row.id(), row.tenant(), row.name());
-    queue.mayBeIn(row.slotMax(), row.hashSlotMax());
+    queue.mayBeIn(row.slots(), row.hashSlots());
     queue.awaited = row.awaited();
     var options = OptionsJson.read(row.optionsJson());
     add(queue, row.namespace(), row.task(), options, row.createdAtMicros());
