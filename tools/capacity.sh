@@ -37,7 +37,7 @@ share one connection pool, and latencies exclude the ramp.
 --quick ends within $QUICK_MINUTES minutes, and prints the number and its precision, without costs or disk. It empties
 and warms the broker only for the first point, creates each step's queues in an unmeasured run, narrows the gap to 12%,
 and repeats the lowest failed step. When the time is up, it reports the gap so far. A build of the jars
-counts, but is not interrupted.
+counts, but is not interrupted. A step after a failed one gets new queues, so that it inherits no backlog.
 
   --quick             search with a time limit; the defaults become --seconds $QUICK_SECONDS --refine 10
   --minutes N         the time limit of --quick                         (default $QUICK_MINUTES)
