@@ -30,17 +30,29 @@ public record GroupState(
     List<Cursor> cursors) {
 
   /**
-   * A consumer group's totals over the partitions that are only in the database (paged out), which
-   * {@code cursors} does not list.
+   * A consumer group's totals over the partitions that {@code cursors} does not list: those that
+   * are only in the database (paged out), and those that a list of backlogs leaves out.
+   *
+   * @param omitted those of the {@code lagging} ones that are in memory
    */
   public record PagedCursors(
-      long count, long lagging, long lag, long open, long waiting, boolean consumed) {
-    public static final PagedCursors NONE = new PagedCursors(0, 0, 0, 0, 0, false);
+      long count, long lagging, long omitted, long lag, long open, long waiting, boolean consumed) {
+    public static final PagedCursors NONE = new PagedCursors(0, 0, 0, 0, 0, 0, false);
 
-    /** These totals with further unlisted partitions, none of whose messages were delivered. */
-    public PagedCursors plusUnread(long partitions, long messages) {
+    /**
+     * These totals with further partitions in memory.
+     *
+     * @param unread those of them with messages, none of which were delivered
+     */
+    public PagedCursors plus(long partitions, long unread, long messages, boolean hasConsumed) {
       return new PagedCursors(
-          count + partitions, lagging + partitions, lag + messages, open, waiting, consumed);
+          count + partitions,
+          lagging + unread,
+          omitted + unread,
+          lag + messages,
+          open,
+          waiting,
+          consumed || hasConsumed);
     }
   }
 

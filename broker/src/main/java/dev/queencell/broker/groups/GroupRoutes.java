@@ -41,7 +41,7 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
   }
 
   private StoredPage list(ApiRequest request) {
-    var found = groups.list(request.tenant(), null);
+    var found = groups.listBacklogs(request.tenant());
     return StoredPage.array(found.map(group -> group.document(maintenance.popPaused())));
   }
 

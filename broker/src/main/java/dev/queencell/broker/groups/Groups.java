@@ -63,7 +63,9 @@ public record Groups(WriterCalls calls) {
 
   /** A group's lagging cursors in memory, and those of the paged-out partitions written first. */
   private Stream<CursorView> lagging(UUID tenant, GroupView group) {
-    long pagedOut = Math.min(group.pagedOut().lagging(), Limits.LAGGING_PLACES_MAX);
+    long pagedOut =
+        Math.min(
+            group.pagedOut().lagging() - group.pagedOut().omitted(), Limits.LAGGING_PLACES_MAX);
     return pagedOut == 0
         ? group.lagging()
         : Stream.concat(
@@ -77,7 +79,13 @@ public record Groups(WriterCalls calls) {
   public List<CursorView> lagging(UUID tenant, long minLagSeconds) {
     var byLag = Comparator.comparingLong(CursorView::lagSeconds);
     var oldest = new PriorityQueue<>(byLag);
-    list(tenant, null)
+    listBacklogs(tenant)
+        // The omitted cursors lag less than the listed ones.
+        .flatMap(
+            group ->
+                group.pagedOut().omitted() > 0 && group.lagSeconds() >= minLagSeconds
+                    ? list(tenant, group.name).filter(whole -> whole.queue.equals(group.queue))
+                    : Stream.of(group))
         .flatMap(group -> lagging(tenant, group))
         .filter(cursor -> cursor.lagSeconds() >= minLagSeconds)
         .forEach(

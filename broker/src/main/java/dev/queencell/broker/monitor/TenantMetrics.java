@@ -54,7 +54,7 @@ public record TenantMetrics(Engine engine, Groups groups) {
   private int addGroups(SeriesText series, UUID tenant) {
     var all =
         groups
-            .list(tenant, null)
+            .listBacklogs(tenant)
             .map(
                 group ->
                     new GroupSample(

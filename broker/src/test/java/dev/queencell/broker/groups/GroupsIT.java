@@ -107,6 +107,32 @@ class GroupsIT extends BrokerCase {
   }
 
   @Test
+  void manyGroupsOnManyPartitionsHaveExactTotals() {
+    int partitions = 300;
+    var body = Json.object();
+    var items = body.putArray("items");
+    for (int i = 0; i < partitions; i++) {
+      items.addObject().put("queue", queue).put("partition", "p" + i).put("payload", "x");
+    }
+    client.configure(queue, "{}");
+    for (int i = 0; i < 50; i++) {
+      client.pop(queue, "consumerGroup=idle-" + i);
+    }
+    client.postOk("push", body);
+    ackAll(client, client.pop(queue, ALL + "&batch=1"));
+
+    var entry = listed(client, "g");
+    assertEquals(partitions, entry.get("members").intValue());
+    assertEquals(partitions - 1, entry.get("partitionsWithLag").intValue());
+    assertEquals(partitions - 1, entry.get("totalLag").intValue());
+    assertEquals("Stable", entry.get("state").stringValue());
+    assertEquals("Dead", listed(client, "idle-0").get("state").stringValue());
+    assertTrue(
+        client.get("metrics").body().contains("{group=\"g\",queue=\"%s\"} 299".formatted(queue)));
+    assertEquals(0, client.getOk("consumer-groups/lagging").size());
+  }
+
+  @Test
   void aGroupThatNeverConsumedIsDeadAndOneThatOnlyPinnedHasNoSubscription() {
     client.push(queue, "p", "1");
     client.popPath(

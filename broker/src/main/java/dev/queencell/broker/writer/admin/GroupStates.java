@@ -46,7 +46,7 @@ public record GroupStates(
   /** Which of a group's cursors in memory a snapshot lists. */
   public enum Detail {
     ALL_CURSORS,
-    /** Only those that {@link LaggingCursors} finds. The group's lag is exact nevertheless. */
+    /** Only those that {@link LaggingCursors} finds. The group's totals are exact nevertheless. */
     BACKLOG
   }
 
@@ -104,10 +104,17 @@ public record GroupStates(
   }
 
   private GroupState of(Group group, LaggingCursors.Found found) {
+    int read = group.subscribes() ? group.queue.partitions.size() : group.cursorCount();
+    boolean consumed = group.cursors().stream().anyMatch(GroupStates::hasConsumed);
     return of(
         group,
         found.cursors(),
-        pagedOut(group).plusUnread(found.otherPartitions(), found.otherMessages()));
+        pagedOut(group)
+            .plus(
+                read - found.cursors().size(),
+                found.otherPartitions(),
+                found.otherMessages(),
+                consumed));
   }
 
   private GroupState of(
@@ -149,6 +156,7 @@ public record GroupStates(
         : new GroupState.PagedCursors(
             count,
             backlog.partitions(),
+            0,
             backlog.messages(),
             backlog.open().messages(),
             backlog.open().waiting(),
@@ -167,7 +175,7 @@ public record GroupStates(
         dueAt(cursor, head),
         // Deleted messages count at once, since no pop moves a paged-out cursor over them.
         completed + Math.max(0, partition.firstOffset() - 1 - cursor.passed()),
-        cursor.wasDelivered() && completed > 0,
+        hasConsumed(cursor),
         new GroupState.Open(
             cursor.openCount(),
             cursor.processing(),
@@ -178,6 +186,10 @@ public record GroupStates(
             ? delivery(cursor, head)
             : GroupState.Delivery.NONE,
         cursor instanceof MessageCursor messages ? oldest(messages, head) : null);
+  }
+
+  private static boolean hasConsumed(GroupCursor cursor) {
+    return cursor.wasDelivered() && cursor.passed() + 1 > cursor.openCount();
   }
 
   private GroupState.Oldest oldest(MessageCursor cursor, GroupCursor.Head head) {
