@@ -89,3 +89,6 @@ ALTER TABLE transaction_hashes
 ALTER TABLE queues
   ADD COLUMN bucket_min smallint NOT NULL DEFAULT 1,
   ADD COLUMN hash_bucket_min smallint NOT NULL DEFAULT 1;
+
+-- The names that a tenant has used last.
+CREATE INDEX trace_names_recent ON trace_names (tenant, created_at_micros);

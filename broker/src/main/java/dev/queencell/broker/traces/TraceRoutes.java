@@ -179,13 +179,9 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
   private JsonOut names(ApiRequest request) {
     var tenant = request.tenant();
     var page = Page.of(request.query(), NAMES_DEFAULT);
-    var names =
-        calls.read(
-            SQL,
-            tx -> tx.list("read_trace_names", this::name, tenant, page.limit(), page.offset()));
-    long total = calls.read(SQL, tx -> tx.number("count_trace_names", tenant));
-    return Document.of("trace_names", names)
-        .put("total", total)
+    var found = calls.read(SQL, tx -> TraceNames.read(tx, tenant, page));
+    return Document.of("trace_names", found.names().stream().map(this::name).toList())
+        .put("total", found.total())
         .put("pagination", page)
         .withPayloads();
   }
@@ -201,10 +197,10 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
         .put("trace_names", List.of((String[]) row.getArray("names").getArray()));
   }
 
-  private Document name(ResultSet row) throws SQLException {
-    return Document.of("trace_name", row.getString("name"))
-        .put("trace_count", row.getLong("traces"))
-        .put("message_count", row.getLong("messages"))
-        .put("last_seen", calls.timeline().instant(row.getLong("last_micros")));
+  private Document name(TraceNames.Name name) {
+    return Document.of("trace_name", name.name())
+        .put("trace_count", name.traces())
+        .put("message_count", name.messages())
+        .put("last_seen", calls.timeline().instant(name.lastMicros()));
   }
 }

@@ -108,6 +108,39 @@ class TracesIT {
   }
 
   @Test
+  void manyNamesArePagedByTheirLastUseWithoutBeingCounted() {
+    var partitionId = partition(client, "q", "t1");
+    var newestFirst = new ArrayList<String>();
+    for (int trace = 0; trace < 35; trace++) {
+      var body = body("t1", partitionId, "1");
+      var names = body.putArray("traceNames").add("always");
+      for (int i = 0; i < 30; i++) {
+        newestFirst.add(i, "item" + (100 + i) + trace);
+        names.add(newestFirst.get(i));
+      }
+      record(client, body);
+    }
+    newestFirst.addFirst("always");
+    // These fill the newest rows, so that the first round of the search finds too few names.
+    for (int trace = 0; trace < 5; trace++) {
+      record(client, body("t1", partitionId, "1").put("traceNames", "always"));
+    }
+    record(neighbour, body("t1", partition(neighbour, "q", "t1"), "1").put("traceNames", "theirs"));
+
+    var first = client.get(TRACES + "/names?limit=3").json();
+    assertEquals(newestFirst.subList(0, 3), first.findValuesAsString("trace_name"));
+    assertEquals(40, first.at("/trace_names/0/trace_count").intValue());
+    assertEquals(TraceNames.NAMES_COUNTED, first.get("total").intValue());
+    var listed = new ArrayList<String>();
+    for (int total = 1; listed.size() < total; ) {
+      var page = client.get(TRACES + "/names?limit=500&offset=" + listed.size()).json();
+      listed.addAll(page.findValuesAsString("trace_name"));
+      total = page.get("total").intValue();
+    }
+    assertEquals(newestFirst, listed);
+  }
+
+  @Test
   void aDeletedQueueLeavesItsTracesToWhoeverKnowsTheMessage() {
     var partitionId = partition(client, "q", "t1");
     record(client, body("t1", partitionId, "1").put("traceNames", "order"));

@@ -67,11 +67,16 @@ export function Steps({ traces: steps, first = steps[0], overQueues }) {
   return html`<${Table} label="Trace events" columns=${columns} rows=${steps} />`;
 }
 
+/** The API counts so many traces of a name. */
+const TRACES_COUNTED = 10_000;
+
+const atLeast = (row, number) => count(number) + (row.trace_count < TRACES_COUNTED ? "" : "+");
+
 const NAME_COLUMNS = [
   { title: "Name", cell: ({ trace_name: name }) => html`<a href=${here({ name })}>${name}</a>` },
   { title: "Last event", cell: (row) => html`<${When} at=${row.last_seen} />` },
-  { title: "Trace events", kind: "number", cell: (row) => count(row.trace_count) },
-  { title: "Messages", kind: "number", cell: (row) => count(row.message_count) },
+  { title: "Trace events", kind: "number", cell: (row) => atLeast(row, row.trace_count) },
+  { title: "Messages", kind: "number", cell: (row) => atLeast(row, row.message_count) },
 ];
 
 function Names({ names }) {
