@@ -52,7 +52,11 @@ Options
   --replace-brokers  unregister the cell's other brokers                         (up)
   --archive DIR|off  archive the WAL in DIR, so that a restore loses a minute    (up; default off)
   --restore DIR      create a cell from a backup, or from the newest one in DIR  (up)
-  --until TIME       with --restore: replay the archive up to TIME, or latest    (up)
+                     a rehearsal, on another --port-base, unless with --take-over
+  --take-over        a restored cell replaces its original: it gets its ports,   (up)
+                     addresses, TLS, mail, targets and archive; given options win
+  --until WHEN       with --restore: latest or a time replays the archive, and   (up)
+                     backup does not; required if the backup names an archive
   --from-archive DIR with --restore: where the archive is, if it has moved       (up)
   --source-of SLUG   with --restore: start only a broker, for tenant.sh restore  (up)
   --without-key      start even if some payloads can't be decrypted              (up)
@@ -100,7 +104,7 @@ parse_options() {
   local names='' words_max=0
   COMMAND=${1:-}
   case $COMMAND in
-    up | try) names='cell-cpus= cell-mem= enforce= targets= cap= pg= state-pg= listen= listen-broker= broker-auth= tls-cert= tls-key= no-tls public-url= capacity= cell= replace-brokers archive= restore= until= from-archive= source-of= without-key port-base= build no-build no-way-back warm force' ;;
+    up | try) names='cell-cpus= cell-mem= enforce= targets= cap= pg= state-pg= listen= listen-broker= broker-auth= tls-cert= tls-key= no-tls public-url= capacity= cell= replace-brokers archive= restore= take-over until= from-archive= source-of= without-key port-base= build no-build no-way-back warm force' ;;
     dev) names='plan= port-base= listen= build no-build prepare --' AFTER_HINT='a command comes' ;;
     down) names='purge force' ;;
     rollback) ;;

@@ -88,10 +88,11 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
                                     move a cluster with all its data; its requests wait during the last
                                     part of the copy, for at most N seconds (default 300, up to 3600);
                                     each earlier pass may take ten times as long
-  restore CLUSTER BACKUP [--as SLUG] [--tenant SLUG] [--scratch DIR] [--cell-cpus N] [--cell-mem G]
-          [--without-key] [--secret-file FILE]
+  restore CLUSTER BACKUP [--until TIME|latest] [--from-archive DIR] [--as SLUG] [--tenant SLUG]
+          [--scratch DIR] [--cell-cpus N] [--cell-mem G] [--without-key] [--secret-file FILE]
                                     fill a new cluster (default CLUSTER-restored) with what the backup, or
-                                    the newest one in that folder, holds of CLUSTER; a deleted tenant comes
+                                    the newest one in that folder, holds of CLUSTER; --until replays the
+                                    archive up to that time, which needs its zone; a deleted tenant comes
                                     back, and --tenant names another receiver; a scratch cell in DIR
                                     (default: the home), with 1 CPU and 2 GiB, reads the backup; FILE is as
                                     for cell
@@ -121,7 +122,7 @@ while (($# > 0)); do
   esac
   shift
 done
-take_help 'name= cluster= plan= cell= email= password-file= scopes= grants= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= status= offset= like= invite= copy reason= idle-days= per-day= contact= service-name= mail= terms-file= tenant= scratch= as= cell-cpus= cell-mem= without-key keep-passwords new-code troubled drop-ephemeral check remove clear yes force json' "${words[@]}"
+take_help 'name= cluster= plan= cell= email= password-file= scopes= grants= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= status= offset= like= invite= copy reason= idle-days= per-day= contact= service-name= mail= terms-file= tenant= scratch= until= from-archive= as= cell-cpus= cell-mem= without-key keep-passwords new-code troubled drop-ephemeral check remove clear yes force json' "${words[@]}"
 if ((${#words[@]} == 0)); then
   usage >&2
   exit 2

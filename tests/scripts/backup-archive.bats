@@ -76,14 +76,28 @@ archived() {
   run recover
   mv "$FOLDER/taken" "$file"
   exits 1
-  has "ran out at $file, which is missing"
+  has "${file%.gz} is missing or damaged"
 
   run recover
   exits 0
   [[ $(grep -cE "replay the WAL of (state)?pg: .*; the archive's newest file is of 2[-0-9]+T[:.0-9]+Z$" <<<"$output") == 2 ]]
-  has '*** WAL archiving is off'
   [[ $(recovered) == 'before between lost after' ]]
-  [[ $(CELL_HOME=$OWN_HOME sql 'SHOW archive_mode') == off ]]
+  [[ $(CELL_HOME=$OWN_HOME sql 'SHOW archive_mode') == on && $(CELL_HOME=$OWN_HOME folder pg) == "$SHARE"/wal/pg-* ]]
+  [[ $(CELL_HOME=$OWN_HOME folder pg) != "$(folder pg)" ]]
+}
+
+@test "one cluster comes back as it was a moment before its queue was deleted" {
+  tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@" 3>&-; }
+  api() { curl -fsS --noproxy '*' -H "Host: $1.localhost" -H "Authorization: Bearer $key" "$(setting QUEENCELL_PROXY_URL)/api/v1/$2" "${@:3}"; }
+  follow 2
+  key=$(tenant create shop | grep -om 1 'qk_[A-Za-z0-9_-]*')
+  api shop push -d '{"items":[{"queue":"orders","payload":"after the backup"}]}'
+  until=$(sql 'SELECT now()')
+  api shop resources/queues/orders -X DELETE
+  run tenant restore shop "$SHARE/backups" --until "$until"
+  exits 0
+  key=$(tenant key shop-restored | grep -om 1 'qk_[A-Za-z0-9_-]*')
+  [[ $(api shop-restored pop/queue/orders) == *'after the backup'* ]]
 }
 
 @test "the time that a refusal names accepts the loss, also from an archive that has moved" {
@@ -96,7 +110,7 @@ archived() {
   truncate -s 100 "${file/\/wal\//\/moved\/}"
   run recover --from-archive "$SHARE/moved"
   exits 1
-  has 'is damaged'
+  has 'is missing or damaged'
   [[ $output =~ --until\ (2[^ ]+) ]]
   own up --until "${BASH_REMATCH[1]}"
   [[ $(recovered) == kept ]]
@@ -134,14 +148,14 @@ archived() {
   [[ $(find "$SHARE/outage" -name pg.dump | wc -l) == 2 ]]
   run recover --restore "$SHARE/outage" --from-archive "$SHARE/away"
   exits 1
-  has 'are newer; restore that backup without --until'
+  has 'are newer; restore that backup with --until backup'
 
   mv "$SHARE/away" "$SHARE/wal"
   archived
   [[ $(folder pg) == "$former" ]]
   run own up --port-base "$(free_port_base)" --restore "$SHARE/outage"
-  exits 0
-  has 'the archive has more'
+  exits 2
+  has 'add --until latest'
 }
 
 # bats test_tags=breadth
@@ -151,10 +165,10 @@ archived() {
   run kit up
   has 'recovery needs a new backup, since a secret or a key has changed'
   push later && archived
-  recover --archive "$SHARE/wal"
+  recover
   [[ $(recovered) == later && $(CELL_HOME=$OWN_HOME folder pg) != "$(folder pg)" ]]
 
-  # That was a rehearsal, and it backs up beside production.
+  # That cell has taken over by mistake, and it backs up beside production.
   own backup "$SHARE/backups" --keep 1
   own down --purge
   push last && archived

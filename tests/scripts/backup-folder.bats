@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The rules for a folder of backups, without a cell: what --keep deletes, what a restore takes, and what a backup refuses.
+# The rules for a folder of backups, without a cell: what --keep deletes, and what a backup refuses.
 
 load kit
 
@@ -26,15 +26,6 @@ backups() {
 in_home() { kit_shell "QUEENCELL_HOME='$HOME_FOLDER' QUEENCELL_CELL_SLUG=bench BACKUPS='$BACKUPS' DRAFT='$BACKUPS/.draft'; $1"; }
 years() { (cd "$BACKUPS" && printf '%.4s\n' * | paste -sd ' '); }
 
-# chosen BACKUP…: the year of the one that a restore takes from these.
-chosen() {
-  local path
-  rm -rf "${BACKUPS:?}"/*
-  backups "$@"
-  path=$(in_home "chosen_backup '$BACKUPS'") || return
-  printf '%.4s' "${path##*/}"
-}
-
 @test "--keep deletes this home's backups of this cell, and those of 0.8 only if the home is older" {
   backups 2001 2002:cell:former 2003:lost:mine 2004:cell:mine 2005:cell:mine 2901 2902:::/another 2903:cell:mine 2904:cell:mine
   mv "$BACKUPS"/{2005,2006}-01-01T000000Z
@@ -42,24 +33,6 @@ chosen() {
   exits 0
   [[ $(years) == '2001 2002 2003 2006 2902 2903 2904' ]]
   has "other cells and former homes: 4 in $BACKUPS, of which the newest is 2902-01-01T000000Z"
-}
-
-@test "a restore follows one cell through its homes" {
-  [[ $(chosen 2001:cell:a 2002:cell:a 2003:cell:b:/new 2004:cell:b:/new) == 2004 ]]
-  [[ $(chosen 2001 2002) == 2002 ]]
-  [[ $(chosen 2001 2002:cell:a 2003:cell:b:/new) == 2003 ]]
-}
-
-@test "a restore refuses several cells, and homes that take turns, with the newest backup of each" {
-  for found in '2001:lost:a 2002:lost:a 2003:empty:b' '2001:cell:a 2002:cell:b 2003:cell:a' '2002:::/another 2003' '2002:::/another 2003:cell:a'; do
-    # shellcheck disable=SC2086 # a list
-    run chosen $found
-    exits 1
-    has 'has backups of several cells'
-    has "$BACKUPS/2002-01-01T000000Z  the cell bench at"
-    has "$BACKUPS/2003-01-01T000000Z  the cell bench at"
-    lacks 2001-01-01
-  done
 }
 
 @test "a copy of a home does not have the original's mark" {
@@ -90,10 +63,7 @@ chosen() {
 }
 
 @test "a restore looks for its tools before it copies anything" {
-  mkdir -p "$BACKUPS"/{secrets,pg,statepg}
-  touch "$BACKUPS"/{cell.env,secrets/{pg,statepg}-password,{pg,statepg}/backup_manifest}
-  echo 96 | tee "$BACKUPS"/{pg,statepg}/PG_VERSION
-  run kit_shell "QUEENCELL_HOME='$FOLDER/new' OPT_RESTORE='$BACKUPS' OPT_STATE_PG=; check_restore"
+  run kit_shell "QUEENCELL_HOME='$FOLDER/new' RESTORE=([PG_BASE]=pg [PG_MAJOR]=96); restore_cell"
   exits 1
   has 'pg_verifybackup of PostgreSQL 96 is missing'
 }
@@ -124,40 +94,10 @@ chosen() {
   [[ $(creates "$BACKUPS" "$mount") == no ]]
 }
 
-@test "--until takes RFC 3339 and PostgreSQL's form, and no time without a zone" {
-  until_of() { in_home "OPT_RESTORE=x OPT_UNTIL='$1'; check_recovery_options; echo \"\$OPT_UNTIL\""; }
-  for time in 2027-01-02T14:30:08.5Z '2027-01-02 15:30:08.5+01' 2027-01-02t09:00:08.500000999-05:30 '2027-01-02 14:30:08.5 UTC'; do
-    [[ $(until_of "$time") == 2027-01-02T14:30:08.500000Z ]]
-  done
-  for time in '2027-01-02 14:30:08' yesterday 2027-02-30T00:00:00Z; do
-    run until_of "$time"
-    exits 2
-  done
-}
-
 @test "a home that was moved keeps its archive folders, and a copy at the same path does not" {
   is_foreign() { in_home "QUEENCELL_ARCHIVE_CONF_BIRTH=$1 HOME_WRITTEN_IN='$2'; if has_folders_of_original; then echo yes; else echo no; fi"; }
   # Not every file system keeps birth times.
   fake stat <<<"if [[ \$2 == %W ]]; then echo 1000; else exec $(command -v stat) \"\$@\"; fi"
   [[ $(is_foreign 1000 "$HOME_FOLDER") == no && $(is_foreign 1000 /gone) == no && $(is_foreign 999 "$HOME_FOLDER") == yes ]]
   [[ $(is_foreign 0 "$HOME_FOLDER") == no && $(is_foreign 0 /gone) == yes ]]
-}
-
-@test "a recovery refuses the backup of a rehearsal that is the newest, and not production's after it" {
-  # rival BORN-OF-OLDER BORN-OF-NEWER: both homes have archived until now.
-  rival() {
-    local year
-    rm -rf "${BACKUPS:?}"/*
-    backups 2001:a:first 2002:a:second
-    for year in "2001:$1" "2002:$2"; do
-      printf '%s\n' "HOME_BORN_SECONDS=${year#*:}" "ARCHIVE='$FOLDER'" PG_ARCHIVE=pg-0123456789abcdef BASE_ENDED=2003-01-01T00:00:00Z >>"$BACKUPS/${year%:*}-01-01T000000Z/backup.env"
-    done
-    in_home "as_account() { \"\$@\"; }; OPT_RESTORE='$BACKUPS' OPT_UNTIL=latest; choose_restored_backup"
-  }
-  install -D /dev/null "$FOLDER/pg-0123456789abcdef/000000010000000000000001"
-  run rival 1000 2000
-  exits 1
-  has 'may be a rehearsal'
-  rival 2000 1000
-  rival 1000 "$((EPOCHSECONDS + 60))"
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The commands of docs/operators/backup.md, read from that page, on a cell that listens with TLS on addresses of its
+# The commands of docs/operators/backup.md and restore.md, read from those pages, on a cell that listens with TLS on addresses of its
 # own. Needs the jars, and for the backups PostgreSQL 18's programs on PATH or in QUEENCELL_PG_PROGRAMS.
 
 load kit
@@ -16,6 +16,7 @@ setup_file() {
   chmod a+r "$FOLDER/key.pem"
   mkdir -p "$CELL_HOME/conf"
   printf '%s\n' "QUEEN_ENCRYPTION_KEY=$(openssl rand -hex 32)" "FILE_BUFFER_DIR=$FOLDER/spool" >"$CELL_HOME/conf/broker.local.env"
+  echo QUEEN_PROXY_BIND_ADDR=127.0.0.2 >"$CELL_HOME/conf/proxy.local.env"
   printf '%s\n' archive_mode=on archive_command=/bin/true >"$CELL_HOME/conf/statepg.local.env"
   kit up --enforce 1 --targets trusted --port-base "$(free_port_base)" --cap none --cell first --listen 127.0.0.2 --listen-broker 127.0.0.3 \
     --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem"
@@ -38,12 +39,14 @@ take() { acme "pop/queue/q$BATS_TEST_NUMBER?autoAck=true&batch=$1" | grep -o '"d
 
 # follow COMMANDS: runs them as the manual's reader does.
 follow() {
-  (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP NEW_HOME=$OWN_HOME PORT_BASE=$(free_port_base) \
+  (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP UNTIL=backup NEW_HOME=$OWN_HOME PORT_BASE=$(free_port_base) \
     bash -euc "${1/vm-cell.sh up/vm-cell.sh up --no-build --cap none}" 3>&-)
 }
 
 # page HEADING…: runs the commands below these headings.
 page() { follow "$(commands_of backup.md "$@")"; }
+
+rehearse() { follow "$(commands_of restore.md Rehearse)"; }
 
 need_programs() { if [[ $(pg_verifybackup --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi; }
 
@@ -59,7 +62,7 @@ back_up() {
   push later
 
   cp "$MADE/$2" "$FOLDER/whole" && truncate -s 4000 "$MADE/$2"
-  run page Restore
+  run rehearse
   exits 1
   has "can't be restored"
   cp "$FOLDER/whole" "$MADE/$2"
@@ -70,12 +73,9 @@ is_restored() {
   exits 0
   has 'copy the backup: conf/broker.local.env'
   has 'stored messages, 0 dead letters'
-  has '--enforce 1, proxy at https://127.0.0.2:'
-  has "the backup's cell called targets, and this one does not"
-  [[ $(CELL_HOME=$OWN_HOME setting QUEENCELL_TARGETS) == off ]]
-  has 'targets are off, so 1 target gets no calls'
+  has '--enforce 1, proxy at http://127.0.0.1:'
+  has 'a rehearsal, which sends nothing outside its home'
   [[ $(CELL_HOME=$OWN_HOME acme resources/queues/mail/target) == *'"kind":"off"'* ]]
-  has "the backup's cell may still use $FOLDER/spool"
   has '*** WAL archiving of statepg is off since the restore'
   [[ $(own psql statepg <<<"SELECT 'mode ' || current_setting('archive_mode');") == *'mode off'* ]]
   [[ -d $OWN_HOME/run/spool && ! -e $OWN_HOME/conf/backup.unit.mark ]]
@@ -87,15 +87,32 @@ is_restored() {
   [[ $(take 10) == 'unread later' ]]
 }
 
-@test "a dump is restored into a new cell" {
+@test "a dump is restored into a rehearsal, which takes over only once its original has stopped" {
   mkdir -p "$OWN_HOME/secrets"
   cp "$CELL_HOME/secrets/session-secret" "$OWN_HOME/secrets/"
   back_up 'Back up' statepg.dump
   [[ $(cd "$MADE/secrets" && echo *) == 'queue-key sqs-secret' ]]
-  run page Restore
+  run rehearse
   is_restored
   kept=$(cd "$CELL_HOME/secrets" && for one in *; do if cmp -s "$one" "$OWN_HOME/secrets/$one"; then echo "$one"; fi; done | paste -sd ' ')
   [[ $kept == 'queue-key session-secret sqs-secret' ]]
+
+  for words in "backup $FOLDER/none" 'up --targets trusted' "up --archive $FOLDER/none" 'up --take-over'; do
+    # shellcheck disable=SC2086 # a list
+    run own $words
+    [[ $status != 0 && $output == *@(rehearsal|'port taken')* && ! -e $FOLDER/none ]]
+  done
+  own status --json | jq -e '.rehearsal and .healthy'
+
+  kit down
+  run own up --take-over
+  exits 0
+  has 'kind   live'
+  for name in PROXY_URL BROKER_URL TARGETS; do [[ $(CELL_HOME=$OWN_HOME setting "QUEENCELL_$name") == "$(setting "QUEENCELL_$name")" ]]; done
+  CELL_HOME=$OWN_HOME push replaced
+  [[ $(CELL_HOME=$OWN_HOME take 10) == replaced ]]
+  own down
+  kit up
 }
 
 @test "a failed backup leaves nothing; a good one dumps the messages first, is quiet, and prunes only this home's backups" {
@@ -140,12 +157,18 @@ is_restored() {
   kit psql <<<'CREATE DATABASE restored;'
   url="postgres://queencell:$(<"$CELL_HOME/secrets/pg-password")@127.0.0.1:$(setting QUEENCELL_PORT_PG)/restored"
   export FROM QUEENCELL_PG=$url QUEENCELL_STATE_PG=$url
-  steps=$(commands_of backup.md 'Restore into your own PostgreSQL')
-  follow "$(grep ^pg_restore <<<"$steps")"
-  steps=$(grep -v ^pg_restore <<<"$steps")
+  steps=$(commands_of restore.md 'Into your own PostgreSQL')
+  mv "$FROM/pg.dump" "$FOLDER/whole" && head -c -100 "$FOLDER/whole" >"$FROM/pg.dump"
+  run follow "$steps"
+  [[ $status != 0 && ! -e $OWN_HOME ]]
+  mv "$FOLDER/whole" "$FROM/pg.dump"
+  # The original still uses its spool.
+  sed -i /FILE_BUFFER_DIR/d "$FROM/conf/broker.local.env"
+  rm "$FROM/conf/proxy.local.env"
 
   # A key of its own does not exempt a new home.
-  run follow "$(grep -v ^find <<<"$steps")"
+  run follow "$(grep -v '^  find' <<<"$steps")"
+  steps=$(grep -v '^  load ' <<<"$steps")
   exits 1
   has 'has payloads that no configured key decrypts; copy queue-key and sqs-secret'
   has conf/broker.local.env
@@ -191,7 +214,7 @@ is_restored() {
 # bats test_tags=breadth
 @test "a base backup is restored into a new cell" {
   back_up 'Back up by hand' pg/global/pg_control
-  run page Restore
+  run rehearse
   is_restored
 }
 
@@ -199,7 +222,7 @@ is_restored() {
 @test "a dump without the schema or the key is refused, and a restore that was cut off is finished by the next up" {
   back_up 'Back up' statepg.dump
   mv "$MADE/pg.dump" "$FOLDER/whole" && cp "$MADE/statepg.dump" "$MADE/pg.dump"
-  run page Restore
+  run rehearse
   exits 1
   has 'the schema queen or its rows are missing'
 

@@ -125,7 +125,7 @@ register_as_image() (
   has '2 messages'
 
   kit down --purge
-  run on "$FIRST" "./vm-cell.sh up --restore '$FIRST-backups'"
+  run on "$FIRST" "./vm-cell.sh up --restore '$FIRST-backups' --take-over"
   exits 0
   has 'acme is assigned to cell bench, but has moved to cell second'
   has 'which the tenant state does not know'

@@ -54,7 +54,7 @@ await_archive() {
 }
 
 # follow COMMANDS: runs them as the manual's reader does.
-follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded bash -euc "${1//vm-cell.sh up/vm-cell.sh up --no-build}" 3>&-); }
+follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP UNTIL=backup PG=embedded bash -euc "${1//vm-cell.sh up/vm-cell.sh up --no-build}" 3>&-); }
 
 @test "a deleted queue comes back in a new cluster beside its original, whose data stays" {
   need_programs
@@ -73,7 +73,7 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
   run kit status
   has "a killed restore has left a scratch cell with all tenants' data in $CELL_HOME/scratch-restore"
 
-  run follow "$(commands_of backup.md 'Restore one cluster')"
+  run follow "$(commands_of restore.md 'Restore one cluster')"
   exits 0
   has 'acme-restored holds the backup of acme'
   has '1 dead letter'
@@ -184,7 +184,7 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
   push carried read && push carried unread
   [[ $(take carried 1) == read ]]
   kit up --targets trusted
-  follow "$(commands_of postgresql-upgrade.md 'Shut out the clients' 'Dump the databases' 'Restore with the new version')"
+  follow "$(commands_of upgrading.md 'A major version of PostgreSQL')"
   [[ $(sql 'SHOW server_version') == 18.* && $(setting QUEENCELL_LISTEN) == 127.0.0.1 && $(setting QUEENCELL_TARGETS) == trusted ]]
   [[ $(take carried) == unread ]]
 }
@@ -192,7 +192,7 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
 # bats test_tags=breadth
 @test "a base backup and an archive of the operator's own recover both servers to a point in time" {
   need_programs
-  export WAL=$FOLDER/wal NEW_HOME=$OWN_HOME PORT_BASE UNTIL
+  export WAL=$FOLDER/wal
   for name in pg statepg; do
     install -d -m 700 -o "$(setting QUEENCELL_SERVICE_USER)" "$WAL/$name"
     printf 'archive_mode=on\narchive_command="cp %%p %s/%%f"\narchive_timeout=2\n' "$WAL/$name" >>"$CELL_HOME/conf/$name.local.env"
@@ -211,18 +211,22 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
 
   push replayed between
   tenant delete gone --yes
-  UNTIL=$(sql 'SELECT now()')
+  until=$(sql 'SELECT now()')
   push replayed after
   late=$(tenant create late | grep -om 1 'qk_[A-Za-z0-9_-]*')
   await_archive
 
-  PORT_BASE=$(free_port_base)
-  recovery=$(commands_of backup.md 'Recover to a point in time')
-  WAL=$FOLDER/unmounted run follow "$(grep -v recovery_target_time <<<"$recovery")"
+  # recover WAL SETTING: as the manual of 1.0 had it.
+  recover() {
+    mkdir -p "$OWN_HOME/conf"
+    for name in pg statepg; do printf '%s\n' "restore_command=\"cp $1/$name/%f %p\"" "$2" >"$OWN_HOME/conf/$name.local.env"; done
+    own up --port-base "$(free_port_base)" --restore "$BACKUP"
+  }
+  run recover "$FOLDER/unmounted" ''
   exits 1
   has 'has restored no file from the archive'
   has 'to restore the base backup alone'
-  run follow "$recovery"
+  run recover "$WAL" "recovery_target_time='$until'"
   exits 0
   [[ $(grep -cE 'replay the WAL of (state)?pg: .* last replayed commit is of 2[-0-9]+T[:.0-9]+Z$' <<<"$output") == 2 ]]
   CELL_HOME=$OWN_HOME

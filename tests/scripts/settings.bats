@@ -124,7 +124,7 @@ END
   chmod 0640 "$FOLDER/broker.local.env"
   ln -s ../broker.local.env "$FOLDER/conf/"
   retired=$'PORT=1\n#  export QUEENCELL_LANES = 4 # retired\nQUEENCELL_LANES_TOO=2'
-  run kit_shell "QUEENCELL_HOME='$FOLDER/new' OPT_RESTORE='$FOLDER' ACCOUNT_UID=$UID ACCOUNT_GID=$(id -g); restore_conf '$FOLDER/conf/broker.local.env'"
+  run kit_shell "QUEENCELL_HOME='$FOLDER/new' ACCOUNT_UID=$UID ACCOUNT_GID=$(id -g); restore_conf '$FOLDER/conf/broker.local.env'"
   exits 0
   has 'QUEENCELL_LANES is retired'
   [[ $(<"$FOLDER/new/conf/broker.local.env") == "$retired" ]]

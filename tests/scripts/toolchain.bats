@@ -181,9 +181,7 @@ END
 mkdir -p "$4/bin"
 for tool in pg_dump pg_verifybackup; do printf '#!/bin/sh\necho "tool (PostgreSQL) 96.0"\n' >"$4/bin/$tool" && chmod +x "$4/bin/$tool"; done
 END
-  mkdir -p "$BATS_TEST_TMPDIR"/backup/{pg,statepg}
-  echo 96 | tee "$BATS_TEST_TMPDIR"/backup/{pg,statepg}/PG_VERSION
-  QUEENCELL_INSTALL=1 run kit_shell "QUEENCELL_CACHE=/dev/null/cache EMBEDDED_SERVER_FOLDER='$BATS_TEST_TMPDIR/lib' OPT_RESTORE='$BATS_TEST_TMPDIR/backup'
+  QUEENCELL_INSTALL=1 run kit_shell "QUEENCELL_CACHE=/dev/null/cache EMBEDDED_SERVER_FOLDER='$BATS_TEST_TMPDIR/lib' RESTORE=([PG_BASE]=pg [PG_MAJOR]=96)
     provide_restore_tools; echo \"\$PG_TOOL\""
   [[ ${lines[-1]} == "$BATS_TEST_TMPDIR/lib/postgresql-96/bin/pg_verifybackup" ]]
 }

@@ -14,6 +14,7 @@ cmd_backup() {
   if ((${#WORDS[@]} != 1)); then wrong_use 'backup takes the folder for the backups'; fi
   if [[ -n $OPT_KEEP ]]; then check_whole --keep "$OPT_KEEP" 1 "$BACKUPS_KEPT_MAX"; fi
   need_running_cell "$OPT_HOME"
+  if is_rehearsal; then die "this cell is a rehearsal, whose backup a restore could take for production's; if it replaces its original, run up --take-over first"; fi
   if [[ ! -r $QUEENCELL_ADMIN_TOKEN_FILE ]]; then die "can't read the cell's secrets; run this as the user who started the cell"; fi
   if [[ ! -t 2 ]]; then PROGRESS_IS_OFF=1; fi
   find_jdk

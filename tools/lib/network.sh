@@ -125,7 +125,7 @@ secret_field() { checks_jwts || printf ',"cell_secret":%s' "$(json_string "$(sec
 take_shared_token() {
   local token file
   file=$(secret_file broker-token)
-  if [[ $QUEENCELL_STATEPG_MODE != external || -n ${OPT_REPLACE_BROKERS:-} ]] || checks_jwts; then return 0; fi
+  if [[ $QUEENCELL_STATEPG_MODE != external || -n ${OPT_REPLACE_BROKERS:-} || -e $(restored_mark) ]] || checks_jwts; then return 0; fi
   if [[ -s $file && $(changed_secrets) == *broker-token* ]] && was_applied broker-token; then return 0; fi
   token=$(must_query_database STATEPG shared-token "SET queencell.broker = '$QUEENCELL_BROKER_URL';") || exit
   token=$(base64 --decode <<<"$token")

@@ -177,7 +177,7 @@ find_system_postgres() {
   done
   if [[ -n $closed ]] && ((best < PG_MAJOR_MIN)); then die "the services' user '$ACCOUNT' can't run $closed/postgres"; fi
   if [[ -n $wanted ]] && ((best == 0)); then
-    die "the data in $QUEENCELL_HOME was created by PostgreSQL $wanted, which is not installed${seen:+ (found only$seen)}; install it, and then see docs/operators/postgresql-upgrade.md to change the version"
+    die "the data in $QUEENCELL_HOME was created by PostgreSQL $wanted, which is not installed${seen:+ (found only$seen)}; install it, and then see docs/operators/upgrading.md to change the version"
   fi
   if ((best < PG_MAJOR_MIN)); then
     die "--pg system needs PostgreSQL $PG_MAJOR_MIN or newer with postgres and initdb${seen:+; found only$seen}; install one (package postgresql-$PG_MAJOR_MIN or newer) or use --pg embedded"

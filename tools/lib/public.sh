@@ -18,6 +18,7 @@ check_public_options() {
 public_url() {
   local url
   url=$(fact_in "$(own_settings state)" QUEEN_PROXY_PUBLIC_URL) url=${url%/}
+  if is_rehearsal; then url=''; fi
   printf '%s' "${url:-$QUEENCELL_PROXY_URL}"
 }
 

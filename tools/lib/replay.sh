@@ -1,83 +1,68 @@
-# Replays a WAL archive onto the base backups of a restore, one server after the other, before anything connects to them.
-#
-# PostgreSQL takes every failure of restore_command for the archive's end, and then opens with whatever it has. So a
-# server is stopped again after its replay, and the restore goes on only if that replay was sound.
+# Replays WAL onto the base backups of a restore, one server after the other, before anything connects to them. A server is
+# stopped again after its replay, and the restore goes on only if Replay.java finds that sound.
 
 # They come after the owner's settings: the log must be readable here, and a server must not be ready before the end.
 REPLAY_SETTINGS=(hot_standby=off recovery_target_action=promote log_destination=stderr logging_collector=off log_min_messages=warning
-  lc_messages=C timezone=UTC log_timezone=UTC)
+  lc_messages=C timezone=UTC log_timezone=UTC archive_mode=off)
+# Targets that the owner's settings have kept from a recovery by hand must not count.
+ARCHIVE_REPLAY_SETTINGS=(recovery_target{,_lsn,_name,_xid}'=' recovery_target_inclusive=on recovery_target_timeline=current)
 
 # is_replaying NAME: PostgreSQL removes the file at the end of a recovery.
 is_replaying() { [[ -e $QUEENCELL_HOME/$1/recovery.signal ]]; }
 
-# add_replay_settings NAME
+wal_requests() { printf '%s/run/%s.requests' "$QUEENCELL_HOME" "$1"; }
+
+# add_replay_settings NAME: for run_replay.
 add_replay_settings() {
   local one
-  for one in "${REPLAY_SETTINGS[@]}"; do append_pg_setting "$1" "${one%%=*}" "${one#*=}"; done
-  if is_recovered "$1"; then add_recovery_settings "$1"; fi
+  local -a settings=("${REPLAY_SETTINGS[@]}")
+  if [[ -n $(planned "$1" ARCHIVE) ]]; then
+    settings+=("${ARCHIVE_REPLAY_SETTINGS[@]}" "recovery_target_time=${REPLAY_TARGET/Z/+00}"
+      "restore_command=$(wal_command get "$(planned "$1" ARCHIVE)" "$(planned "$1" NEWEST_WAL)" "$SEGMENT_BYTES" "$(wal_requests "$1")" %f %p)")
+  fi
+  for one in "${settings[@]}"; do append_pg_setting "$1" "${one%%=*}" "${one#*=}"; done
 }
 
 replay_archives() {
-  local name
-  local -a gaps=()
-  for name in pg statepg; do
-    if is_recovered "$name"; then
-      step "replay the WAL of $name" recover_server "$name"
-    elif is_replaying "$name"; then
-      step "replay the WAL of $name" replay_by_own_command "$name"
-    fi
+  local name line gaps=''
+  for name in $(own_servers); do
+    if is_replaying "$name"; then step "replay the WAL of $name" replay_server "$name"; fi
   done
-  refuse_gaps
-  note_archive_limits
-}
-
-# replay_by_own_command NAME: with the restore_command of the new home's settings.
-replay_by_own_command() {
-  run_replay "$1" || die_of_failed_replay "$1"
-  if ((REPLAYED_FILES == 0)); then
-    die "the server has restored no file from the archive, so all that came after the base backup would be lost. Is the share mounted, is the path in restore_command right, and may the user '$ACCOUNT' read it? Then run up again
-  to restore the base backup alone, remove restore_command from $(own_settings "$1"), and run up" "$(cell_command logs "$1")"
+  if [[ -n $gaps ]]; then
+    gaps=$(sort <<<"${gaps%$'\n'}")
+    die "${gaps//$'\n'/$'\n  '}
+  unless the cell has given that file up, put it back, and run this again; or accept the loss of all that is later with --until ${gaps%% *}"
   fi
-  STEP_NOTE="$REPLAYED_FILES files; $(last_commit_text)"
-  reset_replayed_password "$1"
+  while IFS= read -r line; do if [[ -n $line ]]; then note "$line"; fi; done <<<"${RESTORE[LIMITS]}"
 }
 
-die_of_failed_replay() { die_with_log 'the replay has failed' "$(unit_log "$1")" "$(cell_command logs "$1")"; }
-
-last_commit_text() {
-  if [[ -n $LAST_COMMIT ]]; then say "the last replayed commit is of $LAST_COMMIT"; else say "no commit is later than the base backup of $BASE_TIME"; fi
-}
-
-# run_replay NAME: starts the server, and stops it once it is ready or has failed. Returns whether it has ended its recovery.
-run_replay() {
-  local log offset=0 ended=''
-  log=$(unit_log "$1")
-  if [[ -e $log ]]; then offset=$(stat -c %s -- "$log"); fi
-  start_unit "$1"
-  wait_while_progressing unit_settled "$1" || true
-  stop_unit "$1"
-  unset 'STARTED_UNITS[-1]'
-  read_replay_log < <(tail -c "+$((offset + 1))" -- "$log")
-  ! is_replaying "$1"
-}
-
-# read_replay_log < LOG: sets REPLAYED_FILES, ENDED_BEFORE_TARGET, BASE_TIME, and LAST_COMMIT to a time or nothing.
-read_replay_log() {
-  local line
-  REPLAYED_FILES=0 BASE_TIME='' LAST_COMMIT='' ENDED_BEFORE_TARGET=''
-  while IFS= read -r line; do
-    case $line in
-      *'restored log file "'????????????????????????'" from archive') REPLAYED_FILES=$((REPLAYED_FILES + 1)) ;;
-      *'was interrupted; last known up at '*) line=${line##* up at } line=${line/ /T} BASE_TIME=${BASE_TIME:-${line% UTC}Z} ;;
-      *'last completed transaction was at log time '*) line=${line##* log time } line=${line/ /T} LAST_COMMIT=${line%+00}Z ;;
-      *'recovery ended before configured recovery target was reached') ENDED_BEFORE_TARGET=1 ;;
-    esac
-  done
-}
-
-# reset_replayed_password NAME: the WAL may have set a password that is newer than the one in the data directory.
-reset_replayed_password() {
-  local password
+# replay_server NAME: adds a gap to replay_archives' `gaps`, as a line that begins with the time reached.
+replay_server() {
+  local log offset password SEGMENT_BYTES=''
+  local -a plan=()
+  local -A verdict
+  log=$(unit_log "$1") offset=$(stat -c %s -- "$log" 2>/dev/null) || offset=0
+  if [[ -n $(planned "$1" ARCHIVE) ]]; then
+    SEGMENT_BYTES=$(stat -c %s -- "$QUEENCELL_HOME/$1/pg_wal/$(planned "$1" FIRST_WAL)")
+    plan=(--backup "${RESTORE[BACKUP]}" --until "$OPT_UNTIL" --archive "$(planned "$1" ARCHIVE)" --requests "$(wal_requests "$1")")
+    plan+=(--newest "$(planned "$1" NEWEST_WAL)" --newest-at "$(planned "$1" NEWEST_AT)")
+  fi
+  rm -f -- "$(wal_requests "$1")"
+  run_replay "$1" "${RESTORE[TARGET]}"
+  decide verdict replay "$QUEENCELL_HOME/$1" "${plan[@]}" < <(tail -c "+$((offset + 1))" -- "$log")
+  STEP_NOTE=${verdict[TEXT]}
+  if [[ ${verdict[OUTCOME]} == GAP ]]; then gaps+=${verdict[GAP]}$'\n' && return; fi
+  if [[ ${verdict[OUTCOME]} == AGAIN_WITHOUT_TARGET ]]; then run_replay "$1" ''; fi
+  if [[ ${verdict[OUTCOME]} == FAILED ]] || is_replaying "$1"; then die_with_log 'the replay has failed' "$log" "$(cell_command logs "$1")"; fi
+  # The WAL may have set a password that is newer than the one in the data directory.
   password=$(secret_text "$(secret_file "$1-password")")
   run_single_user "${1^^}" >/dev/null 2>&1 9>&- <<<"ALTER ROLE $PG_ROLE PASSWORD '${password//\'/\'\'}';" || die "can't set the password of $1"
+}
+
+# run_replay NAME TIME: starts the server, and stops it once it is ready or has failed.
+run_replay() {
+  local REPLAY_TARGET=${2/T/ }
+  start_unit "$1"
+  wait_while_progressing unit_settled "$1" || true
+  withdraw_unit
 }

@@ -1,6 +1,5 @@
-# `tenant.sh restore`: one cluster from a backup, while the cell serves. A scratch cell is restored from the backup, and
-# RestoreCommand.java copies the cluster from its broker. Only that broker and its databases run there: a tenant-state
-# service would mail the real tenants, and continue the backup's deletions and moves at the real brokers.
+# `tenant.sh restore`: one cluster from a backup, while the cell serves. A scratch cell, of which only the broker and the
+# databases run, is restored from the backup. The tenant state's RestoreCommand.java copies the cluster from that broker.
 
 SOURCE_CPUS_DEFAULT=1
 SOURCE_MEM_DEFAULT=2
@@ -9,17 +8,17 @@ RESTORED_SIZE_FACTOR=3
 
 # restore_cluster WORD…: for the cell in QUEENCELL_HOME. tenant.sh sets TENANT_COMMAND.
 restore_cluster() {
-  local backup said
+  local said
   local -a command
-  take_options 'as= tenant= scratch= cell-cpus= cell-mem= without-key secret-file= json' 2 "$@"
+  take_options 'until= from-archive= as= tenant= scratch= cell-cpus= cell-mem= without-key secret-file= json' 2 "$@"
   if ((${#WORDS[@]} != 2)); then wrong_use 'restore takes CLUSTER and the folder of a BACKUP'; fi
   if [[ ! ${WORDS[0]} =~ ^[0-9A-Za-z-]{1,63}$ ]]; then die "can't find the cluster ${WORDS[0]}: that is no slug"; fi
   if [[ ! -d ${WORDS[1]} ]]; then die "${WORDS[1]} is no folder of a backup"; fi
-  : "${OPT_AS:=${WORDS[0]}-restored}"
-  backup=$(chosen_backup "${WORDS[1]}")
-  command=("${TENANT_COMMAND[@]}" restore "${WORDS[0]}" --backup "$backup" ${OPT_JSON:+--json})
-  add_given command as tenant secret-file
-
+  take_archive_path FROM_ARCHIVE
+  if [[ ${OPT_UNTIL:-backup} != backup ]] && is_archiving; then flush_archive; fi
+  choose_backup "$(realpath -m -- "${WORDS[1]}")" "--until=${OPT_UNTIL:-backup}"
+  command=("${TENANT_COMMAND[@]}" restore "${WORDS[0]}" --as "${OPT_AS:-${WORDS[0]}-restored}" --backup "${RESTORE[TEXT]}" ${OPT_JSON:+--json})
+  add_given command tenant secret-file
   QUEENCELL_CELL_SECRETS=$(must_query_database STATEPG cell-secrets)
   export QUEENCELL_CELL_SECRETS
 
@@ -35,11 +34,21 @@ restore_cluster() {
   remove_source "$SCRATCH_HOME"
   trap 'end_guarded; remove_source "$SCRATCH_HOME"' EXIT
   trap 'exit 130' INT TERM HUP
-  check_scratch_room "$backup"
-  note "reading $backup in a scratch cell"
-  guard_scratch start_source "$backup" "${WORDS[0],,}$(present_namespace "${WORDS[0],,}")" || exit
+  check_scratch_room
+  note "reading ${RESTORE[TEXT]} in a scratch cell"
+  guard_scratch start_source "${WORDS[0],,}$(present_namespace "${WORDS[0],,}")" || exit
   guard_scratch "${command[@]}" --backup-broker "$(setting_of "$SCRATCH_HOME" BROKER_URL)" \
     --backup-token-file "$SCRATCH_HOME/secrets/broker-token" --description "$SCRATCH_HOME/run/cluster.json" || exit
+}
+
+# flush_archive: the moment before a mistake is usually in WAL that the servers still write. If the archive stays behind,
+# the plan says where it ends.
+flush_archive() {
+  local name segment
+  for name in $(own_servers); do
+    segment=$(must_query_database "${name^^}" finish-segment)
+    wait_until "$((SHARE_DEADLINE_S * 1000))" test ! -e "$QUEENCELL_HOME/$name/pg_wal/archive_status/$segment.ready" || true
+  done
 }
 
 # present_namespace CLUSTER: a colon and its namespace at the brokers, if the serving cell has that cluster.
@@ -73,28 +82,22 @@ note_left_scratch_cell() {
 
 guard_scratch() { guard_disk "${SCRATCH_HOME%/*}" 'choose another disk with --scratch' "$@"; }
 
-# check_scratch_room BACKUP
 check_scratch_room() {
-  local free kept needed folder=${SCRATCH_HOME%/*}
-  needed=$(backup_fact "$1" DATABASE_BYTES)
-  if [[ $needed =~ ^[0-9]+$ ]]; then
-    needed=$((needed / 1048576))
-  else
-    needed=$(($(size_mb "$1") + $(size_mb "$1"/*.dump) * (RESTORED_SIZE_FACTOR - 1)))
-  fi
+  local free kept needed=${RESTORE[DATABASE_MB]} backup=${RESTORE[BACKUP]} folder=${SCRATCH_HOME%/*}
+  : "${needed:=$(($(size_mb "$backup") + $(size_mb "$backup"/*.dump) * (RESTORED_SIZE_FACTOR - 1)))}"
   free=$(free_space_mb "$folder") kept=$(kept_free_mb "$folder") needed=$((needed + DISK_FREE_MIN_MB))
   if ((free - kept < needed)); then
     die "the scratch cell needs about $needed MiB, and $free MiB are free in $folder, of which the serving cell needs $kept; choose another disk with --scratch"
   fi
 }
 
-# start_source BACKUP CLUSTER[:NAMESPACE]: with the caller's environment, which an installation of PostgreSQL's tools needs.
+# start_source CLUSTER[:NAMESPACE]: with the caller's environment, which an installation of PostgreSQL's tools needs.
 start_source() {
   pass_environment "${CALLERS[@]}" "PATH=$PATH:$QUEENCELL_PG_BIN" QUEENCELL_PG= QUEENCELL_STATE_PG= QUEENCELL_WARM_UP_MS=0 "QUEENCELL_USER=$QUEENCELL_SERVICE_USER"
-  exec "${WITH_ENVIRONMENT[@]}" "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$SCRATCH_HOME" --restore "$1" --source-of "$2" ${OPT_WITHOUT_KEY:+--without-key} \
+  exec "${WITH_ENVIRONMENT[@]}" "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$SCRATCH_HOME" --restore "${RESTORE[BACKUP]}" --source-of "$1" \
+    --until "${OPT_UNTIL:-backup}" ${OPT_FROM_ARCHIVE:+"--from-archive=$OPT_FROM_ARCHIVE"} ${OPT_WITHOUT_KEY:+--without-key} \
     --cell-cpus "${OPT_CELL_CPUS:-$SOURCE_CPUS_DEFAULT}" --cell-mem "${OPT_CELL_MEM:-$SOURCE_MEM_DEFAULT}" --cap "$QUEENCELL_CAP_WANTED" \
-    --port-base "$(free_ports_from $((${QUEENCELL_PORT_BASE:-$QUEENCELL_PORT_STATE} + ${#PORT_NAMES[@]})))" \
-    --listen "$LOOPBACK" --listen-broker "$LOOPBACK" --broker-auth 1 --no-tls >&2
+    --port-base "$(free_ports_from $((${QUEENCELL_PORT_BASE:-$QUEENCELL_PORT_STATE} + ${#PORT_NAMES[@]})))" >&2
 }
 
 # remove_source HOME: the `up` of a restore that was just killed may still be stopping what it had started.
@@ -104,7 +107,7 @@ remove_source() {
   "$QUEENCELL_ROOT/vm-cell.sh" down --purge --home "$1" >/dev/null 9>&-
 }
 
-# keep_only_keys: of the backup's settings, for `up --source-of`. The others name the live cell's spool and WAL archive.
+# keep_only_keys: of the backup's settings, for `up --source-of`.
 keep_only_keys() {
   local i keys=''
   if [[ -e $(own_settings broker) ]]; then
@@ -127,8 +130,8 @@ start_source_broker() {
 # detach_cluster: looks the cluster up in the backup, and writes run/cluster.json for RestoreCommand.java. A cell that only
 # lends its broker to another cell's tenant state has no record of the cluster, so there the given namespace counts.
 detach_cluster() {
-  local said at given namespace description found='<<([0-9a-f-]{36}) ([^>]+)>>'
-  at=$(backup_time "$OPT_RESTORE")
+  local said at=${RESTORE[AT_SECONDS]} given namespace description found='<<([0-9a-f-]{36}) ([^>]+)>>'
+  if [[ -z $at ]]; then die "can't tell when the backup in $OPT_RESTORE was taken"; fi
   given="SET queencell.backup_at = '$at'; SET queencell.cluster = '${OPT_SOURCE_OF%:*}';"
   said=$(query_database STATEPG describe-cluster "$given" 2>&1) || die "$said"
   if [[ $said =~ $found ]]; then
@@ -136,7 +139,7 @@ detach_cluster() {
   elif [[ $OPT_SOURCE_OF == *:* ]]; then
     namespace=${OPT_SOURCE_OF#*:} description="{\"broker_tenant_uuid\":\"$namespace\",\"backup_at_seconds\":$at}"
   else
-    die "$OPT_RESTORE has no cluster $OPT_SOURCE_OF; an older backup may have it"
+    die "${RESTORE[TEXT]} has no cluster $OPT_SOURCE_OF; an older backup may have it"
   fi
   write_file "$QUEENCELL_HOME/run/cluster.json" 0600 <<<"$description"
   said=$(query_database PG detach-cluster "SET queencell.tenant = '$namespace';" 2>&1) || die "$said"

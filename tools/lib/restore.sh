@@ -1,32 +1,35 @@
-# `vm-cell.sh up --restore DIR`: a new cell from a backup, made by backup.sh or by hand. For each of the two
-# databases DIR has a dump (NAME.dump) or a base backup (NAME/). With --until, recover.sh takes NAME.base/ instead.
+# `vm-cell.sh up --restore DIR`: a new cell from a backup, as RestorePlan.java has decided.
 #
 # Until the data is whole and checked, the home has the folder unfinished-restore/, and no service has run. The
 # folder holds the call's options and the files that were copied to conf/. Any `up` that finds the folder
 # restores again from the beginning.
 
-RESTORE_OPTIONS=(RESTORE UNTIL FROM_ARCHIVE ARCHIVE SOURCE_OF WITHOUT_KEY PORT_BASE CELL_CPUS CELL_MEM ENFORCE TARGETS CAP PG LISTEN LISTEN_BROKER BROKER_AUTH TLS_CERT TLS_KEY NO_TLS)
-# What a cell takes from the backup's cell.env, unless an option says otherwise.
-RESTORED_SETTINGS=(CELL_SLUG CELL_CPUS CELL_MEM ENFORCE CAP_WANTED PORT_BASE LISTEN LISTEN_BROKER BROKER_AUTH TLS_CERT TLS_KEY)
+RESTORE_OPTIONS=(RESTORE UNTIL FROM_ARCHIVE TAKE_OVER ARCHIVE SOURCE_OF WITHOUT_KEY PORT_BASE CELL_CPUS CELL_MEM ENFORCE TARGETS CAP PG STATE_PG
+  LISTEN LISTEN_BROKER BROKER_AUTH TLS_CERT TLS_KEY NO_TLS)
+# What RestoreCommand.java has printed.
+declare -gA RESTORE=()
 
 unfinished_restore() { printf '%s/unfinished-restore' "$QUEENCELL_HOME"; }
 
-# Names the backup from the end of the restore until the tenant state knows the cell's new broker.
+# Has the options of a restore from its end until the tenant state knows the cell's new broker.
 restored_mark() { printf '%s/run/restored' "$QUEENCELL_HOME"; }
-restored_text() { say "${OPT_RESTORE:-}${OPT_UNTIL:+ until $OPT_UNTIL}"; }
 
-# restores_dump NAME: whether that server is filled from its dump, and not from a base backup.
-restores_dump() { [[ -e $OPT_RESTORE/$1.dump ]] && ! is_recovered "$1"; }
+# planned NAME KEY: that part of the plan for a server.
+planned() { printf '%s' "${RESTORE[${1^^}_$2]:-}"; }
 
-# base_major NAME: the version of PostgreSQL that its base backup needs.
-base_major() { if is_recovered "$1"; then backup_fact "$OPT_RESTORE" BASE_MAJOR; else cat -- "$OPT_RESTORE/$1/PG_VERSION"; fi; }
+check_restore_options() {
+  take_archive_path FROM_ARCHIVE
+  if [[ -n ${OPT_RESTORE:-} ]]; then set_option restore "$(realpath -m -- "$OPT_RESTORE")" && return; fi
+  if [[ -n ${OPT_UNTIL:-}${OPT_FROM_ARCHIVE:-} && ! -d $(unfinished_restore) ]]; then wrong_use '--until and --from-archive require --restore'; fi
+}
 
-# resume_restore: makes this call repeat a restore that was cut off or failed.
+# resume_restore: makes this call repeat a restore that was cut off or failed, or go on behind one that has its data.
 resume_restore() {
   local i variable
-  if [[ -n ${OPT_RESTORE:-} ]]; then choose_restored_backup; fi
-  if [[ -f $(restored_mark) && ! -d $(unfinished_restore) && $(restored_text) == "$(<"$(restored_mark)")" ]]; then OPT_RESTORE=''; fi
-  if [[ ! -d $(unfinished_restore) ]]; then return 0; fi
+  if [[ ! -d $(unfinished_restore) ]]; then
+    if [[ -f $(restored_mark) && "${OPT_RESTORE:-} ${OPT_UNTIL:-}" == "$(<"$(restored_mark)")" ]]; then set_option restore ''; fi
+    return 0
+  fi
   refuse_shared_folders
   restore_settings
   undo_restore
@@ -35,34 +38,24 @@ resume_restore() {
   read_settings "$(unfinished_restore)/options"
   for i in "${!SETTING_NAMES[@]}"; do
     variable=OPT_${SETTING_NAMES[i]}
-    if [[ -z ${!variable:-} ]]; then printf -v "$variable" '%s' "${SETTING_VALUES[i]}"; fi
+    set_option "${SETTING_NAMES[i]}" "${!variable:-${SETTING_VALUES[i]}}"
   done
   note "the restore from $OPT_RESTORE is unfinished, and begins again; the backup is only read; to abandon the restore and delete this home: $(cell_command down --purge)"
 }
 
-# check_restore: a restore never replaces data.
-check_restore() {
-  local name
-  if [[ "$OPT_PG $OPT_STATE_PG" == *://* ]]; then die "--restore fills the cell's own servers; for an existing server, see 'Restore into your own PostgreSQL' in docs/operators/backup.md"; fi
-  if ! all is_unused "$QUEENCELL_HOME"/{cell.env,pg,statepg}; then
-    wrong_use "--restore creates a new cell, and $QUEENCELL_HOME holds one; choose another --home"
-  fi
-  for name in pg statepg; do
-    if [[ ! -r $OPT_RESTORE/$name.dump && ! -r $OPT_RESTORE/$name/backup_manifest ]]; then die "$OPT_RESTORE has neither $name.dump nor a whole base backup in $name/"; fi
-  done
-  for name in cell.env secrets; do
-    if [[ ! -r $OPT_RESTORE/$name ]]; then die "can't read $OPT_RESTORE/$name, which belongs to a backup"; fi
-  done
-  for name in "${RESTORED_SETTINGS[@]}"; do printf -v "QUEENCELL_$name" '%s' "$(setting_of "$OPT_RESTORE" "$name")"; done
-  if [[ $(setting_of "$OPT_RESTORE" PG_MODE) == system ]]; then QUEENCELL_PG_MODE=system; fi
-  check_recovery
-  provide_restore_tools
-  if [[ -z ${OPT_TARGETS:-}${OPT_SOURCE_OF:-} && $(setting_of "$OPT_RESTORE" TARGETS) == @(public|trusted) ]]; then
-    note "the backup's cell called targets, and this one does not, so that a trial sends no old jobs; if it replaces that cell, run $(cell_command up --targets "$(setting_of "$OPT_RESTORE" TARGETS)")"
-  fi
-  if [[ -z ${OPT_SOURCE_OF:-} && $(setting_of "$OPT_RESTORE" STATEPG_MODE) == external ]]; then
-    note "the backup's cell shared an external tenant state, and this one gets a private copy; to share it again, run down, and up --state-pg URL"
-  fi
+# choose_backup DIR [OPTION…]: sets RESTORE.
+choose_backup() {
+  decide RESTORE restore --user "$QUEENCELL_SERVICE_USER" --share-seconds "$((3 * SHARE_DEADLINE_S))" ${OPT_FROM_ARCHIVE:+"--from-archive=$OPT_FROM_ARCHIVE"} "$@"
+}
+
+# plan_restore: a restore never replaces data.
+plan_restore() {
+  local shares=''
+  if [[ $OPT_PG == *://* ]]; then die "--restore fills the cell's own servers; for an existing server, see 'Into your own PostgreSQL' in docs/operators/restore.md"; fi
+  if ! all is_unused "$QUEENCELL_HOME"/{cell.env,pg,statepg}; then wrong_use "--restore creates a new cell, and $QUEENCELL_HOME holds one; choose another --home"; fi
+  if [[ $OPT_STATE_PG == *://* ]]; then shares=--shares-state; fi
+  choose_backup "$OPT_RESTORE" ${OPT_UNTIL:+"--until=$OPT_UNTIL"} $shares
+  keep_original "${RESTORE[BACKUP]}/cell.env"
 }
 
 # provide_restore_tools: before any data is copied. A system's server brings its own pg_restore.
@@ -70,10 +63,9 @@ provide_restore_tools() {
   local name major=''
   choose_tool_cache
   for name in pg statepg; do
-    if ! restores_dump "$name"; then
-      if is_recovered "$name"; then provide_pg_tool pg_waldump "$(base_major "$name")"; fi
-      provide_pg_tool pg_verifybackup "$(base_major "$name")"
-    elif [[ -z $major && ${OPT_PG:-${QUEENCELL_PG_MODE:-}} != system ]]; then
+    if [[ -n $(planned "$name" ARCHIVE) ]]; then need_programs tar gzip && provide_pg_tool pg_waldump "$(planned "$name" MAJOR)"; fi
+    if [[ -n $(planned "$name" BASE) ]]; then provide_pg_tool pg_verifybackup "$(planned "$name" MAJOR)"; fi
+    if [[ -n $(planned "$name" DUMP) && -z $major && ${QUEENCELL_PG_MODE:-} != system ]]; then
       major=$(tools_jar pg major)
       provide_pg_tool pg_restore "${major##*$'\n'}"
     fi
@@ -81,6 +73,7 @@ provide_restore_tools() {
 }
 
 restore_cell() {
+  provide_restore_tools
   mark_unfinished_restore
   check_network
   begin_start
@@ -91,7 +84,12 @@ restore_cell() {
   step 'restore the dumps' restore_dumps
   step 'check what was restored' check_restored
   end_restore
-  if [[ -n ${OPT_SOURCE_OF:-} ]]; then end_start start_source_broker; else end_start start_services; fi
+  if [[ -n ${OPT_SOURCE_OF:-} ]]; then
+    end_start start_source_broker
+    return
+  fi
+  say "restored the cell $QUEENCELL_CELL_SLUG from ${RESTORE[TEXT]}: $(caps_asked), --enforce $QUEENCELL_ENFORCE, proxy at $QUEENCELL_PROXY_URL"
+  end_start start_services
 }
 
 mark_unfinished_restore() {
@@ -99,10 +97,7 @@ mark_unfinished_restore() {
   folder=$(unfinished_restore)
   if [[ ! -d $folder ]]; then folder+=.draft; fi
   mkdir -p -- "$folder/conf"
-  for name in "${RESTORE_OPTIONS[@]}"; do
-    variable=OPT_$name
-    print_setting "$name" "${!variable:-}"
-  done | write_file "$folder/options" 0600
+  for name in "${RESTORE_OPTIONS[@]}"; do variable=OPT_$name && print_setting "$name" "${!variable:-}"; done | write_file "$folder/options" 0600
   if [[ $folder == *.draft ]]; then mv -- "$folder" "$(unfinished_restore)"; fi
   sync -- "$(unfinished_restore)"{/options,} "$QUEENCELL_HOME"
 }
@@ -111,18 +106,18 @@ mark_unfinished_restore() {
 restore_files() {
   local name file
   tell_progress size_text "$QUEENCELL_HOME"
-  for file in "$OPT_RESTORE"/secrets/*; do
+  for file in "${RESTORE[BACKUP]}"/secrets/*; do
     if [[ -f $file ]] && restores_secret "${file##*/}"; then write_secret "$(secret_file "${file##*/}")" <"$file"; fi
   done
-  for file in "$OPT_RESTORE"/conf/*; do
+  for file in "${RESTORE[BACKUP]}"/conf/*; do
     if [[ -f $file && ${file##*/} != @(*.plan.env|*.jvm|*.unit.*|cgroup.join) ]]; then restore_conf "$file"; fi
   done
   if [[ -n ${OPT_SOURCE_OF:-} ]]; then keep_only_keys; fi
   check_settings
-  for name in pg statepg; do
-    if ! restores_dump "$name"; then
+  for name in $(own_servers); do
+    if [[ -n $(planned "$name" BASE) ]]; then
       restore_base_backup "$name"
-    elif replays_archive "$name"; then
+    elif has_own_restore_command "$name"; then
       note "conf/$name.local.env has a restore_command, but no WAL is replayed: that needs a base backup, and $name.dump is a dump"
     fi
   done
@@ -130,53 +125,20 @@ restore_files() {
 
 # restores_secret NAME: a backup that was made by hand, or by release 1.0, has more than the keys. A password of PostgreSQL
 # belongs to the backup's data; for the rest, a file that the new home has already wins.
-restores_secret() {
-  case $1 in
-    broker-token | *-external-password) return 1 ;;
-    pg-password | statepg-password) return 0 ;;
-  esac
-  # shellcheck disable=SC2053 # a pattern
-  [[ $1 != $ACCESS_SECRETS || ! -s $(secret_file "$1") ]]
-}
+# shellcheck disable=SC2053 # a pattern
+restores_secret() { [[ $1 != @(broker-token|*-external-password) && ($1 == *pg-password || $1 != $ACCESS_SECRETS || ! -s $(secret_file "$1")) ]]; }
 
-restore_base_backup() {
-  local file text data=$QUEENCELL_HOME/$1 from=$OPT_RESTORE/$1 log=$QUEENCELL_HOME/log/restore.log
-  local -a copy=(cp -RL -- "$from/." "$data/")
-  if is_recovered "$1"; then from+=.base copy=(unpack_base_backup "$1" "$data"); fi
-  provide_pg_tool pg_verifybackup "$(base_major "$1")"
-  rmdir -- "$data/lost+found" 2>/dev/null || true
-  { mkdir -p -- "$data" && "${copy[@]}" && "$PG_TOOL" --ignore=lost+found "$data"; } >"$log" 2>&1 ||
-    die_with_log "the base backup in $from can't be restored" "$log" less
-  chmod -R u+w,go= -- "$data/"
-  for file in postgresql{,.auto}.conf; do
-    if [[ ! -f $data/$file ]]; then continue; fi
-    text=$(without_archiving "$1/$file" <"$data/$file")
-    write_file "$data/$file" 0600 <<<"$text"
-  done
-  if is_recovered "$1" || replays_archive "$1"; then (umask 077 && : >"$data/recovery.signal"); fi
-  if ((EUID == 0)); then chown -R -- "$ACCOUNT_UID:$ACCOUNT_GID" "$data/"; fi
-}
-
-# replays_archive NAME: whether the new home's own settings, and not inherited ones, tell that server where its WAL archive is.
-replays_archive() {
-  [[ -e $(own_settings "$1") && ! -e $(unfinished_restore)/conf/$1.local.env ]] || return 1
-  read_settings "$(own_settings "$1")"
-  [[ " ${SETTING_NAMES[*]} " == *' restore_command '* ]]
-}
-
-# restore_conf FILE: a file that the new home has already wins. In settings, paths into the former home
-# become paths into the new one.
+# restore_conf FILE: a file that the new home has already wins. In settings, paths into the former home lead into the new one.
 restore_conf() {
   local name=${1##*/} former text folder copy
   copy=$(unfinished_restore)/conf/$name
   if [[ -e $QUEENCELL_HOME/conf/$name ]]; then
-    if ! same_file "$1" "$QUEENCELL_HOME/conf/$name"; then note "conf/$name of this home stays; the backup has another one"; fi
+    same_file "$1" "$QUEENCELL_HOME/conf/$name" || note "conf/$name of this home stays; the backup has another one"
     return 0
-  fi
-  if [[ $name == *.local.env ]]; then
-    former=$(setting_of "$OPT_RESTORE" HOME) text=$(text_of "$1")
+  elif [[ $name == *.local.env ]]; then
+    former=$(setting_of "${1%/conf/*}" HOME) text=$(text_of "$1")
     for folder in "${HOME_DATA_FOLDERS[@]}"; do text=${text//"${former:-$QUEENCELL_HOME}/$folder/"/"$QUEENCELL_HOME/$folder/"}; done
-    without_foreign_spools "$name" <<<"$text" | without_archiving "conf/$name" | without_retired "conf/$name" | write_file "$copy" 0600
+    without_own_archiving <<<"$text" | without_retired "conf/$name" | write_file "$copy" 0600
   else
     write_secret "$copy" <"$1"
   fi
@@ -184,51 +146,59 @@ restore_conf() {
   STEP_NOTE+="${STEP_NOTE:+ }conf/$name"
 }
 
-# without_foreign_spools NAME < SETTINGS: turns a spool outside of the new home into a comment. The backup's cell may still
-# use that spool, and a second reader would take its pushes or its usage records away.
-without_foreign_spools() {
-  local line value spool='^[[:blank:]]*(export[[:blank:]]+)?(FILE_BUFFER_DIR|QUEEN_PROXY_SPOOL_DIR)[[:blank:]]*=(.*)$'
+# without_own_archiving < SETTINGS: a restored server reuses the names of WAL files, and only the operator can give an
+# archive_command of their own a new folder. ArchiveReader.java warns of these comments.
+without_own_archiving() {
+  local line setting='^[[:blank:]]*(export[[:blank:]]+)?archive_(mode|library|(cleanup_)?command)[[:blank:]=]'
   while IFS= read -r line; do
-    if [[ $line =~ $spool ]] && read_value "${BASH_REMATCH[3]}" spool && [[ $value == /* && $(realpath -ms -- "$value") != "$QUEENCELL_HOME"/* ]]; then
-      if [[ -z ${OPT_SOURCE_OF:-} ]]; then note "this cell keeps its spool in its home, since the backup's cell may still use $value; if it replaces that cell, uncomment that line of conf/$1, and run up"; fi
-      line="# $line"
-    fi
-    printf '%s\n' "$line"
+    if [[ $line =~ $setting ]]; then say "# $line # off since the restore"; else say "$line"; fi
   done
 }
 
-# without_archiving FILE < SETTINGS: turns PostgreSQL's archive settings into comments, which ArchiveStatus.java looks for.
-# A restored server reuses the names of WAL files, so in the archive of the backup's cell it would meet a taken one.
-without_archiving() {
-  local line found='' setting='^[[:blank:]]*(export[[:blank:]]+)?archive_[a-z_]+[[:blank:]=]'
-  while IFS= read -r line || [[ -n $line ]]; do
-    if [[ $line =~ $setting ]]; then found=1 line="# $line # off since the restore"; fi
-    printf '%s\n' "$line"
+# has_own_restore_command NAME: in the new home's own settings, and not in inherited ones.
+has_own_restore_command() { [[ ! -e $(unfinished_restore)/conf/$1.local.env && -n $(fact_in "$(own_settings "$1")" restore_command) ]]; }
+
+restore_base_backup() {
+  local file text data=$QUEENCELL_HOME/$1 log=$QUEENCELL_HOME/log/restore.log
+  provide_pg_tool pg_verifybackup "$(planned "$1" MAJOR)"
+  rmdir -- "$data/lost+found" 2>/dev/null || true
+  { mkdir -p -- "$data" && copy_base_backup "$1" "$data/" && "$PG_TOOL" --ignore=lost+found "$data"; } >"$log" 2>&1 ||
+    die_with_log "the base backup in $(planned "$1" BASE) can't be restored" "$log" less
+  chmod -R u+w,go= -- "$data/"
+  for file in "$data"/postgresql{,.auto}.conf; do
+    if [[ -f $file ]]; then text=$(<"$file") && without_own_archiving <<<"$text" | write_file "$file" 0600; fi
   done
-  if [[ -n $found && -z ${OPT_SOURCE_OF:-} ]]; then note "WAL archiving is off: the archive settings of $1 are commented out, since that archive belongs to the backup's cell"; fi
+  if [[ -n $(planned "$1" ARCHIVE) ]] || has_own_restore_command "$1"; then (umask 077 && : >"$data/recovery.signal"); fi
+  if ((EUID == 0)); then chown -R -- "$ACCOUNT_UID:$ACCOUNT_GID" "$data/"; fi
+}
+
+# copy_base_backup NAME FOLDER
+copy_base_backup() {
+  if [[ -z $(planned "$1" DATA_TAR) ]]; then cp -RL -- "$(planned "$1" BASE)/." "$2"; else
+    tar --no-same-owner -C "$2" -xf "$(planned "$1" DATA_TAR)" && tar --no-same-owner -C "$2/pg_wal" -xf "$(planned "$1" WAL_TAR)" &&
+      cp -- "$(planned "$1" BASE)/backup_manifest" "$2"
+  fi
 }
 
 # restore_dumps: into servers that run, before a service has made its schema.
 restore_dumps() {
   local name log=$QUEENCELL_HOME/log/restore.log
-  for name in pg statepg; do
-    if ! restores_dump "$name"; then continue; fi
+  for name in $(own_servers); do
+    if [[ -z $(planned "$name" DUMP) ]]; then continue; fi
     provide_pg_tool pg_restore "$(data_major)"
     tell_progress size_text "$QUEENCELL_HOME"
-    restore_dump "$name" >"$log" 2>&1 9>&- ||
-      die_with_log "$OPT_RESTORE/$name.dump can't be restored" "$log" less
+    restore_dump "$name" "$(planned "$name" DUMP)" >"$log" 2>&1 9>&- || die_with_log "$(planned "$name" DUMP) can't be restored" "$log" less
     STEP_NOTE+="${STEP_NOTE:+ }$name.dump"
   done
 }
 
-# restore_dump NAME: another server's dump may ask for lz4, which the embedded server lacks. Its columns then keep the
+# restore_dump NAME FILE: another server's dump may ask for lz4, which the embedded server lacks. Its columns then keep the
 # default compression. The embedded server's dump has the column option pg_attver, which servers before 18.7 refuse.
 restore_dump() (
   local tables fitted
   local -a restore=("$PG_TOOL" --no-owner --no-privileges) into=(--single-transaction --username "$PG_ROLE" --dbname "$(libpq_url "${1^^}")")
-  PGPASSWORD=$(secret_text "$(secret_file "$1-password")")
-  export PGPASSWORD
-  tables=$("${restore[@]}" --section pre-data --file - <"$OPT_RESTORE/$1.dump") || exit
+  PGPASSWORD=$(secret_text "$(secret_file "$1-password")") && export PGPASSWORD
+  tables=$("${restore[@]}" --section pre-data --file - <"$2") || exit
   fitted=${tables// SET COMPRESSION lz4;/ SET COMPRESSION default;}
   if [[ $QUEENCELL_PG_MODE != embedded ]]; then fitted=${tables//' SET (pg_attver='/' RESET (pg_attver); -- '}; fi
   if [[ $fitted != "$tables" ]]; then
@@ -236,21 +206,17 @@ restore_dump() (
     "$PG_TOOL" --no-psqlrc --quiet --set ON_ERROR_STOP=1 "${into[@]}" --file - <<<"$fitted" || exit
     restore+=(--section data --section post-data)
   fi
-  "${restore[@]}" "${into[@]}" <"$OPT_RESTORE/$1.dump"
+  "${restore[@]}" "${into[@]}" <"$2"
 )
 
 # check_restored: a service would make a missing schema anew, and the cell would be healthy and empty.
 check_restored() {
-  local said sealed=usual tenants
-  said=$(cell_jar sql --jdbc-url "$QUEENCELL_STATEPG_JDBC_URL" --user "$QUEENCELL_STATEPG_USER" --password-file "$QUEENCELL_STATEPG_PASSWORD_FILE" \
-    "SELECT 'tenants=' || (SELECT count(*) FROM queen_proxy.tenants) FROM queen_proxy.flyway_schema_history LIMIT 1" 2>&1) || true
-  if [[ ! $said =~ tenants=([0-9]+) ]]; then die "the backup of statepg has no tenant state: the schema queen_proxy or its rows are missing (${said%%$'\n'*})"; fi
+  local said sealed=usual tenants settings=${RESTORE[BACKUP]}/conf/broker.local.env
+  said=$(query_database STATEPG count-tenants 2>&1 9>&-) || true
+  if [[ ! $said =~ \<\<([0-9]+)\>\> ]]; then die "statepg has no tenant state: the schema queen_proxy or its rows are missing (${said%%$'\n'*})"; fi
   tenants=${BASH_REMATCH[1]}
-  if [[ -n ${OPT_WITHOUT_KEY:-} ]]; then
-    sealed=ignored
-  elif [[ -f $OPT_RESTORE/conf/broker.local.env && $(text_of "$OPT_RESTORE/conf/broker.local.env") == *ENCRYPTION_KEY[!S]* ]]; then
-    sealed=anywhere
-  fi
+  if [[ -f $settings && $(text_of "$settings") == *ENCRYPTION_KEY[!S]* ]]; then sealed=anywhere; fi
+  if [[ -n ${OPT_WITHOUT_KEY:-} ]]; then sealed=ignored; fi
   said=$(examine_messages "$sealed") || case $? in
     "$LACKS_KEY") die "$said; set their encryption key in the new home's conf/broker.local.env, or accept their loss with --without-key" ;;
     *) die "$said" ;;
@@ -258,14 +224,13 @@ check_restored() {
   if [[ -z ${OPT_SOURCE_OF:-} ]]; then STEP_NOTE="$tenants tenants, ${said##*$'\n'}"; fi
 }
 
-# end_restore: from here on the data stays, whatever becomes of this `up`.
+# end_restore: from here on the data and the settings stay, whatever becomes of this `up`.
 end_restore() {
-  restored_text >"$(restored_mark)"
-  cp -p -- "$QUEENCELL_HOME/cell.env" "$(unfinished_up)/"
-  sync -f -- "$QUEENCELL_HOME"/{.,pg/,statepg/}
+  say "$OPT_RESTORE ${OPT_UNTIL:-}" >"$(restored_mark)"
+  keep_settings "$(unfinished_up)"
+  sync -f -- "$QUEENCELL_HOME"/{.,pg/}
+  if [[ $QUEENCELL_STATEPG_MODE != external ]]; then sync -f -- "$QUEENCELL_HOME/statepg/"; fi
   remove_mark "$(unfinished_restore)"
-  if [[ -n ${OPT_SOURCE_OF:-} ]]; then return 0; fi
-  say "restored the cell $QUEENCELL_CELL_SLUG from $(restored_text): $(caps_asked), --enforce $QUEENCELL_ENFORCE, proxy at $QUEENCELL_PROXY_URL"
 }
 
 # undo_restore: a later `up` must not serve half a backup. The mark stays.

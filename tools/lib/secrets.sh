@@ -132,7 +132,7 @@ require_keys_of_former_home() {
   case $use in
     empty) STEP_NOTE='there is none' ;;
     served) STEP_NOTE='skipped, since another broker serves it' ;;
-    *) require_keys usual "copy queue-key and sqs-secret from the secrets/ of the former home or its backup to $QUEENCELL_HOME/secrets, and its conf/broker.local.env, which may hold further keys, to $QUEENCELL_HOME/conf (docs/operators/backup.md)" ;;
+    *) require_keys usual "copy queue-key and sqs-secret from the secrets/ of the former home or its backup to $QUEENCELL_HOME/secrets, and its conf/broker.local.env, which may hold further keys, to $QUEENCELL_HOME/conf (docs/operators/restore.md)" ;;
   esac
 }
 

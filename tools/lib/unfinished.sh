@@ -19,16 +19,22 @@ setting_of() (
 )
 
 mark_unfinished_up() {
-  local draft one
+  local draft
   if [[ -d $(unfinished_up) ]]; then return 0; fi
   draft=$(unfinished_up).draft
   rm -rf -- "$draft"
   mkdir -m 0700 -- "$draft" "$draft/secrets"
-  for one in "${UP_SETTINGS[@]}"; do
-    if [[ -f $QUEENCELL_HOME/$one ]]; then cp -p -- "$QUEENCELL_HOME/$one" "$draft/$one" && sync -- "$draft/$one"; fi
-  done
+  keep_settings "$draft"
   mv -- "$draft" "$(unfinished_up)"
   sync -- "$(unfinished_up)" "$QUEENCELL_HOME"
+}
+
+# keep_settings FOLDER
+keep_settings() {
+  local one
+  for one in "${UP_SETTINGS[@]}"; do
+    if [[ -f $QUEENCELL_HOME/$one ]]; then cp -p -- "$QUEENCELL_HOME/$one" "$1/$one" && sync -- "$1/$one"; fi
+  done
 }
 
 # remove_mark FOLDER: renamed first, so that half a mark is never found.
@@ -50,7 +56,8 @@ restore_settings() {
   remove_mark "$(unfinished_up)"
 }
 
-stop_unfinished_up() {
+# stop_cell: whatever runs of it.
+stop_cell() {
   local name
   if [[ ! -f $QUEENCELL_HOME/cell.env || ! -e $QUEENCELL_HOME/up ]]; then return 0; fi
   stop_left_training

@@ -82,6 +82,7 @@ add_settings() {
     if [[ ! -e $file ]]; then continue; fi
     read_settings "$file"
     for i in "${!SETTING_NAMES[@]}"; do
+      if [[ $file == "$own" ]] && skips_setting "${SETTING_NAMES[i]}"; then continue; fi
       if [[ $1 == *pg && ${SETTING_NAMES[i]} == [a-z]* ]]; then
         add_pg_setting "$1" "${SETTING_NAMES[i]}" "${SETTING_VALUES[i]}" || die "$file line ${SETTING_LINES[i]}: $PG_PROBLEM"
       else
@@ -91,6 +92,7 @@ add_settings() {
     done
   done
   if is_replaying "$1"; then add_replay_settings "$1"; fi
+  if is_rehearsal; then confine_unit "$1"; fi
   if [[ -n $lines && $1 != *pg ]]; then UNIT_ENV+=("QUEENCELL_SETTINGS_FILE=$file" "QUEENCELL_SETTINGS_LINES=${lines% }"); fi
 }
 
@@ -332,4 +334,10 @@ stop_deadline_ms() {
 stop_unit() {
   build_unit "$1"
   "${BACKEND}_stop" "$1"
+}
+
+# withdraw_unit: stops the unit that this command has started last.
+withdraw_unit() {
+  stop_unit "${STARTED_UNITS[-1]}"
+  unset 'STARTED_UNITS[-1]'
 }

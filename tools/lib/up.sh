@@ -16,7 +16,7 @@ CELL_ENV_STATE=(
   "${PG_PARAMETERS[@]/#/PG_}" "${PG_PARAMETERS[@]/#/STATEPG_}"
   SLICE CGROUP CGROUP_PG CGROUP_STATEPG CGROUP_STATE CGROUP_BROKER CGROUP_PROXY
   OPERATOR OPERATOR_PASSWORD_FILE
-  PLANNED_CPUS PLANNED_MEM
+  PLANNED_CPUS PLANNED_MEM REHEARSAL
   ARCHIVE ARCHIVE_MOUNT ARCHIVE_CONF_BIRTH PG_ARCHIVE STATEPG_ARCHIVE PG_TOOLS
 )
 CELL_ENV_KEYS=(HOME "${CELL_ENV_STATE[@]}" JDK SERVICE_USER)
@@ -44,7 +44,8 @@ say_console() {
 ensure_up() {
   check_up_options
   resolve_home "$OPT_HOME"
-  check_recovery_options
+  take_archive_path ARCHIVE
+  check_restore_options
   if is_dev_home; then die "$QUEENCELL_HOME is the home of a cell for development, whose key may be widely known; start it with dev, or choose another --home"; fi
   open_home
   exec {UP_STDERR}>&2
@@ -83,17 +84,19 @@ start_cell() {
   own_home
   check_account_access
   SAID_STATUS=2 check_settings
-  if [[ -d $(unfinished_up) ]]; then step 'stop what an unfinished up had started' stop_unfinished_up; fi
+  if [[ -d $(unfinished_up) ]]; then step 'stop what an unfinished up had started' stop_cell; fi
   resume_restore
-  if [[ -n ${OPT_RESTORE:-} ]]; then check_restore; fi
+  if [[ -n ${OPT_RESTORE:-} ]]; then plan_restore; fi
+  take_role
   check_targets
   refuse_plain_text
   refuse_lost_secrets
+  if takes_over && [[ -e $QUEENCELL_HOME/up ]]; then step 'stop the rehearsal' stop_cell; fi
   if [[ -e $QUEENCELL_HOME/up ]] && set_backend && of_units any unit_running; then
     change_running_cell
   else
     if has_folders_of_original; then forget_archive_folders; fi
-    take_settings
+    if takes_over; then take_over; else take_settings; fi
     if [[ -n ${OPT_RESTORE:-} ]]; then restore_cell; else bring_up; fi
   fi
   record_archiving
@@ -260,7 +263,7 @@ start_services() {
     return
   fi
   start_state_and_broker
-  if [[ -e $(restored_mark) ]]; then CHECKS_PLACEMENTS=1; fi
+  if [[ -e $(restored_mark) ]] && ! is_rehearsal; then CHECKS_PLACEMENTS=1; fi
   step 'register the cell' register_cell
   if [[ -n ${OPT_CAPACITY:-} ]]; then step 'set the capacity' set_capacity; fi
   step 'create the operator'\''s account' make_operator
@@ -274,8 +277,7 @@ start_proxy() {
       await_all proxy
       return
     fi
-    stop_unit proxy
-    unset 'STARTED_UNITS[-1]'
+    withdraw_unit
   fi
   start_all proxy
 }

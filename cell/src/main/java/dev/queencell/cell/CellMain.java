@@ -7,6 +7,9 @@ import dev.queencell.cell.plan.PlanCommand;
 import dev.queencell.cell.postgres.PgCommand;
 import dev.queencell.cell.prepare.PrepareCommand;
 import dev.queencell.cell.prepare.UpgradeCommand;
+import dev.queencell.cell.restore.ReplayCommand;
+import dev.queencell.cell.restore.RestoreCommand;
+import dev.queencell.cell.restore.RoleCommand;
 import dev.queencell.cell.sql.SqlCommand;
 import dev.queencell.cell.status.StatusCommand;
 import java.util.List;
@@ -28,6 +31,9 @@ public final class CellMain extends Program {
           PlanAloneCommand.class,
           PrepareCommand.class,
           UpgradeCommand.class,
+          RestoreCommand.class,
+          ReplayCommand.class,
+          RoleCommand.class,
           CgroupCommand.class,
           PgCommand.class,
           SqlCommand.class,

@@ -53,6 +53,7 @@ class PackageDirectionsTest {
     uses("postgres", "home", "output", "process");
     uses("sql", "postgres", "output");
     uses("backup", "home", "output", "process");
+    uses("restore", "backup", "home", "output", "process");
     uses("home");
     uses("api");
     uses("rate");

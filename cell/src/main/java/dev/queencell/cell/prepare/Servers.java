@@ -113,7 +113,7 @@ record Servers(
       throw new IllegalArgumentException(
           ("the data in %1$s was created by PostgreSQL %2$s and this cell would run %3$d; run it with"
                   + " PostgreSQL %2$s installed and --pg system, and then see"
-                  + " docs/operators/postgresql-upgrade.md to change the version")
+                  + " docs/operators/upgrading.md to change the version")
               .formatted(data, made, major));
     }
   }
