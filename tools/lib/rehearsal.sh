@@ -10,9 +10,13 @@ is_rehearsal() { [[ -n ${QUEENCELL_REHEARSAL:-} ]]; }
 takes_over() { [[ -n ${OPT_TAKE_OVER:-} && ${#ROLE[@]} -gt 0 ]]; }
 original_env() { printf '%s/conf/original.unit.env' "$QUEENCELL_HOME"; }
 
-# keep_original FILE: of two lines with one name, the later wins.
+# keep_original: of the backup in RESTORE. Of two lines with one name, the later wins.
 keep_original() {
-  { text_of "$1" && if [[ -n ${OPT_FROM_ARCHIVE:-} ]]; then print_setting QUEENCELL_ARCHIVE "$OPT_FROM_ARCHIVE"; fi; } | write_file "$(original_env)" 0600
+  {
+    text_of "${RESTORE[BACKUP]}/cell.env"
+    print_setting RESTORED_FROM "${RESTORE[TEXT]}${RESTORE[AT_SECONDS]:+, with the data of $(date -u -d "@${RESTORE[AT_SECONDS]}" +%FT%TZ)}"
+    if [[ -n ${OPT_FROM_ARCHIVE:-} ]]; then print_setting QUEENCELL_ARCHIVE "$OPT_FROM_ARCHIVE"; fi
+  } | write_file "$(original_env)" 0600
 }
 
 # take_role: the home remembers what it gets of the original, so that options win as in any `up`.
@@ -43,6 +47,7 @@ need_ports_of_original() (
 # take_over: in place of take_settings. Archiving starts in new folders.
 take_over() {
   local OPT_ARCHIVE=${OPT_ARCHIVE:-}
+  if [[ -z ${OPT_RESTORE:-} ]]; then note "this cell was restored from $(fact_in "$(original_env)" RESTORED_FROM), and lacks what the original stored later"; fi
   if [[ -z $OPT_ARCHIVE && -n $QUEENCELL_ARCHIVE ]]; then
     if as_account timeout -s KILL "$SHARE_DEADLINE_S" test -w "${ROLE[ARCHIVE_FOLDER]}"; then OPT_ARCHIVE=$QUEENCELL_ARCHIVE; else
       note "*** the original's archive in $QUEENCELL_ARCHIVE can't be written, so this cell archives nothing; is its share mounted? Then run: $(cell_command up --archive "$QUEENCELL_ARCHIVE") ***"

@@ -55,7 +55,7 @@ plan_restore() {
   if ! all is_unused "$QUEENCELL_HOME"/{cell.env,pg,statepg}; then wrong_use "--restore creates a new cell, and $QUEENCELL_HOME holds one; choose another --home"; fi
   if [[ $OPT_STATE_PG == *://* ]]; then shares=--shares-state; fi
   choose_backup "$OPT_RESTORE" ${OPT_UNTIL:+"--until=$OPT_UNTIL"} $shares
-  keep_original "${RESTORE[BACKUP]}/cell.env"
+  keep_original
 }
 
 # provide_restore_tools: before any data is copied. A system's server brings its own pg_restore.
