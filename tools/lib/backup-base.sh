@@ -7,6 +7,11 @@
 
 ARCHIVER_IDLE_MAX_S=$((90 * PATIENCE))
 
+now_micros() { printf '%s' "${EPOCHREALTIME/[.,]/}"; }
+
+# time_text MICROSECONDS: in RFC 3339, as --until takes it.
+time_text() { printf '%s.%06dZ' "$(date -u -d "@$(($1 / 1000000))" +%Y-%m-%dT%H:%M:%S)" "$(($1 % 1000000))"; }
+
 # base_facts: a file in the draft with the base backups' lines for backup.env. It exists only once all of them are complete.
 base_facts() { printf '%s/base.env' "$DRAFT"; }
 
