@@ -40,7 +40,7 @@ public final class SelectorThread extends ManagedSelector {
 
   private final AtomicInteger unwrittenBytes = new AtomicInteger();
 
-  /** Small: a request that waits unread keeps a copy, and thousands may wait. */
+  /** Small: a waiting request keeps a copy of a body that fits, and thousands may wait. */
   private final ByteBuffer readBuffer = ByteBuffer.allocate(4 * 1024);
 
   private final ByteBuffer writeBuffer = ByteBuffer.allocateDirect(64 * 1024);

@@ -18,6 +18,9 @@ final class Input {
   /** In flush mode; null for none. */
   private ByteBuffer unread;
 
+  /** Whether {@link #unread} is a part of the selector's buffer. */
+  private boolean isLent;
+
   private boolean ended;
   private volatile long bytesRead;
 
@@ -27,12 +30,11 @@ final class Input {
   }
 
   boolean isEmpty() {
-    return unread == null || !unread.hasRemaining();
+    return unreadBytes() == 0;
   }
 
-  /** False while a buffer's worth of bytes waits; what follows stays in the socket. */
-  boolean hasCapacity() {
-    return unread == null || unread.remaining() < shared.capacity();
+  int unreadBytes() {
+    return unread == null ? 0 : unread.remaining();
   }
 
   /** Whether the client has ended its side. Unread bytes may be left. */
@@ -50,14 +52,20 @@ final class Input {
     return unread;
   }
 
-  /** Reads the socket once. {@link #keep} must follow in the same turn. */
-  void fill() {
+  /**
+   * Reads the socket once, and returns the number of new bytes. {@link #keep} must follow in the
+   * same turn.
+   *
+   * @param bytesMax the buffer grows by no more; the selector's buffer must have that size
+   */
+  int fill(int bytesMax) {
     if (isEmpty()) {
-      unread = shared.limit(0);
+      unread = shared.slice(0, bytesMax).limit(0);
+      isLent = true;
     } else if (unread.remaining() == unread.capacity()) {
-      unread = ByteBuffer.allocate(unread.capacity() + shared.capacity()).put(unread).flip();
+      moveTo(unread.capacity() + bytesMax);
     }
-    var _ = fill(unread);
+    return fill(unread);
   }
 
   private int fill(ByteBuffer buffer) {
@@ -91,13 +99,17 @@ final class Input {
   }
 
   /** Takes the unread bytes out of the selector's buffer. */
-  @SuppressWarnings("ReferenceEquality") // The same buffer, not the same bytes.
   void keep() {
     if (isEmpty()) {
       unread = null;
-    } else if (unread == shared) {
-      unread = ByteBuffer.allocate(shared.remaining()).put(shared).flip();
+    } else if (isLent) {
+      moveTo(unread.remaining());
     }
+  }
+
+  private void moveTo(int capacityBytes) {
+    unread = ByteBuffer.allocate(capacityBytes).put(unread).flip();
+    isLent = false;
   }
 
   /** Removes and returns the unread bytes. */
@@ -111,5 +123,6 @@ final class Input {
   /** Takes back the bytes that follow a request which was handed over. */
   void takeBack(ByteBuffer bytes) {
     unread = bytes;
+    isLent = false;
   }
 }

@@ -28,8 +28,9 @@ import org.slf4j.LoggerFactory;
  * way the next request starts here.
  *
  * <p>The connection keeps reading while a request is in flight, up to one buffer. So it notices a
- * disconnect, and the socket's registration with the selector never changes: a request costs one
- * read and one write.
+ * disconnect, and the socket's registration with the selector never changes: a small request costs
+ * one read and one write. A body that is larger than the buffer stays in the socket until its route
+ * asks for it, so thousands of requests may wait at little cost.
  *
  * <p>Confined to the selector's thread, unless a method says otherwise.
  */
@@ -38,6 +39,9 @@ final class ServerConnection extends AbstractConnection {
 
   /** A selector that takes longer for one read has stopped. */
   private static final long PROBE_MS_MAX = 10_000;
+
+  /** One read of a head. It holds most small requests whole, and little of a large body. */
+  private static final int HEAD_READ_BYTES = 1024;
 
   private enum State {
     /** Waits for a head, or for the rest of one. */
@@ -184,15 +188,15 @@ final class ServerConnection extends AbstractConnection {
 
   private boolean hasWholeRequest() {
     return state == State.DIRECT
-        ? exchange.bodyBytesLeft() <= unreadBytes()
+        ? exchange.bodyBytesLeft() <= input.unreadBytes()
         : state == State.JETTY_RESPONDS;
   }
 
   private void fill() {
     if (hasWholeRequest() && socket.getConnection() instanceof TlsConnection tls) {
-      tls.readDeferringAlert(input::fill);
+      tls.readDeferringAlert(() -> input.fill(wantedBytes()));
     } else {
-      input.fill();
+      input.fill(wantedBytes());
     }
   }
 
@@ -215,11 +219,18 @@ final class ServerConnection extends AbstractConnection {
         && state != State.JETTY_READS
         // Each read would restart the timeout of a stalled response.
         && !(state == State.DIRECT && exchange.isWriting())
-        && (input.hasCapacity() || (state == State.HEAD && head.headBytes() == unreadBytes()));
+        && wantedBytes() > 0;
   }
 
-  private int unreadBytes() {
-    return input.isEmpty() ? 0 : input.unread().remaining();
+  /** How many more bytes may be read before a route asks for them. */
+  private int wantedBytes() {
+    if (state == State.HEAD && head.headBytes() == input.unreadBytes()) {
+      return HEAD_READ_BYTES;
+    }
+    int bufferBytes = selector.readBuffer().capacity();
+    // A disconnect shows only behind the client's last byte, so a part of a body tells nothing.
+    boolean isEndOutOfReach = state == State.DIRECT && exchange.bodyBytesLeft() >= bufferBytes;
+    return (isEndOutOfReach ? 1 : bufferBytes) - input.unreadBytes();
   }
 
   private void takeHead() {
@@ -229,7 +240,7 @@ final class ServerConnection extends AbstractConnection {
       }
       return;
     }
-    boolean isOver = head.parse(input.unread());
+    boolean isOver = parseHead();
     if (!isOver && !input.hasEnded()) {
       return;
     }
@@ -244,6 +255,16 @@ final class ServerConnection extends AbstractConnection {
       beginBridge();
     }
     head.reset();
+  }
+
+  /** Reads and parses as much of the head as has arrived; true when it is whole, or malformed. */
+  private boolean parseHead() {
+    while (!head.parse(input.unread())) {
+      if (input.fill(HEAD_READ_BYTES) == 0) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private void takeTurn() {
