@@ -70,11 +70,15 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
     size = 0;
   }
 
+  /** Closes the document, which then takes no item until it is emptied. */
+  final JsonBytes closed() {
+    return json.raw(']').raw('}');
+  }
+
   /** Closes the document and passes it to {@code request}; more items can be added afterwards. */
   final byte[] send(Function<JsonBytes, byte[]> request) {
-    json.raw(']').raw('}');
     try {
-      return request.apply(json);
+      return request.apply(closed());
     } finally {
       json.truncate(json.length() - 2);
     }

@@ -109,10 +109,15 @@ final class HttpTransport implements AutoCloseable {
    */
   Response send(
       String method, String path, Headers headers, byte[] body, int bodyLength, long timeoutMs) {
-    return send(method, path, headers, body, bodyLength, timeoutMs, null);
+    return send(method, path, headers, body, bodyLength, timeoutMs, null, () -> {});
   }
 
-  /** The same for a request that a hangup may end early; null for none. */
+  /**
+   * The same for a request whose progress matters to others.
+   *
+   * @param hangup may end the request early; null for none
+   * @param whenSent runs once the body has been written, and is not read again
+   */
   Response send(
       String method,
       String path,
@@ -120,7 +125,8 @@ final class HttpTransport implements AutoCloseable {
       byte[] body,
       int bodyLength,
       long timeoutMs,
-      Hangup hangup) {
+      Hangup hangup,
+      Runnable whenSent) {
     int joined = bodyLength <= JOINED_BODY_MAX_BYTES ? bodyLength : 0;
     var request = new JsonBytes(HEAD_BYTES + path.length() + headers.lines.length() + joined);
     writeLine(
@@ -144,8 +150,8 @@ final class HttpTransport implements AutoCloseable {
     try {
       connection = pool.lease(timeoutMs);
       try {
-        Runnable whenSent = hangup == null ? () -> {} : attach(hangup, connection);
-        response = connection.exchange(request, body, bodyLength - joined, timeoutMs, whenSent);
+        var sent = hangup == null ? whenSent : attach(hangup, connection, whenSent);
+        response = connection.exchange(request, body, bodyLength - joined, timeoutMs, sent);
       } finally {
         if (hangup != null) {
           hangup.released();
@@ -169,9 +175,13 @@ final class HttpTransport implements AutoCloseable {
   }
 
   /** Gives a hangup its request's connection; returns what to run once the request is written. */
-  private Runnable attach(Hangup hangup, Connection connection) throws InterruptedIOException {
+  private Runnable attach(Hangup hangup, Connection connection, Runnable whenSent)
+      throws InterruptedIOException {
     hangup.sending();
-    return () -> hangup.sent(() -> pool.halfClose(connection));
+    return () -> {
+      hangup.sent(() -> pool.halfClose(connection));
+      whenSent.run();
+    };
   }
 
   private static void writeLine(JsonBytes request, String method, String path) {

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -257,6 +258,38 @@ public final class QueenClient implements Sender, JobStates {
   public PushResult push(PushBatch batch) {
     return PushResult.parse(
         batch.send(body -> sendWatched(PUSH, body.buffer(), body.length())), batch.size());
+  }
+
+  /**
+   * Pushes a batch that the caller gives up, so that thousands of pushes in flight can share a few
+   * batches.
+   *
+   * @param reuse gets the emptied batch once it is written, or after the response if this client
+   *     retries a 429. After a failure it may get nothing; drop the batch then
+   */
+  public PushResult push(PushBatch batch, Consumer<PushBatch> reuse) {
+    Runnable free = () -> reuse.accept(batch.clear());
+    if (retry.attemptsMax() > 1) {
+      var result = push(batch);
+      free.run();
+      return result;
+    }
+    int size = batch.size();
+    var body = batch.closed();
+    var response =
+        watched(
+            ANY_QUEUES,
+            context ->
+                http.send(
+                    "POST",
+                    PUSH,
+                    traced(context),
+                    body.buffer(),
+                    body.length(),
+                    timeoutMs,
+                    null,
+                    free));
+    return PushResult.parse(noted(response).body(), size);
   }
 
   /**
@@ -639,14 +672,17 @@ public final class QueenClient implements Sender, JobStates {
   private byte[] sendWatched(String path, byte[] body, int length) {
     return watched(
         ANY_QUEUES,
-        context -> {
-          var sent = headers;
-          if (context.containsKey(TraceContext.PARENT)) {
-            sent = headers.copy().with(TraceContext.PARENT, context.get(TraceContext.PARENT));
-            sent.with(TraceContext.STATE, context.getOrDefault(TraceContext.STATE, ""));
-          }
-          return call("POST", path, sent, body, length, timeoutMs, null).body();
-        });
+        context -> call("POST", path, traced(context), body, length, timeoutMs, null).body());
+  }
+
+  private HttpTransport.Headers traced(Map<String, String> context) {
+    if (!context.containsKey(TraceContext.PARENT)) {
+      return headers;
+    }
+    return headers
+        .copy()
+        .with(TraceContext.PARENT, context.get(TraceContext.PARENT))
+        .with(TraceContext.STATE, context.getOrDefault(TraceContext.STATE, ""));
   }
 
   private byte[] send(String path, Batch batch) {
@@ -681,7 +717,8 @@ public final class QueenClient implements Sender, JobStates {
       Hangup hangup) {
     for (int attempts = 1; ; attempts++) {
       try {
-        return noted(http.send(method, path, sent, body, length, responseTimeoutMs, hangup));
+        return noted(
+            http.send(method, path, sent, body, length, responseTimeoutMs, hangup, () -> {}));
       } catch (QueenStatusException e) {
         if (e.status() != 429 || attempts >= retry.attemptsMax()) {
           throw e;

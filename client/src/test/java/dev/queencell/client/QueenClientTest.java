@@ -7,12 +7,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.ScriptedServer.Reply;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class QueenClientTest {
+  private static final String QUEUED = "[{\"index\":0,\"status\":\"queued\"}]";
   private static final String ONE_MESSAGE =
       """
       {"success":true,"queue":"q","partition":"p0","partitionId":"pid","leaseId":"L1",
@@ -57,10 +63,55 @@ class QueenClientTest {
     }
   }
 
+  /** The larger body is written from the batch itself, the smaller one from a copy. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 200_000})
+  void aBatchThatIsGivenUpComesBackEmptyBeforeTheResponse(int digits) {
+    var payload = "1".repeat(digits);
+    var reused = new CountDownLatch(1);
+    ScriptedServer.Script afterReuse =
+        _ -> reused.await(30, TimeUnit.SECONDS) ? Reply.json(201, QUEUED) : Reply.json(500, "{}");
+    try (var server = new ScriptedServer(afterReuse);
+        var transport = new QueenTransport(server.url())) {
+      var client = transport.client(Caller.ANONYMOUS);
+      var batch = new PushBatch().add("q", null, utf8(payload));
+      var result =
+          client.push(
+              batch,
+              empty -> {
+                empty.add("q", null, utf8("2"));
+                reused.countDown();
+              });
+      client.push(batch);
+
+      assertTrue(result.allAccepted());
+      var body = "{\"items\":[{\"queue\":\"q\",\"payload\":%s}]}";
+      assertEquals(
+          List.of(body.formatted(payload), body.formatted("2")),
+          server.seen().stream().map(ScriptedServer.Seen::body).toList());
+    }
+  }
+
+  @Test
+  void aBatchThatIsGivenUpIsKeptForTheRetryOfA429() {
+    var calls = new AtomicInteger();
+    var refusal = new Reply(429, "{}", Map.of("Retry-After", "0"));
+    try (var server =
+            new ScriptedServer(
+                _ -> calls.incrementAndGet() < 2 ? refusal : Reply.json(201, QUEUED));
+        var transport = new QueenTransport(server.url())) {
+      var client = transport.client(Caller.ANONYMOUS).retrying(new RetryOn429(2));
+      var reused = new ArrayList<PushBatch>();
+      client.push(new PushBatch().add("q", null, utf8("1")), reused::add);
+
+      assertEquals(server.seen().get(0).body(), server.seen().get(1).body());
+      assertEquals(List.of(0), reused.stream().map(PushBatch::size).toList());
+    }
+  }
+
   @Test
   void aBatchCanBeClearedAndFilledAgain() {
-    var row = "[{\"index\":0,\"status\":\"queued\"}]";
-    try (var server = new ScriptedServer(_ -> Reply.json(201, row));
+    try (var server = new ScriptedServer(_ -> Reply.json(201, QUEUED));
         var transport = new QueenTransport(server.url())) {
       var client = transport.client(Caller.ANONYMOUS);
       var batch = new PushBatch().add("q", "p", utf8("1"));
