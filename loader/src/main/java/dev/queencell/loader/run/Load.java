@@ -1,5 +1,6 @@
 package dev.queencell.loader.run;
 
+import dev.queencell.client.PushBatch;
 import dev.queencell.client.QueenClient;
 import dev.queencell.client.RetryOn429;
 import dev.queencell.loader.account.Column;
@@ -23,6 +24,7 @@ public abstract class Load {
   private final int retries;
   private final List<QueenClient> clients;
   private final ConcurrentLinkedQueue<Sender> idle = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<PushBatch> bodies = new ConcurrentLinkedQueue<>();
 
   /** Prepares a load whose pushes get this many retries after any failure. */
   Load(Bench bench, int retries) {
@@ -75,7 +77,7 @@ public abstract class Load {
   protected final boolean push(
       int tenant, int partition, long base, long dueNanos, long readyNanos) {
     var kept = idle.poll();
-    var sender = kept == null ? new Sender(bench) : kept;
+    var sender = kept == null ? new Sender(bench, bodies) : kept;
     try {
       var push = new Push(bench, tenant, partition, base, dueNanos, bench.now());
       return sender.send(clients.get(tenant), push, readyNanos, retries);

@@ -10,6 +10,7 @@ import dev.queencell.loader.payload.PayloadWriter;
 import dev.queencell.loader.payload.Stamp;
 import dev.queencell.platform.Interrupts;
 import java.util.Locale;
+import java.util.Queue;
 
 /**
  * Sends a load run's pushes one at a time: writes identity and timestamps into the messages, sends
@@ -26,26 +27,32 @@ final class Sender {
 
   private final Bench bench;
   private final PayloadWriter writer;
-  private final PushBatch body = new PushBatch();
+  private final int bodyBytes;
   private final Stamp stamp = new Stamp();
 
-  Sender(Bench bench) {
+  /** The empty bodies that a load's senders share. A push that awaits its response holds none. */
+  private final Queue<PushBatch> bodies;
+
+  /** The payload bytes of the last body that was written. */
+  private long writtenBytes;
+
+  Sender(Bench bench, Queue<PushBatch> bodies) {
     this.bench = bench;
+    this.bodies = bodies;
     int payloadBytes = bench.options.get(RunOptions.PAYLOAD, 1);
     writer = new PayloadWriter(bench.filler, payloadBytes);
-    body.withRoomFor(
-        Math.clamp((long) bench.batch * (payloadBytes + ITEM_BYTES), 0, CAPACITY_BYTES_MAX));
+    bodyBytes = Math.clamp((long) bench.batch * (payloadBytes + ITEM_BYTES), 0, CAPACITY_BYTES_MAX);
   }
 
   /** Blocks until the response; true when the server accepted the whole batch. */
   boolean send(QueenClient client, Push push, long readyNanos, int retries) {
     stamp.confirmed = bench.tracker.confirmedThrough(push.tenant(), push.partition());
     push.leave(readyNanos, stamp);
-    long bytes = write(push.base(), bench.batch, "");
-    bench.meter.count(Counter.PAYLOAD_BYTES_PUSHED, bytes, push.dueNanos());
+    var body = write(push.base(), bench.batch, "");
+    bench.meter.count(Counter.PAYLOAD_BYTES_PUSHED, writtenBytes, push.dueNanos());
     // Decided before the message can be delivered, so that no other fault hits it.
     boolean again = bench.judge.takeDuplicatePush(stamp);
-    var result = request(client, push, retries);
+    var result = request(client, push, body, retries);
     boolean taken = result != null && settle(push, result, retries > 0);
     boolean lastAccepted = result != null && result.status(bench.batch - 1).accepted();
     if (again && !(lastAccepted && pushAgain(client))) {
@@ -54,28 +61,29 @@ final class Sender {
     return taken;
   }
 
-  /** Fills the body, and leaves the stamp at its last message; returns the payloads' bytes. */
-  private long write(long first, int count, String idSuffix) {
+  /** Fills a body, and leaves the stamp at its last message. */
+  private PushBatch write(long first, int count, String idSuffix) {
     var member = bench.members.get(stamp.tenant);
     var partition = member.partitionName(stamp.partition);
-    long bytes = 0;
-    body.clear();
+    var kept = bodies.poll();
+    var body = kept == null ? new PushBatch().withRoomFor(bodyBytes) : kept;
+    writtenBytes = 0;
     for (int i = 0; i < count; i++) {
       stamp.sequence = first + i;
       int length = writer.write(stamp);
       var id = bench.transactionIds ? bench.transactionId(stamp).concat(idSuffix) : null;
       body.add(member.queue(), partition, id, writer.buffer(), 0, length);
-      bytes += length;
+      writtenBytes += length;
     }
-    return bytes;
+    return body;
   }
 
   /** Null when the last attempt failed. */
-  private PushResult request(QueenClient client, Push push, int retries) {
+  private PushResult request(QueenClient client, Push push, PushBatch body, int retries) {
     for (int attempt = 0; ; attempt++) {
       bench.meter.count(Counter.PUSH_REQUESTS, 1, push.dueNanos());
       try {
-        return client.push(body);
+        return client.push(attempt == 0 ? body : write(push.base(), bench.batch, ""), bodies::add);
       } catch (QueenException e) {
         bench.meter.error("push", e.kind());
         if (attempt == retries) {
@@ -106,9 +114,8 @@ final class Sender {
 
   /** The fault {@code dup-push}: the request's last message once more, as a request of its own. */
   private boolean pushAgain(QueenClient client) {
-    write(stamp.sequence, 1, "-again");
     try {
-      return client.push(body).allAccepted();
+      return client.push(write(stamp.sequence, 1, "-again"), bodies::add).allAccepted();
     } catch (QueenException e) {
       bench.meter.error("push", e.kind());
       return false;
