@@ -110,6 +110,8 @@ class ModesAgainstBrokerIT {
             + " -pop-partitions 10 -consumers 8 -manual-ack -ack-async -verify",
         "-mode openloop -queue o3 -duration 4 -rate 2000 -partitions 10000 -active-partitions 500"
             + " -pop-partitions 100 -consumers 4 -verify",
+        "-mode openloop -queue o4 -duration 2 -rate 2000 -pop-partitions 10 -consumers 8"
+            + " -manual-ack -ack-async -ack-per-partition -verify",
         "-mode order -messages 1000 -push-batch 3 -partitions 4",
         "-mode cm -properties 10 -rate-events 100 -duration 4 -ramp-sec 1 -ota-groups 2",
         "-mode app -duration 4 -rate 100 -partitions 10 -fail-share 0.05 -poison-share 0.01 -drain 60"

@@ -27,6 +27,7 @@ public final class Consumer extends PollingWorker {
   private static final long RETRY_AFTER_MS = 20;
 
   private final boolean async;
+  private final boolean acksPerPartition;
   private final int retries;
   private final int acksMax;
   private final Semaphore free;
@@ -36,6 +37,7 @@ public final class Consumer extends PollingWorker {
   public Consumer(Bench bench, Member member, PopRequest... pops) {
     super(bench, member, pops);
     async = bench.options.get(RunOptions.ACK_ASYNC, false);
+    acksPerPartition = acksWithPop || bench.options.get(RunOptions.ACK_PER_PARTITION, false);
     retries = bench.options.get(RunOptions.RETRIES, 0);
     acksMax = bench.options.get(RunOptions.ACK_INFLIGHT, 1);
     free = new Semaphore(acksMax);
@@ -86,7 +88,7 @@ public final class Consumer extends PollingWorker {
     var kept = idle.poll();
     var acks = kept == null ? new AckBatch(member.group()) : kept.clear();
     var done = popped.messages().subList(0, places.size());
-    if (acksWithPop) {
+    if (acksPerPartition) {
       acks.complete(done);
     } else {
       done.forEach(message -> acks.add(message, AckStatus.COMPLETED));
@@ -102,6 +104,7 @@ public final class Consumer extends PollingWorker {
 
   private void request(AckBatch acks, List<Place> places, int popSize) {
     try {
+      long sentNanos = bench.now();
       var result = sendWithRetries(acks, popSize);
       int withoutItem = places.size() - acks.size();
       for (var refused : result.refused()) {
@@ -109,7 +112,7 @@ public final class Consumer extends PollingWorker {
         places.set(refused.index(), null);
       }
       if (withoutItem > 0 && result.allSucceeded()) {
-        bench.meter.count(Counter.ACKED, withoutItem, popSentNanos);
+        bench.meter.count(Counter.ACKED, withoutItem, sentNanos);
       } else if (withoutItem > 0) {
         // An item stands for several messages, and a pop's partitions share one lease.
         Collections.fill(places, null);

@@ -103,6 +103,12 @@ public final class RunOptions {
           "lease messages and ack them explicitly; if false, pops use auto-ack");
   public static final Option<Boolean> ACK_ASYNC =
       Option.flag("ack-async", false, "consumers keep popping while their acks are in flight");
+  public static final Option<Boolean> ACK_PER_PARTITION =
+      Option.flag(
+              "ack-per-partition",
+              false,
+              "ack only the last message of each partition in a pop, as the Java worker does")
+          .onlyWith(MANUAL_ACK);
   public static final Option<Boolean> ACK_AND_POP =
       Option.flag("ack-and-pop", false, "send acks in the request of the next pop");
   public static final Option<Integer> ACK_INFLIGHT =

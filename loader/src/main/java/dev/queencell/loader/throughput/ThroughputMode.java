@@ -76,8 +76,10 @@ public final class ThroughputMode {
   }
 
   private void check() {
-    if (options.get(RunOptions.ACK_ASYNC, false) && !options.get(RunOptions.MANUAL_ACK)) {
-      throw new BadOptionException("-ack-async requires -manual-ack");
+    for (var flag : List.of(RunOptions.ACK_ASYNC, RunOptions.ACK_PER_PARTITION)) {
+      if (options.get(flag, false) && !options.get(RunOptions.MANUAL_ACK)) {
+        throw new BadOptionException("-" + flag.name() + " requires -manual-ack");
+      }
     }
     int active = options.get(ThroughputOptions.ACTIVE_PARTITIONS, 0);
     if (active > partitions) {

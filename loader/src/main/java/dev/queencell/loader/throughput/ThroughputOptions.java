@@ -106,6 +106,7 @@ final class ThroughputOptions {
         .with(RunOptions.COMPLETED_RETENTION, RunOptions.PENDING_RETENTION.withDefault(0))
         .with(RunOptions.DEDUP_WINDOW, RunOptions.LEASE_TIME, RunOptions.TIMEOUT)
         .with(RunOptions.EMPTY_SLEEP.withDefault(2), RunOptions.MANUAL_ACK, RunOptions.ACK_ASYNC)
-        .with(RunOptions.ACK_INFLIGHT, RunOptions.OUT, RunOptions.RUN_ID, RunOptions.NOTE);
+        .with(RunOptions.ACK_INFLIGHT, RunOptions.ACK_PER_PARTITION)
+        .with(RunOptions.OUT, RunOptions.RUN_ID, RunOptions.NOTE);
   }
 }

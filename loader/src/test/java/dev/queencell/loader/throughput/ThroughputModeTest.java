@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -92,6 +93,19 @@ class ThroughputModeTest {
     assertEquals(0, run.exit(), run::said);
     assertEquals(1000, run.record().at("/totals/delivered").asInt(), run::said);
     assertEquals(0, run.record().path("duplicate").asInt(-1), run::said);
+  }
+
+  /** Each push has ten messages for one partition, and no pop splits it. */
+  @ParameterizedTest
+  @CsvSource({"'', 1000, 1000", "-ack-per-partition, 20, 100"})
+  void oneAckForEachPartitionCompletesAllItsMessages(String flag, int itemsMin, int itemsMax)
+      throws Exception {
+    var run = openLoop("-verify -manual-ack -ack-async -pop-batch 1000 -pop-partitions 5 " + flag);
+
+    assertEquals(0, run.exit(), run::said);
+    assertEquals(1000, run.record().at("/totals/acked").asInt(), run::said);
+    int items = server.ackItems();
+    assertTrue(items >= itemsMin && items <= itemsMax, "items: " + items);
   }
 
   @Test
@@ -190,6 +204,7 @@ class ThroughputModeTest {
     for (var options :
         List.of(
             "-ack-async",
+            "-ack-per-partition",
             "-active-partitions 21",
             "-ramp-sec 1",
             "-fault swap=1",
