@@ -14,6 +14,7 @@ setup() {
 flags() {
   kit_shell "options=(-duration 36 $*)"'
     jar_path() { say "${QUEENCELL_HOME%/*}/$1.jar"; }
+    nproc() { say 2; }
     find_jdk
     choose_loader_flags "${options[@]}"
     printf "%s\n" "${LOADER_JVM[@]}"'
@@ -24,6 +25,16 @@ train_for() {
   DRAFT=$(flags -crowd | sed -n 's/^-XX:AOTCacheOutput=//p')
   echo classes >"$DRAFT"
   touch -d "$1 seconds" "$DRAFT"
+}
+
+@test "on a small machine only a long load gets the optimising compiler" {
+  optimises() { [[ $1 == *UseParallelGC* && $1 != *TieredStopAtLevel* ]]; }
+  is_quick() { [[ $1 == *TieredStopAtLevel=1* ]]; }
+  optimises "$(flags -rate 200000.5)"
+  optimises "$(flags -duration=300)"
+  is_quick "$(flags -rate 2000)"
+  is_quick "$(flags -rate 200000 -duration 5)"
+  is_quick "$(flags -rate fast -duration 08)"
 }
 
 @test "a crowd uses the cache of an earlier run, until the jar changes" {

@@ -3,6 +3,10 @@
 SMALL_MACHINE_CPUS=4
 # A shorter run has failed early, or has taught the JVM little.
 LOADER_TRAINING_S_MIN=20
+# The optimising compiler takes about 3 s of CPU. A load of so many messages, or of so many seconds, repays that.
+LONG_LOAD_MESSAGES=5000000 LONG_LOAD_S=300
+# It compiles in half the time when it inlines little.
+LEAN_COMPILER=(-XX:MaxInlineLevel=6 -XX:FreqInlineSize=80 -XX:InlineSmallCode=500 -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0)
 
 # choose_loader_flags LOADER-OPTION…: sets LOADER_JVM.
 choose_loader_flags() {
@@ -17,16 +21,25 @@ choose_loader_flags() {
   if [[ $(last_option crowd false "$@") != @(false|0) ]]; then
     add_crowd_flags "$@"
   elif ((cpus <= SMALL_MACHINE_CPUS)); then
-    add_small_machine_flags
+    add_small_machine_flags "$@"
   fi
 }
 
-# add_small_machine_flags: the optimising compiler takes more CPU than it saves in a point. The young generation starts
-# large enough to keep collections out of p99. Fresh pages are costly, so it grows only when collections take 5% of the time.
+# add_small_machine_flags LOADER-OPTION…: the young generation starts large enough to keep collections out of p99.
+# Fresh pages are costly, so it grows only when collections take 5% of the time.
 add_small_machine_flags() {
   local young_mib=48
   if has_gib 4; then young_mib=320; fi
-  LOADER_JVM+=(-XX:TieredStopAtLevel=1 "-XX:NewSize=${young_mib}m" -XX:GCTimeRatio=19)
+  LOADER_JVM+=("-XX:NewSize=${young_mib}m" -XX:GCTimeRatio=19)
+  if is_long_load "$@"; then LOADER_JVM+=("${LEAN_COMPILER[@]}"); else LOADER_JVM+=(-XX:TieredStopAtLevel=1); fi
+}
+
+# is_long_load LOADER-OPTION…: a load without -duration counts as short. The loader refuses what is no number.
+is_long_load() {
+  local seconds=0 rate=0 number='^[1-9][0-9]{0,8}'
+  if [[ $(last_option duration 0 "$@") =~ $number ]]; then seconds=${BASH_REMATCH[0]}; fi
+  if [[ $(last_option rate 0 "$@") =~ $number ]]; then rate=${BASH_REMATCH[0]}; fi
+  ((seconds >= LONG_LOAD_S || seconds * rate >= LONG_LOAD_MESSAGES))
 }
 
 # has_gib N: the machine has so much memory, and a container's limit allows it.
@@ -39,12 +52,12 @@ has_gib() {
 }
 
 # add_crowd_flags LOADER-OPTION…: a collection copies the stacks of all waiting consumers, so a crowd should need none. The heap starts
-# at its full size, of which only the pages in use take memory. Many small requests repay the optimising compiler, if
-# it inlines little. A platform thread that polls the sockets (pollerMode) is cheaper than the default virtual one.
+# at its full size, of which only the pages in use take memory. Many small requests repay the optimising compiler.
+# A platform thread that polls the sockets (pollerMode) is cheaper than the default virtual one.
 add_crowd_flags() {
   LOADER_JVM+=(-XX:InitialRAMPercentage=25 -XX:MetaspaceSize=128m -XX:+UseCompactObjectHeaders)
   LOADER_JVM+=(-XX:+UseTransparentHugePages -Xlog:pagesize=off -Djdk.pollerMode=1)
-  LOADER_JVM+=(-XX:MaxInlineLevel=6 -XX:FreqInlineSize=80 -XX:InlineSmallCode=500 -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0)
+  LOADER_JVM+=("${LEAN_COMPILER[@]}")
   # A user's flags may conflict with a cache.
   if [[ ${QUEENCELL_AOT:-1} != 0 && -z ${LOADER_JAVA_OPTS:-} ]] && can_write_cache; then add_loader_cache "$@"; fi
 }
