@@ -50,14 +50,14 @@ rehearse() { follow "$(commands_of restore.md Rehearse)"; }
 
 need_programs() { if [[ $(pg_verifybackup --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi; }
 
-# back_up HEADING FILE: makes the backup under that heading, sets MADE to it, and sees it refused while FILE is cut short.
+# back_up COMMANDS FILE: makes a backup with them, sets MADE to it, and sees it refused while FILE is cut short.
 back_up() {
   need_programs
   acme configure -d "{\"queue\":\"q$BATS_TEST_NUMBER\",\"options\":{\"dedupWindowSeconds\":3600,\"encryptionEnabled\":true}}"
   acme resources/queues/mail/target -fX PUT -d "{\"url\":\"$(setting QUEENCELL_PROXY_URL)/\",\"secrets\":[\"whsec_$(openssl rand -base64 32)\"]}"
   push read && push unread
   [[ $(take 1) == read ]]
-  page "$1"
+  follow "$1"
   MADE=$(dirname "$(find "$BACKUP" -name cell.env)")
   push later
 
@@ -90,7 +90,7 @@ is_restored() {
 @test "a dump is restored into a rehearsal, which takes over only once its original has stopped" {
   mkdir -p "$OWN_HOME/secrets"
   cp "$CELL_HOME/secrets/session-secret" "$OWN_HOME/secrets/"
-  back_up 'Back up' statepg.dump
+  back_up "$(commands_of backup.md 'Back up')" statepg.dump
   [[ $(cd "$MADE/secrets" && echo *) == 'queue-key sqs-secret' ]]
   run rehearse
   is_restored
@@ -213,14 +213,14 @@ is_restored() {
 
 # bats test_tags=breadth
 @test "a base backup is restored into a new cell" {
-  back_up 'Back up by hand' pg/global/pg_control
+  back_up "$(by_hand_backup)" pg/global/pg_control
   run rehearse
   is_restored
 }
 
 # bats test_tags=breadth
 @test "a dump without the schema or the key is refused, and a restore that was cut off is finished by the next up" {
-  back_up 'Back up' statepg.dump
+  back_up "$(commands_of backup.md 'Back up')" statepg.dump
   mv "$MADE/pg.dump" "$FOLDER/whole" && cp "$MADE/statepg.dump" "$MADE/pg.dump"
   run rehearse
   exits 1

@@ -115,7 +115,7 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP UNTIL=backup 
 @test "a restore overwrites nothing, and goes on where another was cut off" {
   need_programs
   push kept one
-  follow "$(commands_of backup.md 'Back up by hand')"
+  follow "$(by_hand_backup)"
   other=$(tenant create acme --cluster other --plan bench | grep -om 1 'qk_[A-Za-z0-9_-]*')
   CLUSTER=other KEY=$other push mine stays
   run tenant restore acme "$BACKUP" --as other
@@ -207,7 +207,7 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP UNTIL=backup 
   eventually 60 sql 'CREATE TABLE public.after_the_crash ()'
   await_archive
   eventually 60 all_well
-  follow "$(commands_of backup.md 'Back up by hand')"
+  follow "$(by_hand_backup)"
 
   push replayed between
   tenant delete gone --yes
