@@ -46,7 +46,7 @@ sql() { PGPASSWORD=$(<"$CELL_HOME/secrets/pg-password") psql -XAt -U queencell -
 # archived: waits for the file with the last commit, which only the timeout finishes, and prints its path.
 archived() {
   local file
-  file=$(folder pg)/$(sql 'SELECT pg_walfile_name(pg_current_wal_lsn() - 1)')
+  file=$(folder pg)/$(sql 'SELECT pg_walfile_name(pg_current_wal_lsn() - 1)').gz
   sql "SELECT pg_logical_emit_message(true, 'a', 'b')" >/dev/null
   eventually 60 test -e "$file" && printf '%s' "$file"
 }
@@ -123,7 +123,7 @@ archived() {
   until=$(sql 'SELECT now()')
   push late
   kit backup "$SHARE/backups" --keep 1
-  [[ $(markers) == 2 && $(find "$(folder pg)" -maxdepth 1 -name '0*' -printf '%f\n' | sort | head -n 1) == $(find "$(folder pg)/markers" -type f -printf '%f\n' | sort | head -n 1) ]]
+  [[ $(markers) == 2 && $(find "$(folder pg)" -maxdepth 1 -name '0*' -printf '%.24f\n' | sort | head -n 1) == $(find "$(folder pg)/markers" -type f -printf '%f\n' | sort | head -n 1) ]]
   run recover --until "$until"
   exits 1
   has 'has no backup with a base backup that had ended by'
@@ -135,8 +135,11 @@ archived() {
 @test "without its share the cell restarts and serves, and a backup has its dumps, deletes nothing and fails" {
   kit backup "$SHARE/outage" --keep 1
   former=$(folder pg)
-  kit down
   mv "$SHARE/wal" "$SHARE/away"
+  push unarchived
+  run kit down
+  exits 0
+  has 'the archive lacks the last WAL files of pg'
   run follow 1
   exits 0
   has 'is the share mounted?'
@@ -156,6 +159,49 @@ archived() {
   run own up --port-base "$(free_port_base)" --restore "$SHARE/outage"
   exits 2
   has 'add --until latest'
+}
+
+# bats test_tags=breadth
+@test "WAL that was given up leaves the cell serving and unhealthy, and no replay crosses the gap, until the next backup" {
+  follow 2
+  push kept && archived
+  # Only the threshold is made up: every disk is nearly full.
+  command=$(sql 'SHOW archive_command' | sed -E "s/ pg [0-9]+ / pg $((1 << 40)) /; s/'/''/g")
+  sql "ALTER SYSTEM SET archive_command = '$command'" && sql 'SELECT pg_reload_conf()'
+  mv "$SHARE/wal" "$SHARE/away"
+  push lost
+  lost=$CELL_HOME/pg/pg_wal/$(sql 'SELECT pg_walfile_name(pg_current_wal_lsn() - 1)')
+  for _ in {1..19}; do sql "SELECT pg_logical_emit_message(true, 'a', 'b'), pg_switch_wal()"; done
+  eventually 120 test -e "$CELL_HOME/pg/pg_wal/archive_status/given-up.ready"
+  mv "$SHARE/away" "$SHARE/wal"
+  sql 'ALTER SYSTEM RESET archive_command' && sql 'SELECT pg_reload_conf()'
+  push after && archived
+  [[ ! -e $(folder pg)/${lost##*/}.gz ]]
+
+  run kit status
+  exits 3
+  has 'pg has given up WAL'
+  kit up
+  run recover
+  exits 1
+  has 'is missing or damaged'
+
+  follow 2
+  kit status
+  recover
+  [[ $(recovered) == 'kept lost after' ]]
+}
+
+# bats test_tags=breadth
+@test "a base backup that is damaged is left out, and no older backup gives way to the dumps" {
+  kit backup "$SHARE/damaged" --keep 1
+  fake pg_basebackup <<<"$(command -v pg_basebackup) \"\$@\" || exit; for one in \"\$@\"; do if [[ \$one == *.base ]]; then truncate -s -9000 \"\$one/base.tar.gz\"; fi; done"
+  for _ in 1 2; do
+    run kit backup "$SHARE/damaged" --keep 1
+    exits 1
+    has 'verify the base backup of pg: it is damaged'
+  done
+  [[ $(find "$SHARE/damaged" -name pg.base | wc -l) == 1 && $(find "$SHARE/damaged" -name pg.dump | wc -l) == 3 ]]
 }
 
 # bats test_tags=breadth

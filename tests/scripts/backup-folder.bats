@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The rules for a folder of backups, without a cell: what --keep deletes, and what a backup refuses.
+# What a backup and a restore refuse before they copy a database, without a cell.
 
 load kit
 
@@ -10,30 +10,7 @@ setup() {
   touch "$HOME_FOLDER"/{.lock,cell.env,secrets/{admin-token,pg-external-password,queue-key},conf/secrets.unit.applied}
 }
 
-# backups YEAR[:ID:MARK[:HOME]]…: one without an id and a mark is of 0.8.
-backups() {
-  local one year id mark home
-  for one in "$@"; do
-    IFS=: read -r year id mark home <<<"$one"
-    mkdir "$BACKUPS/$year-01-01T000000Z"
-    {
-      printf "NAME=%s\nOWNER='bench at %s'\n" "$year-01-01T000000Z" "${home:-$HOME_FOLDER}"
-      if [[ -n $mark ]]; then printf 'CELL_ID=%s\nHOME_MARK=%s\n' "$id" "$mark"; fi
-    } >"$BACKUPS/$year-01-01T000000Z/backup.env"
-  done
-}
-
 in_home() { kit_shell "QUEENCELL_HOME='$HOME_FOLDER' QUEENCELL_CELL_SLUG=bench BACKUPS='$BACKUPS' DRAFT='$BACKUPS/.draft'; $1"; }
-years() { (cd "$BACKUPS" && printf '%.4s\n' * | paste -sd ' '); }
-
-@test "--keep deletes this home's backups of this cell, and those of 0.8 only if the home is older" {
-  backups 2001 2002:cell:former 2003:lost:mine 2004:cell:mine 2005:cell:mine 2901 2902:::/another 2903:cell:mine 2904:cell:mine
-  mv "$BACKUPS"/{2005,2006}-01-01T000000Z
-  run in_home "CELL_ID=cell HOME_MARK=mine OPT_KEEP=2; delete_old_backups '$BACKUPS/2904-01-01T000000Z'"
-  exits 0
-  [[ $(years) == '2001 2002 2003 2006 2902 2903 2904' ]]
-  has "other cells and former homes: 4 in $BACKUPS, of which the newest is 2902-01-01T000000Z"
-}
 
 @test "a copy of a home does not have the original's mark" {
   echo mine >"$HOME_FOLDER/conf/backup.unit.mark"
@@ -77,21 +54,6 @@ years() { (cd "$BACKUPS" && printf '%.4s\n' * | paste -sd ' '); }
   chmod +x "$FOLDER"/*/bin/*
   # shellcheck disable=SC2016 # expanded by the kit's shell
   [[ $(QUEENCELL_POSTGRES_FOLDER=$FOLDER kit_shell 'find_pg_tool pg_verifybackup 96; echo "$PG_TOOL"') == "$FOLDER/server/bin/pg_verifybackup" ]]
-}
-
-@test "a repeated --archive creates missing folders only where the share is there" {
-  # creates DIR MOUNT: for an archive that began on that mount.
-  creates() {
-    in_home "QUEENCELL_PG_MODE=embedded QUEENCELL_PG_ARCHIVE=a QUEENCELL_STATEPG_ARCHIVE=b QUEENCELL_ARCHIVE='$1' QUEENCELL_ARCHIVE_MOUNT='$2' OPT_ARCHIVE='$1'
-      as_account() { \"\$@\"; }; if changes_archiving; then echo yes; else echo no; fi"
-  }
-  mount=$(stat -c %m "$BACKUPS")
-  [[ $(creates "$BACKUPS" "$mount") == yes ]]
-  [[ $(creates "$BACKUPS" "$BACKUPS") == no && $(creates "$BACKUPS/wal" "$BACKUPS") == no && $(creates "$BACKUPS/wal" "$mount") == no ]]
-  # /proc stands for a share that was mounted after the archive had begun below its mount point.
-  [[ $(creates /proc/wal /) == yes ]]
-  mkdir "$BACKUPS"/{a,b}
-  [[ $(creates "$BACKUPS" "$mount") == no ]]
 }
 
 @test "a home that was moved keeps its archive folders, and a copy at the same path does not" {

@@ -6,9 +6,9 @@
 # STATEPG_ARCHIVE.
 
 ARCHIVE_TIMEOUT_S=60
-ARCHIVE_TOOLS=(pg_dump pg_restore pg_waldump pg_verifybackup pg_archivecleanup pg_basebackup)
-# A share that does not respond must not keep a cell from starting.
-SHARE_DEADLINE_S=$((10 * PATIENCE))
+ARCHIVE_TOOLS=(pg_dump pg_restore pg_waldump pg_verifybackup pg_basebackup)
+# A share that does not respond must keep a cell neither from starting nor from giving up its WAL.
+SHARE_DEADLINE_S=$((20 * PATIENCE))
 # The folders that this command stops archiving into.
 ENDED_FOLDERS=()
 
@@ -35,8 +35,8 @@ has_folders_of_original() {
   if (($(conf_birth) > 0 && ${QUEENCELL_ARCHIVE_CONF_BIRTH:-0} > 0)); then (($(conf_birth) != QUEENCELL_ARCHIVE_CONF_BIRTH)); else is_displaced; fi
 }
 
-# on_share COMMAND…: with a deadline, and as the services' user, since an NFS server usually maps root to nobody.
-on_share() { as_account timeout -s KILL "$SHARE_DEADLINE_S" "$@" 9>&-; }
+# decide_on_share ARRAY SUBCOMMAND…: for the commands of cell.jar that reach the archive.
+decide_on_share() { decide "$@" --home "$QUEENCELL_HOME" --user "${ACCOUNT:-$QUEENCELL_SERVICE_USER}" --share-seconds "$SHARE_DEADLINE_S"; }
 
 # take_archive_path OPTION: makes its value an absolute path, which goes between quotes into a setting of PostgreSQL.
 take_archive_path() {
@@ -51,90 +51,56 @@ take_archive_path() {
 
 # changes_archiving: whether --archive asks for other folders than the servers have.
 changes_archiving() {
+  local -A folders
   case ${OPT_ARCHIVE:-} in
     '') return 1 ;;
     off) is_archiving ;;
-    "${QUEENCELL_ARCHIVE:-}") ! is_archiving || any_folder_was_deleted ;;
+    "${QUEENCELL_ARCHIVE:-}") ! is_archiving || { decide_on_share folders archive deleted && [[ -n ${folders[IS_DELETED]} ]]; } ;;
     *) return 0 ;;
   esac
 }
 
-# any_folder_was_deleted: a folder is missing although its share is there. A unit of systemd repeats --archive at each
-# boot, perhaps before the share is mounted, and that must not start an archive below the mount point.
-any_folder_was_deleted() {
-  local name status
-  is_share_there || return 1
-  for name in $(own_servers); do
-    status=0
-    on_share test -e "$(archive_folder "$name")" || status=$?
-    if ((status == 1)); then return 0; fi
-  done
-  return 1
-}
-
-# is_share_there: whether DIR exists on the same mount as before, or something has been mounted over it since.
-is_share_there() {
-  local mount path=$QUEENCELL_ARCHIVE
-  until mount=$(on_share stat -L -c %m -- "$path/." 2>/dev/null); do
-    if [[ -z $path ]]; then return 1; fi
-    path=${path%/*}
-  done
-  [[ $mount/$path == "$QUEENCELL_ARCHIVE_MOUNT/$QUEENCELL_ARCHIVE" || $mount == "${QUEENCELL_ARCHIVE_MOUNT%/}"/?* ]]
-}
-
 # take_archive: before anything is stopped or started.
+# shellcheck disable=SC2046 # names hold no blanks
 take_archive() {
   local name
+  # shellcheck disable=SC2034 # it has only notes
+  local -A checked
   if ! is_archiving; then forget_archive_folders; fi
-  if [[ ${OPT_ARCHIVE:-} != off ]] && { [[ -n ${OPT_ARCHIVE:-} ]] || is_archiving; }; then refuse_own_archiving; fi
   if changes_archiving; then
     for name in $(own_servers); do if has_archive_folder "$name"; then ENDED_FOLDERS+=("$(archive_folder "$name")"); fi; done
     forget_archive_folders
     if [[ $OPT_ARCHIVE != off ]]; then begin_archive; fi
     # Even an `up` that fails may leave a gap in the former folders.
     rm -f -- "$(archive_backup_record)"
-  elif [[ ${OPT_ARCHIVE:-off} != off ]]; then
-    for name in $(own_servers); do
-      test_archive_folder "$(archive_folder "$name")" || note "$name can't archive its WAL, and keeps it until it can: $FOLDER_PROBLEM; is the share mounted?"
-    done
+  elif is_archiving; then
+    need_programs gzip
+    decide_on_share checked archive check $(own_servers)
   fi
   if [[ ${OPT_ARCHIVE:-} == off ]]; then QUEENCELL_ARCHIVE=''; fi
 }
 
-# refuse_own_archiving: the owner's settings would win over those of --archive, and nothing would tell.
-refuse_own_archiving() {
-  local name file line
-  local conflict="^[[:blank:]]*(export[[:blank:]]+)?(archive_(command|library)|archive_mode[[:blank:]=\"']+(off|false|no|0)|wal_level[[:blank:]=\"']+minimal)"
-  for name in $(own_servers); do
-    for file in "$(own_settings "$name")" "$QUEENCELL_HOME/$name"/postgresql{,.auto}.conf; do
-      if [[ ! -f $file ]]; then continue; fi
-      while IFS= read -r line; do
-        if [[ $line =~ $conflict ]]; then die "--archive can't work beside ${BASH_REMATCH[2]//[\"\']/} in $file; remove that setting, or archive by hand with --archive off"; fi
-      done < <(text_of "$file")
-    done
-  done
-}
-
 begin_archive() {
-  local name
-  if [[ -z $(own_servers) ]]; then die "--archive covers the cell's own servers, and both are external; archive their WAL with their own tools"; fi
   refuse_part_of_cell "$(realpath -m -- "$OPT_ARCHIVE")"
   provide_archive_tools
-  QUEENCELL_ARCHIVE=$OPT_ARCHIVE QUEENCELL_ARCHIVE_CONF_BIRTH=$(conf_birth)
   step 'create the archive' create_archive_folders
-  QUEENCELL_ARCHIVE_MOUNT=$(as_account stat -L -c %m -- "$QUEENCELL_ARCHIVE/.")
-  for name in pg statepg; do
-    if ! has_archive_folder "$name"; then note "--archive does not cover the external server $name; archive its WAL with its own tools"; fi
-  done
   if is_on_disk_of_cell "$QUEENCELL_ARCHIVE"; then
     note "the archive $QUEENCELL_ARCHIVE is on the cell's own disk, so it can fill that disk, and is lost with it; if a share belongs there, mount it, and run this again"
   fi
 }
 
+create_archive_folders() {
+  local -A begun
+  # shellcheck disable=SC2046 # names hold no blanks
+  decide_on_share begun archive begin --in "$OPT_ARCHIVE" $(own_servers)
+  QUEENCELL_ARCHIVE=$OPT_ARCHIVE QUEENCELL_ARCHIVE_MOUNT=${begun[MOUNT]} QUEENCELL_ARCHIVE_CONF_BIRTH=$(conf_birth)
+  QUEENCELL_PG_ARCHIVE=${begun[PG]} QUEENCELL_STATEPG_ARCHIVE=${begun[STATEPG]} STEP_NOTE="${begun[PG]} ${begun[STATEPG]} in $OPT_ARCHIVE"
+}
+
 # provide_archive_tools: remembers where they are, since cron has a short PATH.
 provide_archive_tools() {
   local tool major QUEENCELL_CACHE=${QUEENCELL_CACHE:-}
-  need_programs tar timeout
+  need_programs tar gzip timeout
   major=$(data_major)
   if [[ -z $major && $QUEENCELL_PG_MODE == system ]]; then find_system_postgres && major=$(pg_major "$QUEENCELL_PG_BIN/postgres"); fi
   if [[ -z $major ]]; then major=$(tools_jar pg major); fi
@@ -145,43 +111,13 @@ provide_archive_tools() {
   done
 }
 
-create_archive_folders() {
-  local name folder
-  local -a made=()
-  for name in $(own_servers); do
-    folder=$(random_secret) folder=$name-${folder:0:16}
-    pg_set "${name^^}" ARCHIVE "$folder"
-    STEP_NOTE+="${STEP_NOTE:+, }$QUEENCELL_ARCHIVE/$folder" folder=$QUEENCELL_ARCHIVE/$folder
-    made+=("$folder")
-    if ! create_archive_folder "$folder" || ! test_archive_folder "$folder"; then
-      rmdir -- "${made[@]/%//markers}" "${made[@]}" 2>/dev/null || true
-      die "the services' user '$ACCOUNT' can't write in $QUEENCELL_ARCHIVE: $FOLDER_PROBLEM"
-    fi
-    if ! is_private "$folder"; then note "other users may read the tenants' data in $folder; mount the share with a private mode, such as dir_mode=0700"; fi
-  done
-}
-
-# create_archive_folder FOLDER: root helps out where the services' user may not create it. Sets FOLDER_PROBLEM.
-create_archive_folder() {
-  as_account mkdir -p -- "${1%/*}" 2>/dev/null || FOLDER_PROBLEM=$(mkdir -p -- "${1%/*}" 2>&1) || return 1
-  (umask 077 && as_account mkdir -- "$1"{,/markers}) 2>/dev/null || FOLDER_PROBLEM=$({ umask 077 && mkdir -- "$1"{,/markers} && own "$1"{,/markers}; } 2>&1)
-}
-
-# test_archive_folder FOLDER: does what archive-wal.sh does there. Sets FOLDER_PROBLEM.
-test_archive_folder() {
-  # shellcheck disable=SC2016 # expanded by the shell of the services' user
-  FOLDER_PROBLEM=$(on_share bash -c 'cd -- "$1" && echo >test.part && sync test.part && mv test.part test && sync . && rm test' bash "$1" 2>&1) && return 0
-  FOLDER_PROBLEM=${FOLDER_PROBLEM#bash: line 1: } FOLDER_PROBLEM=${FOLDER_PROBLEM:-"$1 does not respond"}
-  return 1
-}
-
 # wal_command WORD…: a call of archive-wal.sh for a setting of PostgreSQL, which replaces %f and %p.
 wal_command() { quoted /bin/bash "$QUEENCELL_HOME/lib/archive-wal.sh" "$@"; }
 
 # add_archive_settings NAME: before the owner's settings, which may have another archive_timeout.
 add_archive_settings() {
   append_pg_setting "$1" archive_mode on
-  append_pg_setting "$1" archive_command "$(wal_command put "$(archive_folder "$1")" "$QUEENCELL_HOME/run/$1.archived" %p)"
+  append_pg_setting "$1" archive_command "$(wal_command put "$(archive_folder "$1")" "$1" "$(near_watermark_mb "$QUEENCELL_HOME/$1/pg_wal")" "$SHARE_DEADLINE_S" %p)"
   append_pg_setting "$1" archive_timeout "$ARCHIVE_TIMEOUT_S"
 }
 
@@ -219,6 +155,8 @@ secrets_digest() {
 record_archiving() {
   local name timeout timeouts=''
   end_archive_folders 'up --archive switched it off, or to a new folder'
+  # A gap belongs to the folder that has it.
+  if [[ ! -e $(archive_backup_record) ]] || ! is_archiving; then rm -f -- "$QUEENCELL_HOME"/{pg,statepg}/pg_wal/archive_status/given-up.ready; fi
   if [[ -z ${QUEENCELL_ARCHIVE:-} ]]; then rm -f -- "$(archive_record)" && return; fi
   for name in $(own_servers); do
     if ! has_archive_folder "$name"; then continue; fi
@@ -230,10 +168,9 @@ record_archiving() {
 
 # end_archive_folders REASON: tells a later recovery that the cell has outlived the ENDED_FOLDERS.
 end_archive_folders() {
-  local folder
-  for folder in "${ENDED_FOLDERS[@]}"; do
-    on_share tee -- "$folder/ended" <<<"at $(time_text "$(now_micros)"), $1" >/dev/null 2>&1 || true
-  done
+  # shellcheck disable=SC2034 # it is empty
+  local -A ended
+  if ((${#ENDED_FOLDERS[@]} > 0)); then decide_on_share ended archive end --reason "$1" "${ENDED_FOLDERS[@]}"; fi
   ENDED_FOLDERS=()
 }
 
@@ -243,10 +180,17 @@ end_archive_by_rollback() {
   local name
   load_cell_env
   if ! is_archiving; then return 0; fi
+  printf "QUEENCELL_%s_ARCHIVE=''\n" PG STATEPG >>"$QUEENCELL_HOME/cell.env"
   if ! has_folders_of_original && take_service_user; then
     for name in $(own_servers); do ENDED_FOLDERS+=("$(archive_folder "$name")"); done
-    end_archive_folders "the cell was rolled back to its data of $(way_back_time)"
+    (find_jdk && end_archive_folders "the cell was rolled back to its data of $(way_back_time)") || true
   fi
-  printf "QUEENCELL_%s_ARCHIVE=''\n" PG STATEPG >>"$QUEENCELL_HOME/cell.env"
   note "WAL archiving is off after a rollback; add $(quoted --archive "$QUEENCELL_ARCHIVE") to the next up, and take a backup"
 }
+
+# note_unarchived_wal: after a `down`, whose next step is often a restore elsewhere.
+note_unarchived_wal() (
+  # shellcheck disable=SC2034 # it has only notes
+  local -A lacks
+  if is_archiving; then decide_on_share lacks archive lacks; fi
+)

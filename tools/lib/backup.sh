@@ -1,16 +1,15 @@
-# `vm-cell.sh backup DIR`: dumps the two databases of a running cell into a new folder of DIR, which restore.sh reads.
-# For a cell with an archive, backup-base.sh adds base backups.
+# `vm-cell.sh backup DIR`: dumps the two databases of a running cell into a draft in DIR, and adds base backups if the cell
+# has an archive. BackupCommand.java names the draft, and prunes.
 #
-# A backup is written under a hidden name, and renamed once it is whole and on disk. Its backup.env tells when it began,
-# how large the databases were, and where it comes from (backup-folder.sh). Only trouble goes to standard error,
-# so a cron line that discards standard output sends no mail after a success.
+# Only trouble goes to standard error, so a cron line that discards standard output sends no mail after a success.
 
 BACKUPS_KEPT_MAX=100000
 BACKUP_TRIES=3
 MOVE_WAIT_S=3600
 
 cmd_backup() {
-  local tries=0
+  local with_base=''
+  local -A pruned made
   if ((${#WORDS[@]} != 1)); then wrong_use 'backup takes the folder for the backups'; fi
   if [[ -n $OPT_KEEP ]]; then check_whole --keep "$OPT_KEEP" 1 "$BACKUPS_KEPT_MAX"; fi
   need_running_cell "$OPT_HOME"
@@ -19,37 +18,43 @@ cmd_backup() {
   if [[ ! -t 2 ]]; then PROGRESS_IS_OFF=1; fi
   find_jdk
   open_backups "${WORDS[0]}"
-  CELL_ID=$(must_query_database STATEPG cell-id)
   announce_backup
   trap 'end_progress; end_guarded; rm -rf -- "$DRAFT"' EXIT
   trap 'exit 130' INT TERM HUP
-  write_draft
-  # A cluster that moves between the two dumps may be in neither cell's backup.
-  while [[ $(must_query_database STATEPG last-move) != "$LAST_MOVE" ]]; do
-    if ((++tries == BACKUP_TRIES)); then die "clusters have moved during each of $BACKUP_TRIES attempts; run this again when the moves are done"; fi
-    say 'a move has begun during the backup, which begins again'
-    write_draft
-  done
-  if is_archiving; then
-    take_service_user || true
-    (take_base_backups) || drop_base_backups
-  elif [[ -n ${QUEENCELL_ARCHIVE:-} ]]; then
-    note "WAL archiving is off, so this backup has only dumps; switch it on with: $(cell_command up --archive "$QUEENCELL_ARCHIVE")"
+  # First too, since a share that is full has no room for the new backup.
+  prune_backups
+  write_draft_between_moves
+  if ! is_archiving; then
+    if [[ -n ${QUEENCELL_ARCHIVE:-} ]]; then note "WAL archiving is off, so this backup has only dumps; switch it on with: $(cell_command up --archive "$QUEENCELL_ARCHIVE")"; fi
+  elif [[ -z ${pruned[IS_AWAY]:-} ]] && (take_base_backups); then
+    with_base=--with-base
   fi
-  publish_draft
+  step 'complete the backup' decide_in_backups made publish --at "$BACKUP_AT" --database-bytes "$DATABASE_BYTES" --secrets "$DRAFT_SECRETS" $with_base
   tell_state PUT "/api/cp/cells/$QUEENCELL_CELL_SLUG/backup" "{\"backup_at_seconds\":$BACKUP_AT}"
   if [[ $HTTP_STATUS != 200 ]]; then note "the backup is complete, but status and the metrics don't know of it: $(state_failure)"; fi
   if is_archiving; then
-    if [[ -z $(backup_fact "$MADE" BASE_ENDED) ]]; then die "$MADE has only the dumps, and can't serve --until; nothing was deleted"; fi
+    if [[ -z ${made[HAS_BASE]} ]]; then die "${made[FOLDER]} has only the dumps, and can't serve --until; no older backup gives way to it"; fi
     write_file "$(archive_backup_record)" 0644 <<<"{$(recovery_needs "$DRAFT_SECRETS")}"
   fi
-  if [[ -n $OPT_KEEP ]]; then delete_old_backups "$MADE"; fi
-  if is_archiving; then prune_archive; fi
-  say "backed up the cell $QUEENCELL_CELL_SLUG to $MADE ($(size_text "$MADE"))"
+  prune_backups --made "${made[FOLDER]}"
+  say "backed up the cell $QUEENCELL_CELL_SLUG to ${made[FOLDER]} ($(size_text "${made[FOLDER]}"))"
 }
 
-# open_backups DIR: sets BACKUPS, HOME_MARK and DRAFT. Each home has one draft, so the next backup removes that of a killed one.
+# decide_in_backups ARRAY STEP OPTION…: the JVM keeps the lock, since it would outlive a script that is killed.
+decide_in_backups() { decide_on_share "$1" backup "${@:2}" --draft "$DRAFT" "${BACKUP_ORIGIN[@]}" 8>&9; }
+
+# prune_backups OPTION…: fills cmd_backup's `pruned`.
+prune_backups() {
+  if [[ -z $OPT_KEEP ]] && ! is_archiving; then return 0; fi
+  decide_in_backups pruned prune ${OPT_KEEP:+--keep "$OPT_KEEP"} "$@"
+  if [[ -n ${pruned[REPORT]:-} ]]; then say "${pruned[REPORT]}"; fi
+}
+
+home_mark_file() { printf '%s/conf/backup.unit.mark' "$QUEENCELL_HOME"; }
+
+# open_backups DIR: sets BACKUPS, BACKUP_ORIGIN and DRAFT. Each home has one draft, so the next backup removes that of a killed one.
 open_backups() {
+  local mark id born
   BACKUPS=$(realpath -m -- "$1")
   refuse_part_of_cell "$BACKUPS"
   if ! (umask 077 && mkdir -p -- "$BACKUPS") 2>/dev/null || [[ ! -w $BACKUPS ]]; then die "can't write in $BACKUPS"; fi
@@ -60,8 +65,12 @@ open_backups() {
     random_secret | write_file "$(home_mark_file)" 0644
     sync -- "$(home_mark_file)" "$QUEENCELL_HOME/conf"
   fi
-  HOME_MARK=$(secret_text "$(home_mark_file)")
-  DRAFT=$BACKUPS/.unfinished-${HOME_MARK:0:16}
+  # Without a birth time from the file system, the age of a secret serves; it is never greater than the home's.
+  born=$(stat -c %W -- "$QUEENCELL_HOME/.lock" 2>/dev/null) || true
+  if [[ $born != [1-9]* ]]; then born=$(stat -L -c %Y -- "$(secret_file admin-token)"); fi
+  id=$(must_query_database STATEPG cell-id)
+  mark=$(secret_text "$(home_mark_file)")
+  BACKUP_ORIGIN=("--cell-id=$id" "--home-mark=$mark" "--home-born=$born") DRAFT=$BACKUPS/.unfinished-${mark:0:16}
 }
 
 # refuse_part_of_cell FOLDER: `down --purge` would delete it.
@@ -86,6 +95,17 @@ await_moves() {
   done
 }
 
+# write_draft_between_moves: a cluster that moves between the two dumps may be in neither cell's backup.
+write_draft_between_moves() {
+  local tries=0
+  write_draft
+  while [[ $(must_query_database STATEPG last-move) != "$LAST_MOVE" ]]; do
+    if ((++tries == BACKUP_TRIES)); then die "clusters have moved during each of $BACKUP_TRIES attempts; run this again when the moves are done"; fi
+    say 'a move has begun during the backup, which begins again'
+    write_draft
+  done
+}
+
 write_draft() {
   local key facts
   local -A tool=()
@@ -100,10 +120,10 @@ write_draft() {
   BACKUP_AT=$EPOCHSECONDS
   make_private_draft
   copy_settings
-  if is_archiving; then DRAFT_SECRETS=$(secrets_digest); fi
+  DRAFT_SECRETS=$(if is_archiving; then secrets_digest; fi)
   # The messages come first, so that the tenant state knows every cluster that has some.
-  step 'dump the messages' dump_database PG queen "${tool[PG]}"
-  step 'dump the tenant state' dump_database STATEPG queen_proxy "${tool[STATEPG]}"
+  step 'dump the messages' copy_database PG pg.dump "${tool[PG]}" --format custom --schema queen --file
+  step 'dump the tenant state' copy_database STATEPG statepg.dump "${tool[STATEPG]}" --format custom --schema queen_proxy --file
 }
 
 is_private() { [[ $(stat -L -c %a -- "$1") == *00 ]]; }
@@ -132,42 +152,37 @@ copy_settings() {
   done
 }
 
-# publish_draft: sets MADE. Another cell's backup may have begun in the same second.
-publish_draft() {
-  local seconds=$BACKUP_AT
-  while MADE=$BACKUPS/$(backup_name "$seconds") && [[ -e $MADE ]]; do seconds=$((seconds + 1)); done
-  if [[ -e $(base_facts) ]]; then
-    # First, so that a kill hardly ever leaves a marker without its backup.
-    sync -f -- "$DRAFT"
-    place_markers || { note "can't leave a marker in $QUEENCELL_ARCHIVE" && drop_base_backups; }
-  fi
-  {
-    print_setting NAME "${MADE##*/}"
-    print_setting OWNER "$(backup_owner)"
-    print_setting CELL_ID "$CELL_ID"
-    print_setting HOME_MARK "$HOME_MARK"
-    print_setting HOME_BORN_SECONDS "$(home_birth)"
-    print_setting AT_SECONDS "$BACKUP_AT"
-    print_setting DATABASE_BYTES "$DATABASE_BYTES"
-    if is_archiving; then archive_facts; fi
-  } | (umask 077 && cat >"$DRAFT/backup.env") || die "can't write in $BACKUPS ($(free_space_text "$BACKUPS"))"
-  rm -f -- "$(base_facts)"
-  sync -f -- "$DRAFT"
-  mv -T -- "$DRAFT" "$MADE"
-  sync -- "$BACKUPS"
+# take_base_backups: for a subshell whose status is tested, so every failure is checked here.
+take_base_backups() {
+  local name
+  for name in $(own_servers); do
+    provide_pg_tool pg_basebackup "$(data_major)"
+    step "take a base backup of $name" copy_database "${name^^}" "$name.base" "$PG_TOOL" --checkpoint fast --wal-method stream --format tar --compress 1 --pgdata
+    step "verify the base backup of $name" verify_base_backup "$DRAFT/$name.base"
+  done
 }
 
-# dump_database KEY SCHEMA PROGRAM
-dump_database() {
-  local file=$DRAFT/${1,,}.dump log=$QUEENCELL_HOME/log/backup.log
-  tell_progress size_text "$file"
-  guard_disk "$BACKUPS" 'choose another disk, or delete older backups' run_pg_dump "$@" "$file" "$log" ||
-    die_with_log "pg_dump has failed ($(free_space_text "$BACKUPS"))" "$log" less
-  STEP_NOTE=$(size_text "$file")
+# verify_base_backup FOLDER: pg_verifybackup reads tar files from version 18 on, but not their WAL. gzip checks the rest.
+verify_base_backup() {
+  local log=$QUEENCELL_HOME/log/backup.log
+  provide_pg_tool pg_verifybackup "$(data_major)"
+  if (($(data_major) >= 18)); then
+    "$PG_TOOL" --no-parse-wal "$1" && gzip -t "$1/pg_wal.tar.gz"
+  else
+    gzip -t "$1"/*.tar.gz
+  fi >"$log" 2>&1 9>&- || die_with_log 'it is damaged' "$log" less
 }
 
-# run_pg_dump KEY SCHEMA PROGRAM FILE LOG
-run_pg_dump() {
-  PGPASSWORD=$(secret_text "$(pg_get "$1" PASSWORD_FILE)") exec "$3" --no-password --username "$(pg_get "$1" USER)" --dbname "$(libpq_url "$1")" \
-    --format custom --schema "$2" --file "$4" >"$5" 2>&1
+# copy_database KEY NAME PROGRAM OPTION…: into that file or folder of the draft, whose path follows the last option.
+copy_database() {
+  local log=$QUEENCELL_HOME/log/backup.log
+  tell_progress size_text "$DRAFT/$2"
+  guard_disk "$BACKUPS" 'choose another disk, or delete older backups' exec_pg_client "$1" "$log" "${@:3}" "$DRAFT/$2" ||
+    die_with_log "${3##*/} has failed ($(free_space_text "$BACKUPS"))" "$log" less
+  STEP_NOTE=$(size_text "$DRAFT/$2")
+}
+
+# exec_pg_client KEY LOG PROGRAM OPTION…
+exec_pg_client() {
+  PGPASSWORD=$(secret_text "$(pg_get "$1" PASSWORD_FILE)") exec "${@:3}" --no-password --username "$(pg_get "$1" USER)" --dbname "$(libpq_url "$1")" >"$2" 2>&1
 }

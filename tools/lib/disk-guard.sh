@@ -15,10 +15,11 @@ is_on_disk_of_cell() {
 }
 
 # kept_free_mb FOLDER: the space on its disk that is not the work's to take.
-kept_free_mb() {
-  local watermark
-  if ! is_on_disk_of_cell "$1"; then printf 0 && return; fi
-  watermark=$(($(stat -f -c '%b * %S' -- "$1") / 1048576 / WATERMARK_DIVISOR))
+kept_free_mb() { if is_on_disk_of_cell "$1"; then near_watermark_mb "$1"; else printf 0; fi; }
+
+# near_watermark_mb FOLDER: the free space at which its disk nears the first watermark.
+near_watermark_mb() {
+  local watermark=$(($(stat -f -c '%b * %S' -- "$1") / 1048576 / WATERMARK_DIVISOR))
   printf '%d' "$(((watermark < WATERMARK_MAX_MB ? watermark : WATERMARK_MAX_MB) + RESERVE_MB + GUARD_MARGIN_MB))"
 }
 

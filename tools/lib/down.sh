@@ -20,6 +20,7 @@ cmd_down() {
     for name in $(cell_units | tac); do step "stop queencell-$name" stop_unit_noting "$name"; done
     remove_cap
     rm -f -- "$QUEENCELL_HOME/up"
+    note_unarchived_wal || true
   else
     say "the cell in $QUEENCELL_HOME is down already"
   fi

@@ -35,7 +35,7 @@ provide_pg_tool() {
   conda=$(conda_client)
   if [[ -z $conda ]]; then
     if reads_wal "$1"; then versions=$2; fi
-    if [[ $1 == pg_@(verifybackup|waldump|archivecleanup) ]]; then packages="postgresql-$2 (Debian, Ubuntu) or postgresql$2-server"; fi
+    if [[ $1 == pg_@(verifybackup|waldump) ]]; then packages="postgresql-$2 (Debian, Ubuntu) or postgresql$2-server"; fi
     die "$1 of PostgreSQL $versions is missing; install the package $packages (Fedora, RHEL), from PostgreSQL's own repository if the system lacks it
   with micromamba, mamba or conda on the PATH, this command installs it into $(tool_cache) without root, unless QUEENCELL_INSTALL is 0 or download"
   fi

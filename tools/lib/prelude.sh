@@ -52,7 +52,7 @@ SCRIPT=${SCRIPT#"$QUEENCELL_ROOT/"}
 SAY_AS=${SCRIPT##*/}
 
 for part in say options settings home copies unfinished jdk toolchain postgres-tools ports account secrets jars postgres units caps backend-supervised \
-  backend-systemd sandbox logout startup aot loader-jvm network public disk-guard archive backup backup-base backup-folder restore replay rehearsal restore-cluster cells up change down try dev dev-tenant dev-archives dev-command upgrade shapes conductor live-data scratch points; do
+  backend-systemd sandbox logout startup aot loader-jvm network public disk-guard archive backup restore replay rehearsal restore-cluster cells up change down try dev dev-tenant dev-archives dev-command upgrade shapes conductor live-data scratch points; do
   # shellcheck source=/dev/null # each is checked on its own
   source "$QUEENCELL_ROOT/tools/lib/$part.sh"
 done

@@ -77,6 +77,15 @@ retire_settings() {
   rewrite_settings "$1" "$text" || die "$problem"
 }
 
+# fact_in FILE NAME: that setting's value; nothing if it or the file is missing.
+fact_in() (
+  if [[ ! -f $1 || ! -r $1 ]]; then return 0; fi
+  read_settings "$1"
+  for i in "${!SETTING_NAMES[@]}"; do
+    if [[ ${SETTING_NAMES[i]} == "$2" ]]; then printf '%s' "${SETTING_VALUES[i]}"; fi
+  done
+)
+
 # put_setting FILE NAME VALUE: in place of the lines that set NAME.
 put_setting() {
   local line text=''

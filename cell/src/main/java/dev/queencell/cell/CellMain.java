@@ -1,5 +1,7 @@
 package dev.queencell.cell;
 
+import dev.queencell.cell.backup.ArchiveCommand;
+import dev.queencell.cell.backup.BackupCommand;
 import dev.queencell.cell.cgroup.CgroupCommand;
 import dev.queencell.cell.output.Program;
 import dev.queencell.cell.plan.PlanAloneCommand;
@@ -34,6 +36,8 @@ public final class CellMain extends Program {
           RestoreCommand.class,
           ReplayCommand.class,
           RoleCommand.class,
+          ArchiveCommand.class,
+          BackupCommand.class,
           CgroupCommand.class,
           PgCommand.class,
           SqlCommand.class,

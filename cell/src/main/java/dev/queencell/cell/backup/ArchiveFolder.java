@@ -5,10 +5,13 @@ import static java.util.stream.Collectors.joining;
 import dev.queencell.cell.home.CellHome;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -29,9 +32,11 @@ import java.util.stream.Stream;
  * <p>Every method that reads a file may throw {@link Share.Unreachable}.
  */
 public final class ArchiveFolder {
-  static final String MARKERS = "markers";
-  private static final String ENDED = "ended";
+  static final String ENDED = "ended";
+  private static final String MARKERS = "markers";
   private static final String COMPRESSED = ".gz";
+  private static final Pattern LAST_WAL =
+      Pattern.compile("STOP WAL LOCATION: \\S+ \\(file ([0-9A-F]{24})\\)");
 
   /** PostgreSQL's segments have a power of two, from this size on. */
   private static final long SEGMENT_BYTES_MIN = 1 << 20;
@@ -77,6 +82,15 @@ public final class ArchiveFolder {
     return home.isExternal(server.unit())
         ? Optional.empty()
         : named(Path.of(home.get("ARCHIVE")), server, home.get(server.name() + "_ARCHIVE"));
+  }
+
+  /** The folders of all servers of a home that archive. */
+  public static Map<Server, Path> of(CellHome home) {
+    var folders = new EnumMap<Server, Path>(Server.class);
+    for (var server : Server.values()) {
+      of(home, server).ifPresent(folder -> folders.put(server, folder));
+    }
+    return folders;
   }
 
   /** Only a name as {@code up --archive} gives it counts, since such a folder may be deleted. */
@@ -151,9 +165,34 @@ public final class ArchiveFolder {
   }
 
   private Marker marker(WalName firstWal) {
-    var file = path.resolve(MARKERS, firstWal.text());
+    var file = markerFile(path, firstWal);
     var lines = (share.read(file) + "\n\n").lines().toList();
     return new Marker(file, firstWal, Path.of(lines.get(0)), lines.get(1));
+  }
+
+  static Path markerFile(Path folder, WalName firstWal) {
+    return folder.resolve(MARKERS, firstWal.text());
+  }
+
+  /** The last segment of the base backup that began in {@code first}, once its note is here. */
+  Optional<WalName> lastWalOfBackup(WalName first) {
+    return names.stream()
+        .filter(name -> name.startsWith(first.text()) && name.endsWith(".backup"))
+        .flatMap(name -> LAST_WAL.matcher(share.read(path.resolve(name))).results())
+        .map(match -> new WalName(match.group(1)))
+        .findFirst();
+  }
+
+  /** The earlier segments, with their notes and unfinished copies. */
+  List<Path> filesBefore(WalName segment) {
+    return names.stream()
+        .filter(
+            name ->
+                WalName.parse(name.replaceFirst("\\..*", ""))
+                    .filter(one -> one.isBefore(segment))
+                    .isPresent())
+        .map(path::resolve)
+        .toList();
   }
 
   /** When and why the cell has outlived this folder; empty while the server archives here. */

@@ -33,6 +33,10 @@ public record Backup(Path folder, Map<String, String> facts) {
    */
   public record Base(Path folder, WalName firstWal, WalName lastWal) {
     public Path dataTar() {
+      return dataTar(folder);
+    }
+
+    static Path dataTar(Path folder) {
       return tar(folder, "base");
     }
 
@@ -146,11 +150,11 @@ public record Backup(Path folder, Map<String, String> facts) {
         .flatMap(
             first ->
                 WalName.parse(fact(server.name() + "_LAST_WAL"))
-                    .map(last -> new Base(baseFolder(server), first, last)));
+                    .map(last -> new Base(baseFolder(folder, server), first, last)));
   }
 
-  Path baseFolder(Server server) {
-    return folder.resolve(server + ".base");
+  static Path baseFolder(Path backup, Server server) {
+    return backup.resolve(server + ".base");
   }
 
   /** A backup that was made by hand may lack it. */

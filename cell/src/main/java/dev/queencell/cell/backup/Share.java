@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Gatherers;
@@ -20,7 +21,7 @@ import java.util.stream.Gatherers;
  * <p>Every method throws {@link Unreachable} if the access fails or takes longer than the deadline.
  */
 public record Share(ServiceUser user, Duration deadline) {
-  private static final int PATHS_PER_CALL = 500;
+  private static final int PATHS_PER_CALL = 200;
 
   /** The share is not mounted, does not respond, or refuses the services' user. */
   public static final class Unreachable extends IllegalStateException {
@@ -62,6 +63,24 @@ public record Share(ServiceUser user, Duration deadline) {
   /** The size of a file's content, be it compressed or not. */
   long contentBytes(Path file) {
     return Long.parseLong(run("gzip -dcf -- \"$1\" | wc -c", "", List.of(file)).strip());
+  }
+
+  Path mountOf(Path folder) {
+    return Path.of(run("stat -L -c %m -- \"$1/.\"", "", List.of(folder)).strip());
+  }
+
+  boolean isPrivate(Path folder) {
+    return run("stat -L -c %a -- \"$1\"", "", List.of(folder)).strip().endsWith("00");
+  }
+
+  /** Runs a script on a path, and returns its complaint in place of throwing. */
+  Optional<String> problemOf(String script, Path path) {
+    try {
+      var said = run("{ " + script + "; } 2>&1 >/dev/null || echo failed", "", List.of(path));
+      return said.lines().findFirst().map(line -> line.replaceFirst("^sh: (line )?[0-9]+: ", ""));
+    } catch (Unreachable e) {
+      return Optional.of(path + " does not respond");
+    }
   }
 
   /** Durably. */

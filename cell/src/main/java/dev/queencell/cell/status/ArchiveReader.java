@@ -4,6 +4,7 @@ import dev.queencell.cell.backup.ArchiveFolder;
 import dev.queencell.cell.backup.ArchiveFolder.Marker;
 import dev.queencell.cell.backup.Server;
 import dev.queencell.cell.backup.Share;
+import dev.queencell.cell.backup.UnarchivedWal;
 import dev.queencell.cell.home.CellHome;
 import dev.queencell.cell.process.ServiceUser;
 import dev.queencell.platform.TextFile;
@@ -31,6 +32,7 @@ final class ArchiveReader {
   private final CellHome home;
   private final Share share;
   private final List<String> warnings = new ArrayList<>();
+  private boolean hasGap;
 
   ArchiveReader(CellHome home, Duration shareDeadline) {
     this.home = home;
@@ -57,7 +59,7 @@ final class ArchiveReader {
                   + " '%s' switches it on, and up --archive off ends this warning")
               .formatted(home.get("ARCHIVE")));
     }
-    return new ArchiveStatus(null, null, null, null, warnings);
+    return new ArchiveStatus(null, null, null, null, false, warnings);
   }
 
   private static boolean archivesNothing(PostgresView server) {
@@ -85,34 +87,48 @@ final class ArchiveReader {
   }
 
   private ArchiveStatus readArchive(List<Server> servers, JsonNode recovery) {
-    var directory = home.get("ARCHIVE");
-    var until = recovery.path("recoverable_until").asString(null);
-    warnOfRecovery(recovery);
+    var givenUp =
+        servers.stream()
+            .filter(one -> UnarchivedWal.read(home, one).lastGivenUp().isPresent())
+            .toList();
+    if (givenUp.isEmpty()) {
+      warnOfRecovery(recovery);
+    }
+    givenUp.forEach(
+        server -> warnOfGap("%s has given up WAL that was filling its disk".formatted(server)));
     if (servers.size() == 1) {
       warnings.add(
           "only %s is archived; the other server is external".formatted(servers.getFirst()));
     }
+    Long sizeBytes = null;
+    String keptSince = null;
     try {
-      long sizeBytes = 0;
+      var folders =
+          ArchiveFolder.of(home).values().stream()
+              .map(path -> ArchiveFolder.read(share, path))
+              .toList();
+      sizeBytes = folders.stream().mapToLong(ArchiveFolder::sizeBytes).sum();
       var oldest = new ArrayList<Marker>();
-      for (var server : servers) {
-        var folder = ArchiveFolder.read(share, ArchiveFolder.of(home, server).orElseThrow());
-        sizeBytes += folder.sizeBytes();
+      for (var folder : folders) {
         var markers = folder.markers();
         if (!markers.isEmpty()) {
           oldest.add(markers.getFirst());
-          var gap = folder.firstMissing(markers.getLast().firstWal());
-          if (gap.isPresent()) {
-            until = null;
-            warnings.add("recovery needs a new backup: the archive lacks " + gap.get());
-          }
+          folder
+              .firstMissing(markers.getLast().firstWal())
+              .ifPresent(missing -> warnOfGap("the archive lacks " + missing));
         }
       }
-      return new ArchiveStatus(directory, sizeBytes, keptSince(oldest), until, warnings);
+      keptSince = keptSince(oldest);
     } catch (Share.Unreachable e) {
       warnings.add("the archive can't be read; is its share mounted?");
-      return new ArchiveStatus(directory, null, null, until, warnings);
     }
+    var until = hasGap ? null : recovery.path("recoverable_until").asString(null);
+    return new ArchiveStatus(home.get("ARCHIVE"), sizeBytes, keptSince, until, hasGap, warnings);
+  }
+
+  private void warnOfGap(String cause) {
+    hasGap = true;
+    warnings.add("recovery needs a new backup: " + cause);
   }
 
   /** The backup of each server's oldest marker; null without one. */

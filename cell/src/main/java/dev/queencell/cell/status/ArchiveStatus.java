@@ -11,6 +11,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param sizeBytes of this cell's folders there; null when they can't be read
  * @param oldestBackup the backup since which the WAL is kept; null without one
  * @param recoverableUntil in RFC 3339; null when the cell can't be recovered, or that is unknown
+ * @param hasGap whether WAL was given up or lost since the last base backup
  * @param warnings what keeps the archive from protecting the cell, each with its remedy
  */
 record ArchiveStatus(
@@ -18,6 +19,7 @@ record ArchiveStatus(
     Long sizeBytes,
     String oldestBackup,
     String recoverableUntil,
+    boolean hasGap,
     List<String> warnings) {
 
   String text() {

@@ -114,6 +114,12 @@ record CellStatus(
   }
 
   int exitCode() {
+    int code = exitCodeOfProcesses();
+    return code == EXIT_HEALTHY && archive.hasGap() ? EXIT_UNHEALTHY : code;
+  }
+
+  /** For {@code up}, which must not fail for a gap in the archive: only a running cell mends it. */
+  int exitCodeOfProcesses() {
     if (!isUp || processes.stream().noneMatch(UnitStatus::exists)) {
       return EXIT_DOWN;
     }

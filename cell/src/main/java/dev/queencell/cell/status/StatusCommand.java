@@ -55,6 +55,6 @@ public final class StatusCommand extends Subcommand implements Callable<Integer>
     } else {
       print(summary ? StatusText.summary(status) : StatusText.of(status));
     }
-    return status.exitCode();
+    return summary ? status.exitCodeOfProcesses() : status.exitCode();
   }
 }

@@ -80,7 +80,12 @@ class StatusOutputTest {
             List.of("cluster old, for 2 h: no route")),
         27 * 3_600L,
         new ArchiveStatus(
-            "/mnt/wal", GIB, "/mnt/backups/a", "2027-01-02T03:00:00Z", List.of("it is behind")),
+            "/mnt/wal",
+            GIB,
+            "/mnt/backups/a",
+            "2027-01-02T03:00:00Z",
+            false,
+            List.of("it is behind")),
         new CellStatus.Console("http://127.0.0.1:6711/console", "", ""));
   }
 

@@ -57,7 +57,7 @@ public record RecoveryPoint(Path home, InstantSource clock) {
     return response;
   }
 
-  private static String state(JsonNode running, JsonNode backedUp) {
+  private String state(JsonNode running, JsonNode backedUp) {
     if (running.isEmpty()) {
       return "no_archive";
     }
@@ -67,9 +67,17 @@ public record RecoveryPoint(Path home, InstantSource clock) {
     if (!running.path("folders").equals(backedUp.path("folders"))) {
       return "needs_first_backup";
     }
+    if (running.path("timeout_seconds").propertyNames().stream().anyMatch(this::hasGivenUpWal)) {
+      return "wal_given_up";
+    }
     return running.path("secrets").equals(backedUp.path("secrets"))
         ? "recoverable"
         : "secrets_changed";
+  }
+
+  /** Since its last base backup; see tools/lib/archive-wal.sh. */
+  private boolean hasGivenUpWal(String server) {
+    return Files.exists(home.resolve(server, "pg_wal/archive_status/given-up.ready"));
   }
 
   private JsonNode record(String name) {

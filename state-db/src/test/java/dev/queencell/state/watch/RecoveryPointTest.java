@@ -73,6 +73,13 @@ class RecoveryPointTest {
   }
 
   @Test
+  void noTimeIsPromisedAfterWalWasGivenUp() throws IOException {
+    write("pg/pg_wal/archive_status/given-up.ready", "000000010000000000000020", 600);
+    assertEquals("wal_given_up", read().path("state").asString());
+    assertTrue(read().path("recoverable_until").isNull());
+  }
+
+  @Test
   void noTimeIsPromisedWithoutAFittingBackup() throws IOException {
     write(BACKED_UP, "{\"folders\":\"a b\",\"secrets\":\"former\"}", 0);
     assertEquals("secrets_changed", read().path("state").asString());

@@ -28,6 +28,13 @@ export function LastBackup(cell) {
 
 /** @typedef {{ state: string, servers: string[], recoverable_until: string | null, late: boolean }} RecoveryPoint */
 
+/** @type {Record<string, string>} */
+const WHY_NEW_BACKUP = {
+  needs_first_backup: "The archive has no base backup yet.",
+  secrets_changed: "A secret or a key has changed since the last one.",
+  wal_given_up: "The cell has given up WAL that its archive did not take.",
+};
+
 export function Recovery() {
   /** @type {{ data?: RecoveryPoint, error?: Error }} */
   const { data } = usePoll(() => get("/api/cp/recovery"));
@@ -39,10 +46,9 @@ export function Recovery() {
       <//>`;
   }
   if (data.state !== "recoverable") {
-    const changed = data.state === "secrets_changed";
     return html`
-      <${Strip} tone="warn" title="Recovery needs a new backup">
-        ${changed ? "A secret or a key has changed since the last one." : "The archive has no base backup yet."}${" "}
+      <${Strip} tone=${data.state === "wal_given_up" ? "bad" : "warn"} title="Recovery needs a new backup">
+        ${WHY_NEW_BACKUP[data.state]}${" "}
         <code>vm-cell.sh backup DIR</code> takes one.
       <//>`;
   }

@@ -1,0 +1,129 @@
+package dev.queencell.cell.backup;
+
+import dev.queencell.cell.output.Decision;
+import dev.queencell.cell.output.Refusal;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** The command group {@code backup}: the steps of tools/lib/backup.sh that decide. */
+@Command(
+    name = "backup",
+    description = "Names and prunes backups, for vm-cell.sh backup.",
+    mixinStandardHelpOptions = true,
+    subcommands = {BackupCommand.Prune.class, BackupCommand.Publish.class})
+public final class BackupCommand {
+  /** An archiver gets this many deadlines of the share, since it pauses after a failure. */
+  private static final int ARCHIVER_DEADLINES = 4;
+
+  private abstract static class Step extends HomeStep {
+    @Option(names = "--draft", required = true, description = "the home's, among its backups")
+    Path draft;
+
+    @Option(names = "--cell-id", required = true, description = "in the tenant state")
+    private String cellId;
+
+    @Option(names = "--home-mark", required = true, description = "the home's random name")
+    private String homeMark;
+
+    @Option(names = "--home-born", required = true, description = "in seconds since the epoch")
+    private long homeBornSeconds;
+
+    final Origin origin() {
+      var owner = home().get("CELL_SLUG") + " at " + homeFolder;
+      return new Origin(cellId, homeMark, owner, Instant.ofEpochSecond(homeBornSeconds));
+    }
+  }
+
+  @Command(
+      name = "prune",
+      description = "Deletes surplus backups and their WAL, unless the archive is away.")
+  static final class Prune extends Step {
+    @Option(names = "--keep", description = "how many of the home's backups stay; default all")
+    private Optional<Integer> keep = Optional.empty();
+
+    @Option(names = "--made", description = "the backup that was just taken; none beforehand")
+    private Optional<Path> made = Optional.empty();
+
+    @Override
+    protected Decision decide() throws IOException {
+      var decision = new Decision();
+      try {
+        prune(decision);
+        return decision;
+      } catch (Share.Unreachable e) {
+        if (made.isPresent()) {
+          throw Refusal.of(
+              "the backup %s is complete, but %s".formatted(made.get(), e.getMessage()));
+        }
+        return decision.note(e.getMessage()).set("IS_AWAY", true);
+      }
+    }
+
+    private void prune(Decision decision) throws IOException {
+      var home = home();
+      var pruning = new Pruning(home, share(), line -> decision.set("REPORT", line));
+      ArchiveFolder.of(home).values().forEach(share()::list);
+      var retention =
+          Retention.of(
+              BackupFolder.read(draft.getParent()),
+              origin(),
+              keep.orElse(Integer.MAX_VALUE),
+              made,
+              !home.get("ARCHIVE").isEmpty());
+      for (var backup : retention.surplus()) {
+        pruning.delete(backup, draft);
+      }
+      pruning.pruneArchive();
+      if (made.isEmpty()) {
+        return;
+      }
+      pruning.complaints(keep.isPresent() ? retention.kept() : List.of()).forEach(decision::note);
+      if (keep.isPresent() && !retention.foreign().isEmpty()) {
+        decision.set(
+            "REPORT",
+            "--keep leaves alone the backups of other cells and former homes: %d in %s, of which the newest is %s"
+                .formatted(
+                    retention.foreign().size(),
+                    draft.getParent(),
+                    retention.foreign().getLast().name()));
+      }
+    }
+  }
+
+  @Command(name = "publish", description = "Gives the draft its facts, markers and name.")
+  static final class Publish extends Step {
+    @Option(names = "--at", required = true, description = "its start, in seconds since the epoch")
+    private long atSeconds;
+
+    @Option(names = "--database-bytes", required = true, description = "of both databases")
+    private long databaseBytes;
+
+    @Option(names = "--secrets", required = true, description = "the digest of those in the draft")
+    private String secretsDigest;
+
+    @Option(names = "--with-base", description = "the draft has verified base backups")
+    private boolean withBase;
+
+    @Override
+    protected Decision decide() throws IOException {
+      var decision = new Decision();
+      var made = new Draft(home(), share(), draft, Instant.ofEpochSecond(atSeconds), secretsDigest);
+      try {
+        if (withBase) {
+          made.claimWal(Instant.now(), share().deadline().multipliedBy(ARCHIVER_DEADLINES));
+        }
+      } catch (IllegalStateException e) {
+        decision.note(e.getMessage());
+      }
+      var backup = made.publish(origin(), databaseBytes);
+      return decision
+          .set("FOLDER", backup.folder())
+          .set("HAS_BASE", backup.baseEnded().isPresent());
+    }
+  }
+}

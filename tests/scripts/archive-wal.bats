@@ -1,0 +1,78 @@
+#!/usr/bin/env bats
+# archive-wal.sh on a data directory without a server.
+
+load kit
+
+setup() {
+  open_folder
+  ARCHIVE=$FOLDER/archive MARKS=$FOLDER/pg/pg_wal/archive_status
+  mkdir -p "$ARCHIVE" "$MARKS" "$FOLDER"/{lib,run,jdk/bin}
+  cp "$ROOT/tools/lib/archive-wal.sh" "$FOLDER/lib/"
+  ln -s /bin/true "$FOLDER/jdk/bin/java"
+  printf '%s\n' "QUEENCELL_JDK='$FOLDER/jdk'" QUEENCELL_PG_{JDBC_URL,USER,PASSWORD_FILE}= >"$FOLDER/cell.env"
+  cd "$FOLDER/pg" || return
+}
+
+name() { printf '00000001%016X' "$1"; }
+
+# finish FIRST LAST: segments of 4 MiB that wait for the archiver.
+finish() {
+  local number
+  for number in $(seq "$1" "$2"); do
+    echo "$number" >"pg_wal/$(name "$number")"
+    truncate -s 4M "pg_wal/$(name "$number")"
+    touch -d "@$number" "$MARKS/$(name "$number").ready"
+  done
+}
+
+# put NUMBER [KEPT-MIB [SECONDS]]
+put() { bash "$FOLDER/lib/archive-wal.sh" put "$ARCHIVE" pg "${2:-0}" "${3:-600}" "pg_wal/$(name "$1")"; }
+get() { bash "$FOLDER/lib/archive-wal.sh" get "$ARCHIVE" "$(name 9)" 4194304 "$FOLDER/requests" "$(name "$1")" "$FOLDER/got"; }
+
+@test "a segment is compressed, and comes back only whole, as does an uncompressed one" {
+  finish 1 2
+  put 1
+  (($(stat -c %s "$ARCHIVE/$(name 1).gz") < 65536))
+  cp "pg_wal/$(name 2)" "$ARCHIVE/"
+  for number in 1 2; do
+    get "$number"
+    cmp "$FOLDER/got" "pg_wal/$(name "$number")"
+    truncate -s -4 "$ARCHIVE/$(name "$number")"*
+    run get "$number"
+    exits 1
+  done
+}
+
+@test "a segment may be archived twice, but not with another content" {
+  finish 1 2
+  cp "pg_wal/$(name 2)" "$ARCHIVE/"
+  put 1
+  for number in 1 2; do
+    put "$number"
+    echo other 1<>"pg_wal/$(name "$number")"
+    run put "$number"
+    exits 1
+    has 'has another content'
+  done
+  [[ ! -e $ARCHIVE/$(name 2).gz ]]
+}
+
+@test "waiting WAL is given up only beyond 64 MiB on a disk that is nearly full, also if the share hangs" {
+  nearly_full=$((1 << 40))
+  mkfifo "$ARCHIVE/$(name 1).gz.part"
+  finish 1 16
+  run put 1 "$nearly_full" 1
+  exits 1
+  finish 17 17
+  run put 1 0 1
+  exits 1
+  [[ ! -e $MARKS/given-up.ready ]]
+
+  put 1 "$nearly_full"
+  [[ $(cd "$MARKS" && echo *.ready) == "$(name 1).ready given-up.ready" && $(<"$MARKS/given-up.ready") == "$(name 17)" ]]
+  rm "$MARKS/$(name 1).ready"
+  finish 18 34
+  # The note of a base backup at the head of the queue does not hold it up.
+  bash "$FOLDER/lib/archive-wal.sh" put "$ARCHIVE" pg "$nearly_full" 1 "pg_wal/$(name 17).00000028.backup"
+  [[ $(<"$MARKS/given-up.ready") == "$(name 34)" && $(stat -c %Y "$MARKS/given-up.ready") == 1 && ! -e $FOLDER/run/pg.archived ]]
+}
