@@ -44,7 +44,6 @@ start_stopped() {
 }
 
 began=$(now_ms)
-STARTED_UNITS=()
 need_running_cell "$OPT_HOME"
 lock_home
 adopt_cell

@@ -132,3 +132,21 @@ END
   [[ $status == 0 && $output == 'kit: QUEENCELL_LANES is retired, and commented out in conf/broker.local.env' ]]
   [[ $(<"$FOLDER/broker.local.env") == "$retired" && $(stat -c %a "$FOLDER/broker.local.env") == 640 ]]
 }
+
+@test "a rehearsal skips the settings that say where its original listens, connects and writes" {
+  mkdir -p "$FOLDER/conf"
+  printf '%s\n' QUEEN_BIND_ADDR=0.0.0.0 PORT=1 PG_HOST=db FILE_BUFFER_DIR=/spool QUEENCELL_REHEARSAL=0 RETENTION_INTERVAL=7 >"$FOLDER/conf/broker.local.env"
+  settings() { kit_shell "QUEENCELL_HOME='$FOLDER' QUEENCELL_REHEARSAL=$1 UNIT_ENV=(); add_settings broker; echo \"\${UNIT_ENV[*]}\""; }
+  [[ $(settings 1) == 'QUEENCELL_REHEARSAL=0 RETENTION_INTERVAL=7 QUEENCELL_REHEARSAL=1 QUEENCELL_SETTINGS_FILE='* ]]
+  [[ $(settings '') == 'QUEEN_BIND_ADDR=0.0.0.0 PORT=1 PG_HOST=db FILE_BUFFER_DIR=/spool '* ]]
+}
+
+@test "a take-over without the original's share warns, and begins no archive below its mount point" {
+  mkdir -p "$FOLDER"/{run,share}
+  run kit_shell "QUEENCELL_HOME='$FOLDER' QUEENCELL_ARCHIVE='$FOLDER/share' OPT_RESTORE=a ROLE=([ARCHIVE_FOLDER]='$FOLDER/share/pg-0')
+    ACCOUNT_UID=$UID ACCOUNT_GID=$(id -g); check_network_options; take_over; is_archiving || echo \"off in \$QUEENCELL_ARCHIVE\""
+  exits 0
+  has 'is its share mounted?'
+  has "off in $FOLDER/share"
+  [[ -z $(ls -A "$FOLDER/share") ]]
+}

@@ -13,6 +13,7 @@ AOT_LOADING_MS=3000
 AOT_FLAGS=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
 # From the request to end to the written cache.
 AOT_WRITE_DEADLINE_MS=$((120000 * PATIENCE))
+TRAINED_PIDS=()
 
 # aot_cache UNIT: where the unit's cache is or would be.
 aot_cache() { printf '%s/lib/%s.aot' "$QUEENCELL_HOME" "$1"; }

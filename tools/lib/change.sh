@@ -5,6 +5,8 @@
 # spool and the remembered directory have one owner.
 
 declare -gA DATABASE_USER=([pg]=broker [statepg]=state)
+RESTARTED_UNITS=()
+PORT_HELD=''
 
 change_running_cell() {
   local changed=''
@@ -142,7 +144,8 @@ change_settings() {
   printf -v names ', queencell-%s' "${RESTARTED_UNITS[@]}"
   step "restart ${names#, } with $why" restart_units
   write_cell_env
-  RESTARTED_UNITS=() STARTED_UNITS=() changed=1
+  keep_started_units
+  RESTARTED_UNITS=() changed=1
   if [[ -n $had_jwts ]] && ! checks_jwts; then step "register the broker's token" register_cell; fi
 }
 
@@ -182,7 +185,7 @@ restart_units() {
 
 # undo_restart: a mistake in a setting leaves the cell running as before.
 undo_restart() {
-  STARTED_UNITS=()
+  keep_started_units
   if (load_cell_env && AS_BEFORE=1 restart_units); then
     note 'the cell runs with its former settings'
   elif unit_paused proxy; then

@@ -28,17 +28,17 @@ restore_cluster() {
   said=$("${command[@]}" 9>&-) || exit
   if [[ -n $said ]]; then say "$said" && return; fi
 
-  SCRATCH_HOME=$(realpath -m -- "${OPT_SCRATCH:-$QUEENCELL_HOME}")/scratch-restore
-  if [[ ! -d ${SCRATCH_HOME%/*} ]]; then die "--scratch names ${SCRATCH_HOME%/*}, which is no folder"; fi
-  printf '%s' "$SCRATCH_HOME" | write_file "$(scratch_mark)" 0644
-  remove_source "$SCRATCH_HOME"
-  trap 'end_guarded; remove_source "$SCRATCH_HOME"' EXIT
+  SOURCE_HOME=$(realpath -m -- "${OPT_SCRATCH:-$QUEENCELL_HOME}")/scratch-restore
+  if [[ ! -d ${SOURCE_HOME%/*} ]]; then die "--scratch names ${SOURCE_HOME%/*}, which is no folder"; fi
+  printf '%s' "$SOURCE_HOME" | write_file "$(scratch_mark)" 0644
+  remove_source "$SOURCE_HOME"
+  trap 'end_guarded; remove_source "$SOURCE_HOME"' EXIT
   trap 'exit 130' INT TERM HUP
   check_scratch_room
   note "reading ${RESTORE[TEXT]} in a scratch cell"
   guard_scratch start_source "${WORDS[0],,}$(present_namespace "${WORDS[0],,}")" || exit
-  guard_scratch "${command[@]}" --backup-broker "$(setting_of "$SCRATCH_HOME" BROKER_URL)" \
-    --backup-token-file "$SCRATCH_HOME/secrets/broker-token" --description "$SCRATCH_HOME/run/cluster.json" || exit
+  guard_scratch "${command[@]}" --backup-broker "$(setting_of "$SOURCE_HOME" BROKER_URL)" \
+    --backup-token-file "$SOURCE_HOME/secrets/broker-token" --description "$SOURCE_HOME/run/cluster.json" || exit
 }
 
 # flush_archive: the moment before a mistake is usually in WAL that the servers still write. If the archive stays behind,
@@ -80,10 +80,10 @@ note_left_scratch_cell() {
     "$left" "$(QUEENCELL_HOME=$left cell_command down --purge)"
 }
 
-guard_scratch() { guard_disk "${SCRATCH_HOME%/*}" 'choose another disk with --scratch' "$@"; }
+guard_scratch() { guard_disk "${SOURCE_HOME%/*}" 'choose another disk with --scratch' "$@"; }
 
 check_scratch_room() {
-  local free kept needed=${RESTORE[DATABASE_MB]} backup=${RESTORE[BACKUP]} folder=${SCRATCH_HOME%/*}
+  local free kept needed=${RESTORE[DATABASE_MB]} backup=${RESTORE[BACKUP]} folder=${SOURCE_HOME%/*}
   : "${needed:=$(($(size_mb "$backup") + $(size_mb "$backup"/*.dump) * (RESTORED_SIZE_FACTOR - 1)))}"
   free=$(free_space_mb "$folder") kept=$(kept_free_mb "$folder") needed=$((needed + DISK_FREE_MIN_MB))
   if ((free - kept < needed)); then
@@ -94,7 +94,7 @@ check_scratch_room() {
 # start_source CLUSTER[:NAMESPACE]: with the caller's environment, which an installation of PostgreSQL's tools needs.
 start_source() {
   pass_environment "${CALLERS[@]}" "PATH=$PATH:$QUEENCELL_PG_BIN" QUEENCELL_PG= QUEENCELL_STATE_PG= QUEENCELL_WARM_UP_MS=0 "QUEENCELL_USER=$QUEENCELL_SERVICE_USER"
-  exec "${WITH_ENVIRONMENT[@]}" "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$SCRATCH_HOME" --restore "${RESTORE[BACKUP]}" --source-of "$1" \
+  exec "${WITH_ENVIRONMENT[@]}" "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$SOURCE_HOME" --restore "${RESTORE[BACKUP]}" --source-of "$1" \
     --until "${OPT_UNTIL:-backup}" ${OPT_FROM_ARCHIVE:+"--from-archive=$OPT_FROM_ARCHIVE"} ${OPT_WITHOUT_KEY:+--without-key} \
     --cell-cpus "${OPT_CELL_CPUS:-$SOURCE_CPUS_DEFAULT}" --cell-mem "${OPT_CELL_MEM:-$SOURCE_MEM_DEFAULT}" --cap "$QUEENCELL_CAP_WANTED" \
     --port-base "$(free_ports_from $((${QUEENCELL_PORT_BASE:-$QUEENCELL_PORT_STATE} + ${#PORT_NAMES[@]})))" >&2

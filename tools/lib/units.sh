@@ -3,6 +3,8 @@
 
 # In the order of their starts; each needs those before it.
 UNITS=(pg statepg state broker proxy)
+# Those that this command has started, and stops again if it fails.
+STARTED_UNITS=()
 
 UNIT_READY_DEADLINE_MS=$((60000 * PATIENCE))
 WARM_UP_MS_DEFAULT=30000
@@ -335,6 +337,8 @@ stop_unit() {
   build_unit "$1"
   "${BACKEND}_stop" "$1"
 }
+
+keep_started_units() { STARTED_UNITS=(); }
 
 # withdraw_unit: stops the unit that this command has started last.
 withdraw_unit() {

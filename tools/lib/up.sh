@@ -64,7 +64,7 @@ open_home() {
   # A new one below a link is known by its own path only once it is there.
   resolve_home "$QUEENCELL_HOME"
   lock_home
-  STARTED_UNITS=() RESTARTED_UNITS=() PORT_HELD='' TRAINED_PIDS=() FRESH='' PREPARE_PID='' EARLY_PROXY=''
+  FRESH='' PREPARE_PID='' EARLY_PROXY=''
   load_cell_env || true
 }
 
