@@ -79,10 +79,12 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
                                     register a cell, or replace its brokers (1 to 8, on one database);
                                     the capacity counts clusters, and 0 admits no new ones; FILE has an
                                     admin token for brokers that require a JWT
-  cell CELL --remove                remove a cell that has no cluster and no unfinished move
+  cell CELL --remove                remove a cell that has no cluster; if it does not respond, moves stop
+                                    waiting for it
   drain CELL [--max-seconds N] [--drop-ephemeral]
                                     set a cell's capacity to 0, and move its clusters to the other cells
-  repoint CLUSTER CELL              assign a cluster to the cell that has its data; copies and deletes nothing
+  repoint CLUSTER CELL              assign a cluster to the cell that has its data, or accept the loss of
+                                    that data; copies and deletes nothing
   delete-stale CLUSTER CELL --yes   delete the outdated copy of a cluster that cells --check lists
   move CLUSTER CELL [--max-seconds N] [--drop-ephemeral]
                                     move a cluster with all its data; its requests wait during the last

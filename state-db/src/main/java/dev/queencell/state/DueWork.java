@@ -6,35 +6,37 @@ import dev.queencell.state.store.Database;
 /**
  * Polls the database for background work with a single query, and wakes the task concerned: the
  * feed of changes for proxies has advanced or their number has changed, an API key has expired, a
- * mail or the purge of a deleted tenant's data is due, or a tenant's queues are moving to another
- * broker. So idle tasks need no queries of their own. Used by one thread.
+ * mail or the purge of a deleted tenant's data is due, a tenant's queues are moving to another
+ * broker, or there are several cells to probe. So idle tasks need no queries of their own. Used by
+ * one thread.
  */
 final class DueWork {
-  private record Found(
-      String feedPosition, boolean keys, boolean purges, boolean moves, boolean mails) {}
-
-  private final Database database;
-  private final ChangeFeed feed;
-  private final Runnable expireKeys;
-  private final Runnable purge;
-  private final Runnable move;
-  private final Runnable mail;
-  private String feedPosition;
-
-  /** None of the callbacks may block. */
-  DueWork(
-      Database database,
-      ChangeFeed feed,
+  /** What wakes each task. None of them may block. */
+  record Triggers(
+      Runnable archive,
       Runnable expireKeys,
       Runnable purge,
       Runnable move,
-      Runnable mail) {
+      Runnable mail,
+      Runnable probeCells) {}
+
+  private record Found(
+      String feedPosition,
+      boolean keys,
+      boolean purges,
+      boolean moves,
+      boolean mails,
+      boolean severalCells) {}
+
+  private final Database database;
+  private final ChangeFeed feed;
+  private final Triggers triggers;
+  private String feedPosition;
+
+  DueWork(Database database, ChangeFeed feed, Triggers triggers) {
     this.database = database;
     this.feed = feed;
-    this.expireKeys = expireKeys;
-    this.purge = purge;
-    this.move = move;
-    this.mail = mail;
+    this.triggers = triggers;
   }
 
   void poll() {
@@ -50,18 +52,22 @@ final class DueWork {
     if (!found.feedPosition().equals(feedPosition)) {
       feedPosition = found.feedPosition();
       feed.wake();
+      triggers.archive.run();
     }
     if (found.keys()) {
-      expireKeys.run();
+      triggers.expireKeys.run();
     }
     if (found.purges()) {
-      purge.run();
+      triggers.purge.run();
     }
     if (found.moves()) {
-      move.run();
+      triggers.move.run();
     }
     if (found.mails()) {
-      mail.run();
+      triggers.mail.run();
+    }
+    if (found.severalCells()) {
+      triggers.probeCells.run();
     }
   }
 }

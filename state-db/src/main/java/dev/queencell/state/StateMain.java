@@ -22,9 +22,11 @@ import dev.queencell.state.purge.Purger;
 import dev.queencell.state.purge.Sweeps;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.store.Database;
+import dev.queencell.state.store.PromptArchiving;
 import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.state.usage.RollUp;
 import dev.queencell.state.watch.CellHistory;
+import dev.queencell.state.watch.CellProbes;
 import dev.queencell.state.watch.CellProcesses;
 import dev.queencell.state.watch.RecoveryPoint;
 import java.time.InstantSource;
@@ -43,6 +45,8 @@ public final class StateMain implements AutoCloseable {
 
   private final Database database;
   private final ChangeFeed feed;
+  private final PromptArchiving archiving;
+  private final CellProbes probes;
   private final HttpServer server;
   private final Housekeeping housekeeping = new Housekeeping("housekeeping");
   // A long roll-up or a hanging broker must not delay the expiry of keys, nor let the claim on a
@@ -55,17 +59,20 @@ public final class StateMain implements AutoCloseable {
   private final Housekeeping mailing = new Housekeeping("mail");
   private final Housekeeping sampling = new Housekeeping("sample");
   private final Housekeeping watching = new Housekeeping("incidents");
+  private final Housekeeping probing = new Housekeeping("probes");
 
   private StateMain(StateConfig config, Database database) {
     this.database = database;
     feed = new ChangeFeed(database, config.sqsPairs());
-    var transactions = new TransactionRunner(database, feed::committed);
+    archiving = new PromptArchiving(database);
+    var transactions = new TransactionRunner(database, this::committed);
     Rehearsal.enter(transactions, config.rehearsalBrokerUrl());
     var quotas = new MonthlyQuotas(transactions, config.usage().warnPercent());
     var sessions = new Sessions(transactions, config.sessions(), InstantSource.system());
     var history = new CellHistory(config.history(), transactions);
     var processes =
         new CellProcesses(config.history(), config.home(), transactions, InstantSource.system());
+    probes = new CellProbes(transactions);
     var parts =
         new StateApi.Parts(
             feed,
@@ -73,6 +80,7 @@ public final class StateMain implements AutoCloseable {
             sessions,
             history,
             processes,
+            probes,
             new RecoveryPoint(config.home(), InstantSource.system()),
             config.sqsPairs(),
             config.links());
@@ -91,14 +99,7 @@ public final class StateMain implements AutoCloseable {
       watchLeavingTenants(transactions, config);
     }
     addingUp.every("add usage up", 0, config.usage().rollUpMs(), addUp);
-    var due =
-        new DueWork(
-            database,
-            feed,
-            expiring.onDemand("end rotated keys", () -> transactions.change(KeyRotation::expire)),
-            purging.onDemand("purge", new Purger(transactions)::run),
-            moving.onDemand("move clusters", new Mover(transactions)::run),
-            mailTrigger(transactions, config));
+    var due = new DueWork(database, feed, triggers(transactions, config));
     polling.every("look for due work", 0, POLL_INTERVAL_MS, due::poll);
     if (config.incidentSeconds() > 0) {
       var watch = new IncidentWatch(transactions, config.incidentSeconds());
@@ -109,6 +110,21 @@ public final class StateMain implements AutoCloseable {
       long intervalMs = config.history().intervalMs();
       sampling.every("sample the cell", intervalMs, intervalMs, history::sample);
     }
+  }
+
+  private void committed(long awaitedChange) {
+    archiving.changed();
+    feed.committed(awaitedChange);
+  }
+
+  private DueWork.Triggers triggers(TransactionRunner transactions, StateConfig config) {
+    return new DueWork.Triggers(
+        archiving::changed,
+        expiring.onDemand("end rotated keys", () -> transactions.change(KeyRotation::expire)),
+        purging.onDemand("purge", new Purger(transactions)::run),
+        moving.onDemand("move clusters", new Mover(transactions)::run),
+        mailTrigger(transactions, config),
+        probing.onDemand("probe the cells", probes::probeAll));
   }
 
   private Runnable mailTrigger(TransactionRunner transactions, StateConfig config) {
@@ -174,10 +190,13 @@ public final class StateMain implements AutoCloseable {
   public void close() {
     List.of(polling, housekeeping, addingUp, expiring, purging, moving, mailing, sampling, watching)
         .forEach(rounds -> rounds.close(STOP_MS));
+    probing.close();
     feed.close();
     try {
       server.close();
     } finally {
+      probes.close();
+      archiving.close();
       database.close();
     }
   }

@@ -2,6 +2,7 @@ package dev.queencell.state;
 
 import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.LoggedErrors;
+import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -19,6 +20,8 @@ abstract class ControlPlaneFixture {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
+  static final String BROKER_URL = "http://127.0.0.1:" + Ports.free();
+
   StateMain service;
   StateClient client;
 
@@ -30,8 +33,9 @@ abstract class ControlPlaneFixture {
     client.post(
         "/api/cp/cells",
         """
-        {"slug": "bench", "base_url": "http://127.0.0.1:6632", "cell_secret": "s3cret"}\
-        """);
+        {"slug": "bench", "base_url": "%s", "cell_secret": "s3cret"}\
+        """
+            .formatted(BROKER_URL));
   }
 
   @AfterEach

@@ -24,7 +24,7 @@ class EdgeViewIT extends ControlPlaneFixture {
     assertTrue(seen.at("/limits/max_req_per_sec").isNull());
     assertEquals(7, seen.at("/limits/max_payload_bytes").intValue());
     assertEquals(20, seen.at("/limits/max_msgs_per_sec").intValue());
-    assertEquals("http://127.0.0.1:6632", seen.at("/cell/base_url").stringValue());
+    assertEquals(BROKER_URL, seen.at("/cell/base_url").stringValue());
     assertEquals("s3cret", seen.at("/cell/secret").stringValue());
     assertEquals(seen, client.edge("/api/edge/clusters/by-id/" + cluster).body());
     assertEquals("cluster_unknown", client.edge("/api/edge/clusters/by-slug/nobody").code());

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.token.Sha256;
 import dev.queencell.testsupport.LoggedErrors;
+import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.Map;
@@ -50,16 +51,24 @@ class EveryMutationIT {
   }
 
   private void makeTenant() throws SQLException {
+    int port = Ports.free();
+    int laterPort = Ports.free();
     check(
         1,
         0,
         "cell_created",
-        () -> post("/cells", "{\"slug\": \"c2\", \"base_url\": \"http://127.0.0.1:7000\"}"));
+        () ->
+            post(
+                "/cells",
+                "{\"slug\": \"c2\", \"base_url\": \"http://127.0.0.1:%d\"}".formatted(port)));
     check(
         1,
         1,
         "cell_updated",
-        () -> post("/cells", "{\"slug\": \"c2\", \"base_url\": \"http://127.0.0.1:7001\"}"));
+        () ->
+            post(
+                "/cells",
+                "{\"slug\": \"c2\", \"base_url\": \"http://127.0.0.1:%d\"}".formatted(laterPort)));
     check(1, 0, "tenant_created", () -> post("/tenants", "{\"slug\": \"acme\"}"));
     check(
         1,

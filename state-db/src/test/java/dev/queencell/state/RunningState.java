@@ -50,9 +50,7 @@ final class RunningState implements AutoCloseable {
     environment.put("PXDB_DB", database.database());
     var running = new RunningState(database, environment);
     running.open();
-    running
-        .client()
-        .post("/api/cp/cells", "{\"slug\": \"bench\", \"base_url\": \"http://127.0.0.1:6632\"}");
+    running.takeBrokerAway();
     return running;
   }
 

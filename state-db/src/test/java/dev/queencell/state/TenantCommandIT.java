@@ -326,7 +326,8 @@ class TenantCommandIT {
     var changed = run("sign-up", "--per-day", "5").out();
     assertEquals(
         "mode     code\nplan     dev\nper_day  5\nterms    Be kind.\nPay nothing.\n", changed);
-    assertTrue(run("sign-up").err().contains("cell bench http://127.0.0.1:6632 --capacity N"));
+    var url = state.text("SELECT base_url FROM queen_proxy.cells");
+    assertTrue(run("sign-up").err().contains("cell bench %s --capacity N".formatted(url)));
     var second = run("sign-up", "--new-code", "--json").json();
     for (var rules : List.of(first, second)) {
       var body = Json.object().put("email", "new@new.test").set("code", rules.get("code"));

@@ -14,6 +14,7 @@ import dev.queencell.broker.writer.calls.MoveCalls;
 import dev.queencell.broker.writer.calls.RetentionCalls;
 import dev.queencell.platform.sql.Commits;
 import dev.queencell.platform.sql.Tx;
+import dev.queencell.platform.sql.WalArchive;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -59,6 +61,8 @@ final class Move implements AutoCloseable {
 
   /** How long the tenant's pause may wait for this cell's broker time. */
   private static final long CLOCK_WAIT_MICROS_MAX = 20_000_000;
+
+  private static final Duration ARCHIVE_WAIT = Duration.ofSeconds(20);
 
   private record Last(long move, String state) {}
 
@@ -259,7 +263,16 @@ final class Move implements AutoCloseable {
     if (stored) {
       become(HERE);
     }
-    return stored;
+    return stored || last.move() > id;
+  }
+
+  /** Fails unless the database's WAL archive, if it has one, gets the move's present state. */
+  void archive() throws SQLException {
+    require(last.move() >= id);
+    var lack = WalArchive.flush(session, ARCHIVE_WAIT);
+    if (lack.isPresent()) {
+      throw refusal(lack.get());
+    }
   }
 
   /** The source has the state "expected" where both cells are one database. */

@@ -98,8 +98,8 @@ public final class MoveRoutes {
     if (!tenancy.isEnabled()) {
       throw refusal("the broker runs without tenants (QUEEN_TENANCY_HEADER)");
     }
-    // An export that hangs must not keep its tenant locked.
-    boolean changes = !step.equals("export");
+    // An export or an archive that hangs must not keep its tenant locked.
+    boolean changes = !step.equals("export") && !step.equals("archive");
     if (changes && !busy.add(tenant)) {
       throw new HttpProblem(503, "another step for this cluster is in progress", "moving", 1);
     }
@@ -152,6 +152,7 @@ public final class MoveRoutes {
           }
         }
         case "admit" -> response.put("lost", !move.admit(ctx.queryParam("restored") != null));
+        case "archive" -> move.archive();
         case "reopen" -> move.reopen();
         case "release" -> move.release();
         case "discard" -> move.discard();

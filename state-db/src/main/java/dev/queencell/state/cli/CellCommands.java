@@ -43,6 +43,7 @@ final class CellCommands {
               "class",
               "clusters",
               "capacity",
+              "responds",
               "base_url",
               "standby_urls"));
     }

@@ -31,7 +31,7 @@ record PlacementCheck(Commands commands) {
     add(
         lines,
         found.get("lost"),
-        "%1$s is assigned to cell %2$s, but no registered cell has its data; it was last on cell %3$s",
+        "%1$s is assigned to cell %2$s, but no registered cell has its data; it was last on cell %3$s; to accept the loss: tools/tenant.sh repoint %1$s %2$s",
         "cluster",
         "cell",
         "last_on");

@@ -140,7 +140,8 @@ public final class Cells {
   }
 
   /**
-   * Removes a cell that nothing uses. Only {@link #register} brings it back.
+   * Removes a cell that has no cluster. If it does not respond, the moves that wait for it go on
+   * without it. Only {@link #register} brings it back.
    *
    * @return false if there is no such cell
    */
@@ -151,10 +152,16 @@ public final class Cells {
       return false;
     }
     Rehearsal.requireInReach(tx, slug);
+    boolean responds = tx.holds("cells/responds", slug);
     var cluster = tx.one("cells/first_cluster", String.class, cell.cellId());
     if (cluster.isPresent()) {
       throw Refusal.conflict(
-          "cell %s still has clusters, such as %s; drain it first".formatted(slug, cluster.get()));
+          "cell %s still has clusters, such as %s; drain it first%s"
+              .formatted(
+                  slug, cluster.get(), responds ? "" : ", after you have restored or replaced it"));
+    }
+    if (!responds) {
+      tx.change("moves/skip_steps_of_cell", slug);
     }
     var moving = tx.one("moves/unfinished_of_cell", String.class, slug);
     if (moving.isPresent()) {
@@ -172,7 +179,7 @@ public final class Cells {
         .orElseThrow(
             () ->
                 Refusal.conflict(
-                    "no other cell for the plan %s has room; raise a capacity or name a cell"
+                    "no other cell for the plan %s responds and has room; raise a capacity or name a cell"
                         .formatted(cluster.planCode())));
   }
 
@@ -202,7 +209,7 @@ public final class Cells {
     throw tx.list("cells/list", UUID.class, 1).isEmpty()
         ? Refusal.invalid("cell: no cell is registered yet; POST /api/cp/cells registers one")
         : Refusal.conflict(
-            "cell: every cell for this plan is full; raise a capacity or name a cell");
+            "cell: every cell for this plan is full or does not respond; raise a capacity or name a cell");
   }
 
   static Optional<String> slugWithMostFreeCapacity(Tx tx, UUID plan) throws SQLException {

@@ -9,6 +9,7 @@ import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.move.Moves;
 import dev.queencell.state.move.Placements;
+import dev.queencell.state.watch.CellProbes;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.util.List;
@@ -20,7 +21,7 @@ import java.util.UUID;
  * The routes under {@code /api/cp} for cells (installations of this system) and their brokers, and
  * for moving clusters (tenants' sets of queues) between cells and checking where they are.
  */
-record CellRoutes(TransactionRunner transactions) {
+record CellRoutes(TransactionRunner transactions, CellProbes probes) {
 
   private static final List<String> CLASSES = List.of("shared", "dedicated");
   private static final long CAPACITY_MAX = 1_000_000;
@@ -46,6 +47,7 @@ record CellRoutes(TransactionRunner transactions) {
 
   private Object remove(Context ctx) {
     var slug = Field.path(ctx, "slug", "cell").slug();
+    probes.probe(slug);
     boolean existed = transactions.write(tx -> Cells.remove(tx, slug));
     return Json.object().put("existed", existed);
   }
@@ -83,7 +85,9 @@ record CellRoutes(TransactionRunner transactions) {
             body.optional("region").label(),
             body.optional("class").choice(CLASSES),
             body.optional("cell_secret").headerSecret());
-    return JsonResponses.made(transactions.write(tx -> Cells.register(tx, wanted)));
+    var made = transactions.write(tx -> Cells.register(tx, wanted));
+    probes.probe(wanted.slug());
+    return JsonResponses.made(made);
   }
 
   private Object join(Context ctx) {

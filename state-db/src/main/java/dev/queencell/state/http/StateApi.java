@@ -17,6 +17,7 @@ import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.state.watch.Backlogs;
 import dev.queencell.state.watch.CellHistory;
+import dev.queencell.state.watch.CellProbes;
 import dev.queencell.state.watch.CellProcesses;
 import dev.queencell.state.watch.RecoveryPoint;
 import io.javalin.http.Context;
@@ -47,6 +48,7 @@ public final class StateApi {
       Sessions sessions,
       CellHistory history,
       CellProcesses processes,
+      CellProbes probes,
       RecoveryPoint recovery,
       SqsPairs sqsPairs,
       Links links) {}
@@ -83,7 +85,7 @@ public final class StateApi {
           routes.beforeMatched(JsonResponses.withEdgeErrorCodes(new DestructiveCalls()));
           new TenantRoutes(transactions, slugs, parts.sqsPairs(), parts.quotas().warnPercent())
               .addTo(routes);
-          new CellRoutes(transactions).addTo(routes);
+          new CellRoutes(transactions, parts.probes()).addTo(routes);
           new BackupRoutes(transactions, slugs, parts.recovery()).addTo(routes);
           new ClusterRoutes(transactions, slugs, parts.quotas(), broker, parts.sqsPairs())
               .addTo(routes);

@@ -19,6 +19,11 @@ record Copy(String cell, UUID namespace, long move, String state, boolean hasDat
     return isServed() && (hasData || move > 0);
   }
 
+  /** Whether the broker is in the middle of a move, and can serve the cluster again. */
+  boolean canReopen() {
+    return state.equals("leaving") || state.equals("expected");
+  }
+
   /** Whether the broker has data to delete: served, closed, or left by an interrupted deletion. */
   boolean isKept() {
     return state.equals("leaving") || (hasData && (isServed() || state.equals("gone")));

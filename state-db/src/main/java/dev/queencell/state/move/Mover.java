@@ -23,14 +23,16 @@ import tools.jackson.databind.node.ObjectNode;
  * waiting     nothing has been done yet
  * copying     messages are copied; then the source blocks the cluster, and the rest is copied
  * switched    the cluster is assigned to the target, which serves it
- * releasing   the queue history is copied, and the source deletes the cluster; next state: done
+ * releasing   the target archives the copy, the queue history follows, and the source deletes the
+ *             cluster; next state: done
  * undoing     the source serves the cluster again
  * discarding  the target deletes the copy; next state: undone
  * </pre>
  *
  * One transaction switches the cluster to the target. Every failure before it undoes the move, even
  * a crash of this process; every other step is retried until it succeeds. Only a target that has
- * lost its copy makes the move switch back. Thread-safe; several processes share the work.
+ * lost its copy makes the move switch back, until the history has followed. Thread-safe; several
+ * processes share the work.
  */
 public final class Mover {
   private static final Logger LOG = LoggerFactory.getLogger(Mover.class);
@@ -90,24 +92,17 @@ public final class Mover {
 
   /** The move in its next state; empty when it has ended or has to wait. */
   private Optional<Move> step(Move move) {
-    try (var source = calls(move.source(), move);
-        var target = calls(move.target(), move)) {
+    try {
       return switch (move.state()) {
-        case "waiting" -> {
-          var begun = advance(move, "copying");
-          yield begun.isEmpty() ? begun : copy(begun.get(), source, target);
-        }
+        case "waiting" -> advance(move, "copying").flatMap(this::copy);
         case "copying" -> undo(move, "the tenant-state service was interrupted during the copy");
-        case "switched" ->
-            target.take("admit").path("lost").asBoolean(false)
-                ? undo(move, "the database of cell %s has lost the copy".formatted(move.target()))
-                : advance(move, "releasing");
+        case "switched" -> isAdmitted(move) ? advance(move, "releasing") : undoForLostCopy(move);
         case "releasing" ->
             move.copied().has(HISTORY_TABLE)
-                ? take(source, "release", move, "done")
-                : copyHistory(move, source, target);
-        case "undoing" -> take(source, "reopen", move, "discarding");
-        case "discarding" -> take(target, "discard", move, "undone");
+                ? take(move.source(), "release", move, "done")
+                : prepareRelease(move);
+        case "undoing" -> take(move.source(), "reopen", move, "discarding");
+        case "discarding" -> take(move.target(), "discard", move, "undone");
         default -> Optional.empty();
       };
     } catch (IOException e) {
@@ -117,14 +112,45 @@ public final class Mover {
     }
   }
 
-  private Optional<Move> take(MoveCalls cell, String step, Move move, String next)
-      throws IOException {
-    cell.take(step);
+  private Optional<Move> take(String cell, String step, Move move, String next) throws IOException {
+    try (var calls = calls(cell, move)) {
+      calls.take(step);
+    }
     return advance(move, next);
   }
 
-  private Optional<Move> copy(Move move, MoveCalls source, MoveCalls target) {
-    try {
+  /** Makes the target serve the cluster; false if it has lost the copy. */
+  private boolean isAdmitted(Move move) throws IOException {
+    try (var target = calls(move.target(), move)) {
+      return !target.take("admit").path("lost").asBoolean(false);
+    }
+  }
+
+  private Optional<Move> undoForLostCopy(Move move) {
+    return undo(move, "the database of cell %s has lost the copy".formatted(move.target()));
+  }
+
+  /** The last step that can be undone. A cluster that has moved on or is deleted needs no copy. */
+  private Optional<Move> prepareRelease(Move move) throws IOException {
+    boolean needsCopy =
+        transactions.read(tx -> tx.holds("moves/stays_on", move.clusterId(), move.target()));
+    if (needsCopy && !isAdmitted(move)) {
+      return undoForLostCopy(move);
+    }
+    try (var source = calls(move.source(), move);
+        var target = calls(move.target(), move)) {
+      if (needsCopy) {
+        // While the source is down, no attempt costs the target a WAL file.
+        source.take("inspect");
+        target.take("archive");
+      }
+      return copyHistory(move, source, target);
+    }
+  }
+
+  private Optional<Move> copy(Move move) {
+    try (var source = calls(move.source(), move);
+        var target = calls(move.target(), move)) {
       var copied = Json.object();
       var after = copyAhead(move, source, target, copied);
       requireNoLoss(move, source);
@@ -156,6 +182,12 @@ public final class Mover {
       var description = source.describe(describedMicros);
       describedMicros = description.path("clockMicros").asLong(0);
       target.take("expect", description);
+      if (round == 0) {
+        // A target that is recovered from its archive then never takes the cluster for a new one,
+        // whose pushes it would confirm.
+        target.take("archive");
+        beganNanos = System.nanoTime();
+      }
       if (!description.has("copiesAhead")) {
         break;
       }

@@ -4,6 +4,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Compares where the tenant state places one cluster (a tenant's set of queues) with the copies
@@ -12,10 +13,21 @@ import java.util.Set;
  *
  * @param cell where the tenant state places the cluster
  * @param lastMove the id of its last move in the tenant state, or 0
+ * @param lastDeparture its last move there that was done, or null
+ * @param undoneMoves the ids of those that were undone
  * @param copies at most one for each cell
  * @param silentCells those whose copies are unknown
  */
-record Placement(String cell, long lastMove, List<Copy> copies, Set<String> silentCells) {
+record Placement(
+    String cell,
+    long lastMove,
+    Departure lastDeparture,
+    List<Long> undoneMoves,
+    List<Copy> copies,
+    Set<String> silentCells) {
+  /** A move, with the cell that the cluster left. */
+  record Departure(String cell, long move) {}
+
   private static final Comparator<Copy> BY_MOVE = Comparator.comparingLong(Copy::move);
 
   Optional<Copy> copyOn(String slug) {
@@ -31,11 +43,19 @@ record Placement(String cell, long lastMove, List<Copy> copies, Set<String> sile
     return copies.stream().filter(copy -> copy.isHeld() && copy.move() > ownMove).max(BY_MOVE);
   }
 
-  /** The last cell that the cluster has left, if every cell responds and none has the cluster. */
-  Optional<Copy> lostAfter() {
-    return silentCells.isEmpty() && copies.stream().noneMatch(Copy::isHeld)
-        ? copies.stream().filter(copy -> !copy.isServed()).max(BY_MOVE)
-        : Optional.empty();
+  /**
+   * The cluster's last move, if every cell responds and none has what that move carried. What the
+   * tenant has pushed since the loss belongs to an earlier move or to none, and does not hide it.
+   */
+  Optional<Departure> lostAfter() {
+    long heldMove = copies.stream().filter(Copy::isHeld).mapToLong(Copy::move).max().orElse(-1);
+    var seenByBrokers =
+        copies.stream()
+            .filter(copy -> !copy.isServed() && !undoneMoves.contains(copy.move()))
+            .map(copy -> new Departure(copy.cell(), copy.move()));
+    return Stream.concat(Stream.ofNullable(lastDeparture), seenByBrokers)
+        .max(Comparator.comparingLong(Departure::move))
+        .filter(departure -> silentCells.isEmpty() && departure.move() > heldMove);
   }
 
   /** The outdated copies on other cells; none unless the cluster's own cell has it. */

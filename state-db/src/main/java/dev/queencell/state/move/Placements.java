@@ -23,7 +23,13 @@ public record Placements(TransactionRunner transactions) {
   private static final int PAGE_ROWS = 2_000;
 
   /** A cluster as the tenant state has it. */
-  private record Place(UUID namespace, String slug, String cell, long lastMove) {}
+  private record Place(
+      UUID namespace,
+      String slug,
+      String cell,
+      long lastMove,
+      Placement.Departure lastDeparture,
+      List<Long> undoneMoves) {}
 
   /** The moves at one time. */
   private record Horizon(long lastId, List<Long> unfinishedIds) {
@@ -68,7 +74,7 @@ public record Placements(TransactionRunner transactions) {
     placement
         .lostAfter()
         .ifPresent(
-            copy -> add(page, "lost", cell).put("cluster", slug).put("last_on", copy.cell()));
+            left -> add(page, "lost", cell).put("cluster", slug).put("last_on", left.cell()));
     for (var copy : placement.staleCopies()) {
       add(page, "stale", cell)
           .put("cluster", slug)
@@ -82,8 +88,9 @@ public record Placements(TransactionRunner transactions) {
   }
 
   /**
-   * Assigns a cluster to the cell that has its present data, or to any cell if none has. Other
-   * cells keep their copies, but close them, so that they take no push and fire no timer.
+   * Assigns a cluster to the cell that has its present data, or to any cell if none has, which
+   * accepts that loss. Other cells keep their copies, but close them, so that they take no push and
+   * fire no timer.
    */
   public Cluster repoint(Cluster cluster, String cell) {
     var target = transactions.read(tx -> Cells.toCall(tx, cell)).slug();
@@ -92,6 +99,10 @@ public record Placements(TransactionRunner transactions) {
     if (!cluster.brokerTenantUuid().equals(Clusters.DEFAULT_NAMESPACE)) {
       var placement = placementOf(cluster, target);
       requirePresentData(cluster, placement, target);
+      if (placement.lostAfter().isPresent()) {
+        acceptLoss(cluster, placement, target);
+        placement = placementOf(cluster, target);
+      }
       placement.copiesOlderThan(target).stream()
           .filter(Copy::isServed)
           .forEach(copy -> take(copy, "close"));
@@ -120,9 +131,25 @@ public record Placements(TransactionRunner transactions) {
           "the data of cluster %s is on cell %s, not on cell %s; only a move copies it"
               .formatted(cluster.slug(), holder, target));
     }
-    if (placement.copyOn(target).filter(copy -> !copy.isServed()).isPresent()) {
+    boolean isLost = placement.lostAfter().isPresent();
+    if (!placement
+        .copyOn(target)
+        .map(copy -> copy.isServed() || (isLost && copy.canReopen()))
+        .orElse(true)) {
       throw Refusal.conflict("cluster %s has left cell %s".formatted(cluster.slug(), target));
     }
+  }
+
+  /** Makes a cell serve what it has of a cluster, as if the lost move had brought that. */
+  private void acceptLoss(Cluster cluster, Placement placement, String target) {
+    var namespace = cluster.brokerTenantUuid();
+    placement
+        .copyOn(target)
+        .filter(Copy::canReopen)
+        .ifPresent(copy -> take(target, namespace, copy.move(), "reopen"));
+    take(target, namespace, placement.lostAfter().orElseThrow().move(), "reopen");
+    var meta = Json.object().put("cell", target);
+    transactions.change(tx -> tx.audit(AuditSubject.of(cluster), "cluster_loss_accepted", meta));
   }
 
   /** Deletes the outdated copy that a cell has of a cluster; false if it has none. */
@@ -152,9 +179,12 @@ public record Placements(TransactionRunner transactions) {
    * the broker refuses the step if a real move has come in between.
    */
   private void take(Copy copy, String step) {
-    var cell = transactions.read(tx -> Cells.toCall(tx, copy.cell()));
-    long id = copy.isServed() ? copy.move() + 1 : copy.move();
-    try (var calls = new MoveCalls(cell, copy.namespace(), id, 0)) {
+    take(copy.cell(), copy.namespace(), copy.isServed() ? copy.move() + 1 : copy.move(), step);
+  }
+
+  private void take(String slug, UUID namespace, long move, String step) {
+    var cell = transactions.read(tx -> Cells.toCall(tx, slug));
+    try (var calls = new MoveCalls(cell, namespace, move, 0)) {
       calls.take(step);
     } catch (IOException e) {
       throw Refusal.unavailable(e.getMessage());
@@ -178,7 +208,13 @@ public record Placements(TransactionRunner transactions) {
 
   private static Placement placement(Place place, Survey survey) {
     var copies = survey.copies().getOrDefault(place.namespace, List.of());
-    return new Placement(place.cell, place.lastMove, copies, survey.failures().keySet());
+    return new Placement(
+        place.cell,
+        place.lastMove,
+        place.lastDeparture,
+        place.undoneMoves,
+        copies,
+        survey.failures().keySet());
   }
 
   private Horizon horizon() {

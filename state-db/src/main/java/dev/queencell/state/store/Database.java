@@ -13,7 +13,9 @@ import dev.queencell.platform.sql.PrimaryStatus;
 import dev.queencell.platform.sql.SchemaHistory;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
+import dev.queencell.platform.sql.WalArchive;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -133,6 +135,15 @@ public final class Database implements AutoCloseable {
       Ageing.run(session, tiers, now, pause);
     } catch (SQLException e) {
       throw problem(e);
+    }
+  }
+
+  /** Archives what is committed. An archive that fails has alerts of its own. */
+  void flushArchive(Duration wait) {
+    try (var connection = pool.getConnection()) {
+      var _ = WalArchive.flush(connection, wait);
+    } catch (SQLException e) {
+      LOG.debug("can't archive a change: {}", e.getMessage());
     }
   }
 

@@ -25,6 +25,7 @@ RETURNING id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacit
 SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class,
        cell_secret IS NOT NULL AS has_secret, extract(epoch FROM now() - backed_up_at)::bigint AS backup_age_seconds,
        id IN (SELECT id FROM queen_proxy.cells_out_of_reach) AS out_of_reach,
+       CASE WHEN (SELECT count(*) FROM queen_proxy.cells) > 1 THEN responds END AS responds,
        (SELECT count(*) FROM queen_proxy.clusters c WHERE c.cell_id = cells.id) AS clusters,
        (SELECT count(*) FROM queen_proxy.moves
         WHERE state NOT IN ('done', 'undone') AND cells.slug IN (source, target)) AS unfinished_moves
@@ -36,6 +37,20 @@ LIMIT ?;
 SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class, cell_secret
 FROM queen_proxy.cells
 ORDER BY slug;
+
+-- name: to_probe
+-- Takes a slug, or NULL for all.
+SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class, cell_secret
+FROM queen_proxy.cells
+WHERE slug = coalesce(?, slug) AND (SELECT count(*) FROM queen_proxy.cells) > 1
+  AND id NOT IN (SELECT id FROM queen_proxy.cells_out_of_reach);
+
+-- name: set_responding
+-- Takes the cells that were probed, and those of them that have responded. Writes only what has changed.
+UPDATE queen_proxy.cells SET responds = NOT responds WHERE slug = ANY (?::text[]) AND responds <> (slug = ANY (?::text[]));
+
+-- name: responds
+SELECT responds FROM queen_proxy.cells WHERE slug = ?;
 
 -- name: first_cluster
 -- clusters_cell
@@ -59,7 +74,7 @@ WHERE slug = ?1 OR id::text = lower(?1);
 -- without a capacity is never full, and compares as one of the given capacity. The given stored bytes take the room of
 -- one more cluster, and so do the given requests and messages a second since the beginning of yesterday. Neither is
 -- read where there is only one cell, and the clusters of a lone cell without a capacity are not counted. The last parameter
--- is a cell to leave out, or NULL.
+-- is a cell to leave out, or NULL for a new cluster. That may go to a cell that does not respond only if no cell does.
 WITH loads AS (
   SELECT c.cell_id, sum(measured.places) AS places
   FROM (
@@ -83,5 +98,6 @@ LEFT JOIN loads ON loads.cell_id = l.id
 WHERE (l.class = p.cell_class OR NOT EXISTS (SELECT FROM queen_proxy.cells o WHERE o.class = p.cell_class))
   AND (l.capacity_slots IS NULL OR used.clusters < l.capacity_slots) AND l.slug IS DISTINCT FROM ?5::text
   AND l.id NOT IN (SELECT id FROM queen_proxy.cells_out_of_reach)
+  AND (l.responds OR (?5::text IS NULL AND NOT EXISTS (SELECT FROM queen_proxy.cells WHERE responds)))
 ORDER BY coalesce(l.capacity_slots, ?2) - used.clusters - floor(coalesce(loads.places, 0)) DESC, l.created_at
 LIMIT 1;

@@ -48,14 +48,15 @@ FROM queen_proxy.feed f;
 
 -- name: due_work
 -- The end of the changes' primary key, and the beginnings of api_keys_expiring, purges_due, moves_due and
--- outbox_mail; and the few rows of proxies.
+-- outbox_mail; and the few rows of proxies and cells.
 SELECT concat(f.epoch, ':', (SELECT max(seq) FROM queen_proxy.changes),
               ':', (SELECT count(*) FROM queen_proxy.live_proxies)) AS feed_position,
        coalesce((SELECT min(expires_at) FROM queen_proxy.api_keys
                  WHERE expires_at IS NOT NULL AND revoked_at IS NULL) <= now(), false) AS keys,
        EXISTS (SELECT FROM queen_proxy.purges WHERE finished_at IS NULL AND next_attempt_at <= now()) AS purges,
        EXISTS (SELECT FROM queen_proxy.moves WHERE state NOT IN ('done', 'undone')) AS moves,
-       EXISTS (SELECT FROM queen_proxy.outbox WHERE mail_at <= now()) AS mails
+       EXISTS (SELECT FROM queen_proxy.outbox WHERE mail_at <= now()) AS mails,
+       (SELECT count(*) FROM queen_proxy.cells) > 1 AS several_cells
 FROM queen_proxy.feed f;
 
 -- name: new_feed_epoch

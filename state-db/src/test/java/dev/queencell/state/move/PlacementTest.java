@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PlacementTest {
   /**
    * A copy is CELL:MOVE:STATE, with a plus if it has data. A cell's name alone is a silent cell.
+   * The state "done" is the tenant state's record of a move. Move 4 was undone.
    */
   @ParameterizedTest(name = "{0}")
   @CsvSource(
@@ -31,20 +33,27 @@ class PlacementTest {
           the stale copy is closed                | a:5:here+ b:1:leaving+          | stale on b
           its cell was restored to before it came | b:5:gone                        | lost after b
           the cell that may have it is down       | a:7:gone b                      | ''
+          a push has followed the loss            | a:0:here+ b:5:gone              | lost after b
+          the cell that it left is removed        | a:0:here+ b:5:done              | lost after b
+          the loss is accepted                    | a:5:here+ b:5:done              | ''
+          it was restored to before an undone one | a:0:here+ b:4:gone              | ''
           """)
   void theCopyWithTheLatestMoveHasThePresentData(String story, String cells, String expected) {
     var copies = new ArrayList<Copy>();
     var silent = new HashSet<String>();
+    Placement.Departure departure = null;
     for (var cell : cells.split(" ", -1)) {
       var parts = cell.replace("+", "").split(":", -1);
       if (parts.length == 1) {
         silent.add(cell);
+      } else if (parts[2].equals("done")) {
+        departure = new Placement.Departure(parts[0], Long.parseLong(parts[1]));
       } else {
         long move = Long.parseLong(parts[1]);
         copies.add(new Copy(parts[0], new UUID(7, 7), move, parts[2], cell.endsWith("+")));
       }
     }
-    var placement = new Placement("a", 5, copies, silent);
+    var placement = new Placement("a", 5, departure, List.of(4L), copies, silent);
 
     var findings = new ArrayList<String>();
     placement.newerCopy().ifPresent(copy -> findings.add("moved to " + copy.cell()));

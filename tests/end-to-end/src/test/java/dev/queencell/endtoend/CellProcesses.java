@@ -151,12 +151,17 @@ final class CellProcesses implements AutoCloseable {
 
   /** Starts a broker on a database of the messages' server. */
   JavaProcess startBroker(int port, String database, Map<String, String> settings) {
+    return startBroker(port, messages, database, settings);
+  }
+
+  JavaProcess startBroker(
+      int port, PostgresServer server, String database, Map<String, String> settings) {
     var started =
         keep(
             JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
                 .jvmFlag("-Xmx256m")
                 .env("PORT", Integer.toString(port))
-                .on(messages, database)
+                .on(server, database)
                 .withTenants()
                 .env(brokerSettings)
                 .env(settings)

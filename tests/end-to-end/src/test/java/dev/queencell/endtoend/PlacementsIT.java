@@ -1,6 +1,8 @@
 package dev.queencell.endtoend;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.ApiClient;
@@ -76,7 +78,8 @@ class PlacementsIT {
     assertEquals(List.of("kept"), plain.take("orders"));
 
     assertSays("cell second http://127.0.0.1:" + PORT, 0, "cell second is at");
-    assertTrue(cell.control("GET", "/api/cp/cells", "").get("removed").isEmpty());
+    var removed = cell.control("GET", "/api/cp/cells", "").get("removed");
+    assertFalse(removed.toString().contains("second"));
   }
 
   @Test
@@ -109,6 +112,20 @@ class PlacementsIT {
 
   private static String refusal(ApiClient tenant, ApiRequest request) {
     return tenant.send(request).json().path("code").asString("");
+  }
+
+  @Test
+  void aCellThatIsDownGetsNoClusterAndCanBeRemoved() throws IOException {
+    cell.newTenant("hopeful", "bench").push("orders", "p", "kept");
+    cell.tenantCommand("cell dead http://127.0.0.1:%d --capacity 9000".formatted(Ports.free()));
+    assertSays("create fresh", 0, "");
+    assertNotEquals("dead", cellOf("fresh"));
+    assertSays("delete fresh --yes", 0, "");
+
+    assertSays("move hopeful dead", 1, "stays on cell bench");
+    assertSays("cell dead --remove", 0, "is removed");
+    assertEquals(
+        "undone", cell.control("GET", "/api/cp/clusters/hopeful/move", "").get("state").asString());
   }
 
   @Test
