@@ -118,11 +118,17 @@ final class MessageBrowser {
   }
 
   StoredPage list() {
-    var newest = new LogCalls(calls).partitions(scope, partitionName, PARTITIONS_MAX);
+    // Each partition has a message, so as many as the page is long usually fill it.
+    int few = Math.clamp(page.offset() + page.limit(), 1, PARTITIONS_MAX);
+    var newest = new LogCalls(calls).partitions(scope, partitionName, few);
     if (page.limit() == 0) {
       return page(picked, newest.mode(), true, null);
     }
-    var next = start.range() == null ? pickNewest(newest) : start;
+    var next = start.range() == null ? pickNewest(newest, start) : start;
+    if (start.range() == null && next != null && next.range() != null && few < PARTITIONS_MAX) {
+      newest = new LogCalls(calls).partitions(scope, partitionName, PARTITIONS_MAX);
+      next = pickNewest(newest, new Bookmark(next.before(), null));
+    }
     long scanNanos = System.nanoTime();
     BooleanSupplier isLate = () -> System.nanoTime() - scanNanos >= SCAN_NANOS_MAX;
     // A page always makes progress beyond its start.
@@ -166,9 +172,9 @@ final class MessageBrowser {
   }
 
   /** Picks down to the horizon. Returns where the list continues; null at its end. */
-  private Bookmark pickNewest(PartitionState.Listing newest) {
-    var older = newest.horizon().min(start.before());
-    return pick(newest.partitions(), floor.max(newest.horizon()), start)
+  private Bookmark pickNewest(PartitionState.Listing newest, Bookmark from) {
+    var older = newest.horizon().min(from.before());
+    return pick(search.mayHoldId(calls, newest.partitions()), floor.max(newest.horizon()), from)
         .orElse(
             floor.isBefore(older) ? Bookmark.scanning(older, Bookmark.PartitionKey.NONE) : null);
   }
