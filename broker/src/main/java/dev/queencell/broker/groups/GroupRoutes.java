@@ -2,6 +2,7 @@ package dev.queencell.broker.groups;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.GroupCommands;
+import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
@@ -41,7 +42,7 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
   }
 
   private StoredPage list(ApiRequest request) {
-    var found = groups.listBacklogs(request.tenant());
+    var found = groups.listBacklogs(request.tenant(), null);
     return StoredPage.array(found.map(group -> group.document(maintenance.popPaused())));
   }
 
@@ -53,9 +54,13 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
 
   private StoredPage detail(ApiRequest request) {
     var filter = request.query().partitionFilter();
+    var name = request.path("group");
+    var found =
+        filter.equals(PartitionFilter.ALL)
+            ? groups.list(request.tenant(), name)
+            : groups.listBacklogs(request.tenant(), name);
     return StoredPage.object(
-        groups
-            .list(request.tenant(), request.path("group"))
+        found
             .filter(group -> group.cursorCount() > 0)
             .map(
                 group ->

@@ -43,9 +43,9 @@ public record Groups(WriterCalls calls) {
     return new GroupCalls(calls).list(tenant, name).flatMap(this::views);
   }
 
-  /** The same for all groups, with only as many lagging cursors as it takes to judge them. */
-  public Stream<GroupView> listBacklogs(UUID tenant) {
-    return new GroupCalls(calls).listBacklogs(tenant).flatMap(this::views);
+  /** The same with only as many lagging cursors as it takes to judge them. */
+  public Stream<GroupView> listBacklogs(UUID tenant, String name) {
+    return new GroupCalls(calls).listBacklogs(tenant, name).flatMap(this::views);
   }
 
   /** The cursors of a listed group that a filter chooses, also in paged-out partitions. */
@@ -79,7 +79,7 @@ public record Groups(WriterCalls calls) {
   public List<CursorView> lagging(UUID tenant, long minLagSeconds) {
     var byLag = Comparator.comparingLong(CursorView::lagSeconds);
     var oldest = new PriorityQueue<>(byLag);
-    listBacklogs(tenant)
+    listBacklogs(tenant, null)
         // The omitted cursors lag less than the listed ones.
         .flatMap(
             group ->

@@ -40,7 +40,7 @@ public record IncidentRoute(
         engine.queues(tenant).stream()
             .collect(Collectors.toMap(QueueView::name, QueueView::deadLetters));
     var scan = new IncidentScan(calls.term().wallTime(), Duration.ofSeconds(seconds));
-    new Groups(calls).listBacklogs(tenant).forEach(scan::addGroup);
+    new Groups(calls).listBacklogs(tenant, null).forEach(scan::addGroup);
     for (var newest : new DeadLetters(calls).newestByQueue(tenant, IncidentScan.OF_EACH_KIND_MAX)) {
       scan.addDeadLetters(
           newest.queue(),

@@ -54,7 +54,7 @@ public record TenantMetrics(Engine engine, Groups groups) {
   private int addGroups(SeriesText series, UUID tenant) {
     var all =
         groups
-            .listBacklogs(tenant)
+            .listBacklogs(tenant, null)
             .map(
                 group ->
                     new GroupSample(

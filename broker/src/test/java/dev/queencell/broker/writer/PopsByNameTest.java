@@ -323,7 +323,7 @@ class PopsByNameTest extends PagingFixture {
 
     var states =
         new GroupCalls(simulation.engine().calls())
-            .listBacklogs(TENANT)
+            .listBacklogs(TENANT, null)
             .flatMap(List::stream)
             .toList();
 

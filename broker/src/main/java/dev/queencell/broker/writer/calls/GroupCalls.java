@@ -46,9 +46,9 @@ public record GroupCalls(WriterCalls calls) {
     return list(tenant, name, Detail.ALL_CURSORS);
   }
 
-  /** The same for all groups, with only as many lagging cursors as it takes to judge them. */
-  public Stream<List<GroupState>> listBacklogs(UUID tenant) {
-    return list(tenant, null, Detail.BACKLOG);
+  /** The same with only as many lagging cursors as it takes to judge them. */
+  public Stream<List<GroupState>> listBacklogs(UUID tenant, String name) {
+    return list(tenant, name, Detail.BACKLOG);
   }
 
   private Stream<List<GroupState>> list(UUID tenant, String name, Detail detail) {
