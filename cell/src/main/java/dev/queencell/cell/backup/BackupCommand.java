@@ -20,7 +20,7 @@ public final class BackupCommand {
   /** An archiver gets this many deadlines of the share, since it pauses after a failure. */
   private static final int ARCHIVER_DEADLINES = 4;
 
-  private abstract static class Step extends HomeStep {
+  abstract static class Step extends HomeStep {
     @Option(names = "--draft", required = true, description = "the home's, among its backups")
     Path draft;
 
