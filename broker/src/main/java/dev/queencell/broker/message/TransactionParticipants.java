@@ -8,7 +8,7 @@ import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.timers.TimerBatch;
-import dev.queencell.broker.writer.TransactionParticipant;
+import dev.queencell.broker.writer.transaction.TransactionParticipant;
 import java.util.ArrayList;
 import java.util.List;
 import tools.jackson.databind.node.ObjectNode;

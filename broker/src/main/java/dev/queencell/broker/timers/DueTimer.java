@@ -8,7 +8,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.ParticipantContext;
+import dev.queencell.broker.writer.transaction.ParticipantContext;
 import dev.queencell.platform.HttpProblem;
 import java.util.Base64;
 import java.util.concurrent.TimeUnit;

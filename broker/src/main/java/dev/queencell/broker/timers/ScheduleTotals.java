@@ -2,7 +2,7 @@ package dev.queencell.broker.timers;
 
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.writer.ParticipantContext;
+import dev.queencell.broker.writer.transaction.ParticipantContext;
 import dev.queencell.platform.Json;
 import java.util.UUID;
 

@@ -7,7 +7,7 @@ import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.writer.WriterThread.Doubt;
 import dev.queencell.broker.writer.inbox.Command;
-import dev.queencell.broker.writer.intake.PushCommand;
+import dev.queencell.broker.writer.push.PushCommand;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;

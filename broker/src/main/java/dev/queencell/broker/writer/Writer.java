@@ -2,7 +2,6 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.writer.inbox.Command;
-import dev.queencell.broker.writer.inbox.CommitPace;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -14,12 +13,11 @@ import java.util.List;
  *
  * <p>Each pass takes the waiting commands, decides them, seals the new segments, gives ready
  * partitions to waiting consumers, writes one commit, and then responds to that commit's requests.
- * So a lone request commits at once, the next commit fills while one is in flight or the {@link
- * CommitPace} pauses, and a push with a waiting consumer is appended and leased by the same commit.
+ * So a lone request commits at once, the next commit fills while one is in flight or the {@code CommitPace} pauses, and a push with a waiting consumer is appended and leased by the same commit.
  * Memory runs ahead of the database; when a commit fails, all state is dropped and reloaded, so
  * that it never holds what PostgreSQL does not.
  *
- * <p>While the {@link JournalStage}'s thread writes a commit, the writer decides the next one if
+ * <p>While the {@code JournalStage}'s thread writes a commit, the writer decides the next one if
  * enough commands wait. That next commit is dropped with the state when the one before fails.
  */
 final class Writer {

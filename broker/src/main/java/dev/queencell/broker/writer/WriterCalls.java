@@ -20,7 +20,7 @@ import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.calls.TransactionCalls;
+import dev.queencell.broker.writer.transaction.ParticipantContext;
+import dev.queencell.broker.writer.transaction.TransactionParticipant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

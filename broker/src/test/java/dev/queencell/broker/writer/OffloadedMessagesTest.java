@@ -24,7 +24,7 @@ import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.calls.SeekCalls;
 import dev.queencell.broker.writer.calls.SqsCalls;
-import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.queue.Seek;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

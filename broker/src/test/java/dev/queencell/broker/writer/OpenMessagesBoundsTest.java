@@ -14,7 +14,7 @@ import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.calls.QueueCalls;
-import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.queue.GroupCursor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

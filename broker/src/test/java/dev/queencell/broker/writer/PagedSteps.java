@@ -2,7 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.QueueSettings;
-import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.queue.Seek;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ObjectNode;

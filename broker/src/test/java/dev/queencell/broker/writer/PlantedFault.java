@@ -2,10 +2,10 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.writer.ack.AckCommand;
-import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.inbox.Command;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.jobs.MessageCursor;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.Seek;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;

@@ -16,7 +16,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.calls.SeekCalls;
-import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.queue.Seek;
 import dev.queencell.platform.Json;
 import java.time.Instant;
 import java.util.List;

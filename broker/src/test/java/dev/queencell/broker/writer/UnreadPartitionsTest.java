@@ -11,7 +11,7 @@ import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
-import dev.queencell.broker.writer.state.QueueCharge;
+import dev.queencell.broker.writer.queue.QueueCharge;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

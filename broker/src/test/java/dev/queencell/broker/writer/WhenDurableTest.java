@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.Journal;
+import dev.queencell.broker.writer.commit.JournalStage;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,8 +7,8 @@ import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules.AckVerdict;
-import dev.queencell.broker.writer.delivery.Lease;
-import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.span.Lease;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
  * Acknowledgements} decides them together without changing anything; they are applied afterwards.
  */
 public final class AckBatch {
-  static final String RETRIES_EXHAUSTED = "Retries exhausted";
+  public static final String RETRIES_EXHAUSTED = "Retries exhausted";
 
   /** The outcome of preparing a batch: ready to apply, refused, or in need of a database read. */
   public enum Step {
@@ -46,12 +46,12 @@ public final class AckBatch {
     static final LeaseRule NONE = new LeaseRule(null, Set.of(), false);
 
     /** The rule of an acknowledgement by itself; an empty text is no lease. */
-    static LeaseRule of(String text) {
+    public static LeaseRule of(String text) {
       return text == null || text.isEmpty() ? NONE : new LeaseRule(leaseId(text), Set.of(), false);
     }
 
     /** Whether the rule refuses a span cursor's unexpired lease; null stands for none. */
-    boolean refuses(Lease live) {
+    public boolean refuses(Lease live) {
       if (id != null) {
         return live == null || !live.id.equals(id);
       }
@@ -59,7 +59,7 @@ public final class AckBatch {
     }
 
     /** Whether a message beyond the leased range is refused, rather than acknowledged. */
-    boolean limits(Lease live) {
+    public boolean limits(Lease live) {
       return id != null || !accepted.isEmpty() || (holderCounts && live != null);
     }
   }
@@ -69,16 +69,16 @@ public final class AckBatch {
   /**
    * For each item, the key of its {@code transactionId}, the id that the message was pushed with.
    */
-  final TransactionKey[] keys;
+  public final TransactionKey[] keys;
 
   /** The rule of the items that name no lease. */
-  final LeaseRule unnamed;
+  public final LeaseRule unnamed;
 
   /** The failures of the whole request, which tell whether all messages of a pop have failed. */
-  final FailedBatches failedBatches;
+  public final FailedBatches failedBatches;
 
-  /** Part of a transaction, so a span cursor also checks the items against {@link LateAcks}. */
-  boolean inTransaction;
+  /** Part of a transaction, so a span cursor also checks the items against {@code LateAcks}. */
+  public boolean inTransaction;
 
   /** Why the whole batch is {@link Step#REFUSED}. */
   String refusal;
@@ -96,10 +96,10 @@ public final class AckBatch {
   GroupCursor cursor;
 
   /** The keys that only a search can place, for {@link Step#SEARCH}. */
-  final List<TransactionKey> missing = new ArrayList<>(0);
+  public final List<TransactionKey> missing = new ArrayList<>(0);
 
   /** What a search in the segments has found; null before. */
-  AckLookup lookedUp;
+  public AckLookup lookedUp;
 
   public AckBatch(
       PartitionId partitionId,
@@ -129,12 +129,12 @@ public final class AckBatch {
     inTransaction = true;
   }
 
-  Step refused(String error) {
+  public Step refused(String error) {
     refusal = error;
     return Step.REFUSED;
   }
 
-  static AckOutcome outcome(AckVerdict verdict, boolean leaseReleased, boolean deadLettered) {
+  public static AckOutcome outcome(AckVerdict verdict, boolean leaseReleased, boolean deadLettered) {
     return switch (verdict) {
       case DONE -> new AckOutcome(true, null, leaseReleased, deadLettered, false);
       case DONE_BEFORE, REPEATED -> new AckOutcome(true, null, leaseReleased, false, true);

@@ -9,7 +9,7 @@ import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.state.FormerIds;
+import dev.queencell.broker.writer.queue.FormerIds;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;

@@ -6,7 +6,7 @@ import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.store.StoredSegments;
-import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.queue.GroupCursor;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * outward from there, in bounded steps, until it has seen every missing id or reaches a limit.
  * Created by the writer thread, and run by the reader thread.
  */
-final class AckLookup {
+public final class AckLookup {
   // These hold for each direction.
   private static final int SEGMENTS_MAX = 5_000;
   private static final int STEP_SEGMENTS = 100;
@@ -96,7 +96,7 @@ final class AckLookup {
   }
 
   /** A key's offset, or why it has none; the cursor may have moved on since the search. */
-  long resolve(TransactionKey key, long committedNow, boolean leased) {
+  public long resolve(TransactionKey key, long committedNow, boolean leased) {
     if (!first.containsKey(key)) {
       return AckRules.UNKNOWN;
     }
@@ -108,7 +108,7 @@ final class AckLookup {
   }
 
   /** The offsets of a key that {@link #resolve} has found above the cursor, in order. */
-  List<Long> offsetsAbove(TransactionKey key) {
+  public List<Long> offsetsAbove(TransactionKey key) {
     return List.copyOf(firstAbove.get(key));
   }
 }

@@ -5,7 +5,7 @@ import dev.queencell.broker.rule.AckRules.AckVerdict;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 
 /** Decides and applies a batch of acknowledgements, for either range or per-message leases. */
-public sealed interface Acks permits SpanAcks, MessageAcks {
+public interface Acks {
 
   /** Decides and changes nothing; called anew after each read, against what is true by then. */
   AckBatch.Step prepare(WriterCommand<?> waiter);

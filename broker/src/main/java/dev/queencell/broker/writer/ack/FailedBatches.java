@@ -2,7 +2,7 @@ package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.writer.delivery.OpenMessage;
+import dev.queencell.broker.writer.jobs.OpenMessage;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -50,7 +50,7 @@ public record FailedBatches(
   }
 
   /** Whether the call fails the whole batch, of several messages, in which a message came. */
-  boolean contains(AckItem item, OpenMessage message) {
+  public boolean contains(AckItem item, OpenMessage message) {
     return message.leaseSize() != 1
         && byLease.getOrDefault(item.leaseId(), 0) >= Math.max(2, message.leaseSize());
   }

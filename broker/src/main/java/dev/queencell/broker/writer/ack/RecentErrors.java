@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.QueueMinutes;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.UUID;
@@ -42,7 +42,7 @@ public final class RecentErrors {
   }
 
   /** Counts a failed delivery, and keeps its error unless that is null. */
-  void failed(GroupCursor cursor, long offset, String text) {
+  public void failed(GroupCursor cursor, long offset, String text) {
     history.add(cursor.partition.queue, QueueCount.FAILURES, 1);
     if (text == null) {
       return;

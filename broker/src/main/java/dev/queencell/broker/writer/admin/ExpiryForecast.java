@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.admin;
 
-import static dev.queencell.broker.writer.delivery.MessageCursor.MICROS;
+import static dev.queencell.broker.writer.jobs.MessageCursor.MICROS;
 
 import dev.queencell.broker.engine.ExpiringMessages;
 import dev.queencell.broker.journal.Storage;
@@ -11,13 +11,13 @@ import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.SegmentReader.Source;
-import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.jobs.MessageCursor;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.PagedReads;
-import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Queue;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -5,18 +5,18 @@ import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.ack.RecentErrors;
-import dev.queencell.broker.writer.delivery.CursorLag;
+import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.jobs.MessageCursor;
+import dev.queencell.broker.writer.jobs.MessageStatus;
 import dev.queencell.broker.writer.paging.PagedQueue;
-import dev.queencell.broker.writer.pop.PopDiscovery;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.pop.DiscoveryPops;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueDirectory;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,7 +34,7 @@ public record GroupStates(
     OpenCommit commit,
     QueueDirectory directory,
     Cursors cursors,
-    PopDiscovery discovery,
+    DiscoveryPops discovery,
     RecentErrors errors) {
 
   /** A step ends with the queue or the group that brings it to so many cursors. */
@@ -193,7 +193,7 @@ public record GroupStates(
   }
 
   private GroupState.Oldest oldest(MessageCursor cursor, GroupCursor.Head head) {
-    var lag = new CursorLag(cursor);
+    var lag = new MessageStatus(cursor);
     var message = lag.oldestBeside(head);
     return message == null
         ? null

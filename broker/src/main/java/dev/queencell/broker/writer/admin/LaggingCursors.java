@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.admin;
 
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Queue;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

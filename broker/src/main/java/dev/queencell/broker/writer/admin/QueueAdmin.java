@@ -10,16 +10,16 @@ import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.MessageTimeouts;
+import dev.queencell.broker.writer.jobs.MessageTimeouts;
 import dev.queencell.broker.writer.paging.PagedChanges;
-import dev.queencell.broker.writer.pop.PopDiscovery;
+import dev.queencell.broker.writer.pop.DiscoveryPops;
+import dev.queencell.broker.writer.queue.Encryption;
+import dev.queencell.broker.writer.queue.GrowthLimits;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueCharge;
+import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.Seek;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
-import dev.queencell.broker.writer.state.Encryption;
-import dev.queencell.broker.writer.state.GrowthLimits;
-import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.QueueCharge;
-import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.state.Seek;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -30,7 +30,7 @@ public record QueueAdmin(
     GrowthLimits growth,
     Encryption encryption,
     Cursors cursors,
-    PopDiscovery discovery,
+    DiscoveryPops discovery,
     RetentionSchedule retention) {
   private static final QueueOptions DEFAULTS = OptionsJson.read("{}");
 

@@ -35,10 +35,10 @@ import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.ack.FailedBatches;
 import dev.queencell.broker.writer.admin.ExpiryForecast;
 import dev.queencell.broker.writer.admin.QueueViews;
-import dev.queencell.broker.writer.intake.CapCheck;
-import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.pop.PopCommand;
-import dev.queencell.broker.writer.state.StorageQuota;
+import dev.queencell.broker.writer.push.CapCheck;
+import dev.queencell.broker.writer.push.PushCommand;
+import dev.queencell.broker.writer.queue.StorageQuota;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -305,7 +305,7 @@ public abstract class EngineCalls implements Engine {
 
   @Override
   public QueueView configure(UUID tenant, QueueSettings settings, QueueCaps caps) {
-    var wait = new PagerWait(calls, tenant);
+    var wait = new BackgroundWait(calls, tenant);
     var resizes = new AtomicBoolean();
     WriterTask.Body<QueueView> configure =
         writer -> {

@@ -199,7 +199,7 @@ public record GroupCalls(WriterCalls calls) {
    * @throws HttpProblem 409 if a queue's target reads as this group; nothing is deleted
    */
   public int delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
-    var wait = new PagerWait(calls, tenant);
+    var wait = new BackgroundWait(calls, tenant);
     while (true) {
       var attempt = tryToDelete(tenant, name, queue, deleteMetadata);
       if (attempt.queueOfTarget != null) {

@@ -6,7 +6,7 @@ import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.admin.QueueViews;
-import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.util.LongSummaryStatistics;

@@ -9,12 +9,12 @@ import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterParts;
 import dev.queencell.broker.writer.WriterTask;
-import dev.queencell.broker.writer.admin.DeferredSweep;
+import dev.queencell.broker.writer.jobs.DeferredSweep;
 import dev.queencell.broker.writer.paging.PagedQueue;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.Seek;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -38,7 +38,7 @@ public record SeekCalls(WriterCalls calls) {
   public int seek(
       CursorKey key, long since, int groupsMax, Function<long[], Map<Long, Long>> offsets) {
     var tenant = key.tenant();
-    var wait = new PagerWait(calls, tenant);
+    var wait = new BackgroundWait(calls, tenant);
     var found =
         calls.onPartitions(
             tenant, GroupCalls.partitionOf(key), writer -> survey(writer, key, since));
@@ -58,7 +58,7 @@ public record SeekCalls(WriterCalls calls) {
   }
 
   /** Moves the paged-out cursors, and returns the others. */
-  private Survey movePagedOut(CursorKey key, Seek seek, int groupsMax, PagerWait wait) {
+  private Survey movePagedOut(CursorKey key, Seek seek, int groupsMax, BackgroundWait wait) {
     WriterTask.Steps<Survey> steps =
         (writer, command) -> {
           var queue = writer.directory.find(key.tenant(), key.queue());

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.dedup;
 
 import dev.queencell.broker.rule.DedupWindow;
-import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.platform.Counts;
 import java.util.Collections;
 import java.util.Comparator;

@@ -12,7 +12,7 @@ import dev.queencell.broker.store.QueueOptions.TimeShift;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.store.StoredKeys;
 import dev.queencell.broker.store.StoredSegments;
-import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.queue.Partition;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayDeque;

@@ -1,8 +1,10 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.JobState;
-import dev.queencell.broker.writer.delivery.OpenMessage.State;
-import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.jobs.MessageCursor;
+import dev.queencell.broker.writer.jobs.OpenMessage.State;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.span.SpanCursor;
 
 /**
  * Derives the state of one job from a consumer group's cursor, without a read and without copying

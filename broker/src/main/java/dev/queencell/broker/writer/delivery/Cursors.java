@@ -2,13 +2,19 @@ package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.Timeline;
-import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.Seek;
+import dev.queencell.broker.writer.jobs.Backfill;
+import dev.queencell.broker.writer.jobs.MessageCursor;
+import dev.queencell.broker.writer.jobs.MessageTimeouts;
+import dev.queencell.broker.writer.jobs.OpenBudget;
+import dev.queencell.broker.writer.paging.PartitionWalk;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.Seek;
+import dev.queencell.broker.writer.span.SpanCursor;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -97,7 +103,7 @@ public record Cursors(
   }
 
   /**
-   * Whether a group needs its cursors before any pop: a {@link LookAhead} moves them, or they are
+   * Whether a group needs its cursors before any pop: a {@code LookAhead} moves them, or they are
    * sorted for the receives of an SQS FIFO queue.
    */
   private static boolean needsCursorsAtOnce(Group group) {
@@ -150,7 +156,7 @@ public record Cursors(
     }
   }
 
-  /** Handles a cursor's new head, which may be ready or need the {@link LookAhead}. */
+  /** Handles a cursor's new head, which may be ready or need the {@code LookAhead}. */
   private static void follow(GroupCursor cursor) {
     if (cursor instanceof MessageCursor messages && cursor.options().delaysMessages()) {
       messages.settle();
@@ -258,7 +264,7 @@ public record Cursors(
   }
 
   /** A crash during the backfill leaves the group unseeded, so that its next pop resumes it. */
-  private void writeAndBackfill(Group group, List<GroupCursor> placed, JobWalk toBackfill) {
+  private void writeAndBackfill(Group group, List<GroupCursor> placed, PartitionWalk toBackfill) {
     boolean isNeeded = group.isSeeding() && !toBackfill.isEmpty();
     if (isNeeded) {
       commit.rows().groups.add(group.toRow(false));
@@ -290,8 +296,8 @@ public record Cursors(
     backfill(Backfill.afterSeek(timeouts, group, partition, sinceMicros), sinceMicros, then);
   }
 
-  private void backfill(JobWalk walk, long sinceMicros, Runnable then) {
-    JobWalk.Turn turn =
+  private void backfill(PartitionWalk walk, long sinceMicros, Runnable then) {
+    PartitionWalk.Turn turn =
         (partition, skippedUntilMicros, done) -> {
           Consumer<Boolean> end =
               hadCapacity -> {
@@ -366,7 +372,7 @@ public record Cursors(
   }
 
   /** Places the cursors by the subscription's instant, once that has been read. */
-  private void placeSince(Group group, JobWalk toBackfill) {
+  private void placeSince(Group group, PartitionWalk toBackfill) {
     group.beginSeeding();
     if (group.inherits() || !toBackfill.isEmpty() || group.queue.pagedOut().hasBegun()) {
       // A page-in writes the group's cursors, and a crash must not leave them without a backfill.

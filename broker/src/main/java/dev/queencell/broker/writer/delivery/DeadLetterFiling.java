@@ -5,17 +5,17 @@ import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.RedriveHistory;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.writer.intake.Appends;
-import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.Encryption;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.GrowthLimits;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.QueueCharge;
-import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.push.Appends;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.Encryption;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.GrowthLimits;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueCharge;
+import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.QueueMinutes;
 import java.util.List;
 
 /**
@@ -137,7 +137,7 @@ public record DeadLetterFiling(
    * queue that has taken the name of a deleted SQS queue counts as missing, since SQS could not
    * read it.
    */
-  Queue target(GroupCursor cursor, Redrive redrive) {
+  public Queue target(GroupCursor cursor, Redrive redrive) {
     var source = cursor.partition.queue;
 
     var queue = directory.find(source.key.tenant(), redrive.toQueue());
@@ -153,7 +153,7 @@ public record DeadLetterFiling(
   }
 
   /** The redrive of the messages that a cursor gives up on; null for none. */
-  static Redrive policyOf(GroupCursor cursor) {
+  public static Redrive policyOf(GroupCursor cursor) {
     return cursor.group.isQueueMode()
         ? Redrive.ofPolicy(cursor.partition.queue.key.name(), cursor.options().sqs())
         : null;
@@ -168,7 +168,7 @@ public record DeadLetterFiling(
   }
 
   /** The same for any redrive, or null. Creates a missing partition, to spare a second lookup. */
-  boolean looksUpTarget(GroupCursor cursor, Redrive redrive, Runnable then) {
+  public boolean looksUpTarget(GroupCursor cursor, Redrive redrive, Runnable then) {
     var queue = redrive != null && needsLookup(cursor, redrive) ? target(cursor, redrive) : null;
     if (queue != null) {
       var name = targetName(cursor.partition);
@@ -207,7 +207,7 @@ public record DeadLetterFiling(
    *
    * @return false when that queue takes no message
    */
-  boolean redrive(GroupCursor cursor, Redrive redrive, Segment segment, long offset) {
+  public boolean redrive(GroupCursor cursor, Redrive redrive, Segment segment, long offset) {
     var target = target(cursor, redrive);
     if (target == null || needsLookup(cursor, redrive)) {
       return false;

@@ -18,7 +18,7 @@ public record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean
   private static final int SUSPECT_EXPIRIES = 2;
 
   /** The counts after the expiry of a lease on a {@code single} message or on several. */
-  static LeaseExpiry decide(QueueOptions options, boolean single, int retries, int unanswered) {
+  public static LeaseExpiry decide(QueueOptions options, boolean single, int retries, int unanswered) {
     if (options.countsDeliveries()) {
       boolean spent = retries >= options.retryLimit();
       int expiries = Math.min(unanswered + 1, SUSPECT_EXPIRIES);
@@ -46,12 +46,12 @@ public record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean
   }
 
   /** The retry count of a dead letter that its expired leases have made. */
-  static int countedLeases(QueueOptions options, int retries, int unanswered) {
+  public static int countedLeases(QueueOptions options, int retries, int unanswered) {
     return (options.countsDeliveries() ? retries : Math.max(retries, unanswered)) + 1;
   }
 
   /** The error of a dead letter that its expired leases have made. */
-  static String cause(QueueOptions options, int unanswered) {
+  public static String cause(QueueOptions options, int unanswered) {
     return options.countsDeliveries()
         ? "Retries exhausted: the lease of the last delivery expired without an acknowledgement"
         : "%d leases in a row expired without an acknowledgement".formatted(unanswered + 1);

@@ -6,13 +6,16 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.GroupCursor.Suspension;
-import dev.queencell.broker.writer.state.QueueMinutes;
-import dev.queencell.broker.writer.state.StateInput;
-import dev.queencell.broker.writer.state.StateOutput;
-import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.clock.WriterClock;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.GroupCursor.Suspension;
+import dev.queencell.broker.writer.queue.QueueMinutes;
+import dev.queencell.broker.writer.queue.StateInput;
+import dev.queencell.broker.writer.queue.StateOutput;
+import dev.queencell.broker.writer.span.EndedLeases;
+import dev.queencell.broker.writer.span.Lease;
+import dev.queencell.broker.writer.span.SpanCursor;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -25,7 +28,7 @@ import java.util.function.Supplier;
 
 /**
  * Indexes the live leases by id, and renews and releases them. One id may cover many partitions. It
- * expires leases on message ranges (spans); {@link MessageTimeouts} expires the others.
+ * expires leases on message ranges (spans); {@code MessageTimeouts} expires the others.
  *
  * <p>With {@code leaseDurability} "relaxed", a span lease is stored only after 0.5 s. Most end
  * sooner, which saves a row and often a commit; a crash before then makes its messages deliverable
@@ -75,22 +78,22 @@ public final class Leases {
   }
 
   /** The broker time under which a lease's deadline is stored. */
-  long microsAt(long deadlineNanos) {
+  public long microsAt(long deadlineNanos) {
     return clock.time.microsAt(deadlineNanos);
   }
 
   /** The monotonic time of a stored deadline, which may have passed. */
-  long nanosAt(long micros) {
+  public long nanosAt(long micros) {
     return clock.time.nanosAt(micros);
   }
 
   /** The same for a lease, which lasts no longer than one may be given. */
-  long deadlineNanos(long untilMicros) {
+  public long deadlineNanos(long untilMicros) {
     return nanosAt(Math.min(untilMicros, clock.now() + Limits.LEASE_SECONDS_MAX * 1_000_000L));
   }
 
   /** The wall time after so many nanoseconds. */
-  Instant instantIn(long nanos) {
+  public Instant instantIn(long nanos) {
     return clock.instant().plusNanos(nanos);
   }
 
@@ -194,7 +197,7 @@ public final class Leases {
   }
 
   /** Forgets a cursor's ended leases: their messages come again, or the cursor is deleted. */
-  void forgetEnded(SpanCursor cursor) {
+  public void forgetEnded(SpanCursor cursor) {
     ended.clear(cursor);
   }
 
@@ -235,7 +238,7 @@ public final class Leases {
    *
    * @param holder null for a lease that was loaded
    */
-  void add(UUID leaseId, Caller holder, GroupCursor cursor) {
+  public void add(UUID leaseId, Caller holder, GroupCursor cursor) {
     var covered = byId.get(leaseId);
     if (covered == null) {
       int bytes = ID_BYTES + (holder == null ? 0 : holder.heapBytes());
@@ -247,7 +250,7 @@ public final class Leases {
   }
 
   /** Undoes {@link #add}, when the lease holds none of the cursor's messages. */
-  void remove(UUID leaseId, GroupCursor cursor) {
+  public void remove(UUID leaseId, GroupCursor cursor) {
     var covered = byId.get(leaseId);
     accounting.charge(covered.cursors.getFirst().tenant(), -covered.bytes);
     covered.cursors.remove(cursor);
@@ -305,23 +308,23 @@ public final class Leases {
   }
 
   /** Saves a span's live and ended leases. */
-  void save(SpanCursor cursor, StateOutput out) {
+  public void save(SpanCursor cursor, StateOutput out) {
     Consumer<Lease> save =
         lease ->
             lease.save(out.id(lease.id).number(lease.end).number(microsAt(lease.deadlineNanos)));
     out.optional(cursor.lease, save).each(ended.of(cursor), save);
   }
 
-  boolean hasEnded(SpanCursor cursor) {
+  public boolean hasEnded(SpanCursor cursor) {
     return ended.keepsAnyOf(cursor);
   }
 
-  boolean endedNeedMemory(SpanCursor cursor) {
+  public boolean endedNeedMemory(SpanCursor cursor) {
     return ended.needsMemory(cursor);
   }
 
   /** Restores them; the live lease replaces the one of the cursor's row, which says less. */
-  void restore(SpanCursor cursor, StateInput in) {
+  public void restore(SpanCursor cursor, StateInput in) {
     Supplier<Lease> read =
         () -> new Lease(in.id(), in.number(), deadlineNanos(in.number())).restore(in);
     if (in.flag()) {

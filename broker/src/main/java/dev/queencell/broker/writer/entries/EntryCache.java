@@ -4,7 +4,7 @@ import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.platform.share.FairQueue;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.entries;
 
 import dev.queencell.broker.store.Entry;
-import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.clock.WriterClock;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

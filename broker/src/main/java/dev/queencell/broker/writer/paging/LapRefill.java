@@ -2,11 +2,10 @@ package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.Lap;
-import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.QueueDirectory;
 import java.util.List;
 import java.util.function.Consumer;
 

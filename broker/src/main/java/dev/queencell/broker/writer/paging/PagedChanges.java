@@ -7,9 +7,9 @@ import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement.Kind;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.PagedTotals;
-import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.PagedTotals;
+import dev.queencell.broker.writer.queue.Queue;
 
 /**
  * Applies a queue-wide change (a subscription, seek, purge, group deletion or new options) to the

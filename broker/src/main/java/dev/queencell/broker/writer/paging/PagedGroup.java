@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.queue.Partition;
 import java.util.ArrayList;
 import java.util.List;
 

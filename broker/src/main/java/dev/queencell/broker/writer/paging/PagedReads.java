@@ -3,7 +3,7 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.queue.Partition;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;

@@ -1,12 +1,12 @@
 package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.store.PagedRows;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.PagedTotals;
-import dev.queencell.broker.writer.state.PagedTotals.Tally;
-import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.StateInput;
-import dev.queencell.broker.writer.state.StateOutput;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.PagedTotals;
+import dev.queencell.broker.writer.queue.PagedTotals.Tally;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.StateInput;
+import dev.queencell.broker.writer.queue.StateOutput;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

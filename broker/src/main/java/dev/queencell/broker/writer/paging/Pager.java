@@ -1,11 +1,11 @@
 package dev.queencell.broker.writer.paging;
 
+import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.inbox.Command;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.state.WriterClock;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.List;

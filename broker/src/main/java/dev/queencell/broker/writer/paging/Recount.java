@@ -2,8 +2,8 @@ package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.Partition;
 import java.util.Comparator;
 import java.util.List;
 

@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.pop;
 
+import dev.queencell.broker.writer.clock.Wakeups;
+import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.Wakeups;
-import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
 import java.util.ArrayList;
 
 /**

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.pop;
 
-import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.targets.DueTargets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,12 +40,12 @@ public final class GroupPops implements Group.Consumers {
   /** The groups that the next match looks at; shared by all groups. */
   private final Set<GroupPops> touched;
 
-  private final PopDiscovery discovery;
+  private final DiscoveryPops discovery;
 
   private final DueTargets targets;
 
   public GroupPops(
-      Group group, Set<GroupPops> touched, PopDiscovery discovery, DueTargets targets) {
+      Group group, Set<GroupPops> touched, DiscoveryPops discovery, DueTargets targets) {
     this.targets = targets;
     this.group = group;
     this.touched = touched;

@@ -2,13 +2,15 @@ package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.Leases;
-import dev.queencell.broker.writer.delivery.MessageCursor;
-import dev.queencell.broker.writer.delivery.MessageTimeouts;
-import dev.queencell.broker.writer.delivery.OpenBudget;
-import dev.queencell.broker.writer.delivery.SpanCursor;
-import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.jobs.MessageCursor;
+import dev.queencell.broker.writer.jobs.MessageOffer;
+import dev.queencell.broker.writer.jobs.MessageTimeouts;
+import dev.queencell.broker.writer.jobs.OpenBudget;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.span.SpanCursor;
+import dev.queencell.broker.writer.span.SpanOffer;
 
 /**
  * Collects the messages that a pop could take from one partition (an <em>offer</em>), under either

@@ -2,13 +2,13 @@ package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.EngineCounters;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.state.QueueMinutes;
-import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.clock.WriterClock;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.EngineCounters;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.QueueMinutes;
 import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,7 +37,7 @@ public final class ParkedPops {
   private final OpenCommit commit;
   private final ColdReader reader;
   private final QueueDirectory directory;
-  private final PopDiscovery discovery;
+  private final DiscoveryPops discovery;
   private final TenantShares responses;
   private final QueueMinutes history;
   private final EngineCounters counters;
@@ -52,7 +52,7 @@ public final class ParkedPops {
       OpenCommit commit,
       ColdReader reader,
       QueueDirectory directory,
-      PopDiscovery discovery,
+      DiscoveryPops discovery,
       TenantShares responses,
       QueueMinutes history,
       EngineCounters counters) {

@@ -12,12 +12,12 @@ import dev.queencell.broker.share.TenantShares.Pressure;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Timeline;
-import dev.queencell.broker.writer.delivery.MessageCursor;
-import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.ReadBatch;
+import dev.queencell.broker.writer.jobs.MessageCursor;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.ReadBatch;
 import dev.queencell.broker.writer.targets.TargetGroup;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,15 +43,15 @@ public final class PopClaims {
   private final Offers source;
   private final long nowMicros;
   private final Timeline timeline;
-  final PopCommand pop;
-  final long nanoTime;
-  final UUID leaseId;
+  public final PopCommand pop;
+  public final long nanoTime;
+  public final UUID leaseId;
 
   /** The messages that the offers so far would open. */
-  int opening;
+  public int opening;
 
   /** The open messages that they would lease again. */
-  int redelivering;
+  public int redelivering;
 
   final List<Offer> offers = new ArrayList<>(1);
 
@@ -68,14 +68,14 @@ public final class PopClaims {
   private int longReads;
 
   /** The wanted messages that the reads under way will bring. */
-  int coming;
+  public int coming;
 
   /** The partitions that autopilot has chosen; 0 without autopilot. */
   int width;
 
   private final Map<Group, Integer> widths = new HashMap<>(0);
 
-  int messages;
+  public int messages;
 
   private long bytes;
 
@@ -91,10 +91,10 @@ public final class PopClaims {
   private boolean lacksCapacity;
 
   /** No further partition is claimed in this round. */
-  boolean closed;
+  public boolean closed;
 
   /** Messages of one partition that the pop may take, and that are not leased yet. */
-  sealed interface Offer permits SpanOffer, MessageOffer {
+  public interface Offer {
     GroupCursor cursor();
 
     int count();
@@ -219,40 +219,40 @@ public final class PopClaims {
     return Visibility.of(cursor.options(), timeline, pop.reads.sinceMicros(nowMicros));
   }
 
-  void skipExpired(GroupCursor cursor) {
+  public void skipExpired(GroupCursor cursor) {
     source.skipExpired(cursor, this);
   }
 
-  Visibility visibility(GroupCursor cursor) {
+  public Visibility visibility(GroupCursor cursor) {
     return Visibility.of(cursor.options(), timeline, nowMicros);
   }
 
   /** The messages that the pop still wants, beside those that its reads will bring. */
-  int wanted() {
+  public int wanted() {
     return wanted - coming;
   }
 
   /** Whether other partitions have offered messages, or are being read for the pop. */
-  boolean hasOthers() {
+  public boolean hasOthers() {
     return messages + coming > 0;
   }
 
   /** Whether the response takes one more message. */
-  boolean hasCapacity() {
+  public boolean hasCapacity() {
     return bytes < bytesMax;
   }
 
   /** Whether the pop waits for a cold read instead of taking fewer messages. */
-  boolean waitsForReads() {
+  public boolean waitsForReads() {
     return mayWaitForReads && bytes < allowance;
   }
 
-  void count(int frameBytes) {
+  public void count(int frameBytes) {
     bytes += frameBytes + PopResult.MESSAGE_OVERHEAD_BYTES;
   }
 
   /** Adds a segment's messages to the response until it is full; returns how many, at least 1. */
-  int fit(Segment segment, int skip, int count) {
+  public int fit(Segment segment, int skip, int count) {
     var frames = new Frames.Reader(segment.frames());
     frames.skip(skip);
     int taken = 0;
@@ -263,7 +263,7 @@ public final class PopClaims {
     return taken;
   }
 
-  void offer(Offer offer) {
+  public void offer(Offer offer) {
     offers.add(offer);
     messages += offer.count();
     wanted -= offer.count();
@@ -311,7 +311,7 @@ public final class PopClaims {
         runs);
   }
 
-  long leaseSeconds(GroupCursor cursor) {
+  public long leaseSeconds(GroupCursor cursor) {
     int exact = pop.request.terms().leaseSeconds();
     if (exact != MessageLimits.QUEUE_LEASE) {
       return Math.min(exact, Limits.LEASE_SECONDS_MAX);

@@ -7,10 +7,10 @@ import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.Wakeups;
+import dev.queencell.broker.writer.queue.Group;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -103,7 +103,7 @@ public final class PopCommand extends Command implements PopTicket {
   /** The pop's next message was too large for an overdrawn budget of responses. */
   boolean metLargeMessage;
 
-  final PopReads reads = new PopReads();
+  public final PopReads reads = new PopReads();
 
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
   private final Calls calls;
@@ -186,7 +186,7 @@ public final class PopCommand extends Command implements PopTicket {
   }
 
   /** The bound of open messages has kept messages from the pop. */
-  volatile boolean limited;
+  public volatile boolean limited;
 
   /** Notes a group's conflation policy and whether it is at its limit, for the pop's response. */
   void asks(Group asked) {

@@ -1,13 +1,13 @@
 package dev.queencell.broker.writer.pop;
 
+import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.paging.LapRefill;
 import dev.queencell.broker.writer.paging.PagedQueue;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueDirectory;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -49,7 +49,7 @@ public final class PopMatch {
 
   private final Cursors cursors;
   private final PopArrival arrival;
-  private final PopDiscovery discovery;
+  private final DiscoveryPops discovery;
   private final ParkedPops parked;
   private final PopServer server;
 
@@ -66,7 +66,7 @@ public final class PopMatch {
       QueueDirectory directory,
       Cursors cursors,
       PopArrival arrival,
-      PopDiscovery discovery,
+      DiscoveryPops discovery,
       ParkedPops parked,
       PopServer server) {
     this.touched = touched;

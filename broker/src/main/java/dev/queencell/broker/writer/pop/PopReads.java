@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.pop;
 
-import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -15,7 +15,7 @@ import java.util.Set;
  * nothing until a try finds all its messages in memory. After a bounded number of rounds, or at its
  * deadline, it takes what is there.
  */
-final class PopReads {
+public final class PopReads {
   private static final int ROUNDS_MAX = 64;
 
   /** The cursors of all rounds; null before the first. */
@@ -50,7 +50,7 @@ final class PopReads {
     return rounds < ROUNDS_MAX && !over;
   }
 
-  boolean haveBegun() {
+  public boolean haveBegun() {
     return rounds > 0;
   }
 

@@ -3,11 +3,11 @@ package dev.queencell.broker.writer.pop;
 import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.share.TenantShares;
-import dev.queencell.broker.writer.intake.Overload;
-import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.EngineCounters;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.push.Overload;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.EngineCounters;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.QueueMinutes;
 import java.util.ArrayList;
 
 /**

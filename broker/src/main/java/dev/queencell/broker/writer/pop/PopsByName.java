@@ -4,12 +4,12 @@ import dev.queencell.broker.engine.NameShape;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GrowthLimits;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.QueueCharge;
-import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.state.StorageQuota;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GrowthLimits;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.QueueCharge;
+import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.StorageQuota;
 
 /**
  * Records which partitions a consumer group reads that has no subscription: each pop of one

@@ -17,7 +17,7 @@
  *
  * <ol>
  *   <li>{@code PopArrival} checks the tenant's limits, subscribes the group, and <em>parks</em> the
- *       pop: it waits in its group's {@code GroupPops}, or in {@code PopDiscovery}. Short polls are
+ *       pop: it waits in its group's {@code GroupPops}, or in {@code DiscoveryPops}. Short polls are
  *       parked too, so there is one way to be served.
  *   <li>Nothing polls. A new pop, a push, an acknowledgement, an expired lease or a finished read
  *       <em>marks</em> (touches) the group. Once per pass, {@code PopMatch} visits the marked

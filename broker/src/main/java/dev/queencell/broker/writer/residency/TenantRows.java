@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.residency;
 
-import static dev.queencell.broker.writer.state.QueueCharge.GROUP_BYTES;
-import static dev.queencell.broker.writer.state.QueueCharge.OPEN_MESSAGE_BYTES;
-import static dev.queencell.broker.writer.state.QueueCharge.PARTITION_BYTES;
-import static dev.queencell.broker.writer.state.QueueCharge.QUEUE_BYTES;
-import static dev.queencell.broker.writer.state.QueueCharge.SPAN_CURSOR_BYTES;
+import static dev.queencell.broker.writer.queue.QueueCharge.GROUP_BYTES;
+import static dev.queencell.broker.writer.queue.QueueCharge.OPEN_MESSAGE_BYTES;
+import static dev.queencell.broker.writer.queue.QueueCharge.PARTITION_BYTES;
+import static dev.queencell.broker.writer.queue.QueueCharge.QUEUE_BYTES;
+import static dev.queencell.broker.writer.queue.QueueCharge.SPAN_CURSOR_BYTES;
 
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
@@ -19,8 +19,8 @@ import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
-import dev.queencell.broker.writer.delivery.DeferredMessages;
-import dev.queencell.broker.writer.state.FormerIds;
+import dev.queencell.broker.writer.jobs.DeferredMessages;
+import dev.queencell.broker.writer.queue.FormerIds;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

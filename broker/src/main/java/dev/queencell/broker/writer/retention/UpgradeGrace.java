@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.retention;
 
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Queue;
 import java.util.concurrent.TimeUnit;
 
 /**

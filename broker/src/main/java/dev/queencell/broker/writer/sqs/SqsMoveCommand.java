@@ -9,13 +9,13 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.SqsOptions.MoveStatus;
 import dev.queencell.broker.store.SqsOptions.MoveTask;
-import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.intake.Appends;
-import dev.queencell.broker.writer.state.GrowthLimits;
-import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.jobs.MessageCursor;
+import dev.queencell.broker.writer.push.Appends;
+import dev.queencell.broker.writer.queue.GrowthLimits;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueDirectory;
 import java.util.List;
 import java.util.UUID;
 

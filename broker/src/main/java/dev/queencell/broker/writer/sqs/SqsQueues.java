@@ -10,10 +10,10 @@ import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.state.GrowthLimits;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.QueueCharge;
-import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.queue.GrowthLimits;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.QueueCharge;
+import dev.queencell.broker.writer.queue.QueueDirectory;
 import java.util.List;
 import java.util.UUID;
 

@@ -1,11 +1,11 @@
 package dev.queencell.broker.writer.targets;
 
 import dev.queencell.broker.engine.TargetCommands.Due;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.state.Wakeups;
-import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.clock.Wakeups;
+import dev.queencell.broker.writer.clock.WriterClock;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -3,8 +3,8 @@ package dev.queencell.broker.writer.targets;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.writer.paging.PagedQueue;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.Queue;
 
 /**
  * What a queue's target may get, by the state of the consumer group that it reads as. Stateless.

@@ -5,9 +5,9 @@ import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.rule.TargetBackoff;
 import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.store.Target;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueDirectory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.VirtualClock;
 import dev.queencell.broker.journal.Snapshot.StoredTime;
-import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.clock.WriterClock;
 import java.util.HashSet;
 import java.util.List;
 import java.util.UUID;

@@ -1,0 +1,45 @@
+package dev.queencell.broker.writer.calls;
+
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.writer.WriterCalls;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Lets one request wait, by polling until a deadline, for background work on its tenant's
+ * partitions that are only in the database, such as the recount of a queue's totals.
+ */
+final class BackgroundWait {
+  /** Ends before the deadlines of the proxy and of published clients. */
+  private static final long WAIT_NANOS_MAX = 25_000_000_000L;
+
+  private static final long POLL_NANOS = 50_000_000;
+
+  private final WriterCalls calls;
+  private final UUID tenant;
+  private final long deadlineNanos;
+
+  BackgroundWait(WriterCalls calls, UUID tenant) {
+    this.calls = calls;
+    this.tenant = tenant;
+    deadlineNanos = calls.clock.nanoTime() + WAIT_NANOS_MAX;
+  }
+
+  /** Waits before the next attempt; false once the request's time is up. */
+  boolean pause() {
+    LockSupport.parkNanos(POLL_NANOS);
+    return calls.clock.nanoTime() - deadlineNanos < 0 && !Thread.currentThread().isInterrupted();
+  }
+
+  /** Waits until a queue's totals are exact after the request's change, or the time is up. */
+  void untilCounted(String queue) {
+    try {
+      boolean isCounting;
+      do {
+        isCounting = calls.onQueue(tenant, queue, one -> one.pagedOut().isCounting()).orElse(false);
+      } while (isCounting && pause());
+    } catch (EngineUnavailableException _) {
+      // The change is durable, so the request succeeds. The queue's next load counts again.
+    }
+  }
+}

@@ -1,0 +1,138 @@
+package dev.queencell.broker.writer.clock;
+
+import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.journal.Snapshot.StoredTime;
+import dev.queencell.broker.store.Rows.ClockRow;
+import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.store.Timeline.Period;
+import java.util.Locale;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The broker's clock for timestamps and deadlines. It advances with the monotonic clock, so it
+ * never jumps; a step of the wall clock changes only the {@link Timeline}, which maps broker time
+ * to wall time.
+ *
+ * <p>After a restart within one boot of the machine, it continues by the same monotonic clock.
+ * Otherwise it estimates the length of the outage from the wall clocks of broker and database.
+ * Thread-safe.
+ */
+public final class BrokerTime {
+  private static final Logger LOG = LoggerFactory.getLogger(BrokerTime.class);
+
+  /** A smaller change of the wall clock's offset is not recorded. */
+  private static final long STEP_MICROS_MIN = 250_000;
+
+  /** The database's clock was read a moment ago, so it may differ by this much and still agree. */
+  private static final long AGREEMENT_MICROS = 5_000_000;
+
+  private final Clock clock;
+  private volatile ClockRow row;
+
+  /**
+   * Under a wall clock that had lost its date, releases without a timeline continued from the
+   * stored date. The first term on their data does so too, until the clock is set, so that an
+   * upgrade does not move schedules by years.
+   */
+  private volatile boolean ignoresWallClock;
+
+  /** The last timestamp; guarded by this. */
+  private long last;
+
+  /** A commit's timestamp, with the state of the clock that is to be stored with it. */
+  public record Stamp(long micros, ClockRow clock) {}
+
+  /** Starts after the newest stored time. */
+  public BrokerTime(Clock clock, StoredTime stored) {
+    this.clock = clock;
+    row = stored.clock();
+    last = Math.max(stored.newestMicros(), row.timeline().periods().getLast().fromMicros());
+    if (!clock.bootId().equals(row.bootId()) || now() + STEP_MICROS_MIN < last) {
+      var timeline = row.timeline();
+      long offset = timeline.offsetMicros();
+      long start = estimate(clock.wallMicros() + offset, stored.databaseMicros() + offset);
+      long startNanos = clock.nanoTime();
+      if (last > 0) {
+        timeline = timeline.with(new Period(start, offset, start - last - 1));
+      }
+      ignoresWallClock = row.equals(ClockRow.NONE) && timeline.isYearsAheadOf(clock.wallMicros());
+      row = new ClockRow(clock.bootId(), start, startNanos, timeline);
+    } else if (now() <= last) {
+      row = new ClockRow(row.bootId(), last + 1, clock.nanoTime(), row.timeline());
+    }
+    if (ignoresWallClock) {
+      LOG.warn(
+          "the wall clock is over a year behind the stored data, and is ignored; set it, or restart"
+              + " the broker if it is right");
+    }
+  }
+
+  /**
+   * The present time by two clocks. One that is behind the stored times is wrong. If both are
+   * possible, the earlier one counts, since it makes nothing expire too soon.
+   */
+  private long estimate(long byBroker, long byDatabase) {
+    boolean trustsDatabase =
+        byBroker <= last || (last < byDatabase && byDatabase + AGREEMENT_MICROS < byBroker);
+    return Math.max(last + 1, trustsDatabase ? byDatabase : byBroker);
+  }
+
+  /** The current time; no later timestamp is below it. */
+  public long now() {
+    return microsAt(clock.nanoTime());
+  }
+
+  /** The broker time at a reading of the monotonic clock. */
+  public long microsAt(long nanoTime) {
+    return row.baseMicros() + (nanoTime - row.baseNanos()) / 1_000;
+  }
+
+  /** The reading of the monotonic clock at a broker time. */
+  public long nanosAt(long micros) {
+    return row.baseNanos() + (micros - row.baseMicros()) * 1_000;
+  }
+
+  /** The timeline, with every step of the wall clock up to now. */
+  public Timeline timeline() {
+    if (ignoresWallClock && !row.timeline().isYearsAheadOf(clock.wallMicros())) {
+      ignoresWallClock = false;
+    }
+    if (!ignoresWallClock && stepMicros() != 0) {
+      recordStep();
+    }
+    return row.timeline();
+  }
+
+  /** A timestamp that is greater than all earlier ones, and lies in the current period. */
+  synchronized Stamp stamp(long nanoTime) {
+    long periodFrom = timeline().periods().getLast().fromMicros();
+    last = Math.max(Math.max(last + 1, periodFrom), microsAt(nanoTime));
+    return new Stamp(last, row);
+  }
+
+  /**
+   * How far the wall clock has been set forward since the last recorded step. The wall clock is
+   * read between two readings of the monotonic clock, so a pause of this thread is no step.
+   */
+  private long stepMicros() {
+    long before = now();
+    long byWall = clock.wallMicros() + row.timeline().offsetMicros();
+    long step = byWall - Math.clamp(byWall, before, Math.max(before, now()));
+    return Math.abs(step) < STEP_MICROS_MIN ? 0 : step;
+  }
+
+  private synchronized void recordStep() {
+    long step = stepMicros();
+    if (step != 0) {
+      long offset = row.timeline().offsetMicros() - step;
+      last = Math.max(last + 1, now());
+      var period = new Period(last, Math.abs(offset) < STEP_MICROS_MIN ? 0 : offset, 0);
+      var timeline = row.timeline().with(period);
+      row = new ClockRow(row.bootId(), row.baseMicros(), row.baseNanos(), timeline);
+      LOG.warn(
+          "the wall clock was stepped by {} s; schedules and shown times follow it",
+          String.format(Locale.ROOT, "%+.1f", step / 1e6));
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package dev.queencell.broker.writer.clock;
+
+import java.util.PriorityQueue;
+import java.util.function.Predicate;
+
+/**
+ * A queue of deadlines: holds objects, each with a time, and returns them earliest first once they
+ * are due. All times are of one clock, which may wrap around.
+ */
+public final class Wakeups<T> {
+  /** A smaller heap is not worth a sweep for cancelled wakeups. */
+  private static final int SWEEP_MIN = 1024;
+
+  private final PriorityQueue<Wakeup<T>> heap =
+      new PriorityQueue<>(
+          (a, b) -> a.at == b.at ? Integer.compare(a.rank, b.rank) : Long.compare(a.at - b.at, 0));
+  private int sweepSize = SWEEP_MIN;
+
+  /**
+   * One scheduled object with its deadline. Cancelling releases the object at once; the entry
+   * leaves the queue later.
+   */
+  public static final class Wakeup<T> {
+    public final long at;
+    private T subject;
+    private int rank;
+
+    public Wakeup(long at, T subject) {
+      this.at = at;
+      this.subject = subject;
+    }
+
+    public void cancel() {
+      subject = null;
+    }
+  }
+
+  public Wakeup<T> at(long instant, T subject) {
+    return at(instant, 0, subject);
+  }
+
+  /** Of the wakeups of one instant, the one with the lowest rank comes first. */
+  Wakeup<T> at(long instant, int rank, T subject) {
+    if (heap.size() > sweepSize) {
+      removeIf(any -> false);
+    }
+    var wakeup = new Wakeup<>(instant, subject);
+    wakeup.rank = rank;
+    heap.add(wakeup);
+    return wakeup;
+  }
+
+  /** Removes the wakeups of some subjects, and all cancelled ones. */
+  public void removeIf(Predicate<T> gone) {
+    heap.removeIf(wakeup -> wakeup.subject == null || gone.test(wakeup.subject));
+    sweepSize = SWEEP_MIN + 2 * heap.size();
+  }
+
+  /** The time until the next wakeup, at most {@code max}; 0 when one is due. */
+  public long untilNext(long now, long max) {
+    while (!heap.isEmpty() && heap.peek().subject == null) {
+      heap.remove();
+    }
+    return heap.isEmpty() ? max : Math.clamp(heap.peek().at - now, 0, max);
+  }
+
+  /** Takes the earliest subject that is due; null for none. */
+  public T takeDue(long now) {
+    return untilNext(now, 1) == 0 ? heap.remove().subject : null;
+  }
+}

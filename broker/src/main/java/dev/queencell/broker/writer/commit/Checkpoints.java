@@ -1,0 +1,114 @@
+package dev.queencell.broker.writer.commit;
+
+import dev.queencell.broker.journal.Snapshot;
+import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.writer.clock.WriterClock;
+import dev.queencell.broker.writer.queue.CursorWrites;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import java.sql.SQLException;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+
+/**
+ * Decides when a commit carries a checkpoint, and completes the last term's at the start of a term.
+ * To save updates, the row of a partition may lag its stored segments, and the row of a cursor may
+ * lag the cursor log ({@link CursorWrites}). A <em>checkpoint</em> brings those rows up to date.
+ * After a crash they are <em>rolled forward</em> from segments and log, before anything else is
+ * decided. Used by the writer thread.
+ */
+public final class Checkpoints {
+  /** The partitions, and the cursors, of a checkpoint in a commit that requests wait for. */
+  private static final int CHECKPOINT_STEP_ROWS = 128;
+
+  /** The same in a commit at a start or stop. */
+  private static final int CHECKPOINT_ROWS_MAX = 10_000;
+
+  private static final long CHECKPOINT_INTERVAL_NANOS = 5_000_000_000L;
+
+  private static final long WAIT_NANOS_MAX = 3_600_000_000_000L;
+
+  private final WriterClock clock;
+  private final OpenCommit commit;
+  private final CursorWrites cursorWrites;
+  private final Disk disk;
+  private final RetentionSchedule retention;
+
+  /** The checkpoints that the last term has left to write. A load reads a partition's row alone. */
+  private final SequencedMap<Long, Contents> rolledForward = new LinkedHashMap<>();
+
+  private long nextCheckpointNanos;
+
+  private boolean stopping;
+
+  public Checkpoints(
+      WriterClock clock,
+      OpenCommit commit,
+      CursorWrites cursorWrites,
+      Disk disk,
+      RetentionSchedule retention) {
+    this.clock = clock;
+    this.commit = commit;
+    this.cursorWrites = cursorWrites;
+    this.disk = disk;
+    this.retention = retention;
+  }
+
+  /** Reads what the last term has left behind its checkpoint. */
+  public void load(Snapshot snapshot) throws SQLException {
+    snapshot.rolledForward(rolledForward::put);
+    nextCheckpointNanos = clock.nanoTime();
+  }
+
+  /** Whether what the last term has left behind its checkpoint is still to be written. */
+  public boolean rollsForward() {
+    return !rolledForward.isEmpty() || cursorWrites.isRestoring();
+  }
+
+  /** Adds the next rolled-forward partitions to the open commit. */
+  void addRolledForward() {
+    for (int i = 0; i < CHECKPOINT_ROWS_MAX && !rolledForward.isEmpty(); i++) {
+      var row = rolledForward.pollFirstEntry();
+      commit.rows().contents(row.getKey(), row.getValue());
+    }
+    cursorWrites.restore(commit.rows(), CHECKPOINT_ROWS_MAX);
+    if (rolledForward.isEmpty()) {
+      commit.rows().checkpointMicros = commit.nowMicros() + 1;
+    }
+  }
+
+  /** Adds the changed cursors to the open commit, and a step of the checkpoint if one is due. */
+  void addOffsets(long nanoTime) {
+    boolean isDue = !rollsForward() && untilDueNanos(nanoTime) == 0;
+    // The log takes new pages, and an update of a cursor's row does not.
+    boolean mayLog = !isDue && !stopping && disk.marksPassed() == 0;
+    long logStamp = mayLog ? commit.nowMicros() : 0;
+    cursorWrites.close(commit.rows(), logStamp, retention::completed);
+    if (isDue) {
+      addCheckpoint(nanoTime);
+    }
+  }
+
+  private void addCheckpoint(long nanoTime) {
+    if (commit.checkpoint(stopping ? CHECKPOINT_ROWS_MAX : CHECKPOINT_STEP_ROWS)) {
+      commit.rows().checkpointMicros = commit.nowMicros() + 1;
+      nextCheckpointNanos = nanoTime + CHECKPOINT_INTERVAL_NANOS;
+    }
+  }
+
+  public long untilDueNanos(long nanoTime) {
+    if (cursorWrites.isLogFull()) {
+      return 0;
+    }
+    return commit.isCheckpointDue()
+        ? Math.clamp(nextCheckpointNanos - nanoTime, 0, WAIT_NANOS_MAX)
+        : WAIT_NANOS_MAX;
+  }
+
+  /** Makes the term's last checkpoint due. */
+  void beginLast(long nanoTime) {
+    stopping = true;
+    nextCheckpointNanos = nanoTime;
+  }
+}

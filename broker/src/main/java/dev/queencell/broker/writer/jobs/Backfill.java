@@ -1,0 +1,304 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.jobs.CopyWalk.Copy;
+import dev.queencell.broker.writer.paging.PartitionWalk;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.DueTimes;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Partition;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * Gives a consumer group that starts or seeks in the past the messages of one partition that it
+ * can't read from the log any more: retention has deleted their segments, but other groups (the
+ * <em>sources</em>) have not completed them, and keep copies. Each becomes a deferred message of
+ * the group's cursor (the <em>target</em>), with no deliveries, throttled and bounded like all
+ * {@link DeferredMessages}. Only {@code shared} queues have such copies. A repeated run skips the
+ * rows that exist.
+ *
+ * <p>A group that {@linkplain Group#isInheriting takes over} from a deleted one also gets the
+ * delayed messages in the range that it skips. For those, the backfill first scans the segments.
+ *
+ * <p>An instance runs as a chain of {@link #step}s, each of which starts one read or pause. The
+ * static methods choose the partitions that need one.
+ */
+public final class Backfill {
+  private static final int SCAN_MESSAGES_MAX = 1_000;
+
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final OpenBudget budget;
+  private final MessageTimeouts timeouts;
+  private final long sinceMicros;
+  private final long skippedUntilMicros;
+  private final Consumer<Boolean> then;
+
+  private final MessageCursor target;
+  private final int targetMoves;
+  private final boolean isInheritance;
+  private final ArrayDeque<MessageCursor> sources = new ArrayDeque<>();
+
+  /** The offsets that the target has got; it may complete them before the next source is read. */
+  private final Roaring64NavigableMap given = new Roaring64NavigableMap(false, false);
+
+  private CopyWalk walk;
+
+  /** The next offset at which the target's skipped segments are searched for scheduled messages. */
+  private long scanFrom;
+
+  /**
+   * @param sinceMicros older messages are left out
+   * @param skippedUntilMicros messages that are due earlier are left out
+   * @param then runs at the end, also when the cursor is gone; gets false at a full quota or disk
+   */
+  public Backfill(
+      OpenCommit commit,
+      ColdReader reader,
+      OpenBudget budget,
+      MessageTimeouts timeouts,
+      MessageCursor target,
+      long sinceMicros,
+      long skippedUntilMicros,
+      Consumer<Boolean> then) {
+    this.commit = commit;
+    this.reader = reader;
+    this.budget = budget;
+    this.timeouts = timeouts;
+    this.target = target;
+    this.skippedUntilMicros = skippedUntilMicros;
+    this.sinceMicros = sinceMicros;
+    this.then = then;
+    targetMoves = target.moves();
+    isInheritance = inherits(target);
+    scanFrom = isInheritance ? target.partition.firstOffset() : Long.MAX_VALUE;
+    sources(target.group, target.partition).forEach(sources::add);
+  }
+
+  /** Whether other groups hold messages of a partition whose segments are gone. */
+  public static boolean isNeeded(Group group, Partition partition) {
+    return group.queue.hasCopies() && sources(group, partition).findAny().isPresent();
+  }
+
+  /** The partitions to backfill after a cursor has moved: in one partition, or for null in all. */
+  public static PartitionWalk afterSeek(
+      MessageTimeouts timeouts, Group group, String partition, long sinceMicros) {
+    var queue = group.queue;
+    var moved =
+        partition == null
+            ? queue.partitions.values().stream()
+            : Stream.ofNullable(queue.partitions.get(partition));
+    Predicate<Partition> isWanted = one -> isNeededSince(group, one, sinceMicros);
+    var walk = new PartitionWalk(group, timeouts, moved.filter(isWanted), isWanted);
+    if (partition == null && mayHavePagedSources(group, sinceMicros)) {
+      walk.addPagedOut(_ -> true);
+    }
+    return walk;
+  }
+
+  /**
+   * The partitions to backfill for a group that is about to be placed by its subscription.
+   *
+   * @param isFirstTry leaves out the cursors of earlier seeks and of pops on one partition, which
+   *     have had their own backfill
+   */
+  public static PartitionWalk beforeSubscription(
+      OpenCommit commit,
+      MessageTimeouts timeouts,
+      Group group,
+      long sinceMicros,
+      boolean isFirstTry) {
+    var queue = group.queue;
+    var unplaced =
+        queue.partitions.values().stream().filter(one -> !isFirstTry || one.cursor(group) == null);
+    var walk =
+        new PartitionWalk(
+            group,
+            timeouts,
+            queue.options().leasesSpans() ? Stream.empty() : unplaced,
+            one -> isNeeded(group, one) || inherits(one.cursor(group)));
+    if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && queue.defersJobs())) {
+      long placedEpoch = queue.pagedOut().lastPlacedEpoch(group);
+      Predicate<Partition> wasPlaced =
+          one ->
+              one.pagedRow().epoch() < placedEpoch
+                  || (one.cursor(group) != null && one.cursor(group).revision() > 0);
+      walk.addPagedOut(
+          one ->
+              !(isFirstTry && wasPlaced.test(one))
+                  && (isNeededSince(group, one, sinceMicros)
+                      || new DueTimes(one).hasOrphanedJobs(commit.timeline())));
+    }
+    return walk;
+  }
+
+  private static boolean isNeededSince(Group group, Partition partition, long sinceMicros) {
+    return partition.newestAtMicros() >= sinceMicros && isNeeded(group, partition);
+  }
+
+  private static boolean mayHavePagedSources(Group group, long sinceMicros) {
+    var paged = group.queue.pagedOut();
+    return paged.totals().outliving() > 0
+        && sinceMicros <= paged.newestMicros()
+        && group.queue.groups.values().stream()
+            .anyMatch(other -> other != group && paged.hasDeferred(other));
+  }
+
+  /** The cursors of other groups that hold messages whose segments are gone. */
+  private static Stream<MessageCursor> sources(Group group, Partition partition) {
+    return Stream.of(partition.cursors())
+        .filter(cursor -> cursor.group != group && cursor instanceof MessageCursor)
+        .map(MessageCursor.class::cast)
+        .filter(cursor -> cursor.defers() && cursor.outlivesSegments());
+  }
+
+  /** Whether a cursor, which may be null, skips segments with jobs that its group inherits. */
+  private static boolean inherits(GroupCursor cursor) {
+    return cursor instanceof MessageCursor messages
+        && messages.defers()
+        && cursor.group.isInheriting()
+        && cursor.options().delaysMessages();
+  }
+
+  /** Starts the next read, or waits for the throttle or for storage, or ends the backfill. */
+  public void step() {
+    while (!(isScanning() || (walk != null && walk.hasNext())) || isCancelled()) {
+      if (sources.isEmpty()) {
+        then.accept(true);
+        return;
+      }
+      walk = new CopyWalk(sources.remove());
+    }
+    if (budget.mayDefer(target.group) == OpenBudget.Deferral.LATER || awaitsCapacity()) {
+      timeouts.wakeupIn(OpenBudget.Deferral.LATER.pauseMicros, this::step);
+    } else if (isScanning()) {
+      scan();
+    } else {
+      walk.next(reader, this::isMissing, this::give);
+    }
+  }
+
+  /** Whether the quota is full, but a recount or the deletion of a former group may free some. */
+  private boolean awaitsCapacity() {
+    var group = target.group;
+    return budget.isFull(group)
+        && (budget.isCounting(group)
+            || (group.isInheriting()
+                && group.queue.groups.values().stream().anyMatch(Group::isBeingDeleted)));
+  }
+
+  private boolean isScanning() {
+    return scanFrom <= target.passed();
+  }
+
+  private void scan() {
+    var source = target.partition.source();
+    long from = scanFrom;
+    long to = Math.min(from + SCAN_MESSAGES_MAX, target.passed() + 1);
+    reader.readInSteps(
+        target.tenant(),
+        stored -> stored.forward(source, from, to, SCAN_MESSAGES_MAX, OpenCommit.COPIED_BYTES_MAX),
+        segments -> giveScheduled(segments, from, to));
+  }
+
+  /** Gives the target the messages between two offsets whose delay ran at {@link #sinceMicros}. */
+  private void giveScheduled(List<Segment> segments, long from, long to) {
+    scanFrom = segments.isEmpty() ? to : Math.clamp(segments.getLast().end(), from + 1, to);
+    var frames = new Segment.Walk();
+    for (var segment : segments) {
+      long first = Math.max(Math.max(from, segment.base()), target.partition.firstOffset());
+      for (long offset = first; offset < Math.min(to, segment.end()) && !isCancelled(); offset++) {
+        var frame = frames.frameAt(segment, offset);
+        long dueMicros =
+            target.ageFrom(segment.createdAtMicros()) + frame.delaySeconds() * MessageCursor.MICROS;
+        if (frame.delaySeconds() == 0 || dueMicros < sinceMicros || target.isOpen(offset)) {
+          continue;
+        }
+        if (awaitsCapacity()) {
+          scanFrom = offset;
+          target.settle();
+          step();
+          return;
+        }
+        if (budget.isFull(target.group)) {
+          giveUp();
+          return;
+        }
+        add(
+            new OpenMessage(offset, TransactionKey.of(frame), segment.createdAtMicros()),
+            frames.only(segment, offset));
+      }
+    }
+    target.settle();
+    step();
+  }
+
+  private void add(OpenMessage message, Segment alone) {
+    if (target.dueMicros(alone) < skippedUntilMicros) {
+      return;
+    }
+    budget.chargeDeferral(target.group, alone.frames().length);
+    message.dueMicros = Math.max(target.dueMicros(alone), commit.nowMicros());
+    target.addBackfilled(message, alone);
+    given.addLong(message.offset);
+  }
+
+  private boolean isCancelled() {
+    // A backfill in another partition may have given up the inheritance.
+    return (isInheritance && !target.group.inherits())
+        || target.gone()
+        || target.moves() != targetMoves
+        || target.group.isBeingDeleted();
+  }
+
+  private boolean isMissing(long offset) {
+    return offset < target.partition.firstOffset()
+        && !given.contains(offset)
+        && !target.isOpen(offset);
+  }
+
+  private void give(List<Copy> copies) {
+    for (var copy : copies) {
+      var row = copy.row();
+      if (isCancelled() || row.createdAtMicros() < sinceMicros || !isMissing(row.offset())) {
+        continue;
+      }
+      if (awaitsCapacity()) {
+        walk = new CopyWalk(walk.cursor);
+        break;
+      }
+      if (budget.isFull(target.group)) {
+        giveUp();
+        return;
+      }
+      var message =
+          new OpenMessage(
+              row.offset(), new TransactionKey(row.keyHigh(), row.keyLow()), row.createdAtMicros());
+      add(message, copy.content());
+    }
+    target.settle();
+    step();
+  }
+
+  /**
+   * Ends at a full quota or disk, since waiting would stop the group. The subscription then covers
+   * only later messages, so a {@link Requeue} does not take the missing ones for completed.
+   */
+  private void giveUp() {
+    var group = target.group;
+    group.resubscribe(group.mode(), commit.nowMicros());
+    if (!group.isSeeding()) {
+      commit.rows().groups.add(group.toRow());
+    }
+    target.settle();
+    then.accept(false);
+  }
+}

@@ -1,0 +1,123 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.store.DeferredRows;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import org.roaringbitmap.longlong.LongIterator;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * Iterates over the copies of messages that one consumer group keeps for one partition. A group
+ * copies an uncompleted message into that message's database row, so that retention may delete the
+ * original. {@link Backfill} reads the copies to give them to another group, and {@link Requeue} to
+ * save them before their group is deleted.
+ *
+ * <p>There may be millions, so the caller repeats {@link #next} while {@link #hasNext}. Each call
+ * reads one batch on another thread, by ascending offset, and small enough for one commit. The
+ * offsets are fixed when the walk begins; a message that is completed meanwhile is left out.
+ */
+final class CopyWalk {
+  private static final int BATCH_ROWS_MAX = 500;
+
+  /** The most offsets that one call tests, which bounds the writer's time if few are wanted. */
+  private static final int BATCH_OFFSETS_MAX = 20_000;
+
+  /** The group's position in the partition, which knows its uncompleted (open) messages. */
+  final MessageCursor cursor;
+
+  /** The offsets not yet tested, of the messages that may have a copy. */
+  private final LongIterator offsets;
+
+  /** The wanted offsets that are not read yet, including those that did not fit the last batch. */
+  private final List<Long> toRead = new ArrayList<>();
+
+  /**
+   * One copied message.
+   *
+   * @param row its delivery state, such as attempts and due time
+   * @param content the message itself, as a segment that holds only this message
+   */
+  record Copy(OpenRow row, Segment content) {
+    long offset() {
+      return row.offset();
+    }
+  }
+
+  /**
+   * The result of one read.
+   *
+   * @param readUpTo the last offset that fitted; {@code Long.MAX_VALUE} if all did
+   * @param bytes the size of the copies
+   */
+  private record Batch(List<Copy> copies, long readUpTo, long bytes) {}
+
+  CopyWalk(MessageCursor cursor) {
+    var copied = new Roaring64NavigableMap(false, false);
+    cursor.addCopiedOffsets(copied);
+    this.cursor = cursor;
+    this.offsets = copied.getLongIterator();
+  }
+
+  boolean hasNext() {
+    return !cursor.gone() && (!toRead.isEmpty() || offsets.hasNext());
+  }
+
+  /**
+   * Starts the read of the next batch. Call this again only from {@code then}, or after it.
+   *
+   * @param isWanted selects offsets before their rows are read
+   * @param then gets the copies whose messages are still open, on the writer thread; perhaps none
+   */
+  void next(ColdReader reader, LongPredicate isWanted, Consumer<List<Copy>> then) {
+    for (int i = 0;
+        i < BATCH_OFFSETS_MAX && toRead.size() < BATCH_ROWS_MAX && offsets.hasNext();
+        i++) {
+      long offset = offsets.next();
+      if (isWanted.test(offset)) {
+        toRead.add(offset);
+      }
+    }
+    var asked = List.copyOf(toRead);
+    reader.askInSteps(
+        cursor.tenant(),
+        stored -> read(stored.deferred(cursor.partition.id, cursor.group.id), asked),
+        Batch::bytes,
+        batch -> {
+          toRead.removeIf(offset -> offset <= batch.readUpTo);
+          then.accept(batch.copies.stream().filter(copy -> cursor.isOpen(copy.offset())).toList());
+        });
+  }
+
+  /**
+   * Runs on the reader thread. Reads the rows first, which tell the sizes of their copies, and then
+   * the copies up to the one that fills a commit.
+   */
+  private static Batch read(DeferredRows stored, List<Long> offsets) throws SQLException {
+    long readUpTo = Long.MAX_VALUE;
+    if (offsets.isEmpty()) {
+      return new Batch(List.of(), readUpTo, 0);
+    }
+    var rows = new HashMap<Long, OpenRow>();
+    long bytes = 0;
+    for (var row : stored.byOffsets(offsets)) {
+      rows.put(row.offset(), row);
+      bytes += row.copyBytes();
+      if (bytes >= OpenCommit.COPIED_BYTES_MAX) {
+        readUpTo = row.offset();
+        break;
+      }
+    }
+    var copies =
+        stored.copies(List.copyOf(rows.keySet())).stream()
+            .map(content -> new Copy(rows.get(content.base()), content));
+    return new Batch(copies.toList(), readUpTo, bytes);
+  }
+}

@@ -1,0 +1,48 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.Seek;
+
+/**
+ * Decides where a seek puts a consumer group in a partition, and which of its uncompleted messages
+ * are redelivered or completed. Changes nothing.
+ *
+ * @param handedOut the highest offset that counts as handed out after the seek
+ * @param firstOffset the partition's first offset; messages below it survive only in the group's
+ *     rows
+ * @param skips the seek passes messages that were never handed out
+ */
+record CursorSeek(Seek seek, long handedOut, long firstOffset, boolean skips) {
+  static CursorSeek of(GroupCursor cursor, long newCommitted, Seek seek) {
+    long firstOffset = cursor.partition.firstOffset();
+    long passed = cursor.nextWanted() - 1;
+    long place = Math.max(newCommitted, firstOffset - 1);
+    long handedOut = seek.back() ? Math.min(place, passed) : place;
+    return new CursorSeek(seek, handedOut, firstOffset, place > passed);
+  }
+
+  /** Whether a message comes again from its copy, as if it had never been delivered. */
+  boolean repeats(OpenMessage message) {
+    return message.offset < firstOffset
+        && !message.isScheduledAfter(seek.sinceMicros())
+        && message.createdAtMicros >= seek.sinceMicros();
+  }
+
+  /** Whether a message that is not {@linkplain #repeats repeated} is closed. */
+  boolean closes(OpenMessage message) {
+    return message.offset > handedOut
+        || !seek.keeps(message.isScheduledAfter(seek.sinceMicros()), skips);
+  }
+
+  /** The offset from which the seek closes offloaded redeliveries without reading their rows. */
+  long closesRedeliveriesFrom() {
+    // Of a seek by time, a DeferredSweep decides on the messages whose segments are gone.
+    long from = seek.isByTime() ? firstOffset : 0;
+    return seek.back() ? handedOut + 1 : from;
+  }
+
+  /** The offset above which the seek closes deferred messages; -1 for all of them. */
+  long closesDeferredAbove() {
+    return seek.keeps(seek.isByTime(), skips) ? handedOut : -1;
+  }
+}

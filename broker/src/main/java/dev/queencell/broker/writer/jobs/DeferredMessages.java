@@ -1,0 +1,570 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.DeferredRows;
+import dev.queencell.broker.store.DeferredRows.DueKey;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.SqlFunction;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.StateInput;
+import dev.queencell.broker.writer.queue.StateOutput;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * The <em>deferred</em> messages of a consumer group in one partition: uncompleted messages that
+ * wait long for their delay or retry, and so are kept in database rows instead of memory. Each row
+ * has a copy of its message, so retention may delete the original. Memory holds a compressed bitmap
+ * of their offsets, the number that are due, and the first due and first waiting row. A pop loads
+ * due rows; nothing is loaded for a group without consumers.
+ *
+ * <p>Rows are read on another thread, in the order of their due times, from two positions: up to
+ * {@link #counted} the due rows are counted, and up to {@link #loaded} none is deferred any more. A
+ * message is deferred only until a later time, so none appears before these positions; adding old
+ * messages ({@link Backfill}) may rewind them.
+ */
+public final class DeferredMessages {
+
+  /** A shorter wait is spent in memory, which spares it a copy and two reads. */
+  public static final long WAIT_MICROS_MIN = GroupCursor.DUE_LEAD_MICROS;
+
+  /** What PostgreSQL takes for a row and its three index entries, beside the copy. */
+  static final int ROW_OVERHEAD_BYTES = 320;
+
+  private static final int COUNT_ROWS_MAX = 1_000;
+  private static final int EXPIRY_ROWS_MAX = 500;
+
+  /** Due rows are counted, and old ones expired, at most once a second unless more wait. */
+  private static final long REVIEW_MICROS = MessageCursor.MICROS;
+
+  private final MessageCursor cursor;
+  private final ColdReader reader;
+  private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
+
+  private final List<Read> reads = new ArrayList<>(0);
+  int count;
+  long bytes;
+
+  /** Counts calls of {@link #add}, to compress the bitmap now and then. */
+  private int additions;
+
+  /** The {@link #bytes} charged to queue and budget; 0 while the partition is paged out. */
+  private long chargedBytes;
+
+  /** Null unless the partition was built from its paged-out rows, and is not paged in yet. */
+  private PagedOutRows pagedOut;
+
+  /**
+   * The open messages' rows of a cursor in a paged-out partition: those {@code kept}, and those
+   * that a seek or a purge has {@code ended} but not yet deleted.
+   */
+  public record PagedOutRows(List<OpenRow> kept, List<OpenRow> ended) {}
+
+  /** Loading goes on after this key: no row up to it is still deferred. */
+  private DueKey loaded = DueKey.START;
+
+  /** Counting of due rows goes on after this key. */
+  private DueKey counted = DueKey.START;
+
+  /** The deferred rows up to {@link #counted}. */
+  private int dueCount;
+
+  /** The first row up to {@link #counted}; valid while {@link #dueCount} is above 0. */
+  private OpenRow firstDue;
+
+  /** The first row after {@link #counted}, or a stand-in ({@link #noteUpcoming}); null for none. */
+  private OpenRow upcoming;
+
+  /** {@link #upcoming} has fallen due, and is not counted yet; more rows may have. */
+  private boolean upcomingIsDue;
+
+  /**
+   * {@link #firstDue} or {@link #upcoming} may be deferred no more; a read must find its successor.
+   */
+  private boolean outdated;
+
+  /** No deferred message was written before this time. */
+  private long oldestMicros = Long.MAX_VALUE;
+
+  /** The read of a {@link #review} is under way. */
+  private boolean inReview;
+
+  private long nextReviewMicros;
+
+  /** A read in flight, with the messages deferred since it began, whose rows it may miss. */
+  private final class Read {
+    final Set<Long> added = new HashSet<>(0);
+    OpenRow firstAdded;
+
+    /**
+     * A {@link #recount} came after the read began, so its rows are neither counted nor loaded by
+     * time.
+     */
+    boolean isVoid;
+
+    /** Whether a row that was read is the present state of a deferred message. */
+    boolean isCurrent(OpenRow row) {
+      return contains(row.offset()) && !added.contains(row.offset());
+    }
+  }
+
+  /**
+   * A summary (offsets, bytes, first due row) of a cursor's deferred rows, which may be millions.
+   * Built outside the writer thread while a tenant loads.
+   */
+  public static final class Stored {
+    private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
+    private long bytes;
+    private long oldestMicros = Long.MAX_VALUE;
+    private OpenRow first;
+
+    public void add(OpenRow row) {
+      offsets.addLong(row.offset());
+      bytes += row.copyBytes() + ROW_OVERHEAD_BYTES;
+      oldestMicros = Math.min(oldestMicros, row.createdAtMicros());
+      first = earlier(first, row);
+    }
+  }
+
+  DeferredMessages(MessageCursor cursor, ColdReader reader) {
+    this.cursor = cursor;
+    this.reader = reader;
+  }
+
+  /** The messages that are known to be due. */
+  int dueCount() {
+    return dueCount + (upcomingIsDue ? 1 : 0);
+  }
+
+  boolean contains(long offset) {
+    return offsets.contains(offset);
+  }
+
+  /** Whether nothing is deferred and no read is under way. */
+  boolean isIdle() {
+    return count == 0 && reads.isEmpty();
+  }
+
+  /** Whether no read is under way or needed, so that the counts and first rows are exact. */
+  boolean isSettled() {
+    return reads.isEmpty() && !outdated && !upcomingIsDue;
+  }
+
+  /** When the next waiting message falls due; the largest number if none is known to wait. */
+  long upcomingMicros() {
+    return upcoming == null || upcomingIsDue ? Long.MAX_VALUE : upcoming.dueAtMicros();
+  }
+
+  /** The row that falls due first; null without messages. */
+  public OpenRow first() {
+    return dueCount > 0 ? firstDue : upcoming;
+  }
+
+  void addOffsetsTo(Roaring64NavigableMap others) {
+    others.or(offsets);
+  }
+
+  /** The number of messages below an offset. */
+  public long countBelow(long offset) {
+    return offset <= 0 ? 0 : offsets.rankLong(offset - 1);
+  }
+
+  /** The offsets of the messages from one rank to before another, ascending. */
+  public List<Long> offsetsAt(long fromRank, long toRank) {
+    return LongStream.range(fromRank, toRank).map(offsets::select).boxed().toList();
+  }
+
+  /** Counts a row as deferred that is stored, or that the open commit stores. */
+  void add(OpenRow row) {
+    offsets.addLong(row.offset());
+    if (++additions % 4_096 == 0) {
+      offsets.runOptimize();
+    }
+    count++;
+    charge(row.copyBytes() + ROW_OVERHEAD_BYTES);
+    oldestMicros = Math.min(oldestMicros, row.createdAtMicros());
+    upcoming = count - 1 == dueCount ? row : earlier(upcoming, row);
+    for (var read : reads) {
+      read.added.add(row.offset());
+      read.firstAdded = earlier(read.firstAdded, row);
+    }
+  }
+
+  /** Takes the rows of a cursor that is being loaded. */
+  public void restore(Stored stored) {
+    offsets.or(stored.offsets);
+    offsets.runOptimize();
+    count = offsets.getIntCardinality();
+    charge(stored.bytes);
+    oldestMicros = stored.oldestMicros;
+    upcoming = stored.first;
+  }
+
+  /** Takes the rows of a paged-out cursor; those that fall due before a time count as due. */
+  public void restore(PagedOutRows rows, long waitingFromMicros) {
+    var stored = new Stored();
+    rows.kept.forEach(stored::add);
+    restore(stored);
+    pagedOut = rows;
+    countDueBefore(waitingFromMicros);
+  }
+
+  void restore(StateInput in) {
+    try {
+      offsets.deserialize(new DataInputStream(new ByteArrayInputStream(in.bytes())));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    count = offsets.getIntCardinality();
+    charge(in.number());
+    oldestMicros = in.number();
+    nextReviewMicros = in.number();
+    dueCount = in.integer();
+    loaded = new DueKey(in.number(), in.number());
+    counted = new DueKey(in.number(), in.number());
+    firstDue = in.optional(in::row);
+    upcoming = in.optional(in::row);
+    outdated = in.flag();
+  }
+
+  /** Charges the kept rows of a cursor that has been paged in, and deletes the ended ones. */
+  void pagedIn() {
+    charge(0); // No new bytes, but those that were free while paged out now count.
+    countDueBefore(cursor.nowMicros() + 1);
+    pagedOut.ended.forEach(row -> cursor.deleteRow(row.offset()));
+    pagedOut = null;
+  }
+
+  private void countDueBefore(long micros) {
+    var rows = pagedOut.kept.stream().sorted(Comparator.comparing(DueKey::of)).toList();
+    dueCount = (int) rows.stream().takeWhile(row -> row.dueAtMicros() < micros).count();
+    firstDue = dueCount == 0 ? null : rows.getFirst();
+    counted = dueCount == 0 ? DueKey.START : DueKey.of(rows.get(dueCount - 1));
+    upcoming = dueCount == count ? null : rows.get(dueCount);
+  }
+
+  void save(StateOutput out) {
+    var bitmap = new ByteArrayOutputStream();
+    offsets.runOptimize();
+    try {
+      offsets.serialize(new DataOutputStream(bitmap));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    out.bytes(bitmap.toByteArray())
+        .number(bytes)
+        .number(oldestMicros)
+        .number(nextReviewMicros)
+        .number(dueCount);
+    out.number(loaded.dueMicros())
+        .number(loaded.offset())
+        .number(counted.dueMicros())
+        .number(counted.offset());
+    out.optional(firstDue, out::row).optional(upcoming, out::row).flag(outdated);
+  }
+
+  private static OpenRow earlier(OpenRow one, OpenRow other) {
+    return one == null || (other != null && DueKey.of(other).compareTo(DueKey.of(one)) < 0)
+        ? other
+        : one;
+  }
+
+  private void charge(long moreBytes) {
+    bytes += moreBytes;
+    long owed = cursor.partition.isPagedOut() ? 0 : bytes;
+    cursor.chargeDeferred(owed - chargedBytes);
+    chargedBytes = owed;
+  }
+
+  private void remove(OpenRow row) {
+    offsets.removeLong(row.offset());
+    charge(-row.copyBytes() - ROW_OVERHEAD_BYTES);
+    dueCount -= DueKey.of(row).compareTo(counted) <= 0 ? 1 : 0;
+    outdated |= row.offset() == firstOnSideOf(row).offset();
+    if (--count == 0) {
+      clear();
+    }
+  }
+
+  /** The first row on a row's side of {@link #counted}. */
+  private OpenRow firstOnSideOf(OpenRow row) {
+    var first = DueKey.of(row).compareTo(counted) <= 0 ? firstDue : upcoming;
+    return first == null ? row : first;
+  }
+
+  /** Forgets all messages, and writes nothing. */
+  void clear() {
+    offsets.clear();
+    charge(-bytes);
+    count = 0;
+    dueCount = 0;
+    firstDue = null;
+    upcoming = null;
+    upcomingIsDue = false;
+    outdated = false;
+    oldestMicros = Long.MAX_VALUE;
+  }
+
+  /** Completes the message of a current row. */
+  public void close(OpenRow row) {
+    remove(row);
+    cursor.deleteRow(row.offset());
+  }
+
+  /**
+   * Completes the messages above an offset without reading their rows, for the few that a {@code
+   * DeferredSweep} has left. Their bytes stay counted until the cursor defers nothing.
+   *
+   * @param hasRow false for a message that the open commit has deferred, and now ends
+   */
+  void closeAbove(long offset, Predicate<Long> hasRow) {
+    var closed = offsetsAt(countBelow(offset + 1), count);
+    for (long each : closed) {
+      offsets.removeLong(each);
+      if (hasRow.test(each)) {
+        cursor.deleteRow(each);
+      }
+    }
+    count -= closed.size();
+    if (count == 0) {
+      clear();
+    } else if (!closed.isEmpty()) {
+      // Some of them may have been counted as due.
+      recount();
+    }
+  }
+
+  /** Rewinds the two read positions if a message was added that is due before them. */
+  void rewindTo(long dueMicros) {
+    // A read under way may miss the new row, and move the positions past it.
+    if (dueMicros <= cursor.nowMicros() && (dueMicros <= counted.dueMicros() || !reads.isEmpty())) {
+      loaded = DueKey.START;
+      recount();
+    }
+  }
+
+  /** Forgets which rows are due; the next {@link #review} counts them from {@link #loaded}. */
+  private void recount() {
+    counted = loaded;
+    upcoming = first();
+    dueCount = 0;
+    outdated = true;
+    reads.forEach(read -> read.isVoid = true);
+  }
+
+  /** Loads the first due messages into the cursor's memory. */
+  public void loadDue(int messagesMax, Runnable then) {
+    // The extra row becomes firstDue.
+    readByTime(loaded, messagesMax + 1, messagesMax, then);
+  }
+
+  /** Loads the due message without a read, if it is the only one: memory has its row. */
+  public void loadIfOnlyDue() {
+    if (dueCount == 1 && isSettled() && !cursor.dirty() && contains(firstDue.offset())) {
+      loaded = counted;
+      load(firstDue);
+      outdated = false;
+    }
+  }
+
+  /** Counts a cursor's only message when it has fallen due, which needs no read. */
+  private void countIfOnly() {
+    if (upcomingIsDue
+        && reads.isEmpty()
+        && !outdated
+        && count == 1
+        && contains(upcoming.offset())) {
+      firstDue = upcoming;
+      counted = DueKey.of(upcoming);
+      dueCount = 1;
+      upcoming = null;
+      upcomingIsDue = false;
+    }
+  }
+
+  /** Loads the messages at some offsets into the cursor's memory. */
+  void loadAt(List<Long> wanted, Runnable then) {
+    readAt(wanted, rows -> load(rows, then));
+  }
+
+  /** Loads the first message of each transaction key into the cursor's memory. */
+  void loadByKeys(List<TransactionKey> keys, Runnable then) {
+    var highs = keys.stream().map(TransactionKey::high).toList();
+    var lows = keys.stream().map(TransactionKey::low).toList();
+    readCurrent(rows -> rows.byKeys(highs, lows), rows -> load(rows, then));
+  }
+
+  private void load(List<OpenRow> rows, Runnable then) {
+    rows.forEach(this::load);
+    cursor.settle();
+    then.run();
+  }
+
+  private void load(OpenRow row) {
+    remove(row);
+    new StoredMessageCursor(cursor).keep(row, cursor.nowMicros());
+  }
+
+  /** Reads the rows of those offsets that are still deferred when the read ends. */
+  public void readAt(List<Long> wanted, Consumer<List<OpenRow>> then) {
+    readCurrent(rows -> rows.byOffsets(wanted), then);
+  }
+
+  private void readCurrent(
+      SqlFunction<DeferredRows, List<OpenRow>> query, Consumer<List<OpenRow>> then) {
+    read(query, (read, rows) -> then.accept(rows.stream().filter(read::isCurrent).toList()));
+  }
+
+  private void read(
+      SqlFunction<DeferredRows, List<OpenRow>> query, BiConsumer<Read, List<OpenRow>> found) {
+    var read = new Read();
+    reads.add(read);
+    reader.ask(
+        cursor.tenant(),
+        stored -> query.apply(stored.deferred(cursor.partition.id, cursor.group.id)),
+        rows -> {
+          reads.remove(read);
+          found.accept(read, rows);
+        });
+  }
+
+  /**
+   * Counts up to {@code rowsMax} due rows after a key. A read from {@link #loaded} also loads up to
+   * {@code loadsMax} of them, and finds the new {@link #firstDue}.
+   */
+  private void readByTime(DueKey after, int rowsMax, int loadsMax, Runnable then) {
+    long now = cursor.nowMicros();
+    boolean fromLoaded = after.equals(loaded);
+    read(
+        rows -> rows.byTime(after, now, rowsMax),
+        (read, rows) -> {
+          var due = rows.stream().filter(row -> row.dueAtMicros() <= now).toList();
+          if (!read.isVoid && count > 0) {
+            countDue(read, due);
+            boolean foundAllDue = due.size() < rowsMax;
+            var next = due.size() < rows.size() ? rows.getLast() : null;
+            if (fromLoaded) {
+              loadFirst(read, due, loadsMax, foundAllDue);
+            }
+            if (count > 0) {
+              noteUpcoming(read, foundAllDue ? next : due.getLast(), foundAllDue);
+            }
+          }
+          cursor.settle();
+          then.run();
+        });
+  }
+
+  private void countDue(Read read, List<OpenRow> due) {
+    for (var row : due) {
+      if (DueKey.of(row).compareTo(counted) > 0) {
+        counted = DueKey.of(row);
+        if (read.isCurrent(row) && dueCount++ == 0) {
+          firstDue = row;
+        }
+      }
+    }
+  }
+
+  private void loadFirst(Read read, List<OpenRow> due, int loadsMax, boolean foundAllDue) {
+    int loads = 0;
+    for (var row : due) {
+      if (read.isCurrent(row) && loads++ == loadsMax) {
+        firstDue = row;
+        outdated = false;
+        return;
+      }
+      if (read.isCurrent(row)) {
+        load(row);
+      }
+      loaded = DueKey.of(row).compareTo(loaded) > 0 ? DueKey.of(row) : loaded;
+    }
+    outdated = !foundAllDue && count > 0;
+  }
+
+  /**
+   * Sets {@link #upcoming} after a read. If due rows remain unread, the next review comes at once.
+   *
+   * @param next if {@code foundAllDue}, the first row that is not due, or null; else the last row
+   *     read, which stands in for the unread due ones
+   */
+  private void noteUpcoming(Read read, OpenRow next, boolean foundAllDue) {
+    if (!foundAllDue) {
+      upcoming = upcoming == null || upcomingIsDue ? earlier(upcoming, next) : upcoming;
+      nextReviewMicros = 0;
+    } else if (count == dueCount) {
+      upcoming = null;
+    } else {
+      upcoming = earlier(next, read.firstAdded);
+      outdated |= next != null && !read.isCurrent(next);
+    }
+  }
+
+  /** Ends the pause before the next {@link #review}. */
+  void reviewSoon() {
+    nextReviewMicros = 0;
+  }
+
+  /** Notes the time, and returns when the messages need a {@link #review}. */
+  long dueMicros(long nowMicros) {
+    upcoming = count == dueCount ? null : upcoming;
+    upcomingIsDue = upcoming != null && upcoming.dueAtMicros() <= nowMicros;
+    countIfOnly();
+    long next = upcomingMicros();
+    long review = outdated || upcomingIsDue ? 0 : expiryMicros();
+    return inReview || count == 0 ? next : Math.min(next, Math.max(review, nextReviewMicros));
+  }
+
+  /** When the oldest message may expire by age. Retention misses it if its segment is gone. */
+  long expiryMicros() {
+    return count == 0 ? Long.MAX_VALUE : cursor.expiryMicros(oldestMicros);
+  }
+
+  /** Starts a read that expires old messages or counts the due ones, if it is time for one. */
+  void review(long nowMicros) {
+    if (inReview || dueMicros(nowMicros) > nowMicros) {
+      return;
+    }
+    inReview = true;
+    nextReviewMicros = nowMicros + REVIEW_MICROS;
+    Runnable end =
+        () -> {
+          inReview = false;
+          cursor.settle();
+        };
+    if (expiryMicros() <= nowMicros) {
+      readAt(offsetsAt(0, Math.min(count, EXPIRY_ROWS_MAX)), rows -> expire(rows, end));
+    } else {
+      readByTime(outdated ? loaded : counted, COUNT_ROWS_MAX, 0, end);
+    }
+  }
+
+  private void expire(List<OpenRow> oldest, Runnable then) {
+    for (var row : oldest) {
+      if (cursor.expiryMicros(row.createdAtMicros()) > cursor.nowMicros()) {
+        // An older message may have been deferred during the read.
+        oldestMicros = countBelow(row.offset()) == 0 ? row.createdAtMicros() : oldestMicros;
+        then.run();
+        return;
+      }
+      close(row);
+    }
+    nextReviewMicros = oldest.isEmpty() ? nextReviewMicros : 0;
+    then.run();
+  }
+}

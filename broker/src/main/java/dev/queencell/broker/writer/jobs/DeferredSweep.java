@@ -1,0 +1,156 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.engine.CommandKind;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.Seek;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Function;
+
+/**
+ * One step of a seek or purge that deletes a consumer group's deferred messages in a partition:
+ * delayed or retrying ones that exist only as database rows. They may be millions, so each step
+ * deletes a bounded number in its own commit, from the highest offset down, before the group moves.
+ * A crash between two steps leaves the seek partly applied, and loses no message that the seek
+ * keeps.
+ *
+ * <p>The first step of a seek by time also applies it to messages that await redelivery only in
+ * database rows, and whose originals retention has deleted. A step with {@code below} = 0 does only
+ * that, and runs after the group has moved.
+ */
+public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
+  /** For so long after a step its group defers nothing, which would undo a cursor's move back. */
+  private static final long REST_MICROS = 5 * MessageCursor.MICROS;
+
+  private final SweptCursor subject;
+  private final Seek seek;
+  private final long below;
+  private boolean hasSoughtRedeliveries;
+  private Swept swept;
+
+  /** A cursor to sweep, and the offset after which it will start once it has moved. */
+  public record SweptCursor(String group, PartitionId partitionId, long committed) {}
+
+  /**
+   * The result of one step of a sweep.
+   *
+   * @param below the offset below which the next step looks; 0 for no further step
+   * @param copies the completed messages that no segment held
+   */
+  public record Swept(long below, long copies) {}
+
+  public DeferredSweep(UUID tenant, SweptCursor subject, Seek seek, long below) {
+    super(tenant, CommandKind.MAINT);
+    this.subject = subject;
+    this.seek = seek;
+    this.below = below;
+  }
+
+  /**
+   * The cursors of a queue whose deferred messages need a sweep, or that have offloaded
+   * redeliveries without a segment.
+   *
+   * @param group null for all
+   * @param committed gives the offset behind which a partition's cursors will start; null to leave
+   *     the partition out
+   * @param seek null after the move, when only offloaded redeliveries are left to sweep
+   */
+  public static List<SweptCursor> cursorsToSweep(
+      Queue queue, String group, Function<Partition, Long> committed, Seek seek) {
+    var toSweep = new ArrayList<SweptCursor>();
+    if (queue.copyBytes() == 0) {
+      return toSweep;
+    }
+    boolean sweepsRedeliveries = seek == null || seek.isByTime();
+    for (var partition : queue.partitions.values()) {
+      var place = committed.apply(partition);
+      for (var cursor : partition.cursors()) {
+        if (place != null
+            && (group == null || group.equals(cursor.group.name))
+            && cursor instanceof MessageCursor messages
+            && ((seek != null && messages.offloaded().needsSweep(place, seek))
+                || (sweepsRedeliveries
+                    && messages.offloaded().redeliveryFrom(0) < partition.firstOffset()))) {
+          toSweep.add(
+              new SweptCursor(cursor.group.name, new PartitionId(queue.id, partition.id), place));
+        }
+      }
+    }
+    return toSweep;
+  }
+
+  @Override
+  public void namePartitions(PartitionNames names) {
+    names.add(subject.partitionId);
+  }
+
+  public void process(QueueDirectory directory, Cursors cursors) {
+    if (swept != null) {
+      finish(swept);
+      return;
+    }
+    var partition = directory.find(tenant, subject.partitionId);
+    if (partition == null || !(partition.cursor(subject.group) instanceof MessageCursor cursor)) {
+      finish(new Swept(0, 0));
+    } else if (!hasSoughtRedeliveries
+        && (below == Long.MAX_VALUE || below == 0)
+        && seek.isByTime()
+        && cursor.offloaded().redeliveryCount() > 0) {
+      hasSoughtRedeliveries = true;
+      cursor.redeliveries().seekCopies(seek, 0, this::resume);
+    } else if (below == 0 || cursor.offloaded().deferredCount() == 0) {
+      finish(new Swept(0, 0));
+    } else {
+      read(cursors, cursor);
+    }
+  }
+
+  private void read(Cursors cursors, MessageCursor cursor) {
+    var partition = cursor.partition;
+    var deferred = cursor.deferred();
+    long place = Math.max(subject.committed, partition.firstOffset() - 1);
+    long end = deferred.countBelow(below);
+    long first = seek.back() ? Math.min(end, deferred.countBelow(place + 1)) : 0;
+    long from = Math.max(first, end - MessageTimeouts.COMMIT_MESSAGES_MAX);
+    var offsets = deferred.offsetsAt(from, end);
+    if (seek.back() || deferred.countBelow(place + 1) < end) {
+      cursor.group.pauseDeferralsUntil(cursor.nowMicros() + REST_MICROS);
+    }
+    deferred.readAt(
+        offsets,
+        rows -> {
+          long copies = rows.isEmpty() ? 0 : sweep(cursors, cursor, rows);
+          swept = new Swept(from == first ? 0 : offsets.getFirst(), copies);
+          resume();
+        });
+  }
+
+  private long sweep(Cursors cursors, MessageCursor cursor, List<OpenRow> rows) {
+    long firstOffset = cursor.partition.firstOffset();
+    long place = Math.max(subject.committed, firstOffset - 1);
+    boolean skips = place >= cursor.nextWanted();
+    long copies = 0;
+    long repeatsFrom = Long.MAX_VALUE;
+    for (var row : rows) {
+      if (seek.ends(row, place + 1, skips)) {
+        cursor.deferred().close(row);
+        copies += row.offset() < firstOffset ? 1 : 0;
+        repeatsFrom = row.offset() > place ? Math.min(repeatsFrom, row.offset()) : repeatsFrom;
+      }
+    }
+    if (repeatsFrom != Long.MAX_VALUE) {
+      // Without this, a message whose row is gone would count as completed.
+      cursors.move(cursor, repeatsFrom - 1, new Seek(Long.MAX_VALUE, true));
+    }
+    cursor.settle();
+    return copies;
+  }
+}

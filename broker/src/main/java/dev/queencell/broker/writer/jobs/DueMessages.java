@@ -1,0 +1,140 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.store.Rows.Turns;
+import dev.queencell.broker.writer.jobs.OpenMessage.State;
+import java.util.Objects;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * A view of a consumer group's open messages in one partition that are due, which decides in what
+ * order pops take them. There are two lines, of messages in memory and offloaded ones alike:
+ *
+ * <ul>
+ *   <li>Messages {@linkplain #inOrder in order} go by offset, before the new ones. These are all
+ *       messages of an {@code ordered} queue, and the delayed jobs of a {@code shared} one.
+ *   <li>A message of a {@code shared} queue that has had a lease is {@linkplain #returned
+ *       returned}, whatever has ended that lease. It may return for ever, so it can't go first.
+ *       Returned messages and the others share each pop, and the kind that got fewer begins the
+ *       next.
+ * </ul>
+ *
+ * <p>Returned messages are served in <em>rounds</em>, by offset. A round ends at the offset that
+ * was next when it began, or else new messages that return could prolong it for ever. {@link
+ * DeferredMessages} can be read only by their due times, whatever their line. While the first of
+ * them is a returned one, they are loaded at half the rate at which returned messages are served,
+ * so that neither they nor the messages with short waits fall behind, and sooner if a pop would
+ * otherwise be short.
+ *
+ * <p>Created on demand, to save heap; the state is the cursor's {@link Turns}.
+ */
+public record DueMessages(MessageCursor cursor) {
+  private static final long NONE = Long.MAX_VALUE;
+
+  public boolean anyInOrder() {
+    return inOrderFrom(0) != NONE;
+  }
+
+  /** The offsets of the messages that go before new ones, and are not deferred. */
+  public LongStream inOrder() {
+    return LongStream.iterate(inOrderFrom(0), at -> at != NONE, at -> inOrderFrom(at + 1));
+  }
+
+  private long inOrderFrom(long offset) {
+    if (cursor.open.visible.isEmpty() && cursor.redeliveries == null) {
+      return NONE;
+    }
+    if (!cursor.keepsOrder()) {
+      return firstFrom(offset, false);
+    }
+    long offloaded = cursor.offloaded().redeliveryFrom(offset);
+    var inMemory = cursor.open.after(offset - 1);
+    if (inMemory == null || offloaded < inMemory.offset) {
+      return offloaded;
+    }
+    return inMemory.state() == State.VISIBLE ? inMemory.offset : NONE;
+  }
+
+  /** Whether a returned message is due, in memory or in its row. */
+  public boolean anyReturned() {
+    return !cursor.keepsOrder() && (firstFrom(0, true) != NONE || isFirstDeferredReturned());
+  }
+
+  /** The offsets of the returned messages that are not deferred, in the order of their turns. */
+  public LongStream returned() {
+    long next = cursor.turns.next();
+    long roundEnd = cursor.turns.roundEnd();
+    var nextRound = LongStream.concat(returnedIn(0, next), returnedIn(roundEnd, NONE));
+    return LongStream.concat(returnedIn(next, roundEnd), nextRound);
+  }
+
+  private LongStream returnedIn(long from, long to) {
+    return LongStream.iterate(firstFrom(from, true), at -> at < to, at -> firstFrom(at + 1, true));
+  }
+
+  private long firstFrom(long offset, boolean returned) {
+    return Math.min(
+        cursor.open.visibleFrom(offset, returned),
+        cursor.offloaded().redeliveryFrom(offset, returned));
+  }
+
+  /** The messages that pops deliver again next, up to the first that needs a load. */
+  Stream<OpenMessage> nextRedeliveries() {
+    var offsets = cursor.keepsOrder() ? inOrder() : returned();
+    return offsets.mapToObj(cursor.open::at).takeWhile(Objects::nonNull);
+  }
+
+  /** Whether a pop can take one of the messages without a load. */
+  boolean isNextInMemory() {
+    if (cursor.open.visible.isEmpty()) {
+      return false;
+    }
+    if (cursor.redeliveries == null && !cursor.keepsOrder()) {
+      return true;
+    }
+    return cursor.open.at(inOrderFrom(0)) != null || nextRedeliveries().findFirst().isPresent();
+  }
+
+  /** Whether the deferred message that is loaded next is a returned one, and due. */
+  public boolean isFirstDeferredReturned() {
+    var first = cursor.offloaded().dueDeferredCount() > 0 ? cursor.deferred.first() : null;
+    return first != null && first.wasLeased();
+  }
+
+  /** Whether to {@link #loadDeferred} even though other returned messages could fill the pop. */
+  public boolean isTimeToLoad() {
+    return cursor.turns.untilLoad() == 0;
+  }
+
+  /** Loads the first deferred messages, which then take their turns in the round. */
+  public void loadDeferred(int messagesMax, Runnable then) {
+    var turns = cursor.turns;
+    cursor.turns = new Turns(turns.next(), turns.roundEnd(), 2 * messagesMax, turns.othersFirst());
+    cursor.deferred.loadDue(messagesMax, then);
+  }
+
+  /** Whether returned messages get the first half of the next pop. */
+  public boolean isTurnOfReturned() {
+    return !cursor.turns.othersFirst();
+  }
+
+  /**
+   * Notes how many messages of each kind a pop has taken.
+   *
+   * @param last the offset of the last message that it took from {@link #returned}, if any
+   */
+  public void served(int returned, int others, long last) {
+    var turns = cursor.turns;
+    boolean othersFirst = returned == others ? turns.othersFirst() : returned > others;
+    int untilLoad = Math.max(0, turns.untilLoad() - returned);
+    if (!anyReturned()) {
+      cursor.turns = othersFirst && returned > 0 ? Turns.OTHERS_FIRST : Turns.START;
+    } else if (returned == 0) {
+      cursor.turns = new Turns(turns.next(), turns.roundEnd(), untilLoad, othersFirst);
+    } else {
+      boolean isSameRound = last >= turns.next() && last < turns.roundEnd();
+      long roundEnd = isSameRound ? turns.roundEnd() : cursor.passed() + 1;
+      cursor.turns = new Turns(last + 1, roundEnd, untilLoad, othersFirst);
+    }
+  }
+}

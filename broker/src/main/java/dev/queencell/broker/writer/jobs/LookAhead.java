@@ -1,0 +1,180 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.StateInput;
+import dev.queencell.broker.writer.queue.StateOutput;
+
+/**
+ * Defers the long-delayed messages at the <em>head</em> of a {@code shared} queue's partition, the
+ * first message that a consumer group has not been handed, without waiting for a pop. The group
+ * then stands at its oldest due message, whose age is its lag, also when all consumers are dead.
+ *
+ * <p>The cursor's wakeup runs each {@link #look}. A look reads the head's segment, and defers
+ * messages until one is due soon, or the {@link OpenBudget} throttles or refuses that.
+ */
+final class LookAhead {
+
+  /** The usual pause after a look: about one commit, so that lists follow a pop at once. */
+  private static final long LOOK_MICROS = 5_000;
+
+  /** After so many looks in a row have missed the cache, the pause is a second. */
+  private static final int MISSES_MAX = 8;
+
+  private final MessageCursor cursor;
+
+  /** The head at which the last look has stopped, and when that message is due. */
+  private long stoppedAt = -1;
+
+  private long stoppedAtDueMicros;
+
+  /** The head whose deferral was refused at the last look, and when that job is due. */
+  private long refusedAt = -1;
+
+  private long refusedDueMicros;
+  private long nextMicros;
+  private boolean reading;
+  private int misses;
+
+  LookAhead(MessageCursor cursor) {
+    this.cursor = cursor;
+  }
+
+  /** When the next look is due; {@link Long#MAX_VALUE} while the head is known or unreadable. */
+  long dueMicros() {
+    if (reading
+        || isBlocked()
+        || cursor.nextWanted() >= cursor.partition.sealedEnd()
+        || cursor.nextWanted() == stoppedAt) {
+      return Long.MAX_VALUE;
+    }
+    return nextMicros;
+  }
+
+  /** Whether the head has yet to be looked at, or its deferral is only throttled. */
+  boolean isPending() {
+    return refusedDueMicros() == 0 && (reading || dueMicros() != Long.MAX_VALUE);
+  }
+
+  /** When the head is due if its deferral was refused; else 0. */
+  long refusedDueMicros() {
+    return cursor.nextWanted() == refusedAt ? refusedDueMicros : 0;
+  }
+
+  /** Whether the head is a job that neither a look nor a pop could set aside. */
+  boolean isRefused() {
+    return refusedDueMicros() > cursor.nowMicros() && cursor.headDueMicros != 0;
+  }
+
+  /** See {@link MessageCursor#delayedUntilMicros}. */
+  long delayedUntilMicros() {
+    return Math.max(cursor.headDueMicros, isRefused() ? refusedDueMicros : headDueMicros());
+  }
+
+  private boolean isBlocked() {
+    return cursor.gone() || cursor.fetching() || cursor.group.isSeeding();
+  }
+
+  /** When the first new message is due; 0 when that is not known. */
+  long headDueMicros() {
+    return cursor.nextWanted() == stoppedAt ? stoppedAtDueMicros : 0;
+  }
+
+  /** Looks again at a head that is known, after a seek or new options. */
+  void forget() {
+    stoppedAt = -1;
+    refusedAt = -1;
+  }
+
+  void look(ColdReader reader) {
+    long nowMicros = cursor.nowMicros();
+    if (dueMicros() > nowMicros) {
+      return;
+    }
+    long head = cursor.nextWanted();
+
+    var cached = cursor.segmentAt(head);
+    misses = cached == null ? Math.min(misses + 1, MISSES_MAX) : 0;
+    nextMicros = nowMicros + (misses < MISSES_MAX ? LOOK_MICROS : MessageCursor.MICROS);
+    if (cached != null) {
+      passDelayed(cached);
+      return;
+    }
+
+    int moves = cursor.moves();
+    reading = true;
+    reader.segmentAt(
+        cursor.partition,
+        head,
+        found -> {
+          reading = false;
+          if (cursor.moves() == moves && cursor.nextWanted() == head) {
+            if (found.isEmpty() || !found.getFirst().holds(head)) {
+              stopAt(head, 0);
+            } else {
+              passDelayed(found.getFirst());
+              keepForLap(reader, found.getFirst());
+            }
+          }
+          cursor.settle();
+        });
+  }
+
+  /** Spares the pop that a lap is about to bring here a second read of a segment. */
+  private void keepForLap(ColdReader reader, Segment segment) {
+    if (cursor.inWindow() && !isBlocked() && segment.holds(cursor.nextWanted())) {
+      reader.cache(cursor.partition, segment);
+    }
+  }
+
+  private void stopAt(long offset, long dueMicros) {
+    stoppedAt = offset;
+    stoppedAtDueMicros = dueMicros;
+  }
+
+  private void passDelayed(Segment segment) {
+    if (isBlocked()) {
+      return;
+    }
+    long now = cursor.nowMicros();
+    long queueDelayMicros = Visibility.delayMicros(cursor.options());
+    var walk = new Segment.Walk();
+    for (long next = cursor.nextWanted(); next < segment.end(); next++) {
+      var frame = walk.frameAt(segment, next);
+      long delayMicros = frame.delaySeconds() * MessageCursor.MICROS;
+      long due =
+          cursor.ageFrom(segment.createdAtMicros()) + Math.max(delayMicros, queueDelayMicros);
+      if (delayMicros <= queueDelayMicros || due <= now + DeferredMessages.WAIT_MICROS_MIN) {
+        stopAt(next, due);
+        return;
+      }
+      var deferral = cursor.requestDeferral(frame.sizeBytes());
+      refusedAt = deferral == OpenBudget.Deferral.NO ? next : -1;
+      refusedDueMicros = due;
+      if (deferral != OpenBudget.Deferral.NOW) {
+        nextMicros = now + deferral.pauseMicros;
+        return;
+      }
+      var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
+      message.dueMicros = due;
+      cursor.offloaded().addDeferred(message, walk.only(segment, next));
+      cursor.passWithoutPop(next);
+    }
+    nextMicros = now;
+  }
+
+  void save(StateOutput out) {
+    out.number(stoppedAt).number(stoppedAtDueMicros).number(nextMicros);
+    out.number(refusedAt).number(refusedDueMicros);
+  }
+
+  LookAhead restore(StateInput in) {
+    stopAt(in.number(), in.number());
+    nextMicros = in.number();
+    refusedAt = in.number();
+    refusedDueMicros = in.number();
+    return this;
+  }
+}

@@ -1,0 +1,923 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.rule.TargetRules;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Rows.CopyRow;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.MessageState;
+import dev.queencell.broker.store.Rows.OpenKey;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.Turns;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.clock.Wakeups;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.jobs.OpenMessage.State;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.DueTimes;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Seek;
+import dev.queencell.broker.writer.queue.StateInput;
+import dev.queencell.broker.writer.queue.StateOutput;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * A consumer group's position in one partition of a queue with a lease for each message. It holds
+ * the highest offset that was handed out, and the uncompleted (<em>open</em>) messages up to there.
+ * Open messages that wait long may leave memory, see {@link OffloadedMessages}. Up to {@link
+ * #committed} it needs none of the partition's stored messages.
+ *
+ * <p>In a {@code shared} queue any number of consumers work on a partition at once, and
+ * redeliveries take turns with new messages ({@link DueMessages}). In an {@code ordered} queue no
+ * message is delivered while an earlier one is leased or waits.
+ *
+ * <p>Call {@link #settle} after the last change of open messages. {@link CursorSchedule} sets the
+ * one wakeup, {@link CursorSeek} decides seeks, and {@link StoredMessageCursor} stores the open messages.
+ */
+public final class MessageCursor extends GroupCursor {
+  public static final long MICROS = 1_000_000;
+
+  public OpenMessages open = OpenMessages.NONE;
+
+  /** No new message is due before this time; 0 when nothing is known. */
+  long headDueMicros;
+
+  /** {@link MessageTimeouts} is reading messages of this cursor, and starts no second read. */
+  boolean awaitsRead;
+
+  /** {@link MessageTimeouts} handles passed deadlines in a later commit, without a wakeup. */
+  boolean overdue;
+
+  /** No waiting message is deferred before this time, after a refusal or a load. */
+  long defersFromMicros;
+
+  /** Null while no message is deferred. */
+  DeferredMessages deferred;
+
+  /** Null while no redelivery is offloaded. */
+  OffloadedRedeliveries redeliveries;
+
+  /** When the visible messages are offloaded; the largest number while there are none. */
+  long offloadsAtMicros = Long.MAX_VALUE;
+
+  /** Null until the queue has had a message with a delay. */
+  LookAhead lookAhead;
+
+  /** Where the cursor stood before its {@link LookAhead} moved it; else the largest number. */
+  long beforeLookAhead = Long.MAX_VALUE;
+
+  /** Whose turn it is among the {@link DueMessages}. */
+  Turns turns = Turns.START;
+
+  /** The highest offset that was delivered or set aside, see {@link #passed}. */
+  private long handedOut = -1;
+
+  /** The messages whose rows the open commit inserts, updates or deletes. */
+  private List<OpenMessage> unwritten = List.of();
+
+  private PartitionRate rate = PartitionRate.UNUSED;
+  private Wakeups.Wakeup<Runnable> wakeup;
+  private long wakeupMicros;
+
+  /** The {@link #heldBytes} that the memory accounting has been charged. */
+  private int chargedBytes;
+
+  private final boolean ordered;
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final OpenBudget budget;
+  private final Leases leases;
+  private final MessageTimeouts timeouts;
+
+  public MessageCursor(
+      Group group,
+      Partition partition,
+      long committed,
+      OpenCommit commit,
+      ColdReader reader,
+      OpenBudget budget,
+      Leases leases,
+      MessageTimeouts timeouts) {
+    super(group, partition, committed);
+    this.ordered = QueueOptions.DELIVERY_ORDERED.equals(options().delivery());
+    this.commit = commit;
+    this.reader = reader;
+    this.budget = budget;
+    this.leases = leases;
+    this.timeouts = timeouts;
+  }
+
+  /** The time of the open commit, by which open messages fall due. */
+  public long nowMicros() {
+    return commit.nowMicros();
+  }
+
+  /** The time from which the age of a message counts; see {@link Timeline#ageFrom}. */
+  long ageFrom(long createdAtMicros) {
+    return commit.timeline().ageFrom(createdAtMicros);
+  }
+
+  /** When a message expires by age. Retention misses a message whose segment is gone. */
+  long expiryMicros(long createdAtMicros) {
+    int seconds = partition.queue.retention().allSeconds();
+    return seconds == 0 ? Long.MAX_VALUE : ageFrom(createdAtMicros) + seconds * MICROS;
+  }
+
+  /** When a single message is due by its delay; a backoff does not count. */
+  long dueMicros(Segment alone) {
+    return Visibility.dueMicros(
+        ageFrom(alone.createdAtMicros()), alone.frames(), 0, Visibility.delayMicros(options()));
+  }
+
+  public DueMessages due() {
+    return new DueMessages(this);
+  }
+
+  /** Whether new messages may follow, once those {@link DueMessages#inOrder} are taken. */
+  public boolean admitsNew() {
+    return !offloaded().anyBeforeNew() && (!ordered || open.visible.size() == open.size());
+  }
+
+  /** Whether no message may overtake another, and no lease act after its deadline. */
+  public boolean keepsOrder() {
+    return ordered;
+  }
+
+  @Override
+  public long passed() {
+    return Math.max(handedOut, committed());
+  }
+
+  @Override
+  public void pass(long last) {
+    handedOut = last;
+    beforeLookAhead = Long.MAX_VALUE;
+    advance();
+  }
+
+  /** Moves the committed offset up to the first open message that still needs its segment. */
+  private void advance() {
+    var first = open.after(committed());
+    while (first != null && first.copyBytes > 0) {
+      first = open.after(first.offset);
+    }
+    long needed = first == null ? passed() + 1 : first.offset;
+    completeUpTo(
+        (redeliveries == null ? needed : redeliveries.firstWithoutCopy(committed() + 1, needed))
+            - 1);
+  }
+
+  @Override
+  public int openCount() {
+    return open.size() + offloaded().deferredCount() + offloaded().redeliveryCount();
+  }
+
+  /**
+   * Whether messages that wait long are deferred: only in a {@code shared} queue that is no SQS
+   * queue. An {@code ordered} partition has few open messages.
+   */
+  public boolean defers() {
+    return !keepsOrder() && options().sqs() == null;
+  }
+
+  public OffloadedMessages offloaded() {
+    return new OffloadedMessages(this);
+  }
+
+  public OffloadedRedeliveries redeliveries() {
+    if (redeliveries == null) {
+      redeliveries = new OffloadedRedeliveries(this, commit, reader);
+    }
+    return redeliveries;
+  }
+
+  /**
+   * Whether a call may lease a message again, or make it wait. Calls load offloaded redeliveries
+   * whatever the budget says, and only a visible message leaves memory again.
+   */
+  public boolean mayHide(OpenMessage message) {
+    return message.state() != State.VISIBLE || !budget.isOverdrawn(group);
+  }
+
+  /** When the first new message is due; 0 when no look-ahead has seen it. */
+  long firstNewDueMicros() {
+    return lookAhead == null ? 0 : lookAhead.headDueMicros();
+  }
+
+  @Override
+  public long blockedUntilMicros() {
+    var first = ordered ? open.after(-1) : null;
+    boolean waits =
+        first != null
+            && first.state() == State.WAITING
+            && first.offset < offloaded().redeliveryFrom(0);
+    return Math.max(super.blockedUntilMicros(), waits ? first.dueMicros : 0);
+  }
+
+  @Override
+  public long delayedUntilMicros() {
+    long blocked = blockedUntilMicros();
+    if (blocked > nowMicros()) {
+      return blocked;
+    }
+    return lookAhead == null ? headDueMicros : lookAhead.delayedUntilMicros();
+  }
+
+  @Override
+  public boolean isDeferralRefused() {
+    return lookAhead != null && lookAhead.isRefused();
+  }
+
+  @Override
+  public long nextWaitingDueMicros() {
+    return Math.min(
+        open.waiting.isEmpty() ? Long.MAX_VALUE : open.waiting.first().dueMicros,
+        deferred == null ? Long.MAX_VALUE : deferred.upcomingMicros());
+  }
+
+  @Override
+  public long nextDueOrExpiryMicros() {
+    return Math.min(
+        nextWaitingDueMicros(), deferred == null ? Long.MAX_VALUE : deferred.expiryMicros());
+  }
+
+  @Override
+  public long deferredBytes() {
+    long others = (long) openCount() - offloaded().deferredCount();
+    return others * DeferredMessages.ROW_OVERHEAD_BYTES + (deferred == null ? 0 : deferred.bytes);
+  }
+
+  /** Whether the look-ahead has yet to decide on the first new message, which may be delayed. */
+  private boolean isAboutToDefer() {
+    return lookAhead != null
+        && lookAhead.isPending()
+        && !group.isBeingDeleted()
+        && new DueTimes(partition).isRunningAt(nowMicros(), commit.timeline());
+  }
+
+  @Override
+  protected boolean hasDue() {
+    return super.hasDue() && !isAboutToDefer();
+  }
+
+  @Override
+  protected boolean needsMemory() {
+    return super.needsMemory() || isAboutToDefer() || (openCount() > 0 && !mayPageOutOpen());
+  }
+
+  /**
+   * Open messages without a lease need no memory until the next one falls due or expires. Failed
+   * ones stay like a backoff. Once paged out, only the storage quota bounds their rows.
+   */
+  private boolean mayPageOutOpen() {
+    return offloaded().isAllInRows()
+        && nextDueOrExpiryMicros() > nowMicros() + DUE_LEAD_MICROS
+        && (offloaded().startsWithJob() || partition.queue.idle.isCrowded())
+        && (offloaded().deferredCount() >= openCount()
+            || !budget.lacksStorageToDefer(partition.queue));
+  }
+
+  public DeferredMessages deferred() {
+    if (deferred == null) {
+      deferred = new DeferredMessages(this, reader);
+    }
+    return deferred;
+  }
+
+  @Override
+  public void addCopiedOffsets(Roaring64NavigableMap offsets) {
+    open.below(partition.firstOffset()).forEach(offsets::addLong);
+    offloaded().addOffsetsTo(offsets);
+  }
+
+  public void addOpenOffsets(Roaring64NavigableMap offsets) {
+    open.below(Long.MAX_VALUE).forEach(offsets::addLong);
+    offloaded().addOffsetsTo(offsets);
+  }
+
+  @Override
+  public int waitingCount() {
+    return open.waiting.size() + offloaded().deferredCount() - offloaded().dueDeferredCount();
+  }
+
+  @Override
+  public long processing() {
+    return open.leased.size();
+  }
+
+  @Override
+  public boolean isPending(long offset) {
+    return super.isPending(offset) || isOpen(offset);
+  }
+
+  /** Whether some open message is stored only as a copy. */
+  boolean outlivesSegments() {
+    var first = open.after(-1);
+    return (first != null && first.offset < partition.firstOffset())
+        || offloaded().redeliveryFrom(0) < partition.firstOffset()
+        || (deferred != null && deferred.countBelow(partition.firstOffset()) > 0);
+  }
+
+  /**
+   * Whether messages that stay open for long get copies. In order, nothing behind an open message
+   * is completed, so a copy would free no segment but the message's own.
+   */
+  boolean copiesStragglers() {
+    return !ordered && partition.queue.retention().completedSeconds() > 0;
+  }
+
+  public boolean isOpen(long offset) {
+    return open.at(offset) != null || offloaded().contains(offset);
+  }
+
+  @Override
+  public boolean needs(Segment segment) {
+    var first = open.after(segment.base() - 1);
+    return super.needs(segment)
+        || (first != null && first.offset < segment.end())
+        || offloaded().redeliveryFrom(segment.base()) < segment.end();
+  }
+
+  @Override
+  public boolean wasDelivered() {
+    return revision() > 0 || dirty();
+  }
+
+  @Override
+  public boolean isIdle(long nowMicros) {
+    return openCount() == 0 && rate.isIdle(options(), nowMicros);
+  }
+
+  @Override
+  public long deliverable() {
+    long messages = due().isNextInMemory() ? open.visible.size() : 0;
+    if (redeliveries != null && !isAtOpenLimit() && (!ordered || due().anyInOrder())) {
+      messages += redeliveries.count;
+    }
+    messages += isAtOpenLimit() ? 0 : offloaded().dueDeferredCount();
+    if (!isAtOpenLimit() && headDueMicros == 0 && admitsNew()) {
+      messages += undelivered();
+    }
+    return Math.min(messages, concurrencyLeft());
+  }
+
+  @Override
+  public long deliverableAfterRead() {
+    // New messages may follow once the offloaded redeliveries are in memory.
+    return Math.min(
+        deliverable() + (offloaded().anyBeforeNew() ? undelivered() : 0), concurrencyLeft());
+  }
+
+  /** How many more messages {@code partitionConcurrency} lets be leased. */
+  public int concurrencyLeft() {
+    int limit = options().partitionConcurrency();
+    return limit == 0
+        ? Integer.MAX_VALUE
+        : TargetRules.slotsLeft(limit, open.leased.size(), open.cut());
+  }
+
+  /** How many deliveries {@code partitionRate} allows now; at 0 the partition is suspended. */
+  public int rateLeft() {
+    int permits = rate.permits(options(), nowMicros());
+    if (permits == 0) {
+      suspendUntil(Suspension.Why.RATE, rate.nextPermitMicros(options()));
+    }
+    return permits;
+  }
+
+  /** Counts deliveries towards {@code partitionRate}. */
+  public void delivered(int messages, long nowMicros) {
+    if (options().partitionRate() > 0) {
+      rate = rate.plus(options(), messages, nowMicros);
+      charge();
+    }
+  }
+
+  /** Opens a new message, as leased or waiting. */
+  public void add(OpenMessage message, State state, UUID leaseId, long dueMicros) {
+    message.become(state);
+    message.leaseId = leaseId;
+    message.dueMicros = dueMicros;
+    message.openedAtMicros = nowMicros();
+    keep(message);
+    changed(message);
+  }
+
+  /** Defers a {@link Backfill}'s message, which the cursor has passed or which has no segment. */
+  void addBackfilled(OpenMessage message, Segment alone) {
+    handedOut = Math.max(passed(), partition.firstOffset() - 1);
+    offloaded().addDeferred(message, alone);
+    deferred.rewindTo(message.dueMicros);
+  }
+
+  /** Moves behind the first new message, which the look-ahead has deferred. */
+  void passWithoutPop(long offset) {
+    long before = passedByPops();
+    headDueMicros = 0;
+    pass(offset);
+    beforeLookAhead = before;
+  }
+
+  @Override
+  public long passedByPops() {
+    return Math.min(beforeLookAhead, passed());
+  }
+
+  /** Whether a message of some bytes may be deferred; see {@link OpenBudget#defers}. */
+  OpenBudget.Deferral requestDeferral(int bytes) {
+    return budget.defers(group, bytes);
+  }
+
+  /** Counts stored bytes of deferred messages; fewer for a negative number. */
+  void chargeDeferred(long moreBytes) {
+    partition.queue.copied(moreBytes);
+    budget.deferred(this, moreBytes);
+  }
+
+  /** Gives the row of a message in memory a copy, so that the message's segment may go. */
+  void copy(OpenMessage message, Segment alone) {
+    partition.queue.copied(alone.frames().length - message.copyBytes);
+    writeCopy(message, alone);
+  }
+
+  void writeCopy(OpenMessage message, Segment alone) {
+    message.copyBytes = alone.frames().length;
+    writeCopy(message.offset, alone);
+  }
+
+  void writeCopy(long offset, Segment alone) {
+    commit.rows().open.copies.add(new CopyRow(partition.id, group.id, offset, alone.frames()));
+    commit.countRow(partition.queue.key.tenant(), alone.frames().length);
+    markDirty();
+  }
+
+  /** Completes a message that is in its row alone. */
+  void deleteRow(long offset) {
+    commit.rows().open.closed.add(new OpenKey(partition.id, group.id, offset));
+    markDirty();
+  }
+
+  /** Ends the wait for capacity in the {@link OpenBudget}. */
+  void retryAtOpenLimit() {
+    budget.endWaitAtLimit(this);
+  }
+
+  /** Takes a message into memory, without a change of its row. */
+  void keep(OpenMessage message) {
+    if (open.size() == 0) {
+      open = new OpenMessages();
+    }
+    open.add(message);
+    list(message);
+    budget.opened(this);
+    partition.queue.copied(message.copyBytes);
+  }
+
+  /** Gives an open message another state, lease or due time. */
+  public void place(OpenMessage message, State state, UUID leaseId, long dueMicros) {
+    if (message.state() == State.LEASED && state != State.LEASED) {
+      budget.capacityFreed(this);
+    }
+    unlist(message);
+    message.become(state);
+    message.leaseId = leaseId;
+    message.dueMicros = dueMicros;
+    message.deferred = false;
+    message.holder = state == State.LEASED ? message.holder : null;
+    list(message);
+    changed(message);
+  }
+
+  /**
+   * Holds a leased message whose call a stopping proxy has cut. Its handler may run until the
+   * call's time limit, so the lease ends then, and that expiry costs no retry. {@link
+   * TargetRules#slotsLeft} decides whether the message keeps its slot meanwhile.
+   */
+  public void cut(OpenMessage message, long timeLeftMs) {
+    unlist(message);
+    message.cut(Math.min(message.dueMicros, nowMicros() + timeLeftMs * 1_000));
+    list(message);
+    changed(message);
+  }
+
+  /** Makes a waiting message visible. Its row needs no update, since it has the due time. */
+  void show(OpenMessage waiting) {
+    unlist(waiting);
+    waiting.become(State.VISIBLE);
+    list(waiting);
+  }
+
+  /** Has the messages of a lease come again one by one. */
+  void singleOut(UUID leaseId) {
+    for (var message : open.of(leaseId)) {
+      message.alone = true;
+      changed(message);
+    }
+  }
+
+  public void close(OpenMessage message) {
+    forget(message);
+    changed(message);
+  }
+
+  /** Completes the message at an offset and settles; false when that message is not open. */
+  public boolean complete(long offset) {
+    var message = open.at(offset);
+    if (message != null) {
+      close(message);
+      settle();
+    }
+    return message != null;
+  }
+
+  private void forget(OpenMessage message) {
+    release(message);
+    message.become(State.CLOSED);
+  }
+
+  /** Takes a message out of memory. */
+  void release(OpenMessage message) {
+    unlist(message);
+    open.remove(message);
+    budget.closed(this);
+    partition.queue.copied(-message.copyBytes);
+  }
+
+  private void list(OpenMessage message) {
+    if (message.state() == State.LEASED && open.anyOf(message.leaseId) == null) {
+      leases.add(message.leaseId, message.holder, this);
+    }
+    if (message.state() == State.LEASED) {
+      budget.leased(this, 1);
+      group.cut(message.isCut() ? 1 : 0);
+    }
+    open.list(message);
+  }
+
+  private void unlist(OpenMessage message) {
+    open.unlist(message);
+    if (message.state() == State.LEASED) {
+      budget.leased(this, -1);
+      group.cut(message.isCut() ? -1 : 0);
+    }
+    if (message.state() == State.WAITING && message.deferred && deferred != null) {
+      // The row was loaded before its time, and may have hidden the next row from the last review.
+      deferred.reviewSoon();
+    }
+    if (message.state() == State.LEASED && open.anyOf(message.leaseId) == null) {
+      leases.remove(message.leaseId, this);
+    }
+  }
+
+  void changed(OpenMessage message) {
+    if (unwritten.isEmpty()) {
+      unwritten = new ArrayList<>();
+      markDirty();
+    }
+    if (!message.dirty) {
+      message.dirty = true;
+      unwritten.add(message);
+    }
+  }
+
+  /** After open messages have changed: sets committed offset, charge, wakeup and readiness. */
+  public void settle() {
+    if (gone()) {
+      return;
+    }
+    advance();
+    charge();
+    long at = new CursorSchedule(this).planNext();
+    if (at != Long.MAX_VALUE && (wakeup == null || at < wakeupMicros)) {
+      cancelWakeup();
+      wakeupMicros = at;
+      wakeup = timeouts.wakeupAt(at, this, this::onWakeup);
+    }
+    if (open.size() == 0) {
+      open = OpenMessages.NONE;
+    }
+    markReady();
+  }
+
+  @Override
+  public void endFetch() {
+    super.endFetch();
+    if (lookAhead != null) {
+      settle();
+    }
+  }
+
+  @Override
+  public long heldBytes() {
+    return open.heapBytes() + rate.heapBytes() + offloaded().heapBytes();
+  }
+
+  /** Brings the memory accounting up to date with the open messages. */
+  public void charge() {
+    int bytes = (int) heldBytes();
+    partition.queue.charge.hold(bytes - chargedBytes);
+    chargedBytes = bytes;
+  }
+
+  public static boolean waitsLong(OpenMessage message, long nowMicros) {
+    return message.dueMicros > nowMicros + DeferredMessages.WAIT_MICROS_MIN;
+  }
+
+  @Override
+  public long wakeMicros() {
+    return new CursorSchedule(this).wakeMicros(wakeup == null ? Long.MAX_VALUE : wakeupMicros);
+  }
+
+  private void cancelWakeup() {
+    if (wakeup != null) {
+      wakeup.cancel();
+      wakeup = null;
+    }
+  }
+
+  private void onWakeup() {
+    wakeup = null;
+    new CursorSchedule(this).runDue(timeouts, reader);
+    settle();
+  }
+
+  @Override
+  public Renewal renew(UUID leaseId, int seconds) {
+    long now = nowMicros();
+    long wished = now + seconds * MICROS;
+    int renewed = 0;
+    long earliest = Long.MAX_VALUE;
+    for (var message : open.of(leaseId)) {
+      if (message.isHeld(now)) {
+        if (wished > message.dueMicros) {
+          place(message, State.LEASED, leaseId, wished);
+        }
+        renewed++;
+        earliest = Math.min(earliest, (message.dueMicros - now) * 1_000);
+      }
+    }
+    return new Renewal(renewed, earliest);
+  }
+
+  @Override
+  public void giveBack(UUID leaseId, long popNumber) {
+    for (var message : open.of(leaseId)) {
+      if (popNumber == 0 || message.popNumber == 0 || message.popNumber == popNumber) {
+        giveBack(message);
+      }
+    }
+    settle();
+  }
+
+  /** Takes back the delivery of a leased message, also from {@code partitionRate}. */
+  public void giveBack(OpenMessage message) {
+    if (message.state() != State.LEASED) {
+      return;
+    }
+    message.givenBack();
+    place(message, State.VISIBLE, null, 0);
+    if (options().partitionRate() > 0) {
+      rate = rate.minus(options(), message.leasedAtMicros);
+      endSuspension();
+    }
+  }
+
+  /** Makes a message wait, and takes back its delivery from all but {@code partitionRate}. */
+  public void postpone(OpenMessage message, int waitMs) {
+    message.uncountAttempt();
+    place(message, State.WAITING, null, nowMicros() + waitMs * 1_000L);
+  }
+
+  @Override
+  public boolean endLease(UUID leaseId) {
+    var leased = open.of(leaseId);
+    leased.forEach(message -> place(message, State.VISIBLE, null, 0));
+    settle();
+    return !leased.isEmpty();
+  }
+
+  @Override
+  public boolean mayGiveUp(long offset) {
+    return offset == nextWanted() || isOpen(offset);
+  }
+
+  @Override
+  public Deliveries deliveriesOf(Segment segment, long offset) {
+    var message = open.at(offset);
+    return message == null
+        ? super.deliveriesOf(segment, offset)
+        : new Deliveries(
+            message.deliveries,
+            message.firstDeliveredMicros,
+            message.leaseId,
+            message.createdAtMicros);
+  }
+
+  @Override
+  public int failuresOf(long offset) {
+    return open.at(offset) == null ? 0 : open.at(offset).failures;
+  }
+
+  /** Notes that a pop has found the next new message not to be due before a time. */
+  public void blockNewUntil(long micros) {
+    headDueMicros = micros;
+  }
+
+  /** Completes a message that a user has made a dead letter. */
+  public void giveUp(long offset) {
+    if (!complete(offset)) {
+      headDueMicros = 0;
+      pass(offset);
+      markDirty();
+      settle();
+    }
+  }
+
+  @Override
+  protected void reset(long newCommitted, Seek seek) {
+    var move = CursorSeek.of(this, newCommitted, seek);
+    handedOut = move.handedOut();
+    List.copyOf(open.all()).forEach(message -> apply(move, message));
+    offloaded().close(move, offset -> !closeUnwritten(offset));
+    seekTo(Math.min(committed(), handedOut));
+    beforeLookAhead = Long.MAX_VALUE;
+    lookAnew();
+  }
+
+  /** Applies a seek to a message in memory; see {@link Seek#keeps} for {@code skips}. */
+  void seek(OpenMessage message, Seek seek, boolean skips) {
+    apply(new CursorSeek(seek, handedOut, partition.firstOffset(), skips), message);
+  }
+
+  private void apply(CursorSeek move, OpenMessage message) {
+    if (move.repeats(message)) {
+      message.forgetDeliveries();
+      place(message, State.VISIBLE, null, 0);
+    } else if (move.closes(message)) {
+      close(message);
+    }
+  }
+
+  /** Completes a deferred message whose row the open commit has yet to write; false for others. */
+  private boolean closeUnwritten(long offset) {
+    for (var message : unwritten) {
+      if (message.offset == offset && message.state() != State.CLOSED) {
+        message.become(State.CLOSED);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void lookAnew() {
+    headDueMicros = 0;
+    if (lookAhead != null) {
+      lookAhead.forget();
+    }
+    settle();
+  }
+
+  @Override
+  public void discard() {
+    retire();
+    budget.endWaitAtLimit(this);
+    List.copyOf(open.all()).forEach(message -> forget(message));
+    offloaded().clear();
+    rate = PartitionRate.UNUSED;
+    charge();
+    cancelWakeup();
+  }
+
+  @Override
+  public void reconsider() {
+    var message = open.after(committed());
+    while (message != null && message.offset < partition.firstOffset()) {
+      close(message);
+      message = open.after(message.offset);
+    }
+    if (redeliveries != null) {
+      redeliveries.closeBetween(committed() + 1, partition.firstOffset());
+    }
+    lookAnew();
+  }
+
+  @Override
+  public Head head() {
+    return new MessageStatus(this).head();
+  }
+
+  /** Whether a limit of the partition, or the bound of open messages, holds messages back. */
+  boolean isLimited() {
+    boolean usedUp = rate.permits(options(), nowMicros()) == 0;
+    return pending() > processing() && (lacksCapacity() || usedUp || concurrencyLeft() == 0);
+  }
+
+  /** Whether the bound of open messages holds messages back, also between two tries. */
+  private boolean lacksCapacity() {
+    return isAtOpenLimit()
+        || (headDueMicros != 0 && defers() && budget.isFull(group))
+        || (group.terms() != null
+            && undelivered() + offloaded().dueDeferredCount() > 0
+            && budget.available(group, group.terms(), 0) == 0);
+  }
+
+  @Override
+  public ReadPosition position() {
+    var inRowsAlone = new Roaring64NavigableMap(false, false);
+    offloaded().addOffsetsTo(inRowsAlone);
+    return open.position(
+        group.name, passed(), inRowsAlone::contains, nowMicros(), commit.timeline());
+  }
+
+  @Override
+  public CursorRow toRow() {
+    long deferredAhead = beforeLookAhead == Long.MAX_VALUE ? -1 : beforeLookAhead + 1;
+    var state = new MessageState(passed(), deferredAhead, turns);
+    return CursorRow.ofMessages(partition.id, group.id, revision(), committed(), state);
+  }
+
+  @Override
+  public void written(Commit rows) {
+    new StoredMessageCursor(this).write(unwritten, rows);
+    unwritten = List.of();
+    if (rate.isUnwritten()) {
+      rate = rate.written();
+      rows.open.rates.add(new RateRow(partition.id, group.id, rate.log().toBytes()));
+    }
+  }
+
+  @Override
+  public void load(CursorRow row) {
+    var state = row.messageState();
+    handedOut = state.handedOut();
+    beforeLookAhead =
+        state.firstDeferredAhead() < 0 ? Long.MAX_VALUE : state.firstDeferredAhead() - 1;
+    turns = state.turns().equals(Turns.START) ? Turns.START : state.turns();
+  }
+
+  public void load(OpenRow row, long nowMicros) {
+    new StoredMessageCursor(this).load(row, nowMicros);
+  }
+
+  /** Restores the recent deliveries; the next {@link #settle} charges their memory. */
+  public void load(RateRow row, long nowMicros) {
+    rate = PartitionRate.load(row.log(), nowMicros);
+  }
+
+  /** Takes the rows of a paged-out cursor; those that fall due before a time count as due. */
+  public void load(DeferredMessages.PagedOutRows rows, long waitingFromMicros) {
+    new StoredMessageCursor(this).loadPagedOut(rows, waitingFromMicros);
+  }
+
+  @Override
+  public void pagedIn() {
+    new StoredMessageCursor(this).pagedIn(budget);
+  }
+
+  @Override
+  public boolean hasStateToSave() {
+    return super.hasStateToSave() || new StoredMessageCursor(this).hasStateToSave();
+  }
+
+  @Override
+  public void save(StateOutput out) {
+    super.save(out);
+    new StoredMessageCursor(this).save(out);
+  }
+
+  @Override
+  public void restore(StateInput in) {
+    super.restore(in);
+    new StoredMessageCursor(this).restore(in);
+    // One step of a load sets the wakeups of all cursors, so that they fire in their usual order.
+    settle();
+  }
+
+  @Override
+  protected long suspendedUntilMicros() {
+    return leases.microsAt(suspension().wakeup().at);
+  }
+
+  @Override
+  protected void suspendUntil(Suspension.Why why, long micros) {
+    leases.suspend(this, why, leases.nanosAt(micros));
+  }
+
+  public OpenMessages open() {
+    return open;
+  }
+
+  public long headDueMicros() {
+    return headDueMicros;
+  }
+}

@@ -1,0 +1,633 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.LeaseExpiry;
+import dev.queencell.broker.writer.jobs.OpenMessage.State;
+import dev.queencell.broker.writer.pop.PopClaims;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PrimitiveIterator;
+import java.util.function.BiConsumer;
+import java.util.stream.LongStream;
+
+/**
+ * Selects the messages that one pop can take from one partition of a queue with a lease for each
+ * message. It takes, in this order:
+ *
+ * <ol>
+ *   <li>the open messages that are {@linkplain DueMessages#inOrder due in order}, loading those
+ *       that are only in rows;
+ *   <li>deferred messages that have fallen due;
+ *   <li>new messages. One whose own delay is not over is <em>set aside</em>, in memory or deferred,
+ *       so that those behind it can be delivered; where it can't be, the offer ends before it.
+ * </ol>
+ *
+ * <p>While {@linkplain DueMessages#returned returned} messages are due, they get half of the offer.
+ * The selection stays within the pop's batch, the partition's concurrency and rate, and the limit
+ * of open messages ({@link OpenBudget}). If it needs a message that is not in memory, it starts a
+ * read, and the pop makes a new offer afterwards. Nothing is leased before {@link #take}.
+ */
+public final class MessageOffer implements PopClaims.Offer {
+  /** A cold read fetches at least this many messages, because the next pops will want them. */
+  private static final int READ_AHEAD_MESSAGES = 1_024;
+
+  /** The wait before a retry, when the budget is too full to set a delayed message aside. */
+  private static final long NO_CAPACITY_MICROS = MessageCursor.MICROS;
+
+  /** A redelivered message at this index of its segment or beyond gets a copy of its frame. */
+  private static final int WALK_FRAMES_MAX = 64;
+
+  /** Messages that are loaded ahead for the next pops, while half of the budget is free. */
+  private static final int LOAD_AHEAD_MESSAGES = 32;
+
+  private final MessageCursor cursor;
+  private final DueMessages due;
+  private final PopClaims claims;
+  private final ColdReader reader;
+  private final OpenBudget budget;
+  private final MessageTimeouts timeouts;
+  private final Visibility visible;
+  private final boolean autoAck;
+
+  /** The messages offered so far. */
+  private final List<Piece> pieces = new ArrayList<>(1);
+
+  /** New messages that are not due, and will wait in memory. */
+  private final List<OpenMessage> setAside = new ArrayList<>(0);
+
+  /** New messages that are not due, and will wait in their rows. */
+  private final List<Piece> toDefer = new ArrayList<>(0);
+
+  /** Open messages that have outlived the queue's {@code ttl}, and are to be closed. */
+  private final List<OpenMessage> tooOld = new ArrayList<>(0);
+
+  /** The segments used so far, which must stay in memory during a further read. */
+  private final List<Segment> seen = new ArrayList<>(1);
+
+  /** How many more messages the offer may hold. */
+  private int left;
+
+  /** The part of {@link #left} that is kept for the kind of message whose turn is next. */
+  private int reserved;
+
+  /** How many more messages may be opened. */
+  private int openingsLeft;
+
+  /** The offset of the first new message that the offer does not cover. */
+  private long next;
+
+  /**
+   * Delayed messages that seemed due only because the length of an outage was overestimated, with
+   * the times at which they really are.
+   */
+  private final Map<OpenMessage, Long> tooEarly = new LinkedHashMap<>();
+
+  /** The offer ends before a new message, to be tried again at this time; else 0. */
+  private long headDueMicros;
+
+  /** The limit of open messages has ended the selection. */
+  private boolean isAtOpenLimit;
+
+  /** The messages in the offer that were due in order. */
+  private int inOrderCount;
+
+  // The number of returned messages in the offer, and the offset of the last one that was added.
+  private int returnedCount;
+  private long lastReturned;
+
+  /** The message whose turn it is stays in its row, for the limit of open messages. */
+  private boolean cannotLoad;
+
+  /** One selected message with the segment that holds it; a new one is not open yet. */
+  private record Piece(OpenMessage message, Segment segment, boolean isNew) {}
+
+  /** How a step of the selection has ended. */
+  private enum End {
+    /** The step has no further message, so the selection may go on with the next step. */
+    EXHAUSTED,
+    COMPLETE,
+    /** The pop waits for a read. */
+    READING
+  }
+
+  public MessageOffer(
+      MessageCursor cursor,
+      PopClaims claims,
+      ColdReader reader,
+      OpenBudget budget,
+      MessageTimeouts timeouts) {
+    this.cursor = cursor;
+    this.due = cursor.due();
+    this.claims = claims;
+    this.reader = reader;
+    this.budget = budget;
+    this.timeouts = timeouts;
+    this.visible = claims.visibility(cursor);
+    this.autoAck = claims.pop.request.autoAck();
+    this.next = cursor.nextWanted();
+  }
+
+  /** Selects messages, and adds the offer to the claims unless it is empty or needs a read. */
+  public void offerNext() {
+    if (cursor.concurrencyLeft() == 0 || !cursor.hasPending()) {
+      return;
+    }
+    left = Math.min(claims.wanted(), Math.min(cursor.concurrencyLeft(), cursor.rateLeft()));
+    if (cursor.keepsOrder() && claims.pop.request.terms().isForTarget()) {
+      // The deliverer makes a pop's calls at the same time.
+      left = Math.min(left, 1);
+    }
+    if (left == 0 || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
+      return;
+    }
+    if (cursor.offloaded().dueDeferredCount() == 1
+        && !due.anyInOrder()
+        && !cursor.isAtOpenLimit()
+        && wantsMore()
+        && (autoAck || available() > 0)) {
+      cursor.deferred().loadIfOnlyDue();
+    }
+    finish(due.anyReturned() ? addInTurns() : addOthers());
+  }
+
+  /** Gives each kind of message half of the offer, and what the other kind leaves. */
+  private End addInTurns() {
+    boolean isTurnOfReturned = due.isTurnOfReturned();
+    var end = End.COMPLETE;
+    // The first kind takes up to half, the second up to all the rest, the first what is then left.
+    for (int turn = 0; turn < 3 && end != End.READING && !claims.closed; turn++) {
+      reserved = turn == 0 ? left / 2 : 0;
+      if (wantsMore()) {
+        end = isTurnOfReturned ? addReturned() : addOthers();
+      }
+      isTurnOfReturned = !isTurnOfReturned;
+    }
+    return end;
+  }
+
+  /** Adds the messages that take no turns. A further call goes on where this one stops. */
+  private End addOthers() {
+    var end = End.EXHAUSTED;
+    if (due.anyInOrder()) {
+      int before = pieces.size();
+      end = addOpen(due.inOrder(), inOrderCount);
+      inOrderCount += pieces.size() - before;
+    }
+    if (end == End.EXHAUSTED
+        && !cursor.isAtOpenLimit()
+        && cursor.offloaded().dueDeferredCount() > 0
+        && !due.isFirstDeferredReturned()) {
+      end = loadDeferred();
+    }
+    return end == End.EXHAUSTED && mayTakeNew() ? addNew() : end;
+  }
+
+  /** Adds returned messages. A further call goes on where this one stops. */
+  private End addReturned() {
+    if (returnedCount == 0 && due.isTimeToLoad() && loadsDeferredReturned()) {
+      return End.READING;
+    }
+    int before = pieces.size();
+    var end = addOpen(due.returned(), returnedCount);
+    if (pieces.size() > before) {
+      returnedCount += pieces.size() - before;
+      lastReturned = pieces.getLast().message().offset;
+    }
+    return end == End.EXHAUSTED && wantsMore() && loadsDeferredReturned() ? End.READING : end;
+  }
+
+  /** Adds the open messages at some offsets, but for so many that the offer has already. */
+  private End addOpen(LongStream line, int added) {
+    var offsets = line.iterator();
+    for (int i = 0; i < added; i++) {
+      offsets.nextLong();
+    }
+    var walk = new Segment.Walk();
+    var end = End.EXHAUSTED;
+    while (end == End.EXHAUSTED && offsets.hasNext()) {
+      long offset = offsets.nextLong();
+      var message = cursor.open().at(offset);
+      end = message == null ? loadOffloaded(offset, offsets) : addAgain(message, walk);
+    }
+    dropUndeliverable();
+    return end;
+  }
+
+  private void dropUndeliverable() {
+    tooOld.forEach(cursor::close);
+    tooOld.clear();
+    tooEarly.forEach((message, dueMicros) -> cursor.place(message, State.WAITING, null, dueMicros));
+    tooEarly.clear();
+  }
+
+  /** Loads deferred messages if the first is a returned one; true when the pop waits for that. */
+  private boolean loadsDeferredReturned() {
+    if (!due.isFirstDeferredReturned()) {
+      return false;
+    }
+    int available = available();
+    cannotLoad = cursor.isAtOpenLimit() || (available <= 0 && !autoAck);
+    if (cannotLoad || !readsMore()) {
+      return false;
+    }
+    load(due::loadDeferred, available);
+    return true;
+  }
+
+  /** Loads an offloaded message, and the offloaded ones that follow in its line. */
+  private End loadOffloaded(long first, PrimitiveIterator.OfLong following) {
+    int available = budget.capacityToLoad(cursor.group) - claims.opening;
+    cannotLoad = available <= 0 && !autoAck;
+    if (cannotLoad || !wantsMore() || !readsMore()) {
+      return End.COMPLETE;
+    }
+    var known = cursor.offloaded().firstRedelivery();
+    if (pieces.isEmpty() && known.offset == first) {
+      closeIfAlone(known);
+    }
+    load(
+        (messages, then) -> {
+          var offsets = new ArrayList<>(List.of(first));
+          while (offsets.size() < messages && following.hasNext()) {
+            offsets.add(following.nextLong());
+          }
+          offsets.removeIf(offset -> !cursor.offloaded().isRedelivery(offset));
+          cursor.offloaded().loadAt(offsets, then);
+        },
+        available);
+    return End.READING;
+  }
+
+  /**
+   * Whether the offer may go on to messages that were never delivered. A pop by name tries its
+   * partition even if that is not ready; without this check two such pops would alternate reads for
+   * ever.
+   */
+  private boolean mayTakeNew() {
+    return cursor.admitsNew() && !cursor.isAtOpenLimit() && cursor.headDueMicros() == 0;
+  }
+
+  private void finish(End end) {
+    // A cursor that waits at the open limit is not ready for its offloaded messages. The plan's
+    // limit must not hold back those, so with them it waits only after an empty offer.
+    isAtOpenLimit =
+        pieces.isEmpty()
+            ? isAtOpenLimit || cannotLoad
+            : isAtOpenLimit && cursor.offloaded().redeliveryCount() == 0;
+    if (end == End.READING) {
+      cursor.settle();
+    } else if (pieces.isEmpty()) {
+      reader.drop(cursor);
+      pass();
+    } else {
+      // The offer may never be taken, and then nothing settles the cursor.
+      cursor.charge();
+      claims.offer(this);
+    }
+  }
+
+  private boolean wantsMore() {
+    return left > reserved && claims.hasCapacity();
+  }
+
+  /** Adds an open message; {@code EXHAUSTED} when the search may go on with the next one. */
+  private End addAgain(OpenMessage message, Segment.Walk walk) {
+    if (!wantsMore()) {
+      return End.COMPLETE;
+    }
+    boolean alone = comesAlone(message);
+    if (alone && pieces.isEmpty() && claims.hasOthers()) {
+      // The next pop begins here, so that busy partitions can't keep the message waiting.
+      keepTurn();
+    }
+    if (alone && (!pieces.isEmpty() || claims.hasOthers())) {
+      return End.COMPLETE;
+    }
+    var segment = segmentAt(message.offset);
+    if (segment == null) {
+      closeIfAlone(message);
+      return readsMore() ? readVisible(message) : End.COMPLETE;
+    }
+    var frame = walk.frameAt(segment, message.offset);
+    if (visible.isExpired(segment.createdAtMicros(), frame.delaySeconds())) {
+      tooOld.add(message);
+      return End.EXHAUSTED;
+    }
+    if (visible.ageFrom(segment) > segment.createdAtMicros()
+        && message.deliveries() == 0
+        && visible.delayEndMicros(segment, frame) > visible.nowMicros()) {
+      tooEarly.put(message, visible.delayEndMicros(segment, frame));
+      return End.EXHAUSTED;
+    }
+    claims.count(frame.sizeBytes());
+    claims.redelivering += autoAck ? 0 : 1;
+    // The response would scan the segment from its start for each redelivered message.
+    boolean near = message.offset - segment.base() < WALK_FRAMES_MAX;
+    add(new Piece(message, near ? segment : walk.only(segment, message.offset), false));
+    claims.closed |= alone;
+    return alone ? End.COMPLETE : End.EXHAUSTED;
+  }
+
+  /**
+   * Whether a message is delivered alone, so that it can't use up other messages' retries. It may
+   * have made a batch fail or expire; or, in an ordered queue, each of its failures would count as
+   * a delivery of the messages behind it.
+   */
+  private boolean comesAlone(OpenMessage message) {
+    var options = cursor.options();
+    return !autoAck
+        && (message.alone()
+            || (message.failures() > 0 && cursor.keepsOrder() && options.countsDeliveries()));
+  }
+
+  /** While a pop waits for the read of a message that comes alone, it tries no other partition. */
+  private void closeIfAlone(OpenMessage message) {
+    if (comesAlone(message) && claims.waitsForReads()) {
+      claims.closed = true;
+    }
+  }
+
+  /** Ends the pop's search here, and leaves the partition at the front of the ready list. */
+  private void keepTurn() {
+    cursor.lineUp(true);
+    claims.closed = true;
+  }
+
+  private void add(Piece piece) {
+    pieces.add(piece);
+    left--;
+  }
+
+  private Segment segmentAt(long offset) {
+    if (!seen.isEmpty() && seen.getLast().holds(offset)) {
+      return seen.getLast();
+    }
+    var segment = cursor.segmentAt(offset);
+    if (segment != null) {
+      seen.add(segment);
+    }
+    return segment;
+  }
+
+  private boolean readsMore() {
+    return pieces.isEmpty() || claims.waitsForReads();
+  }
+
+  private End readVisible(OpenMessage first) {
+    var offsets = new ArrayList<Long>();
+    var message = first;
+    for (int i = 0; i < READ_AHEAD_MESSAGES && message != null; i++) {
+      if (message.state() == State.VISIBLE && cursor.partition.cachedAt(message.offset) == null) {
+        offsets.add(message.offset);
+      }
+      message = cursor.open().after(message.offset);
+    }
+    reader.fetchAt(claims.pop::isOver, cursor, seen, offsets, cursor::complete);
+    return End.READING;
+  }
+
+  /** How many more messages the limit of open messages lets this pop open. */
+  private int available() {
+    return budget.available(cursor.group, claims.pop.request.terms(), claims.redelivering)
+        - claims.opening;
+  }
+
+  /** Loads due deferred messages, which the pop then finds among those in order. */
+  private End loadDeferred() {
+    int available = available();
+    isAtOpenLimit = available <= 0 && !autoAck;
+    if (isAtOpenLimit || !readsMore() || !wantsMore()) {
+      return End.COMPLETE;
+    }
+    load(cursor.deferred()::loadDue, available);
+    return End.READING;
+  }
+
+  /** Holds the cursor while some of its messages are loaded from their rows. */
+  private void load(BiConsumer<Integer, Runnable> rows, int available) {
+    boolean isHalfFree = available - left > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES;
+    int messages =
+        Math.min(autoAck ? left : Math.min(left, available), READ_AHEAD_MESSAGES)
+            + (isHalfFree ? LOAD_AHEAD_MESSAGES : 0);
+    budget.loading(cursor, messages);
+    cursor.beginFetch();
+    rows.accept(
+        messages,
+        () -> {
+          budget.loading(cursor, -messages);
+          cursor.endFetch();
+        });
+  }
+
+  private End addNew() {
+    openingsLeft = available();
+    if (!autoAck && claims.coming > 0 && openingsLeft <= claims.coming) {
+      // Only the results of the pop's other reads can show whether any capacity is left.
+      keepTurn();
+      return End.COMPLETE;
+    }
+    if (wantsMore() && mayOpen() && next == cursor.nextWanted()) {
+      claims.skipExpired(cursor);
+      if (cursor.fetching()) {
+        return End.READING;
+      }
+      next = cursor.nextWanted();
+    }
+    while (wantsMore()
+        && next < cursor.partition.nextOffset()
+        && headDueMicros == 0
+        && !isAtOpenLimit) {
+      if (!mayOpen()) {
+        // A cursor at the open limit tries again and again, and must not read each time.
+        isAtOpenLimit = true;
+        break;
+      }
+      var segment = segmentAt(next);
+      if (segment != null) {
+        addNew(segment);
+      } else if (readsMore()) {
+        return readNew();
+      } else {
+        break;
+      }
+    }
+    return End.COMPLETE;
+  }
+
+  private boolean mayOpen() {
+    return openingsLeft > 0 || autoAck;
+  }
+
+  private End readNew() {
+    if (pieces.isEmpty()) {
+      seen.clear();
+    }
+    reader.fetch(claims.pop::isOver, cursor, seen, next, Math.max(left, READ_AHEAD_MESSAGES));
+    if (pieces.isEmpty()) {
+      // Advances the cursor, so that the delayed messages that were set aside are not read again.
+      // The read holds the cursor by now, so it keeps its turn.
+      pass();
+    }
+    return End.READING;
+  }
+
+  private void addNew(Segment segment) {
+    long hiddenMicros = visible.untilVisibleMicros(segment);
+    if (hiddenMicros > 0) {
+      headDueMicros = visible.nowMicros() + hiddenMicros;
+      return;
+    }
+    var frame = new Frames.Reader(segment.frames());
+    frame.skip((int) (next - segment.base()));
+    for (; wantsMore() && frame.next(); next++) {
+      var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
+      message.delayUntil(visible.delayEndMicros(segment, frame));
+      if (message.dueMicros() > visible.nowMicros()) {
+        if (!setsAside(message, segment, frame)) {
+          return;
+        }
+      } else if (!visible.isExpired(segment.createdAtMicros(), frame.delaySeconds())) {
+        isAtOpenLimit = !mayOpen();
+        if (isAtOpenLimit) {
+          return;
+        }
+        if (!autoAck) {
+          openingsLeft--;
+          claims.opening++;
+        }
+        claims.count(frame.sizeBytes());
+        add(new Piece(message, segment, true));
+      }
+    }
+  }
+
+  /**
+   * Passes a message whose own delay is not over, or stops before it. A short wait is spent in
+   * memory while half of the budget is free, so that it never keeps due messages from a lease.
+   */
+  private boolean setsAside(OpenMessage delayed, Segment segment, Frames.Reader frame) {
+    long now = visible.nowMicros();
+    if (cursor.keepsOrder() || !claims.pop.request.terms().passesDelayed()) {
+      headDueMicros = delayed.dueMicros();
+      return false;
+    }
+    boolean fitsMemory =
+        setAside.size() < Limits.BATCH_MAX
+            && openingsLeft - 1 > budget.held(cursor.group) + claims.opening + setAside.size();
+    var deferral =
+        !cursor.defers() || (fitsMemory && !MessageCursor.waitsLong(delayed, now))
+            ? OpenBudget.Deferral.NO
+            : budget.defers(cursor.group, frame.sizeBytes());
+    if (deferral == OpenBudget.Deferral.NOW) {
+      var alone = new Segment(delayed.offset, 1, segment.createdAtMicros(), frame.alone());
+      toDefer.add(new Piece(delayed, alone, true));
+    } else if (deferral == OpenBudget.Deferral.LATER) {
+      headDueMicros = Math.min(delayed.dueMicros(), now + deferral.pauseMicros);
+    } else if (fitsMemory && mayHoldPartition(delayed)) {
+      setAside.add(delayed);
+    } else {
+      headDueMicros = Math.min(delayed.dueMicros(), now + NO_CAPACITY_MICROS);
+    }
+    return headDueMicros == 0;
+  }
+
+  /** Whether a job may wait in memory, which keeps its partition from being paged out. */
+  private boolean mayHoldPartition(OpenMessage delayed) {
+    var partition = cursor.partition;
+    return partition.isFresh()
+        || !MessageCursor.waitsLong(delayed, visible.nowMicros())
+        || !partition.queue.idle.isOverfull();
+  }
+
+  /** Moves the cursor over the new messages that were offered, set aside or found expired. */
+  private void pass() {
+    setAside.forEach(message -> cursor.add(message, State.WAITING, null, message.dueMicros()));
+    setAside.clear();
+    toDefer.forEach(piece -> cursor.offloaded().addDeferred(piece.message(), piece.segment()));
+    toDefer.clear();
+    if (next > cursor.nextWanted()) {
+      cursor.completeBelow(next);
+    }
+    if (headDueMicros != 0) {
+      cursor.blockNewUntil(headDueMicros);
+    }
+    if (isAtOpenLimit) {
+      budget.waitAtLimit(cursor);
+      claims.pop.limited = true;
+    }
+    cursor.settle();
+  }
+
+  @Override
+  public GroupCursor cursor() {
+    return cursor;
+  }
+
+  @Override
+  public int count() {
+    return pieces.size();
+  }
+
+  @Override
+  public List<Run> take() {
+    long now = visible.nowMicros();
+    var runs = new ArrayList<Run>(1);
+    if (returnedCount > 0) {
+      pieces.sort(Comparator.comparingLong(piece -> piece.message().offset));
+    }
+    for (var piece : pieces) {
+      var message = piece.message();
+      message.delivered(now);
+      if (!autoAck) {
+        lease(message, piece.isNew(), now);
+      } else if (!piece.isNew()) {
+        cursor.close(message);
+      }
+      boolean suspect =
+          message.alone()
+              && LeaseExpiry.isSuspect(cursor.options(), message.failures(), message.unanswered());
+      extend(runs, message, piece.segment(), suspect);
+    }
+    cursor.delivered(pieces.size(), now);
+    due.served(returnedCount, pieces.size() - returnedCount, lastReturned);
+    pass();
+    return runs;
+  }
+
+  private void lease(OpenMessage message, boolean isNew, long now) {
+    long until = now + claims.leaseSeconds(cursor) * MessageCursor.MICROS;
+    message.takenBy(claims.pop.request.caller(), claims.pop.number, claims.messages, now);
+    if (isNew) {
+      cursor.add(message, State.LEASED, claims.leaseId, until);
+    } else {
+      cursor.place(message, State.LEASED, claims.leaseId, until);
+    }
+  }
+
+  /** Adds a message to the last run if it continues that run, else as a run of its own. */
+  public static void extend(List<Run> runs, OpenMessage message, Segment segment, boolean suspect) {
+    var last = runs.isEmpty() ? null : runs.getLast();
+    int skip = (int) (message.offset - segment.base());
+    int before =
+        last != null
+                && last.firstOffset() + last.count() == message.offset
+                && last.skip() + last.count() == skip
+                && last.deliveries() == message.deliveries()
+                && last.firstDeliveredMicros() == message.firstDeliveredMicros()
+            ? runs.removeLast().count()
+            : 0;
+    runs.add(
+        Run.of(segment, skip - before, before + 1)
+            .delivered(message.deliveries(), message.firstDeliveredMicros(), suspect));
+  }
+}

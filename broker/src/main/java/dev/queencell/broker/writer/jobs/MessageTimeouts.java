@@ -1,0 +1,348 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.engine.MessageLimits.Redrive;
+import dev.queencell.broker.store.ScatteredRead;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.clock.Wakeups;
+import dev.queencell.broker.writer.clock.WriterClock;
+import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.delivery.LeaseExpiry;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.jobs.OpenMessage.State;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.QueueMinutes;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Handles the timeouts of open (delivered or delayed, but uncompleted) messages: expires leases and
+ * delays, dead-letters a message without retries left, copies a straggler, defers a message that
+ * waits long, and redrives a message to another queue. For the last four, messages are read on
+ * another thread in batches, and may be completed by the time they arrive.
+ *
+ * <p>Retention frees only the head of a partition, so one open message would keep all later
+ * messages. A message that has been open for five minutes is a <em>straggler</em>: its row takes a
+ * copy of the message, and the committed offset passes it. A queue that deletes no completed
+ * messages needs no copies, nor does an {@code ordered} one.
+ */
+public final class MessageTimeouts {
+  static final long STRAGGLER_MICROS = 300 * MessageCursor.MICROS;
+
+  /**
+   * Open messages that one commit expires, or ends for a seek or a purge; a purge counts the
+   * cursors that it moves too. Each is a row, and all tenants wait for that commit.
+   */
+  public static final int COMMIT_MESSAGES_MAX = 2_000;
+
+  private final WriterClock clock;
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final Leases leases;
+  private final QueueMinutes history;
+  private final DeadLetterFiling deadLetters;
+
+  /** The cursors whose deadlines wait for a later commit, see {@link MessageCursor#overdue}. */
+  private final ArrayDeque<MessageCursor> overdue = new ArrayDeque<>();
+
+  /** The deadlines that the commit with the time {@link #deadlinesMicros} has handled. */
+  private int deadlines;
+
+  private long deadlinesMicros;
+
+  public MessageTimeouts(
+      WriterClock clock,
+      OpenCommit commit,
+      ColdReader reader,
+      Leases leases,
+      QueueMinutes history,
+      DeadLetterFiling deadLetters) {
+    this.clock = clock;
+    this.commit = commit;
+    this.reader = reader;
+    this.leases = leases;
+    this.history = history;
+    this.deadLetters = deadLetters;
+  }
+
+  /** Sets a cursor's wakeup, in the order of its partition, for a broker time. */
+  Wakeups.Wakeup<Runnable> wakeupAt(long micros, MessageCursor cursor, Runnable task) {
+    return clock.at(clock.wakeupNanos(micros), cursor.partition.id, task);
+  }
+
+  /** Runs a task after a pause, in no particular order among other wakeups. */
+  public void wakeupIn(long micros, Runnable task) {
+    var _ = clock.atMicros(commit.nowMicros() + micros, task);
+  }
+
+  /** When a cursor's next timeout is due; {@link Long#MAX_VALUE} for never. */
+  static long due(MessageCursor cursor) {
+    if (cursor.awaitsRead || cursor.open.size() == 0) {
+      return Long.MAX_VALUE;
+    }
+    return cursor.open.spent.isEmpty()
+        ? Math.min(copyDue(cursor, cursor.open.at(cursor.committed() + 1)), copyEnd(cursor))
+        : 0;
+  }
+
+  private static long copyDue(MessageCursor cursor, OpenMessage message) {
+    return message == null || !cursor.copiesStragglers()
+        ? Long.MAX_VALUE
+        : message.openedAtMicros + STRAGGLER_MICROS;
+  }
+
+  /** When the oldest straggler expires by age; retention misses it if its segment is gone. */
+  private static long copyEnd(MessageCursor cursor) {
+    var oldest =
+        cursor.partition.queue.retention().allSeconds() == 0 ? null : cursor.open.after(-1);
+    return oldest == null || oldest.copyBytes == 0
+        ? Long.MAX_VALUE
+        : cursor.expiryMicros(oldest.createdAtMicros);
+  }
+
+  private void passDeadlines(MessageCursor cursor, long now) {
+    var message = cursor.open.nextDue();
+    while (!cursor.overdue && message != null && message.dueMicros <= now) {
+      if (!takesDeadline(now)) {
+        leaveOverdue(cursor);
+        return;
+      }
+      deadlines++;
+      if (message.isCut()) {
+        cursor.place(message, State.VISIBLE, null, 0);
+      } else if (message.state() == State.LEASED) {
+        expire(cursor, message);
+      } else {
+        cursor.show(message);
+      }
+      message = cursor.open.nextDue();
+    }
+  }
+
+  private boolean takesDeadline(long now) {
+    if (now != deadlinesMicros) {
+      deadlinesMicros = now;
+      deadlines = 0;
+    }
+    return deadlines < COMMIT_MESSAGES_MAX;
+  }
+
+  private void leaveOverdue(MessageCursor cursor) {
+    if (overdue.isEmpty()) {
+      commit.later(this::catchUp);
+    }
+    cursor.overdue = true;
+    overdue.add(cursor);
+  }
+
+  /** Handles overdue deadlines. A cursor that fills the commit goes to the back of the line. */
+  private void catchUp() {
+    long now = commit.nowMicros();
+    while (!overdue.isEmpty() && takesDeadline(now)) {
+      var cursor = overdue.remove();
+      boolean last = overdue.isEmpty();
+      cursor.overdue = false;
+      passDeadlines(cursor, now);
+      cursor.settle();
+      if (last) {
+        // If the cursor is still overdue, leaveOverdue() has scheduled the next round.
+        return;
+      }
+    }
+    commit.later(this::catchUp);
+  }
+
+  private void expire(MessageCursor cursor, OpenMessage message) {
+    var options = cursor.options();
+    boolean single = !cursor.singlesOut() || singleOutLease(cursor, message);
+    var decision = LeaseExpiry.decide(options, single, message.failures, message.unanswered);
+    history.leaseExpired(cursor.partition.queue);
+    var state = State.SPENT;
+    if (!decision.givesUp() || (options.deadLetters() && deadLetters.isOverQuota(cursor))) {
+      state = State.VISIBLE;
+      message.failures = decision.retries();
+      message.unanswered = decision.unanswered();
+      message.alone |= cursor.singlesOut() && message.unanswered > 0;
+    }
+    cursor.place(message, state, message.leaseId, message.dueMicros);
+  }
+
+  /**
+   * Whether an expiry is this message's fault. If the lease holds several, in any partitions, the
+   * first call marks them all, so that the last of them is not taken for the only one. The last
+   * message of a larger pop may never have run either, so it must not lose a retry.
+   */
+  private boolean singleOutLease(MessageCursor cursor, OpenMessage message) {
+    message.alone |= message.leaseSize > 1 && cursor.options().countsDeliveries();
+    if (message.leaseSize == 1 || message.alone) {
+      return message.leaseSize == 1;
+    }
+    var holders = new ArrayList<MessageCursor>();
+    int held = 0;
+    for (var other : leases.held(cursor.tenant(), message.leaseId)) {
+      if (other instanceof MessageCursor perMessage && perMessage.singlesOut()) {
+        holders.add(perMessage);
+        held += perMessage.open.of(message.leaseId).size();
+      }
+    }
+    if (held > 1) {
+      holders.forEach(holder -> holder.singleOut(message.leaseId));
+    }
+    return held == 1;
+  }
+
+  /** Ends the leases and waits that are due, and starts the read for dead letters or copies. */
+  void begin(MessageCursor cursor) {
+    long now = commit.nowMicros();
+    passDeadlines(cursor, now);
+    while (copyEnd(cursor) <= now) {
+      cursor.close(cursor.open.after(-1));
+    }
+    if (cursor.awaitsRead) {
+      return;
+    }
+    var due = new ArrayList<OpenMessage>();
+    cursor.open.spent.stream().limit(ScatteredRead.MESSAGES_MAX).forEach(due::add);
+    BiConsumer<OpenMessage, Segment> action = (message, alone) -> giveUp(cursor, message, alone);
+    if (due.isEmpty() && cursor.defers() && cursor.defersFromMicros <= now) {
+      action = (message, alone) -> defer(cursor, message, alone);
+      collectLongWaits(cursor, now, due);
+    }
+    if (due.isEmpty()) {
+      action = cursor::copy;
+      var next = cursor.open.at(cursor.committed() + 1);
+      while (copyDue(cursor, next) <= now && due.size() < ScatteredRead.MESSAGES_MAX) {
+        due.add(next);
+        next = cursor.open.after(next.offset);
+      }
+    }
+    if (!due.isEmpty()) {
+      cursor.awaitsRead = true;
+      var redrive = cursor.open.spent.isEmpty() ? null : DeadLetterFiling.policyOf(cursor);
+      read(cursor, due, redrive, action, () -> cursor.awaitsRead = false);
+    }
+  }
+
+  /**
+   * Reads messages, runs an action on those still open, and closes those that were deleted.
+   *
+   * @param redrive by which the action moves messages; null for none
+   */
+  private void read(
+      MessageCursor cursor,
+      List<OpenMessage> messages,
+      Redrive redrive,
+      BiConsumer<OpenMessage, Segment> action,
+      Runnable then) {
+    Consumer<List<Segment>> act =
+        found -> {
+          for (int i = 0; i < found.size(); i++) {
+            var message = messages.get(i);
+            // The message may have been closed or offloaded during the read.
+            boolean isOpen = message.equals(cursor.open.at(message.offset));
+            if (isOpen && found.get(i).count() == 0) {
+              cursor.close(message);
+            } else if (isOpen) {
+              action.accept(message, found.get(i));
+            }
+          }
+          then.run();
+          cursor.settle();
+        };
+    reader.messages(
+        cursor,
+        messages.stream().map(message -> message.offset).toList(),
+        found -> {
+          if (!deadLetters.looksUpTarget(cursor, redrive, () -> act.accept(found))) {
+            act.accept(found);
+          }
+        });
+  }
+
+  private void giveUp(MessageCursor cursor, OpenMessage message, Segment alone) {
+    var options = cursor.options();
+    if (message.state() != State.SPENT) {
+      return;
+    }
+    if (options.deadLetters()) {
+      var cause = LeaseExpiry.cause(options, message.unanswered);
+      int leases = LeaseExpiry.countedLeases(options, message.failures, message.unanswered);
+      deadLetters.file(cursor, alone, message.offset, cause, leases);
+    }
+    cursor.close(message);
+  }
+
+  /** Collects some of the messages that wait longest, by offset. */
+  private static void collectLongWaits(MessageCursor cursor, long now, List<OpenMessage> into) {
+    cursor.open.waiting.descendingSet().stream()
+        .takeWhile(message -> MessageCursor.waitsLong(message, now))
+        .limit(ScatteredRead.MESSAGES_MAX)
+        .forEach(into::add);
+    into.sort(Comparator.comparingLong(message -> message.offset));
+  }
+
+  private void defer(MessageCursor cursor, OpenMessage message, Segment alone) {
+    long now = commit.nowMicros();
+    if (message.state() != State.WAITING
+        || cursor.defersFromMicros > now
+        || !MessageCursor.waitsLong(message, now)) {
+      return;
+    }
+    long pauseMicros = cursor.requestDeferral(alone.frames().length).pauseMicros;
+    if (pauseMicros > 0) {
+      cursor.defersFromMicros = now + pauseMicros;
+      return;
+    }
+    if (message.copyBytes == 0) {
+      cursor.copy(message, alone);
+    }
+    cursor.offloaded().defer(message);
+  }
+
+  /**
+   * Begins to move those of a pop's next messages that have had all their deliveries; false when
+   * there are none. The cursor is held meanwhile, so the pop's response follows the move.
+   *
+   * @param redrive null for none
+   */
+  public boolean redrives(MessageCursor cursor, Redrive redrive, int messagesMax) {
+    if (redrive == null || cursor.open.visible.isEmpty()) {
+      return false;
+    }
+    var due = new ArrayList<OpenMessage>();
+    var next = cursor.due().nextRedeliveries().iterator();
+    for (int kept = 0;
+        kept < messagesMax && due.size() < ScatteredRead.MESSAGES_MAX && next.hasNext(); ) {
+      var message = next.next();
+      if (message.deliveries >= redrive.deliveriesMax()) {
+        due.add(message);
+      } else {
+        kept++;
+      }
+    }
+    if (due.isEmpty()
+        || deadLetters.target(cursor, redrive) == null
+        || deadLetters.isOverQuota(cursor)) {
+      return false;
+    }
+    cursor.beginFetch();
+    read(
+        cursor,
+        due,
+        redrive,
+        (message, alone) -> move(cursor, redrive, message, alone),
+        cursor::endFetch);
+    return true;
+  }
+
+  private void move(MessageCursor cursor, Redrive redrive, OpenMessage message, Segment alone) {
+    if (message.state() == State.VISIBLE
+        && deadLetters.redrive(cursor, redrive, alone, message.offset)) {
+      cursor.close(message);
+    }
+  }
+}

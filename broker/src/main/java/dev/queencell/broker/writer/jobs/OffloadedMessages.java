@@ -1,0 +1,216 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.jobs.OpenMessage.State;
+import dev.queencell.broker.writer.queue.QueueCharge;
+import dev.queencell.broker.writer.queue.Seek;
+import java.util.List;
+import java.util.function.Predicate;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * A view of the uncompleted messages of a consumer group in one partition that exist only as
+ * database rows: counts them, moves them out of memory and loads them again. Those of an unordered
+ * queue that wait long for a delay or retry are {@link DeferredMessages}. Those due again that no
+ * pop takes are {@link OffloadedRedeliveries}. Created on demand, to save heap.
+ */
+public record OffloadedMessages(MessageCursor cursor) {
+  /**
+   * In a partition with up to so many open messages, a cursor's move ends them all by itself. The
+   * bound covers all groups, so that a purge counts no copy twice.
+   */
+  private static final int UNSWEPT_MAX = 100;
+
+  /** A page-in takes the waiting messages of a cursor into memory, whatever the budget says. */
+  private static final int WAITING_PAGED_MAX = 16;
+
+  /** The wait between two steps of offloading, and for the end of a read. */
+  private static final long OFFLOAD_PAUSE_MICROS = 20_000;
+
+  public int deferredCount() {
+    return cursor.deferred == null ? 0 : cursor.deferred.count;
+  }
+
+  /** The deferred messages that are known to be due. */
+  public int dueDeferredCount() {
+    return cursor.deferred == null ? 0 : cursor.deferred.dueCount();
+  }
+
+  public boolean isDeferred(long offset) {
+    return cursor.deferred != null && cursor.deferred.contains(offset);
+  }
+
+  /** The deferred message that falls due first, as a copy; null without one. */
+  OpenMessage firstDeferred() {
+    var row = cursor.deferred == null ? null : cursor.deferred.first();
+    return row == null ? null : new OpenMessage(row);
+  }
+
+  /** Whether all open messages are deferred, and the first waits for a delay, not a retry. */
+  public boolean startsWithJob() {
+    return deferredCount() > 0
+        && deferredCount() == cursor.openCount()
+        && cursor.deferred.first() != null
+        && cursor.deferred.first().deliveries() == 0;
+  }
+
+  /**
+   * Whether the open messages can be rebuilt from their rows alone. A copy that is not deferred
+   * needs the cursor's wakeup to expire.
+   */
+  public boolean isAllInRows() {
+    return cursor.processing() == 0
+        && !cursor.awaitsRead
+        && !cursor.overdue
+        && cursor.open.waiting.size() <= WAITING_PAGED_MAX
+        && cursor.open.all().stream()
+            .allMatch(message -> message.copyBytes == 0 && message.state() != State.SPENT)
+        && (cursor.redeliveries == null
+            || !(cursor.redeliveries.isReading() || cursor.redeliveries.hasCopies()))
+        && (cursor.deferred == null || cursor.deferred.isSettled());
+  }
+
+  public int redeliveryCount() {
+    return cursor.redeliveries == null ? 0 : cursor.redeliveries.count;
+  }
+
+  /** The first offloaded redelivery from an offset on; {@link Long#MAX_VALUE} for none. */
+  public long redeliveryFrom(long offset) {
+    return cursor.redeliveries == null ? Long.MAX_VALUE : cursor.redeliveries.firstFrom(offset);
+  }
+
+  /** The same among the messages that have had a lease, or among the others. */
+  long redeliveryFrom(long offset, boolean returned) {
+    return cursor.redeliveries == null
+        ? Long.MAX_VALUE
+        : cursor.redeliveries.firstFrom(offset, returned);
+  }
+
+  /** Whether an offloaded redelivery must be delivered before new messages. */
+  boolean anyBeforeNew() {
+    return (cursor.keepsOrder() ? redeliveryFrom(0) : redeliveryFrom(0, false)) != Long.MAX_VALUE;
+  }
+
+  public boolean isRedelivery(long offset) {
+    return cursor.redeliveries != null && cursor.redeliveries.contains(offset);
+  }
+
+  /** The first offloaded redelivery, as a copy; null without one. */
+  public OpenMessage firstRedelivery() {
+    return cursor.redeliveries == null ? null : cursor.redeliveries.first();
+  }
+
+  /** Whether an open message is only in its row, and must be loaded before it can change. */
+  public boolean contains(long offset) {
+    return isDeferred(offset) || isRedelivery(offset);
+  }
+
+  void addOffsetsTo(Roaring64NavigableMap offsets) {
+    if (cursor.deferred != null) {
+      cursor.deferred.addOffsetsTo(offsets);
+    }
+    if (cursor.redeliveries != null) {
+      cursor.redeliveries.addOffsetsTo(offsets);
+    }
+  }
+
+  /** Loads some of the messages: the redeliveries, else the deferred ones. */
+  public void loadAt(List<Long> offsets, Runnable then) {
+    if (offsets.stream().anyMatch(this::isRedelivery)) {
+      cursor.redeliveries.loadAt(offsets, then);
+    } else {
+      cursor.deferred().loadAt(offsets, then);
+    }
+  }
+
+  /** Loads the offloaded messages that have some transaction keys. */
+  public void loadByKeys(List<TransactionKey> keys, Runnable then) {
+    Runnable ofRedeliveries = () -> cursor.redeliveries().loadByKeys(keys, then);
+    if (deferredCount() == 0) {
+      ofRedeliveries.run();
+    } else {
+      cursor.deferred.loadByKeys(keys, redeliveryCount() == 0 ? then : ofRedeliveries);
+    }
+  }
+
+  /** Opens a new message whose due time is set, and defers it. */
+  public void addDeferred(OpenMessage message, Segment alone) {
+    message.become(State.WAITING);
+    message.openedAtMicros = cursor.nowMicros();
+    cursor.writeCopy(message, alone);
+    storeDeferred(message);
+  }
+
+  /** Defers a waiting message that has a copy. */
+  void defer(OpenMessage waiting) {
+    cursor.release(waiting);
+    storeDeferred(waiting);
+  }
+
+  private void storeDeferred(OpenMessage message) {
+    message.deferred = true;
+    cursor.changed(message);
+    cursor.deferred().add(message.toRow(cursor));
+  }
+
+  /** Offloads some of the visible messages that a commit has taken, unless a read is under way. */
+  void offloadVisible() {
+    cursor.offloadsAtMicros = cursor.nowMicros() + OFFLOAD_PAUSE_MICROS;
+    if (cursor.gone() || cursor.fetching() || cursor.redeliveries().isReading()) {
+      return;
+    }
+    var durable = cursor.open.visible.stream().filter(message -> !message.dirty);
+    for (var message : durable.limit(MessageTimeouts.COMMIT_MESSAGES_MAX).toList()) {
+      cursor.redeliveries.add(message.toRow(cursor));
+      cursor.release(message);
+    }
+    // Offloaded redeliveries ignore the plan's limit, so a cursor at the limit tries again.
+    cursor.retryAtOpenLimit();
+  }
+
+  /** Whether a seek must read the deferred rows, because {@link #close} would not be exact. */
+  public boolean needsSweep(long newCommitted, Seek seek) {
+    int count = deferredCount();
+    if (count == 0) {
+      return false;
+    }
+    var move = CursorSeek.of(cursor, newCommitted, seek);
+    long kept = cursor.deferred.countBelow(move.closesDeferredAbove() + 1);
+    // A pop before the move can leave the seek nothing to skip, and the move then keeps the rows.
+    boolean dependsOnPops = seek.isByTime() && !seek.back() && move.skips();
+    if (kept < count && !dependsOnPops) {
+      return kept > 0 || cursor.partition.openCount() > UNSWEPT_MAX;
+    }
+    boolean isOnlyRowKept =
+        count == 1
+            && cursor.deferred.isSettled()
+            && !seek.ends(cursor.deferred.first(), move.handedOut() + 1, false);
+    return !seek.back() && !isOnlyRowKept;
+  }
+
+  /** Completes the messages that a seek ends; see {@link DeferredMessages#closeAbove}. */
+  void close(CursorSeek move, Predicate<Long> hasRow) {
+    if (cursor.redeliveries != null) {
+      cursor.redeliveries.closeBetween(move.closesRedeliveriesFrom(), Long.MAX_VALUE);
+    }
+    if (cursor.deferred != null) {
+      cursor.deferred.closeAbove(move.closesDeferredAbove(), hasRow);
+    }
+  }
+
+  /** Forgets all messages, and writes nothing. */
+  void clear() {
+    if (cursor.deferred != null) {
+      cursor.deferred.clear();
+    }
+    if (cursor.redeliveries != null) {
+      cursor.redeliveries.clear();
+    }
+  }
+
+  long heapBytes() {
+    return (deferredCount() == 0 ? 0 : QueueCharge.DEFERRED_BYTES)
+        + (cursor.redeliveries == null ? 0 : cursor.redeliveries.heapBytes());
+  }
+}

@@ -1,0 +1,342 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.MessageLimits;
+import dev.queencell.broker.writer.clock.WriterClock;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.platform.Counts;
+import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.platform.share.Budget;
+import dev.queencell.platform.share.Throttle;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+
+/**
+ * Bounds the number of open (leased, retrying or delayed) messages in memory: for a consumer group,
+ * for a tenant by its plan, and for all tenants by the heap, which they share as a {@link Budget}.
+ * At a bound no new message is delivered; open ones are still redelivered and completed. Only
+ * leased messages count towards the plan, so that failed ones block no other partition or queue.
+ * {@link OffloadedRedeliveries} count towards their group, and need heap only when a pop loads
+ * them.
+ *
+ * <p>A stuck group stops only itself: a group that holds few messages may open some more when the
+ * tenant's other groups have used up its plan or its share of the heap.
+ *
+ * <p>{@link DeferredMessages} don't count. Their rows are bounded by the tenant's storage quota,
+ * since each group makes rows of its own, and their writes are throttled for each tenant.
+ *
+ * <p>A cursor that a bound keeps from opening a message is <em>at the open limit</em>: it waits
+ * until one of its tenant's leases ends, or for a periodic retry, and then goes first.
+ */
+public final class OpenBudget {
+  /** A tenant may open this many messages even when other tenants have taken the memory. */
+  private static final int TENANT_MESSAGES_MIN = 10;
+
+  /** A group may lease this part of the plan's limit while its tenant is below twice the limit. */
+  private static final int GROUP_PARTS = 20;
+
+  /** How often cursors at the limit retry: other tenants and a new plan free capacity too. */
+  private static final long RETRY_NANOS = 100_000_000;
+
+  private static final int RETRY_CURSORS = 64;
+
+  /** About 2,000 small messages at once, and 20,000 a second. */
+  private static final int DEFERRAL_BURST_BYTES = 768 * 1024;
+
+  private static final int DEFERRAL_BYTES_PER_SECOND = 10 * DEFERRAL_BURST_BYTES;
+
+  /** The bound until a pop of the group has named the tenant's quota. */
+  private static final long DEFERRED_BYTES_WITHOUT_TERMS = 256L * 1024 * 1024;
+
+  /** Whether a waiting message may be moved from memory to a database row: now, later or not. */
+  public enum Deferral {
+    NOW(0),
+    /** The tenant is ahead of its pace, or a seek is under way. */
+    LATER(100_000),
+    /** The tenant's quota or the disk is full. */
+    NO(10_000_000);
+
+    /** The wait before the next try. */
+    public final long pauseMicros;
+
+    Deferral(long pauseMicros) {
+      this.pauseMicros = pauseMicros;
+    }
+  }
+
+  private final WriterClock clock;
+  private final OpenCommit commit;
+
+  /** Whether a full disk refuses new data of a tenant. */
+  private final Predicate<UUID> lacksDisk;
+
+  private final QueueDirectory directory;
+
+  private final Budget<UUID> open;
+  private final Map<UUID, Account> accounts = new HashMap<>();
+
+  /** One tenant's counts of leased, loading and deferred messages, and its cursors at the limit. */
+  private static final class Account {
+    final Map<Group, SequencedSet<MessageCursor>> atLimit = new LinkedHashMap<>();
+
+    int leased;
+
+    /** Offloaded messages that are being read into memory. */
+    int loading;
+
+    long deferredBytes;
+
+    /** Null before the first deferral. */
+    Throttle deferrals;
+
+    /**
+     * Messages that were closed, or lost their lease, since cursors at the limit were last woken.
+     */
+    int freed;
+
+    boolean isRetryScheduled;
+  }
+
+  public OpenBudget(
+      WriterClock clock,
+      OpenCommit commit,
+      Predicate<UUID> lacksDisk,
+      QueueDirectory directory,
+      LongSupplier heapBytes) {
+    this.clock = clock;
+    this.commit = commit;
+    this.lacksDisk = lacksDisk;
+    this.directory = directory;
+    this.open = new Budget<>(() -> heapBytes.getAsLong() / Limits.OPEN_MESSAGE_BYTES);
+  }
+
+  /** The open messages of all tenants; for any thread. */
+  public BudgetUse use() {
+    return open.use();
+  }
+
+  /** The open messages of a group's tenant. */
+  public int held(Group group) {
+    return (int) open.held(group.queue.key.tenant());
+  }
+
+  /**
+   * How many more messages a group may open.
+   *
+   * @param redelivering the open messages that are about to be leased again
+   */
+  public int available(Group group, MessageLimits terms, int redelivering) {
+    var tenant = group.queue.key.tenant();
+    var account = accounts.get(tenant);
+    long max = terms.openMax();
+    long leased = account == null ? 0 : account.leased;
+    long ofPlan =
+        Math.max(
+            max - leased, Math.min(max / GROUP_PARTS - group.leasedMessages(), 2 * max - leased));
+    long ofHeap =
+        Math.max(
+            heapLeft(open, tenant),
+            Math.min(TENANT_MESSAGES_MIN - group.openMessages(), 2 * open.free() - held(group)));
+    long ofTenant =
+        Math.min(ofPlan - redelivering, ofHeap) - (account == null ? 0 : account.loading);
+    int ofGroup = Limits.OPEN_MESSAGES_MAX - group.openMessages();
+    return (int) Math.max(0, Math.min(ofGroup, ofTenant));
+  }
+
+  /** How many offloaded redeliveries a group may load. */
+  public int capacityToLoad(Group group) {
+    var tenant = group.queue.key.tenant();
+    var account = accounts.get(tenant);
+    long available = heapLeft(open, tenant) - (account == null ? 0 : account.loading);
+    return Math.clamp(available, 0, Integer.MAX_VALUE);
+  }
+
+  /** Whether the memory is overdrawn, and a group's tenant holds more than its least share. */
+  boolean isOverdrawn(Group group) {
+    return open.free() < 0 && held(group) > TENANT_MESSAGES_MIN;
+  }
+
+  /** How many more messages of a tenant the heap takes. */
+  public static long heapLeft(Budget<UUID> open, UUID tenant) {
+    return Math.max(open.available(tenant), TENANT_MESSAGES_MIN - open.held(tenant));
+  }
+
+  /** Whether a group may defer a message of some bytes; {@code NOW} charges the pace. */
+  public Deferral defers(Group group, int bytes) {
+    var deferral = mayDefer(group);
+    if (deferral == Deferral.NOW) {
+      chargeDeferral(group, bytes);
+    }
+    return deferral;
+  }
+
+  /** The same without a charge. */
+  Deferral mayDefer(Group group) {
+    if (isFull(group)) {
+      return Deferral.NO;
+    }
+    var account = accounts.get(group.queue.key.tenant());
+    boolean isThrottled =
+        account != null
+            && account.deferrals != null
+            && account.deferrals.waitNanos(clock.nanoTime()) > 0;
+    return isThrottled || commit.nowMicros() < group.defersFromMicros() || group.isBeingDeleted()
+        ? Deferral.LATER
+        : Deferral.NOW;
+  }
+
+  void chargeDeferral(Group group, int bytes) {
+    var account = accounts.computeIfAbsent(group.queue.key.tenant(), _ -> new Account());
+    long now = clock.nanoTime();
+    if (account.deferrals == null) {
+      account.deferrals = new Throttle(DEFERRAL_BYTES_PER_SECOND, DEFERRAL_BURST_BYTES, now);
+    }
+
+    account.deferrals.take((long) bytes + DeferredMessages.ROW_OVERHEAD_BYTES, now);
+  }
+
+  /** Whether the quota of a group's tenant, or the disk, takes no more deferred messages. */
+  boolean isFull(Group group) {
+    var tenant = group.queue.key.tenant();
+    var account = accounts.get(tenant);
+    long bytesMax =
+        group.terms() == null ? DEFERRED_BYTES_WITHOUT_TERMS : group.terms().deferredBytesMax();
+    long bytes =
+        (account == null ? 0 : account.deferredBytes) + directory.pagedDeferredBytes(tenant);
+    return bytes >= bytesMax || lacksDisk.test(tenant);
+  }
+
+  /** The same by the quota sent with a queue's last pop. */
+  public boolean lacksStorageToDefer(Queue queue) {
+    return queue.groups.values().stream()
+        .filter(group -> group.terms() != null)
+        .max(Comparator.comparingLong(group -> group.lastPopMicros()))
+        .filter(this::isFull)
+        .isPresent();
+  }
+
+  /** Whether a recount may show that the quota is not full. */
+  boolean isCounting(Group group) {
+    return directory.isCountingDeferred(group.queue.key.tenant());
+  }
+
+  /** Reserves capacity for messages that are being read; a negative number releases it. */
+  public void loading(MessageCursor cursor, int more) {
+    var account = account(cursor);
+    account.loading = Counts.add(account.loading, more, "messages being loaded");
+    forgetIfEmpty(cursor, account);
+  }
+
+  /** Counts stored bytes of deferred messages; fewer for a negative number. */
+  void deferred(MessageCursor cursor, long moreBytes) {
+    var account = account(cursor);
+    account.deferredBytes = Counts.add(account.deferredBytes, moreBytes, "deferred bytes");
+    forgetIfEmpty(cursor, account);
+  }
+
+  /** Counts leased messages; fewer for a negative number. */
+  void leased(MessageCursor cursor, int more) {
+    account(cursor).leased += more;
+    cursor.group.leased(more);
+    if (more < 0 && cursor.options().target() != null) {
+      // The free slot may serve any partition.
+      cursor.group.consumers.touch(null);
+    }
+  }
+
+  void opened(MessageCursor cursor) {
+    open.take(cursor.tenant(), 1);
+    cursor.group.opened(1);
+  }
+
+  void closed(MessageCursor cursor) {
+    open.giveBack(cursor.tenant(), 1);
+    cursor.group.opened(-1);
+    capacityFreed(cursor);
+  }
+
+  /** Wakes one cursor at the limit in each group, with the next pass. */
+  void capacityFreed(MessageCursor cursor) {
+    var account = accounts.get(cursor.tenant());
+    if (account == null) {
+      return;
+    }
+    if (!account.atLimit.isEmpty() && account.freed++ == 0) {
+      clock.at(
+          clock.nanoTime(),
+          () -> {
+            wake(account, account.freed);
+            account.freed = 0;
+          });
+    }
+    forgetIfEmpty(cursor, account);
+  }
+
+  private Account account(MessageCursor cursor) {
+    return accounts.computeIfAbsent(cursor.tenant(), _ -> new Account());
+  }
+
+  private void forgetIfEmpty(MessageCursor cursor, Account account) {
+    if (account.loading == 0
+        && account.deferredBytes == 0
+        && account.atLimit.isEmpty()
+        && held(cursor.group) == 0) {
+      accounts.remove(cursor.tenant());
+    }
+  }
+
+  public void waitAtLimit(MessageCursor cursor) {
+    var account = account(cursor);
+    cursor.beginWaitAtOpenLimit();
+    account.atLimit.computeIfAbsent(cursor.group, _ -> new LinkedHashSet<>()).add(cursor);
+    retrySoon(account);
+  }
+
+  void endWaitAtLimit(MessageCursor cursor) {
+    if (cursor.isAtOpenLimit()) {
+      cursor.endWaitAtOpenLimit();
+      var account = account(cursor);
+      var ofGroup = account.atLimit.get(cursor.group);
+      if (ofGroup.remove(cursor) && ofGroup.isEmpty()) {
+        account.atLimit.remove(cursor.group);
+      }
+      forgetIfEmpty(cursor, account);
+    }
+  }
+
+  private void retrySoon(Account account) {
+    if (!account.isRetryScheduled && !account.atLimit.isEmpty()) {
+      account.isRetryScheduled = true;
+      clock.at(
+          clock.nanoTime() + RETRY_NANOS,
+          () -> {
+            account.isRetryScheduled = false;
+            wake(account, RETRY_CURSORS);
+            retrySoon(account);
+          });
+    }
+  }
+
+  /** Marks as ready the cursors of each group that have been at the limit longest. */
+  private void wake(Account account, int cursorsMax) {
+    var woken =
+        account.atLimit.values().stream().flatMap(all -> all.stream().limit(cursorsMax)).toList();
+    for (var cursor : woken.reversed()) {
+      endWaitAtLimit(cursor);
+      if (cursor.isReady()) {
+        cursor.lineUp(true);
+      }
+      cursor.markReady();
+    }
+  }
+}

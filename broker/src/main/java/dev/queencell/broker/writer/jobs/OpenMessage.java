@@ -1,0 +1,322 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import java.util.UUID;
+
+/**
+ * The delivery state of a message that a consumer group has received, or has set aside until its
+ * delay is over, and has not completed. Times are microseconds of the {@code WriterClock}. State,
+ * lease and due time place the message in its {@link OpenMessages}, and once there change only
+ * through {@link MessageCursor}.
+ */
+public final class OpenMessage {
+  public enum State {
+    /** The message is not open yet. */
+    NEW,
+    /** A consumer holds the message until it is due. */
+    LEASED,
+    /** The message waits until it is due, after a failure or for its own delay. */
+    WAITING,
+    /** The next pop may take the message. */
+    VISIBLE,
+    /** Its last allowed lease has expired; the message is being read to become a dead letter. */
+    SPENT,
+    CLOSED
+  }
+
+  /** The {@link #leaseSize} of a message whose call was cut. */
+  private static final int CUT = -2;
+
+  public final long offset;
+  final long keyHigh;
+  final long keyLow;
+
+  /** The creation time of the message's segment. */
+  final long createdAtMicros;
+
+  long openedAtMicros;
+  private State state = State.NEW;
+  public long dueMicros;
+
+  /** The last lease, also after its expiry; null when its consumer has given the message up. */
+  UUID leaseId;
+
+  /** When a pop last took the message; 0 for never. */
+  long leasedAtMicros;
+
+  /** 0 until a consumer has had the message. */
+  long firstDeliveredMicros;
+
+  /** The attempts: all deliveries but those that were given back or postponed. */
+  public int deliveries;
+
+  /** The failures that count towards {@code retryLimit}. */
+  int failures;
+
+  /** The size of the copy in a straggler's row; 0 without a copy. */
+  int copyBytes;
+
+  /** The row says that the message is deferred; it says so until the message changes. */
+  boolean deferred;
+
+  /** Leases in a row that have expired. */
+  int unanswered;
+
+  /** Each pop that takes the message takes no other: it may have made a batch fail. */
+  boolean alone;
+
+  /** The message had had a lease when it was listed; {@link OpenMessages} sorts by this. */
+  boolean returned;
+
+  /** Who popped, and the number of that pop; null and 0 after a crash, since no row has them. */
+  Caller holder;
+
+  long popNumber;
+
+  /**
+   * The number of messages in the lease; 0 for unknown, -1 after a change of the deadline, or
+   * {@link #CUT}.
+   */
+  int leaseSize;
+
+  /** The message has a row. */
+  boolean stored;
+
+  /** The open commit writes or deletes the row. */
+  boolean dirty;
+
+  public OpenMessage(long offset, TransactionKey key, long createdAtMicros) {
+    this.offset = offset;
+    this.keyHigh = key.high();
+    this.keyLow = key.low();
+    this.createdAtMicros = createdAtMicros;
+  }
+
+  /** Loads a message from its row. A waiting message becomes visible by its cursor's wakeup. */
+  OpenMessage(OpenRow row) {
+    this(row.offset(), new TransactionKey(row.keyHigh(), row.keyLow()), row.createdAtMicros());
+    boolean hasLease = row.leaseHigh() != 0 || row.leaseLow() != 0;
+    openedAtMicros = row.openedAtMicros();
+    become(row.leased() ? State.LEASED : State.WAITING);
+    dueMicros = row.dueAtMicros();
+    leaseId = hasLease || row.leased() ? new UUID(row.leaseHigh(), row.leaseLow()) : null;
+    leasedAtMicros = row.leasedAtMicros();
+    firstDeliveredMicros = row.firstDeliveredMicros();
+    deliveries = row.deliveries();
+    failures = row.failures();
+    copyBytes = row.copyBytes();
+    deferred = row.deferred();
+    unanswered = row.unanswered();
+    leaseSize = row.leaseSize();
+    alone = row.alone();
+    stored = true;
+  }
+
+  public long openedAtMicros() {
+    return openedAtMicros;
+  }
+
+  public State state() {
+    return state;
+  }
+
+  /**
+   * Changes the state. A message that is in an {@link OpenMessages} must be unlisted first.
+   *
+   * @throws IllegalStateException for a change that no rule makes; that ends the term before the
+   *     change is committed
+   */
+  void become(State next) {
+    boolean allowed =
+        switch (state) {
+          case NEW -> next == State.LEASED || next == State.WAITING;
+          case LEASED -> next != State.NEW;
+          case VISIBLE -> next != State.NEW && next != State.SPENT;
+          // An acknowledgement without a lease, or a seek, may still act on these.
+          case WAITING, SPENT ->
+              next == State.VISIBLE || next == State.WAITING || next == State.CLOSED;
+          case CLOSED -> false;
+        };
+    if (!allowed) {
+      throw new IllegalStateException(
+          "offset %d can't go from %s to %s".formatted(offset, state, next));
+    }
+    state = next;
+  }
+
+  public boolean hasKey(TransactionKey key) {
+    return keyHigh == key.high() && keyLow == key.low();
+  }
+
+  /**
+   * Whether no consumer has had the message, and it waits for a time that is not before this one.
+   */
+  boolean isScheduledAfter(long micros) {
+    return state == State.WAITING && !wasDelivered() && dueMicros >= micros;
+  }
+
+  /**
+   * Since when the message counts as waiting for a consumer.
+   *
+   * @param mayBeDelayed its queue has had messages with a delay of their own
+   */
+  public long sinceMicros(boolean mayBeDelayed) {
+    if (deliveries == 0) {
+      return Math.max(createdAtMicros, dueMicros);
+    }
+    return mayBeDelayed ? Math.max(createdAtMicros, firstDeliveredMicros) : createdAtMicros;
+  }
+
+  /** Gives a message that is not open yet the end of its own delay. */
+  public void delayUntil(long micros) {
+    dueMicros = micros;
+  }
+
+  /** Counts a delivery. */
+  public void delivered(long nowMicros) {
+    firstDeliveredMicros = deliveries == 0 ? nowMicros : firstDeliveredMicros;
+    deliveries = Math.max(deliveries, deliveries + 1);
+  }
+
+  /** Whether a consumer has had the message, even if it has only postponed it. */
+  public boolean wasDelivered() {
+    return deliveries > 0 || firstDeliveredMicros != 0;
+  }
+
+  /** Takes back the last delivery, which the consumer never began. */
+  void givenBack() {
+    deliveries = Math.max(0, deliveries - 1);
+    firstDeliveredMicros = deliveries == 0 ? 0 : firstDeliveredMicros;
+  }
+
+  /** Takes back the attempt under way, if any. Its consumer has responded, so has not crashed. */
+  void uncountAttempt() {
+    deliveries = state == State.LEASED ? Math.max(0, deliveries - 1) : deliveries;
+    unanswered = 0;
+  }
+
+  /** Notes the pop that leases the message, and how many messages that takes. */
+  public void takenBy(Caller consumer, long numberOfPop, int messages, long nowMicros) {
+    leasedAtMicros = nowMicros;
+    holder = consumer;
+    popNumber = numberOfPop;
+    leaseSize = messages;
+  }
+
+  /** Notes that a repeated pop has returned the message again, among so many. */
+  public void repeatedAmong(int messages) {
+    leaseSize = messages;
+  }
+
+  /** Notes that the message has a deadline of its own now, apart from its lease's others. */
+  public void leftItsBatch() {
+    leaseSize = -1;
+  }
+
+  /** Notes that the message's call was cut. The message must be unlisted first. */
+  void cut(long leaseEndMicros) {
+    leaseSize = CUT;
+    dueMicros = leaseEndMicros;
+  }
+
+  /** Whether the message is leased for a call that was cut; see {@link MessageCursor#cut}. */
+  boolean isCut() {
+    return state == State.LEASED && leaseSize == CUT;
+  }
+
+  /**
+   * Records a failure that a consumer has reported.
+   *
+   * @param counted all failures that count towards {@code retryLimit} now
+   * @param comesAlone the message is delivered alone from now on
+   */
+  public void failed(int counted, boolean comesAlone) {
+    failures = counted;
+    unanswered = 0;
+    alone |= comesAlone;
+  }
+
+  void forgetDeliveries() {
+    leasedAtMicros = 0;
+    firstDeliveredMicros = 0;
+    deliveries = 0;
+    failures = 0;
+    unanswered = 0;
+    alone = false;
+  }
+
+  /** Whether the message's lease is live. It ends at its deadline, even before the wakeup fires. */
+  public boolean isHeld(long nowMicros) {
+    return state == State.LEASED && dueMicros > nowMicros;
+  }
+
+  /** A spent message is stored as leased, so the next term sees the same expiry. */
+  public OpenRow toRow(GroupCursor cursor) {
+    return new OpenRow(
+        cursor.partition.id,
+        cursor.group.id,
+        offset,
+        keyHigh,
+        keyLow,
+        createdAtMicros,
+        openedAtMicros,
+        leaseId == null ? 0 : leaseId.getMostSignificantBits(),
+        leaseId == null ? 0 : leaseId.getLeastSignificantBits(),
+        state == State.LEASED || state == State.SPENT,
+        leasedAtMicros,
+        dueMicros,
+        deliveries,
+        failures,
+        firstDeliveredMicros,
+        copyBytes,
+        deferred,
+        unanswered,
+        leaseSize,
+        alone);
+  }
+
+  // What other packages read.
+
+  public long dueMicros() {
+    return dueMicros;
+  }
+
+  public UUID leaseId() {
+    return leaseId;
+  }
+
+  public long leasedAtMicros() {
+    return leasedAtMicros;
+  }
+
+  public long firstDeliveredMicros() {
+    return firstDeliveredMicros;
+  }
+
+  public int deliveries() {
+    return deliveries;
+  }
+
+  public int failures() {
+    return failures;
+  }
+
+  public int copyBytes() {
+    return copyBytes;
+  }
+
+  public int unanswered() {
+    return unanswered;
+  }
+
+  public boolean alone() {
+    return alone;
+  }
+
+  public int leaseSize() {
+    return leaseSize;
+  }
+}

@@ -1,0 +1,129 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.engine.CommandKind;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.PopResult.Claim;
+import dev.queencell.broker.engine.PopResult.Repeated;
+import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.pop.PopClaims;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * The command for a retried SQS receive: returns the messages of the first attempt's lease again,
+ * with a new deadline and without counting a delivery. Only memory records that one of them was
+ * deleted or changed; after a reload, the rest of the lease is returned.
+ *
+ * <p>The messages are charged to their tenant's response memory before they are read. If that is
+ * used up, nothing is repeated, and the receive waits for memory like any pop.
+ */
+public final class PopRepeat extends WriterCommand<Repeated> {
+  /** What a message counts until it has been read: the largest that SQS takes. */
+  private static final long UNREAD_BYTES = 1 << 20;
+
+  private final String queueName;
+  private final UUID leaseId;
+  private final int leaseSeconds;
+  private final int withinSeconds;
+  private final Share share;
+
+  /** The segments of the messages that were not in the cache. */
+  private final Map<OpenMessage, Segment> read = new HashMap<>();
+
+  public PopRepeat(SqsQueue queue, UUID leaseId, int leaseSeconds, int withinSeconds, Share share) {
+    super(queue.tenant(), CommandKind.POP);
+    this.queueName = queue.name();
+    this.leaseId = leaseId;
+    this.leaseSeconds = leaseSeconds;
+    this.withinSeconds = withinSeconds;
+    this.share = share;
+  }
+
+  public void process(OpenCommit commit, Leases leases, ColdReader reader, TenantShares responses) {
+    var held = new LinkedHashMap<MessageCursor, List<OpenMessage>>();
+    for (var holder : leases.held(tenant, leaseId)) {
+      if (holder instanceof MessageCursor cursor
+          && cursor.group.name.equals(PopRequest.QUEUE_MODE)
+          && cursor.group.queue.key.name().equals(queueName)) {
+        var messages = cursor.open().of(leaseId);
+        messages.sort(Comparator.comparingLong(message -> message.offset));
+        held.put(cursor, messages);
+      }
+    }
+    var all = held.values().stream().flatMap(List::stream).toList();
+    long now = commit.nowMicros();
+    boolean lacksCapacity = share.bytes() == 0 && responses.allowance(tenant) == 0;
+    if (all.isEmpty()
+        || lacksCapacity
+        || !all.stream().allMatch(message -> isIntact(message, all.size(), now))) {
+      finish(new Repeated(PopResult.EMPTY, all.isEmpty()));
+    } else if (held.entrySet().stream().anyMatch(e -> reads(reader, e.getKey(), e.getValue()))) {
+      share.resize(all.size() * UNREAD_BYTES);
+    } else {
+      all.forEach(message -> message.repeatedAmong(all.size()));
+      var result = renew(held, now);
+      share.resize(result.sharedBytes());
+      finish(new Repeated(result, false));
+    }
+  }
+
+  private boolean isIntact(OpenMessage message, int stillLeased, long now) {
+    return (message.leaseSize() == 0 || message.leaseSize() == stillLeased)
+        && now - message.leasedAtMicros() <= withinSeconds * MessageCursor.MICROS
+        && (!read.containsKey(message) || read.get(message).count() > 0);
+  }
+
+  /** Takes a cursor's messages from the cache; true when the command waits for a read. */
+  private boolean reads(ColdReader reader, MessageCursor cursor, List<OpenMessage> messages) {
+    messages.forEach(m -> read.computeIfAbsent(m, _ -> cursor.partition.cachedAt(m.offset)));
+    var missing = messages.stream().filter(message -> !read.containsKey(message)).toList();
+    if (!missing.isEmpty()) {
+      reader.messages(
+          cursor,
+          missing.stream().map(message -> message.offset).toList(),
+          found -> {
+            for (int i = 0; i < found.size(); i++) {
+              read.put(missing.get(i), found.get(i));
+            }
+            resume();
+          });
+    }
+    return !missing.isEmpty();
+  }
+
+  private long responseBytes(OpenMessage message) {
+    return (long) read.get(message).frameAt(message.offset).sizeBytes()
+        + PopResult.MESSAGE_OVERHEAD_BYTES;
+  }
+
+  private PopResult renew(Map<MessageCursor, List<OpenMessage>> held, long now) {
+    long due = now + leaseSeconds * MessageCursor.MICROS;
+    var claims = new ArrayList<Claim>();
+    held.forEach(
+        (cursor, messages) -> {
+          var runs = new ArrayList<Run>();
+          for (var message : messages) {
+            cursor.place(message, OpenMessage.State.LEASED, leaseId, due);
+            MessageOffer.extend(runs, message, read.get(message), false);
+          }
+          cursor.settle();
+          claims.add(PopClaims.claimOf(cursor, runs));
+        });
+    long bytes = held.values().stream().flatMap(List::stream).mapToLong(this::responseBytes).sum();
+    return new PopResult(leaseId, claims, PopResult.Policy.PLAIN, 0, bytes);
+  }
+}

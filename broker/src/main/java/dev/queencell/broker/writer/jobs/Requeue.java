@@ -1,0 +1,262 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.jobs.CopyWalk.Copy;
+import dev.queencell.broker.writer.paging.PartitionWalk;
+import dev.queencell.broker.writer.push.Appends;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Partition;
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/**
+ * Before a consumer group is deleted, saves the uncompleted messages that would be lost with its
+ * rows. A message that no other group holds or has completed is appended to its partition again,
+ * with its ids and the rest of its delay. The same commit deletes its row, so a crash neither loses
+ * nor duplicates it. Stored bytes do not grow, so no quota or full disk stops this.
+ *
+ * <p>If other groups remain, a due message that this group never received becomes a dead letter
+ * instead, since a group that was deleted long ago may already have completed it.
+ *
+ * <p>If two groups that both hold a message are deleted concurrently, the later deletion saves it.
+ */
+public final class Requeue {
+  private static final String CAUSE = "its consumer group was deleted before the message was run";
+
+  /** How long after a step the groups still count as being deleted. */
+  private static final long DELETION_MICROS = 60 * MessageCursor.MICROS;
+
+  private final OpenCommit commit;
+  private final ColdReader reader;
+  private final MessageTimeouts timeouts;
+  private final Appends appends;
+  private final DeadLetterFiling deadLetters;
+  private final Group.Deletion deletion = new Group.Deletion();
+  private final ArrayDeque<Group> groupsLeft = new ArrayDeque<>();
+
+  /** The groups whose deletion began before this one, and which so keep no message. */
+  private final Set<Group> earlier = new HashSet<>();
+
+  private final Runnable then;
+
+  public Requeue(
+      OpenCommit commit,
+      ColdReader reader,
+      MessageTimeouts timeouts,
+      Appends appends,
+      DeadLetterFiling deadLetters,
+      Runnable then) {
+    this.commit = commit;
+    this.reader = reader;
+    this.timeouts = timeouts;
+    this.appends = appends;
+    this.deadLetters = deadLetters;
+    this.then = then;
+  }
+
+  /** Whether a group's deletion has to wait for a requeue. */
+  public static boolean isNeeded(Group group) {
+    return !(group.isBeingDeleted() && group.deletion().requeued())
+        && (withCopies(group).findAny().isPresent() || mayHavePagedCopies(group));
+  }
+
+  private static Stream<Partition> withCopies(Group group) {
+    return group.queue.copyBytes() == 0
+        ? Stream.empty()
+        : group.queue.partitions.values().stream().filter(one -> hasCopies(group, one));
+  }
+
+  private static boolean hasCopies(Group group, Partition partition) {
+    return partition.cursor(group) instanceof MessageCursor cursor
+        && (cursor.outlivesSegments()
+            || (cursor.offloaded().deferredCount() > 0 && group.queue.groups.size() > 1));
+  }
+
+  private static boolean mayHavePagedCopies(Group group) {
+    var paged = group.queue.pagedOut();
+    return paged.hasDeferred(group)
+        && (paged.totals().outliving() > 0 || group.queue.groups.size() > 1);
+  }
+
+  /**
+   * The {@code orphanedAtMicros} of a queue whose last group is deleted now. It lies before all
+   * requeued messages.
+   */
+  public static long orphanedAtMicros(Group last, long nowMicros) {
+    if (last.isBeingDeleted()) {
+      return firstTryMicros(last, last.deletion().startedAtMicros());
+    }
+    boolean hasBacklog =
+        last.unread() > 0
+            || !last.queue.pagedOut().backlogAfter(last).isEnd()
+            || last.cursors().stream().anyMatch(cursor -> cursor.pending() > 0);
+    boolean mayHaveJobs = last.queue.defersJobs() && last.queue.options().sqs() == null;
+    return hasBacklog ? firstTryMicros(last, mayHaveJobs || isNeeded(last) ? nowMicros : 0) : 0;
+  }
+
+  /** When an unfinished deletion of a queue's last group began; without one, the given time. */
+  private static long firstTryMicros(Group last, long otherwiseMicros) {
+    return last.hasOrphaned() ? last.queue.options().orphanedAtMicros() : otherwiseMicros;
+  }
+
+  /** Begins to requeue the messages of some groups, or only waits for a requeue under way. */
+  public void start(List<Group> groups) {
+    var running =
+        groups.stream().filter(one -> one.isBeingDeleted() && !one.deletion().requeued()).findAny();
+    running.map(one -> one.deletion()).orElse(deletion).waiting.add(then);
+    if (running.isPresent()) {
+      return;
+    }
+    deletion.begin(commit.nowMicros());
+    for (var group : groups) {
+      group.beginDeletion(deletion);
+      group.queue.groups.values().stream()
+          .filter(other -> other != group && other.isBeingDeleted())
+          .forEach(earlier::add);
+      groupsLeft.add(group);
+    }
+    keepAlive();
+    nextGroup();
+  }
+
+  private void keepAlive() {
+    deletion.keepAliveUntil(commit.nowMicros() + DELETION_MICROS);
+  }
+
+  private void nextGroup() {
+    while (!groupsLeft.isEmpty()) {
+      var group = groupsLeft.remove();
+      if (isNeeded(group)) {
+        partitionsOf(group)
+            .run(
+                (partition, _, done) ->
+                    step(new CopyWalk((MessageCursor) partition.cursor(group)), done),
+                this::keepAlive,
+                this::nextGroup);
+        return;
+      }
+    }
+    deletion.finishRequeue();
+  }
+
+  private void step(CopyWalk walk, Runnable done) {
+    keepAlive();
+    if (walk.hasNext()) {
+      var others = otherReaders(walk.cursor);
+      walk.next(
+          reader,
+          offset -> mayBeLost(walk.cursor, offset, others),
+          copies -> save(walk.cursor, copies, () -> step(walk, done)));
+    } else {
+      done.run();
+    }
+  }
+
+  private PartitionWalk partitionsOf(Group group) {
+    var found = new PartitionWalk(group, timeouts, withCopies(group), one -> hasCopies(group, one));
+    if (mayHavePagedCopies(group)) {
+      found.addPagedOut(one -> mayLoseAny(one.cursor(group)));
+    }
+    return found;
+  }
+
+  private boolean mayLoseAny(GroupCursor cursor) {
+    var others = otherReaders(cursor);
+    var copied = new Roaring64NavigableMap(false, false);
+    cursor.addCopiedOffsets(copied);
+    return LongStream.of(copied.toArray()).anyMatch(offset -> mayBeLost(cursor, offset, others));
+  }
+
+  /** The other groups that read a cursor's partition. */
+  private static List<Group> otherReaders(GroupCursor cursor) {
+    return cursor.partition.readers().stream().filter(group -> group != cursor.group).toList();
+  }
+
+  /** Retention keeps a segment that no group reads, but not one that all groups have skipped. */
+  private boolean mayBeLost(GroupCursor cursor, long offset, List<Group> others) {
+    var partition = cursor.partition;
+    if (offset >= partition.firstOffset()
+        && (others.stream().allMatch(Group::isBeingDeleted) || hasHeir(cursor.group, others))) {
+      return false;
+    }
+    return others.stream()
+        .noneMatch(group -> holds(group, partition, offset) && !earlier.contains(group));
+  }
+
+  /** Whether another group inherits the deleted one's jobs; that one then counts as the last. */
+  private static boolean hasHeir(Group deleted, List<Group> others) {
+    return deleted.hasOrphaned()
+        && others.stream().anyMatch(one -> one.inherits() && !one.isBeingDeleted());
+  }
+
+  private static boolean holds(Group group, Partition partition, long offset) {
+    var cursor = partition.cursor(group);
+    return cursor == null ? offset >= partition.firstOffset() : cursor.isPending(offset);
+  }
+
+  /** Whether a group has got a message, and holds it no longer. */
+  private boolean hasCompleted(Group group, MessageCursor cursor, Copy copy) {
+    long createdAt = copy.row().createdAtMicros();
+    if (group.isSeeding() || holds(group, cursor.partition, copy.offset())) {
+      return false;
+    }
+    boolean wasBackfilled =
+        group.subscribes() && group.subscribedFromMicros() <= createdAt && cursor.defers();
+    // Nobody completes a message before it is due.
+    return group.createdAtMicros <= createdAt
+        || (wasBackfilled && cursor.dueMicros(copy.content()) <= commit.nowMicros());
+  }
+
+  /** Saves the messages that are in memory, and loads the others for the next round. */
+  private void save(MessageCursor cursor, List<Copy> copies, Runnable next) {
+    var others = otherReaders(cursor);
+    var visibility = Visibility.of(cursor.options(), commit.timeline(), commit.nowMicros());
+    var lost =
+        copies.stream()
+            .filter(
+                copy -> cursor.isOpen(copy.offset()) && !visibility.isExpired(copy.content(), 0))
+            .filter(copy -> mayBeLost(cursor, copy.offset(), others))
+            .filter(copy -> others.stream().noneMatch(group -> hasCompleted(group, cursor, copy)))
+            .toList();
+
+    boolean isLastGroup =
+        others.stream().allMatch(group -> group.isSeeding() || group.isBeingDeleted())
+            || hasHeir(cursor.group, others);
+    int saved = 0;
+    for (; saved < lost.size() && !cursor.offloaded().contains(lost.get(saved).offset()); saved++) {
+      save(cursor, lost.get(saved), isLastGroup);
+    }
+    cursor.settle();
+    var rest = lost.subList(saved, lost.size());
+    if (rest.isEmpty()) {
+      next.run();
+    } else {
+      var rows = cursor.offloaded();
+      boolean isRedelivery = rows.isRedelivery(rest.getFirst().offset());
+      var alike =
+          rest.stream().map(Copy::offset).filter(one -> rows.isRedelivery(one) == isRedelivery);
+      rows.loadAt(alike.toList(), () -> save(cursor, rest, next));
+    }
+  }
+
+  private void save(MessageCursor cursor, Copy copy, boolean isLastGroup) {
+    var message = cursor.open.at(copy.offset());
+    long leftMicros = Math.max(0, cursor.dueMicros(copy.content()) - commit.nowMicros());
+    if (isLastGroup || leftMicros > 0 || message.wasDelivered()) {
+      int delaySeconds = (int) Math.ceilDiv(leftMicros, MessageCursor.MICROS);
+      appends.requeue(cursor.partition, copy.content().frameAt(copy.offset()), delaySeconds);
+    } else {
+      deadLetters.file(cursor, copy.content(), copy.offset(), CAUSE, 0);
+    }
+    cursor.close(message);
+  }
+}

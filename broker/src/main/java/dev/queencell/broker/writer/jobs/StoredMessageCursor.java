@@ -1,0 +1,150 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.Rows.OpenKey;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.writer.jobs.OpenMessage.State;
+import dev.queencell.broker.writer.queue.StateInput;
+import dev.queencell.broker.writer.queue.StateOutput;
+import java.util.HashMap;
+import java.util.List;
+
+/**
+ * Converts a consumer group's uncompleted messages in one partition to and from their rows, which
+ * survive a crash, and the saved state of an unloaded queue. The order of the values in {@link
+ * #save} is a stored format.
+ */
+record StoredMessageCursor(MessageCursor cursor) {
+  /** Has a commit insert, update or delete the rows of messages that have changed. */
+  void write(List<OpenMessage> unwritten, Commit rows) {
+    for (var message : unwritten) {
+      message.dirty = false;
+      if (message.state() != State.CLOSED) {
+        (message.stored ? rows.open.changed : rows.open.opened).add(message.toRow(cursor));
+        message.stored = true;
+      } else if (message.stored) {
+        rows.open.closed.add(new OpenKey(cursor.partition.id, cursor.group.id, message.offset));
+      }
+    }
+  }
+
+  /** Loads a row with its tenant. Deferred and visible messages stay outside memory. */
+  void load(OpenRow row, long nowMicros) {
+    if (row.deferred()) {
+      cursor.deferred().add(row);
+    } else if (isVisible(row, nowMicros)) {
+      cursor.redeliveries().add(row);
+    } else {
+      keep(row, nowMicros);
+    }
+  }
+
+  /** An unleased row that still has a lease id was written when that lease expired. */
+  private static boolean isVisible(OpenRow row, long nowMicros) {
+    boolean hasLease = row.leaseHigh() != 0 || row.leaseLow() != 0;
+    return !row.leased() && (row.dueAtMicros() <= nowMicros || hasLease);
+  }
+
+  /** Takes the rows of a paged-out cursor, which may be only looked at, and so charges nothing. */
+  void loadPagedOut(DeferredMessages.PagedOutRows rows, long waitingFromMicros) {
+    var deferred = rows.kept().stream().filter(OpenRow::deferred).toList();
+    if (!deferred.isEmpty() || !rows.ended().isEmpty()) {
+      cursor
+          .deferred()
+          .restore(new DeferredMessages.PagedOutRows(deferred, rows.ended()), waitingFromMicros);
+    }
+    for (var row : rows.kept()) {
+      if (!row.deferred()) {
+        var message = new OpenMessage(row);
+        if (row.dueAtMicros() < waitingFromMicros) {
+          message.become(State.VISIBLE);
+        }
+        cursor.open = cursor.open.size() == 0 ? new OpenMessages() : cursor.open;
+        cursor.open.add(message);
+        cursor.open.list(message);
+      }
+    }
+  }
+
+  /** Charges the messages of a cursor that has been paged in. */
+  void pagedIn(OpenBudget budget) {
+    if (cursor.deferred != null) {
+      cursor.deferred.pagedIn();
+    }
+    var uncharged = cursor.open;
+    cursor.open = OpenMessages.NONE;
+    for (var message : uncharged.all()) {
+      if (budget.capacityToLoad(cursor.group) > 0) {
+        keep(message.toRow(cursor), cursor.nowMicros());
+      } else {
+        load(message.toRow(cursor), cursor.nowMicros());
+      }
+    }
+  }
+
+  /** Takes a row into memory; its deadline is capped, in case the wall clock has gone back. */
+  OpenMessage keep(OpenRow row, long nowMicros) {
+    var message = new OpenMessage(row);
+    if (message.state() == State.LEASED) {
+      long latest = nowMicros + Limits.LEASE_SECONDS_MAX * MessageCursor.MICROS;
+      message.dueMicros = Math.min(message.dueMicros, latest);
+    } else if (isVisible(row, nowMicros)) {
+      message.become(State.VISIBLE);
+    } else if (row.deferred()) {
+      // A transaction needs all of its messages in memory at once.
+      cursor.defersFromMicros = nowMicros + DeferredMessages.WAIT_MICROS_MIN;
+    }
+    cursor.keep(message);
+    return message;
+  }
+
+  boolean hasStateToSave() {
+    return cursor.openCount() > 0
+        || cursor.headDueMicros != 0
+        || (cursor.lookAhead != null && cursor.wasDelivered())
+        || cursor.firstNewDueMicros() != 0;
+  }
+
+  void save(StateOutput out) {
+    out.each(
+        cursor.open.all(),
+        message ->
+            out.optional(message.holder, out::caller)
+                .row(message.toRow(cursor))
+                .number(message.popNumber)
+                .flag(message.state() == State.VISIBLE));
+    out.optional(cursor.deferred, _ -> cursor.deferred.save(out))
+        .optional(cursor.redeliveries, _ -> cursor.redeliveries.save(out))
+        .optional(cursor.lookAhead, _ -> cursor.lookAhead.save(out));
+    out.number(cursor.headDueMicros)
+        .number(cursor.defersFromMicros)
+        .number(cursor.offloadsAtMicros);
+  }
+
+  void restore(StateInput in) {
+    var holders = new HashMap<Caller, Caller>();
+    in.each(
+        () -> {
+          var holder = in.optional(() -> holders.computeIfAbsent(in.caller(), same -> same));
+          var message = new OpenMessage(in.row());
+          message.holder = holder;
+          message.popNumber = in.number();
+          if (in.flag()) {
+            message.become(State.VISIBLE);
+          }
+          cursor.keep(message);
+        });
+    if (in.flag()) {
+      cursor.deferred().restore(in);
+    }
+    if (in.flag()) {
+      cursor.redeliveries().restore(in);
+    }
+    cursor.lookAhead = in.optional(() -> new LookAhead(cursor).restore(in));
+    cursor.headDueMicros = in.number();
+    cursor.defersFromMicros = in.number();
+    cursor.offloadsAtMicros = in.number();
+  }
+}

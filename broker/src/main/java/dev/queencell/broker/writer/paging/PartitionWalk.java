@@ -1,0 +1,262 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.jobs.MessageCursor;
+import dev.queencell.broker.writer.jobs.MessageTimeouts;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.Seek;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Visits those partitions of a queue that may have waiting jobs, in memory or paged out, and runs
+ * an asynchronous action (a {@link Turn}) on a few at a time. The action gives a consumer group old
+ * messages ({@code Backfill}), or saves a deleted group's ({@code Requeue}).
+ *
+ * <p>Partitions in memory come first, then, page by page, the paged-out ones with delayed messages.
+ * The walk is a <em>holder</em> of its queue: it hears of every page-in, whichever request causes
+ * it, and keeps the partition in memory until its turn is over. So none is missed. It also hears of
+ * seeks, so that a backfill leaves out what the group has skipped meanwhile.
+ */
+public final class PartitionWalk implements IdlePartitions.Holder {
+  /** How many idle partitions the walk may add once the queue admits no further page-ins. */
+  private static final int SPARE_PARTITIONS = 1_024;
+
+  /** Small partitions have their turns together, and so share commits, up to this weight. */
+  private static final int WEIGHT_MAX = 1_024;
+
+  private static final int TURNS_MAX = 32;
+  private static final long RETRY_MICROS = 100_000;
+
+  /** The asynchronous action that the walk runs on each partition. */
+  public interface Turn {
+    /**
+     * Handles a partition in any number of steps, and then runs {@code done}.
+     *
+     * @param skippedUntilMicros the latest time to which the group has sought forward in the
+     *     partition since the walk began; else 0
+     */
+    void begin(Partition partition, long skippedUntilMicros, Runnable done);
+  }
+
+  public final Group group;
+  private final Queue queue;
+  private final MessageTimeouts timeouts;
+  private final Predicate<Partition> isWanted;
+
+  /** The partitions that wait for their turn, each with its {@code skippedUntilMicros}. */
+  private final SequencedMap<Partition, Long> waiting = new LinkedHashMap<>();
+
+  private boolean isCancelled;
+
+  /** The partitions whose turn is under way, each with its {@code skippedUntilMicros}. */
+  private final Map<Partition, Long> current = new HashMap<>();
+
+  private long currentWeight;
+
+  /** Keeps a turn that ends at once from entering {@link #run} recursively. */
+  private boolean isBeginningTurns;
+
+  /**
+   * The {@code skippedUntilMicros} of all paged-out partitions. After a seek to the end it is
+   * {@code Long.MAX_VALUE}, and no more pages are read.
+   */
+  private long pagedOutSkippedUntilMicros;
+
+  /** No page is read while the queue has more idle partitions in memory. */
+  private int idleMax = Integer.MAX_VALUE;
+
+  private Predicate<Partition> isWantedIfPagedOut = _ -> false;
+
+  /** The position after which the next page begins; null when no page is left. */
+  private Position after;
+
+  /**
+   * Begins a walk over some partitions in memory, which must be {@linkplain #run run} or
+   * {@linkplain #close closed}.
+   *
+   * @param isWanted tested at a partition's turn
+   */
+  public PartitionWalk(
+      Group group,
+      MessageTimeouts timeouts,
+      Stream<Partition> inMemory,
+      Predicate<Partition> isWanted) {
+    this.group = group;
+    this.queue = group.queue;
+    this.timeouts = timeouts;
+    this.isWanted = isWanted;
+    inMemory.forEach(one -> waiting.put(one, 0L));
+    queue.idle.addHolder(this);
+  }
+
+  /** Extends a new walk to those of the partitions that are paged out now which pass a filter. */
+  public void addPagedOut(Predicate<Partition> filter) {
+    if (queue.pagedOut().count() > 0) {
+      // A page-out stamps the partition with the queue's epoch. So one that is paged out from now
+      // on, as after its turn, fails this test.
+      long epoch = queue.pagedOut().beginEpoch();
+      isWantedIfPagedOut =
+          one -> one.pagedRow().epoch() < epoch && isWanted.test(one) && filter.test(one);
+      after = Position.START;
+    }
+  }
+
+  public boolean isEmpty() {
+    return after == null && waiting.keySet().stream().noneMatch(isWanted);
+  }
+
+  /**
+   * Gives each remaining partition its turn.
+   *
+   * @param onProgress runs after each turn and each page
+   * @param then runs at the end, also if the group is gone
+   */
+  public void run(Turn turn, Runnable onProgress, Runnable then) {
+    if (isBeginningTurns) {
+      return;
+    }
+    onProgress.run();
+    Runnable goOn = () -> run(turn, onProgress, then);
+    isBeginningTurns = true;
+    while (!waiting.isEmpty() && !isOver() && mayBegin(waiting.firstEntry().getKey())) {
+      beginNext(turn, goOn);
+    }
+    isBeginningTurns = false;
+    if (current.isEmpty() && !readPage(goOn)) {
+      close();
+      then.run();
+    }
+  }
+
+  private boolean mayBegin(Partition partition) {
+    return currentWeight + weight(partition) <= WEIGHT_MAX && !current.containsKey(partition);
+  }
+
+  private void beginNext(Turn turn, Runnable goOn) {
+    var next = waiting.pollFirstEntry();
+    var partition = next.getKey();
+    if (queue.partitionsById.get(partition.id) == partition && isWanted.test(partition)) {
+      long weight = weight(partition);
+      current.put(partition, next.getValue());
+      currentWeight += weight;
+      turn.begin(
+          partition,
+          next.getValue(),
+          () -> {
+            current.remove(partition);
+            currentWeight -= weight;
+            goOn.run();
+          });
+    }
+  }
+
+  /**
+   * Estimates the work in a partition, in messages and KiB of copies. Only the copies of deferred
+   * messages have a known size, so any other open message makes the weight the largest.
+   */
+  private static long weight(Partition partition) {
+    long weight =
+        partition.nextOffset() - partition.firstOffset() + partition.deferredBytes() / 1_024;
+    for (var cursor : partition.cursors()) {
+      int deferred =
+          cursor instanceof MessageCursor messages ? messages.offloaded().deferredCount() : 0;
+      weight += deferred < cursor.openCount() ? WEIGHT_MAX : deferred;
+    }
+    return Math.clamp(weight, WEIGHT_MAX / TURNS_MAX, WEIGHT_MAX);
+  }
+
+  /** Tries to page in further partitions, and then runs a task; false at the walk's end. */
+  private boolean readPage(Runnable then) {
+    if (after == null || isOver() || pagedOutSkippedUntilMicros == Long.MAX_VALUE) {
+      return false;
+    }
+    // A group that reads a paged-out backlog may keep the queue at its limit of idle partitions
+    // indefinitely, so the walk may exceed that limit.
+    if (queue.idle.admitsPage()) {
+      idleMax = Integer.MAX_VALUE;
+    } else {
+      idleMax = Math.min(idleMax, queue.idle.count() + SPARE_PARTITIONS);
+    }
+    if (queue.idle.count() > idleMax) {
+      // Raise the limit on each retry, or partitions too large to page out would stall the walk.
+      idleMax++;
+      timeouts.wakeupIn(RETRY_MICROS, then);
+    } else {
+      queue
+          .pagedOut()
+          .listWithJobs(
+              after,
+              (page, next) -> {
+                after = next;
+                pageIn(page, then);
+              });
+    }
+    return true;
+  }
+
+  private void pageIn(List<Partition> page, Runnable then) {
+    // The lookup calls beforePageIn, which puts these partitions in line for their turns.
+    var ids = page.stream().filter(isWantedIfPagedOut).map(one -> one.id).toList();
+    if (ids.isEmpty()) {
+      then.run();
+    } else {
+      queue.pagedOut().lookUp(List.of(), ids, then);
+    }
+  }
+
+  private boolean isOver() {
+    return isCancelled || !group.exists();
+  }
+
+  /** Lets all partitions of the walk leave memory. */
+  public void close() {
+    queue.idle.removeHolder(this);
+  }
+
+  @Override
+  public void beforePageIn(Partition partition) {
+    if (isWantedIfPagedOut.test(partition)) {
+      waiting.put(partition, pagedOutSkippedUntilMicros);
+    }
+  }
+
+  @Override
+  public boolean holds(Partition partition) {
+    return current.containsKey(partition) || waiting.containsKey(partition);
+  }
+
+  @Override
+  public void sought(Group moved, Partition partition, Seek seek) {
+    if (moved == group && current.containsKey(partition)) {
+      // The cursor's move cancels a backfill, so the partition gets another turn.
+      waiting.putIfAbsent(partition, current.get(partition));
+    }
+    if (moved != group || seek.back()) {
+      return;
+    }
+    // Null stands for all paged-out partitions.
+    if (partition == null) {
+      pagedOutSkippedUntilMicros = Math.max(pagedOutSkippedUntilMicros, seek.sinceMicros());
+    } else {
+      waiting.computeIfPresent(partition, (_, micros) -> Math.max(micros, seek.sinceMicros()));
+    }
+  }
+
+  @Override
+  public void cancel() {
+    isCancelled = true;
+  }
+
+  @Override
+  public boolean hasBacklog() {
+    return !waiting.isEmpty();
+  }
+}

@@ -1,0 +1,200 @@
+package dev.queencell.broker.writer.push;
+
+import dev.queencell.broker.engine.PaceConfig;
+import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.share.PushHolds;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.clock.WriterClock;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.Queue;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Throttles producers when pushes saturate the broker, so that deliveries keep up. Producers have
+ * many requests in flight and consumers few, so a saturated broker would spend its CPU on pushes,
+ * and the backlog would grow without bound. This class finds the queues where that happens, and has
+ * {@link PushHolds} delay the responses to their pushes.
+ *
+ * <p>A queue is monitored once a pop takes one of its messages late; until then nothing runs here.
+ * Five times a second each {@link QueueFlow} gets a new rate limit. The limit falls only while the
+ * queue's consumers fall behind, {@link CellLoad} reports saturation, and the queue causes a large
+ * share of the load.
+ */
+public final class Overload {
+  /** A pop that takes a message which has been due for longer is late. */
+  private static final long LATE_MICROS = 100_000;
+
+  /**
+   * The same for a pop that could take more, and finds only a few messages in a partition. A
+   * backlog makes such pops larger and their messages cheaper, so it may well end by itself.
+   */
+  private static final long SMALL_POP_LATE_MICROS = 4_000_000;
+
+  private static final int FEW_MESSAGES = 32;
+
+  /** Two periods of a control group's cap, so that a measurement covers throttled time too. */
+  private static final long REVIEW_NANOS = 200_000_000;
+
+  private static final long RELEASE_NANOS = 10_000_000;
+
+  /** A segment's row and request cost about as much CPU as so many bytes of messages. */
+  private static final int SEGMENT_WEIGHT_BYTES = 2 * 1024;
+
+  /** A tenant is throttled only if it pushes at least this fraction of the heaviest tenant. */
+  private static final double TENANT_SHARE_MIN = 0.5;
+
+  /** The same for a queue among those of its tenant. */
+  private static final double QUEUE_SHARE_MIN = 0.125;
+
+  private final Clock clock;
+  private final WriterClock wakeups;
+  private final PushHolds holds;
+  private final CellLoad load;
+  private final Consumer<Runnable> responding;
+  private final long holdNanosMax;
+
+  private final Map<Queue, QueueFlow> watched = new LinkedHashMap<>();
+
+  /** The weight of each queue's appends since the last review. */
+  private Map<Queue, Long> weights = new HashMap<>();
+
+  private long reviewedAtNanos;
+  private boolean releasing;
+
+  public Overload(
+      Clock clock,
+      WriterClock wakeups,
+      PushHolds holds,
+      CellLoad load,
+      Consumer<Runnable> responding,
+      PaceConfig pace) {
+    this.clock = clock;
+    this.wakeups = wakeups;
+    this.holds = holds;
+    this.load = load;
+    this.responding = responding;
+    this.holdNanosMax = pace.pushHoldMs() * 1_000_000L;
+  }
+
+  public void appended(Queue queue, Segment segment) {
+    if (!watched.isEmpty()) {
+      weights.merge(queue, (long) segment.frames().length + SEGMENT_WEIGHT_BYTES, Long::sum);
+      var flow = watched.get(queue);
+      if (flow != null) {
+        flow.appended(segment.count());
+      }
+    }
+  }
+
+  /**
+   * Counts the messages that a pop has taken from one partition.
+   *
+   * @param popIsFull the pop can take no more messages
+   * @param lagMicros for how long the first message had been due
+   */
+  public void taken(Group group, int messages, boolean popIsFull, long lagMicros, long nanoTime) {
+    boolean isSmall = !popIsFull && messages < FEW_MESSAGES;
+    boolean late = lagMicros > (isSmall ? SMALL_POP_LATE_MICROS : LATE_MICROS);
+    var flow = watched.get(group.queue);
+    if (flow == null && late && holdNanosMax > 0) {
+      flow = watch(group.queue, nanoTime);
+    }
+    if (flow != null) {
+      flow.taken(group, messages, late, nanoTime);
+    }
+  }
+
+  private QueueFlow watch(Queue queue, long nanoTime) {
+    if (watched.isEmpty()) {
+      load.begin();
+      reviewedAtNanos = nanoTime;
+      wakeups.at(nanoTime + REVIEW_NANOS, this::review);
+    }
+    var flow = new QueueFlow();
+    watched.put(queue, flow);
+    return flow;
+  }
+
+  private void review() {
+    long now = clock.nanoTime();
+    double seconds = (now - reviewedAtNanos) / 1e9;
+    reviewedAtNanos = now;
+    boolean full = load.wasFull();
+    var shares = new PushShares(weights);
+    weights = new HashMap<>();
+    var freed = new ArrayList<CompletableFuture<Void>>();
+    watched.forEach(
+        (queue, flow) -> {
+          boolean wasSlowed = flow.isSlowed();
+          boolean holding = wasSlowed && holds.isHolding(queue.key.tenant(), queue.key.name());
+          flow.review(seconds, now, full, shares.fillsCell(queue), holding);
+          if (flow.isSlowed()) {
+            holds.slow(queue.key.tenant(), queue.key.name(), flow.limit, holdNanosMax, now);
+          } else if (wasSlowed) {
+            freed.addAll(holds.free(queue.key.tenant(), queue.key.name()));
+          }
+        });
+    respond(freed);
+    watched.values().removeIf(QueueFlow::isCalm);
+    if (!watched.isEmpty()) {
+      wakeups.at(now + REVIEW_NANOS, this::review);
+    }
+    if (!releasing && holds.slowsAny()) {
+      release();
+      clock.poll(this::releaseWithoutWriter);
+    }
+  }
+
+  private void release() {
+    long now = clock.nanoTime();
+    respond(holds.due(now));
+    releasing = holds.slowsAny();
+    if (releasing) {
+      wakeups.at(now + RELEASE_NANOS, this::release);
+    }
+  }
+
+  /** Keeps the bound of a hold while the writer waits for a commit; runs on the clock's thread. */
+  private boolean releaseWithoutWriter(long nanoTime) {
+    PushHolds.release(holds.due(nanoTime));
+    return !holds.slowsAny();
+  }
+
+  private void respond(List<CompletableFuture<Void>> turns) {
+    if (!turns.isEmpty()) {
+      responding.accept(() -> PushHolds.release(turns));
+    }
+  }
+
+  /** The share of each tenant and queue in the bytes that were appended between two reviews. */
+  private static final class PushShares {
+    private final Map<Queue, Long> ofQueue;
+    private final Map<UUID, Long> heaviestQueue = new HashMap<>();
+    private final Map<UUID, Long> ofTenant = new HashMap<>();
+    private long heaviestTenant;
+
+    PushShares(Map<Queue, Long> weights) {
+      ofQueue = weights;
+      weights.forEach(
+          (queue, weight) -> {
+            heaviestQueue.merge(queue.key.tenant(), weight, Math::max);
+            long sum = ofTenant.merge(queue.key.tenant(), weight, Long::sum);
+            heaviestTenant = Math.max(heaviestTenant, sum);
+          });
+    }
+
+    boolean fillsCell(Queue queue) {
+      var weight = ofQueue.get(queue);
+      return weight != null
+          && weight >= QUEUE_SHARE_MIN * heaviestQueue.get(queue.key.tenant())
+          && ofTenant.get(queue.key.tenant()) >= TENANT_SHARE_MIN * heaviestTenant;
+    }
+  }
+}

@@ -1,0 +1,287 @@
+package dev.queencell.broker.writer.push;
+
+import dev.queencell.broker.engine.CommandKind;
+import dev.queencell.broker.engine.Destination;
+import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.PushOutcome.Failure;
+import dev.queencell.broker.engine.PushOutcome.Status;
+import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.engine.QueueCaps;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.DeliveryOptions;
+import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.GrowthLimits;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueDirectory;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * The command for a push request: appends its messages, and returns an outcome for each.
+ *
+ * <p>Deduplication is exact within a partition and its time window. Each message is checked, in
+ * order, against the earlier messages of the request, and against the window if the queue has one.
+ * A key that is not in memory is read from the database first; the whole command waits for that
+ * read and then restarts.
+ */
+public final class PushCommand extends WriterCommand<List<PushOutcome>> {
+  private static final int ITEM_OVERHEAD_BYTES = 128;
+
+  private final Attempts repeats;
+  private final QueueCaps caps;
+  private final List<PushItem> items;
+  private final PushOutcome[] outcomes;
+  private final TransactionKey[] keys;
+
+  /** For each item: the offset of its original in the deduplication window, or negative. */
+  private long[] originalOffsets;
+
+  private int unreadOriginals;
+  private boolean committed;
+
+  /** The memory budget does not cover all new partitions, so each item is checked alone. */
+  private boolean checksEachItem;
+
+  /** Tracks the attempts of retried pushes, so that only the latest attempt appends messages. */
+  public interface Attempts {
+    /** The failure of a superseded item. Its cause keeps the item out of the spool. */
+    Failure SUPERSEDED =
+        new Failure(PushOutcome.Cause.REFUSED, "in_doubt", "another attempt has begun");
+
+    /** The refusal of a superseded attempt, whose client has stopped waiting. */
+    static EngineUnavailableException superseded() {
+      return EngineUnavailableException.inDoubt(SUPERSEDED.text());
+    }
+
+    /** Whether a later attempt of an item's push has begun. */
+    boolean isSuperseded(UUID tenant, PushItem item);
+  }
+
+  /** A deduplication key that this request has used, with its partition: keys are per partition. */
+  private record OwnKey(long partitionId, TransactionKey key) {}
+
+  public PushCommand(UUID tenant, List<PushItem> items, QueueCaps caps, Attempts repeats) {
+    super(tenant, CommandKind.PUSH);
+    this.caps = caps;
+    this.repeats = repeats;
+    this.items = items;
+    this.outcomes = new PushOutcome[items.size()];
+    this.keys = new TransactionKey[items.size()];
+
+    this.messages = items.size();
+    for (int i = 0; i < keys.length; i++) {
+      var item = items.get(i);
+      bytes += bytesOf(item);
+      keys[i] = key(item);
+    }
+  }
+
+  /** The bytes that a message adds to a command's {@link #bytes}. */
+  public static long bytesOf(PushItem item) {
+    return (long) item.contentBytes() + ITEM_OVERHEAD_BYTES;
+  }
+
+  /** An item's deduplication key; null when its id is yet to be minted, and so is unique. */
+  private static TransactionKey key(PushItem item) {
+    var key = Appends.key(item);
+    return key == null && item.id() != null ? TransactionKey.of(item.id()) : key;
+  }
+
+  /** Spooled items were accepted earlier, so only the disk's second watermark stops them. */
+  @Override
+  public boolean lacksCapacity(Disk disk) {
+    return disk.refuses(tenant)
+        && (disk.marksPassed() == 2 || items.stream().anyMatch(item -> !item.wasSpooled()));
+  }
+
+  @Override
+  public boolean settleForLess() {
+    checksEachItem = true;
+    return true;
+  }
+
+  public void process(
+      CapCheck capCheck,
+      Appends appends,
+      QueueDirectory directory,
+      GrowthLimits growth,
+      ColdReader reader) {
+    appends.quota().require(tenant, caps);
+    long newBytes = growth.bytesToAppend(tenant, items);
+    if (!caps.isUnlimited() && !capCheck.admit(this, caps, Destination.of(items))) {
+      return;
+    }
+    if (!checksEachItem) {
+      growth.requireCapacity(tenant, newBytes);
+    }
+    originalOffsets = appends.originals(this, items, keys);
+    if (originalOffsets == null) {
+      return;
+    }
+    Map<OwnKey, PushOutcome> own = new HashMap<>(0);
+    Partition previous = null;
+    // A request counts once for each of its queues, which most often is one.
+    Map<Queue, Integer> earlier = new HashMap<>(0);
+    int run = 0;
+    for (int i = 0; i < outcomes.length; i++) {
+      var item = items.get(i);
+      var refusal = refusalToCreate(directory, growth, item);
+      if (refusal != null) {
+        outcomes[i] = PushOutcome.failed(item.transactionId(), refusal);
+        continue;
+      }
+      var partition = directory.partition(tenant, item, previous);
+      outcomes[i] = append(appends, reader, partition, item, own, i);
+      if (previous != null && partition.queue != previous.queue) {
+        earlier.merge(previous.queue, run, Integer::sum);
+        run = 0;
+      }
+      run++;
+      previous = partition;
+    }
+    if (!earlier.isEmpty()) {
+      earlier.merge(previous.queue, run, Integer::sum);
+      earlier.forEach(appends::count);
+    } else if (previous != null) {
+      appends.count(previous.queue, run);
+    }
+
+    finish(Arrays.asList(outcomes));
+  }
+
+  /** Why an item's queue or partition is not created; null when it is, or exists. */
+  private Failure refusalToCreate(QueueDirectory directory, GrowthLimits growth, PushItem item) {
+    var blocking = item.wasSpooled() ? null : DeliveryOptions.delayRefusal(null, item);
+    if (blocking != null && directory.find(tenant, item.queue()) == null) {
+      return Failure.badRequest(blocking);
+    }
+    return checksEachItem && !fits(growth, item) ? PushOutcome.MEMORY_FULL : null;
+  }
+
+  private boolean fits(GrowthLimits growth, PushItem item) {
+    return item.wasSpooled() ? growth.admitsSpooled(tenant, item) : growth.admits(tenant, item);
+  }
+
+  private PushOutcome append(
+      Appends appends,
+      ColdReader reader,
+      Partition partition,
+      PushItem item,
+      Map<OwnKey, PushOutcome> own,
+      int index) {
+    var noKey = appends.refusal(partition.queue);
+    if (noKey != null) {
+      return PushOutcome.failed(item.transactionId(), Failure.refused(noKey));
+    }
+    var key = keys[index];
+    if (repeats.isSuperseded(tenant, item)) {
+      return item.wasSpooled()
+          ? new PushOutcome(Status.DUPLICATE, item.id(), item.transactionId())
+          : PushOutcome.failed(item.transactionId(), Attempts.SUPERSEDED);
+    }
+    OwnKey ownKey = null;
+    if (key != null && keys.length > 1) {
+      ownKey = new OwnKey(partition.id, key);
+      var leader = own.get(ownKey);
+      if (leader != null) {
+        return new PushOutcome(Status.DUPLICATE, leader.messageId(), item.transactionId());
+      }
+    }
+    if (originalOffsets[index] >= 0) {
+      return duplicate(reader, partition, item, originalOffsets[index], index);
+    }
+    var refusal = item.wasSpooled() ? null : refusalOf(appends, partition.queue, item);
+    if (refusal != null) {
+      return PushOutcome.failed(item.transactionId(), refusal);
+    }
+    var id = appends.append(partition, item.id(), item, null, key);
+    var outcome = new PushOutcome(Status.QUEUED, id, item.transactionId());
+    if (ownKey != null) {
+      own.put(ownKey, outcome);
+    }
+    return outcome;
+  }
+
+  /** Why a queue refuses an item now; null when the queue accepts it. */
+  private static Failure refusalOf(Appends appends, Queue queue, PushItem item) {
+    var blocking = DeliveryOptions.delayRefusal(queue.options(), item);
+    if (blocking != null) {
+      return Failure.badRequest(blocking);
+    }
+    var tooLate = queue.retention().delayRefusal(item.delaySeconds());
+    if (tooLate != null) {
+      return Failure.refused(tooLate);
+    }
+    if (queue.options().paused().pushes()) {
+      return PushOutcome.QUEUE_PAUSED;
+    }
+    var full = queue.options().backPressure() ? PushOutcome.BACK_PRESSURE : PushOutcome.QUEUE_FULL;
+    return appends.isFull(queue) ? full : null;
+  }
+
+  private PushOutcome duplicate(
+      ColdReader reader, Partition partition, PushItem item, long offset, int index) {
+    var id = partition.idInMemory(offset);
+    if (id == null) {
+      unreadOriginals++;
+      reader.messageId(
+          partition,
+          offset,
+          found -> {
+            outcomes[index] = duplicate(item, found);
+            unreadOriginals--;
+            completeIfReady();
+          });
+    }
+    return duplicate(item, id == null ? PushOutcome.UNKNOWN_ID : id);
+  }
+
+  /** A message that an earlier attempt stored counts as queued, and is billed now. */
+  private static PushOutcome duplicate(PushItem item, UUID original) {
+    var status = PushTag.isOwn(item, original) ? Status.QUEUED : Status.DUPLICATE;
+    return new PushOutcome(status, original, item.transactionId());
+  }
+
+  @Override
+  public void respond() {
+    committed = true;
+    completeIfReady();
+  }
+
+  private void completeIfReady() {
+    if (committed && unreadOriginals == 0) {
+      super.respond();
+    }
+  }
+
+  @Override
+  public void refuse(EngineUnavailableException why) {
+    // A durable push waits only for the ids of originals, and must not be sent again.
+    if (!committed) {
+      super.refuse(why);
+    }
+  }
+
+  @Override
+  public void fail() {
+    future.complete(failed(items, PushOutcome.REFUSED));
+  }
+
+  public static List<PushOutcome> failed(List<PushItem> items, Failure why) {
+    return items.stream().map(item -> PushOutcome.failed(item.transactionId(), why)).toList();
+  }
+
+  @Override
+  public void namePartitions(PartitionNames names) {
+    items.forEach(names::addOf);
+  }
+}

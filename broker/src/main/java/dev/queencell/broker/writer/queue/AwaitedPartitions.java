@@ -1,0 +1,29 @@
+package dev.queencell.broker.writer.queue;
+
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The names of a queue's partitions for which pops are parked, with the groups of those pops. So
+ * neither a push nor paging has to ask every group.
+ *
+ * @param <G> a consumer group
+ */
+public final class AwaitedPartitions<G> {
+  private Map<String, Set<G>> groups = Map.of();
+
+  public void add(String partition, G group) {
+    groups = groups.isEmpty() ? new HashMap<>(2) : groups;
+    groups.computeIfAbsent(partition, _ -> new LinkedHashSet<>(2)).add(group);
+  }
+
+  public void remove(String partition, G group) {
+    groups.computeIfPresent(partition, (_, all) -> all.remove(group) && all.isEmpty() ? null : all);
+  }
+
+  public Set<G> groupsAt(String partition) {
+    return groups.getOrDefault(partition, Set.of());
+  }
+}

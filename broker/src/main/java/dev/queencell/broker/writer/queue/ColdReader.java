@@ -1,0 +1,478 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.share.Permits;
+import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.store.ScatteredRead;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SqlFunction;
+import dev.queencell.broker.store.StoredSegments;
+import dev.queencell.broker.writer.span.NewestRead;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * Runs the writer's database reads on a separate thread, and passes each result back to the
+ * writer's thread. A read begins only after the commit that was open when it was requested, so it
+ * sees everything that the writer had in memory then: a row that is not found really is gone.
+ *
+ * <p>Tenants take turns, so a long task requests several short reads. Messages that are read for a
+ * pop count against the tenant's memory for responses until the pop has taken them, and none are
+ * read while that is used up. Data that is read for a commit, such as dead letters, is throttled:
+ * after {@link OpenCommit#COPIED_BYTES_MAX}, the reader waits for that commit.
+ *
+ * <p>Called by the writer's thread; one database session and one thread, one read at a time.
+ */
+public final class ColdReader {
+  private static final int FETCH_SEGMENTS_MAX = 256;
+  private static final long FETCH_BYTES_MAX = 4L * 1024 * 1024;
+  private static final int SHORT_MESSAGES_MAX = 16;
+
+  /** Bounds the segments that short reads bring together. */
+  public static final long BATCH_BYTES_MAX = 1024 * 1024;
+
+  private final Callable<Storage.Reader> opener;
+  private final Consumer<Exception> failed;
+  private final Executor later;
+  private final TailCache cache;
+  private final EngineCounters counters;
+  private final Shares shares;
+
+  /** The heap of each cursor's {@link GroupCursor#fetched}. */
+  private final Map<GroupCursor, Share> fetchedShares = new ConcurrentHashMap<>();
+
+  private final Map<UUID, Integer> underWay = new HashMap<>();
+  private final List<Runnable> afterCommit = new ArrayList<>();
+  private final Map<Partition, List<WantedId>> wantedIds = new LinkedHashMap<>();
+  private final Set<WantedId> unansweredIds = Collections.synchronizedSet(new LinkedHashSet<>());
+  private final Permits turns;
+  private final List<ReadBatch<?, ?>> batches = new ArrayList<>();
+  private final ReadBatch<ScatteredRead, List<Segment>> shortReads =
+      newBatch(this::readShort, Segment::bytesOf);
+
+  /** Reads whose turn comes after the term's end are dropped. */
+  private final ExecutorService executor;
+
+  private volatile Storage.Reader session;
+
+  /** The bytes read since the reader last waited for a commit; for the reader's thread. */
+  private long stepBytes;
+
+  /**
+   * Makes the reader; its thread and session start with the first read.
+   *
+   * @param opener opens its session when it is first needed
+   * @param executor runs the reads
+   * @param failed ends the term
+   * @param later runs something on the writer's thread
+   */
+  public ColdReader(
+      Callable<Storage.Reader> opener,
+      ExecutorService executor,
+      Consumer<Exception> failed,
+      Executor later,
+      TailCache cache,
+      EngineCounters counters,
+      Shares shares) {
+    this.shares = shares;
+    this.turns = new Permits(1, 1, shares.pace);
+    this.opener = opener;
+    this.executor = executor;
+    this.failed = failed;
+    this.later = later;
+    this.cache = cache;
+    this.counters = counters;
+  }
+
+  private record WantedId(long offset, Consumer<UUID> then) {}
+
+  /** Makes a batch whose reads this reader starts; {@code bytesOf} returns the heap of a result. */
+  public <K, V> ReadBatch<K, V> newBatch(ReadBatch.Query<K, V> query, ToLongFunction<V> bytesOf) {
+    var batch = new ReadBatch<>(query, bytesOf);
+    batches.add(batch);
+    return batch;
+  }
+
+  private List<Optional<List<Segment>>> readShort(
+      Storage.Reader stored, UUID tenant, List<ScatteredRead> reads) throws SQLException {
+    return ScatteredRead.together(
+        stored.segments(), reads, Math.min(BATCH_BYTES_MAX, shares.responses.popAllowance(tenant)));
+  }
+
+  /** Whether some messages are probably small enough to be read with those of other partitions. */
+  public static boolean isShort(Partition partition, long messages) {
+    return isShort(partition.retainedBytes, partition.segmentCount, messages);
+  }
+
+  /** The same by a partition's stored bytes and segments. */
+  public static boolean isShort(long bytes, int segments, long messages) {
+    return messages <= SHORT_MESSAGES_MAX
+        && bytes <= segments * BATCH_BYTES_MAX / ReadBatch.READS_MAX;
+  }
+
+  private static ScatteredRead at(Partition partition, long groupId, List<Long> offsets) {
+    return new ScatteredRead(partition.source(), partition.firstOffset, groupId, offsets);
+  }
+
+  private void askShort(
+      Partition partition, ScatteredRead read, Consumer<List<Segment>> then, Runnable alone) {
+    if (read == null || read.offsets().isEmpty() || !isShort(partition, read.offsets().size())) {
+      alone.run();
+    } else {
+      shortReads.add(partition.queue.key.tenant(), read, then, alone);
+    }
+  }
+
+  /** Reads the segment that holds an offset; the result lacks it if it has been deleted. */
+  public void segmentAt(Partition partition, long offset, Consumer<List<Segment>> then) {
+    var tenant = partition.queue.key.tenant();
+    var source = partition.source();
+    askShort(
+        partition,
+        at(partition, 0, List.of(offset)),
+        then,
+        () ->
+            readInSteps(
+                tenant,
+                stored -> stored.forward(source, offset, offset + 1, 1, Long.MAX_VALUE),
+                then));
+  }
+
+  /**
+   * Brings the segments from an offset on into the cache, adds them to what was fetched for the
+   * cursor, and makes it ready.
+   *
+   * @param before the segments in front of them, which must still be there when the rest comes
+   */
+  public void fetch(
+      BooleanSupplier popIsOver,
+      GroupCursor cursor,
+      List<Segment> before,
+      long from,
+      int messages) {
+    var partition = cursor.partition;
+    var source = partition.source();
+    long to = Math.min(partition.nextOffset, from + messages);
+    int moves = cursor.moves;
+    cursor.fetched = before;
+    readFor(
+        popIsOver,
+        cursor,
+        at(partition, 0, LongStream.range(from, to).limit(SHORT_MESSAGES_MAX + 1).boxed().toList()),
+        (reader, bytesMax) -> reader.forward(source, from, to, FETCH_SEGMENTS_MAX, bytesMax),
+        segments -> {
+          segments.forEach(segment -> cache.add(partition, segment));
+          long found = segments.isEmpty() ? to : segments.getFirst().base();
+          if (cursor.moves == moves && found > from) {
+            // Retention has deleted the offsets in between, so the cursor skips them.
+            cursor.skipTo = Math.max(cursor.skipTo, found);
+          }
+        });
+  }
+
+  /** Brings the segments of a {@link NewestRead}, and makes the cursor ready. */
+  public void newest(BooleanSupplier popIsOver, GroupCursor cursor, NewestRead wanted) {
+    cursor.fetched = List.of();
+    readFor(
+        popIsOver,
+        cursor,
+        null,
+        wanted::segments,
+        segments ->
+            segments.stream()
+                .takeWhile(segment -> segment.count() > 0)
+                .forEach(segment -> cache.add(cursor.partition, segment)));
+  }
+
+  private interface BoundedReading {
+    List<Segment> read(StoredSegments reader, long bytesMax) throws SQLException;
+  }
+
+  /**
+   * Adds segments to those of a cursor, if its tenant has memory for responses when the read runs.
+   *
+   * @param shortRead is tried before {@code reading}; or null
+   * @param found gets the segments; not called when nothing was read
+   */
+  private void readFor(
+      BooleanSupplier popIsOver,
+      GroupCursor cursor,
+      ScatteredRead shortRead,
+      BoundedReading reading,
+      Consumer<List<Segment>> found) {
+    int moves = cursor.beginFetch();
+    var share = fetchedShares.computeIfAbsent(cursor, _ -> shares.responses.open(cursor.tenant()));
+    share.resize(Segment.bytesOf(cursor.fetched));
+    SqlFunction<StoredSegments, Optional<List<Segment>>> alone =
+        reader -> {
+          long bytesMax = shares.responses.popAllowance(cursor.tenant());
+          if (bytesMax == 0) {
+            return Optional.empty();
+          }
+          var segments = reading.read(reader, Math.min(FETCH_BYTES_MAX, bytesMax));
+          share.resize(share.bytes() + Segment.bytesOf(segments));
+          return Optional.of(segments);
+        };
+    Consumer<Optional<List<Segment>>> end =
+        segments -> {
+          segments.ifPresent(found);
+          cursor.fetched =
+              Stream.concat(cursor.fetched.stream(), segments.orElse(List.of()).stream()).toList();
+          if (cursor.moves != moves || popIsOver.getAsBoolean() || cursor.fetched.isEmpty()) {
+            drop(cursor);
+          }
+          cursor.endFetch();
+        };
+    askShort(
+        cursor.partition,
+        shortRead,
+        segments -> {
+          share.resize(share.bytes() + Segment.bytesOf(segments));
+          end.accept(Optional.of(segments));
+        },
+        () -> read(cursor.tenant(), alone, end));
+  }
+
+  /** Caches a segment that was read for another purpose, and that a pop will soon need. */
+  public void cache(Partition partition, Segment segment) {
+    cache.add(partition, segment);
+  }
+
+  /** Releases the segments that were fetched for a cursor; they may stay in the tail cache. */
+  public void drop(GroupCursor cursor) {
+    cursor.fetched = List.of();
+    var share = fetchedShares.remove(cursor);
+    if (share != null) {
+      share.close();
+    }
+  }
+
+  /** Runs a read on the reader's thread, and hands its result to the writer's thread. */
+  public <T> void ask(UUID tenant, SqlFunction<Storage.Reader, T> question, Consumer<T> then) {
+    underWay.merge(tenant, 1, Integer::sum);
+    Consumer<T> ended =
+        value -> {
+          underWay.compute(tenant, (_, reads) -> reads == 1 ? null : reads - 1);
+          then.accept(value);
+        };
+    afterCommit.add(
+        () -> turns.ask(tenant, turn -> executor.execute(() -> run(question, ended, turn))));
+  }
+
+  /** Whether the result of a tenant's read has yet to reach the writer. */
+  public boolean isReadingFor(UUID tenant) {
+    return underWay.containsKey(tenant) || batches.stream().anyMatch(batch -> batch.has(tenant));
+  }
+
+  /**
+   * Finds the id of one message; the zero id when the message is gone or the term ends first. A
+   * pass reads each segment once.
+   */
+  public void messageId(Partition partition, long offset, Consumer<UUID> then) {
+    var wanted = new WantedId(offset, then);
+    unansweredIds.add(wanted);
+    wantedIds.computeIfAbsent(partition, none -> new ArrayList<>()).add(wanted);
+  }
+
+  private void respond(WantedId wanted, UUID id) {
+    if (unansweredIds.remove(wanted)) {
+      wanted.then().accept(id);
+    }
+  }
+
+  private void readIds(Partition partition, List<WantedId> wanted) {
+    var byOffset = new TreeMap<>(wanted.stream().collect(Collectors.groupingBy(WantedId::offset)));
+    messages(
+        partition,
+        at(partition, 0, List.copyOf(byOffset.keySet())),
+        found -> {
+          for (var alone : found) {
+            var id = alone.count() == 0 ? PushOutcome.UNKNOWN_ID : alone.frameAt(alone.base()).id();
+            byOffset.remove(alone.base()).forEach(each -> respond(each, id));
+          }
+          if (found.getLast().count() == 0) {
+            // Retention has deleted this one, so the other expired messages are not worth a search.
+            var expired = byOffset.headMap(partition.firstOffset);
+            expired
+                .values()
+                .forEach(all -> all.forEach(each -> respond(each, PushOutcome.UNKNOWN_ID)));
+            expired.clear();
+          }
+          if (!byOffset.isEmpty()) {
+            readIds(partition, byOffset.values().stream().flatMap(List::stream).toList());
+          }
+        });
+  }
+
+  /**
+   * Reads the messages at the first of some ascending offsets, at least one, each as a segment of
+   * its own. The segment of a message that is gone is empty.
+   */
+  public void messages(GroupCursor cursor, List<Long> offsets, Consumer<List<Segment>> then) {
+    messages(cursor.partition, at(cursor.partition, cursor.group.id, offsets), then);
+  }
+
+  private void messages(Partition partition, ScatteredRead wanted, Consumer<List<Segment>> then) {
+    askShort(
+        partition,
+        wanted,
+        segments -> then.accept(wanted.messages(segments)),
+        () ->
+            readInSteps(
+                partition.queue.key.tenant(),
+                reader -> wanted.messages(wanted.segments(reader, FETCH_BYTES_MAX)),
+                then));
+  }
+
+  /** Reads segments that no budget counts, so the reader must not run ahead of the writer. */
+  public void readInSteps(
+      UUID tenant,
+      SqlFunction<StoredSegments, List<Segment>> reading,
+      Consumer<List<Segment>> then) {
+    askInSteps(tenant, stored -> reading.apply(stored.segments()), Segment::bytesOf, then);
+  }
+
+  /** The same for any result, whose heap {@code bytesOf} returns. */
+  public <T> void askInSteps(
+      UUID tenant,
+      SqlFunction<Storage.Reader, T> question,
+      ToLongFunction<T> bytesOf,
+      Consumer<T> then) {
+    ask(
+        tenant,
+        stored -> {
+          var result = question.apply(stored);
+          stepBytes += bytesOf.applyAsLong(result);
+          return result;
+        },
+        then);
+  }
+
+  /**
+   * The same as {@link #fetch} for open messages, which may lie anywhere.
+   *
+   * @param gone gets the offset of each message that has been deleted
+   */
+  public void fetchAt(
+      BooleanSupplier popIsOver,
+      GroupCursor cursor,
+      List<Segment> before,
+      List<Long> offsets,
+      LongConsumer gone) {
+    var partition = cursor.partition;
+    var wanted = at(partition, cursor.group.id, offsets);
+    cursor.fetched = before;
+    readFor(
+        popIsOver,
+        cursor,
+        wanted,
+        wanted::segments,
+        segments -> {
+          for (var segment : segments) {
+            if (segment.count() == 0) {
+              gone.accept(segment.base());
+            } else if (segment.base() >= partition.firstOffset) {
+              // Below the first offset it may be a straggler's copy, which is this group's alone.
+              cache.add(partition, segment);
+            }
+          }
+        });
+  }
+
+  /** Finds the first offset at or after {@code from} written since an instant; or the end. */
+  public void startSince(Partition partition, long from, long sinceMicros, Consumer<Long> then) {
+    var source = partition.source();
+    long to = partition.nextOffset;
+    read(
+        partition.queue.key.tenant(),
+        reader -> reader.firstSince(source, from, to, sinceMicros),
+        then);
+  }
+
+  public <T> void read(UUID tenant, SqlFunction<StoredSegments, T> reading, Consumer<T> then) {
+    ask(tenant, stored -> reading.apply(stored.segments()), then);
+  }
+
+  /**
+   * Starts the reads that were requested since the last call.
+   *
+   * @param whenDurable runs a task once all earlier commits are durable
+   */
+  public void start(Executor whenDurable) {
+    if (!wantedIds.isEmpty()) {
+      wantedIds.forEach(this::readIds);
+      wantedIds.clear();
+    }
+    batches.forEach(batch -> batch.start(this));
+    afterCommit.forEach(whenDurable::execute);
+    afterCommit.clear();
+  }
+
+  private <T> void run(
+      SqlFunction<Storage.Reader, T> question, Consumer<T> then, Permits.Permit turn) {
+    try {
+      if (session == null) {
+        session = opener.call();
+      }
+      counters.coldReads.increment();
+      var value = question.apply(session);
+      later.execute(() -> then.accept(value));
+    } catch (Exception e) {
+      failed.accept(e);
+    } finally {
+      if (stepBytes < OpenCommit.COPIED_BYTES_MAX) {
+        turn.end();
+      } else {
+        // The turn lasts until the commit, so the commit's time counts towards the tenant's pace.
+        stepBytes = 0;
+        later.execute(() -> afterCommit.add(turn::end));
+      }
+    }
+  }
+
+  /** The number of reads that wait for their turn; for any thread. */
+  public int waiting() {
+    return turns.waiting();
+  }
+
+  /** Whether the reader's session is open; the first read opens it. */
+  public boolean isOpen() {
+    return session != null;
+  }
+
+  /** Closes the session, after the writer's thread has ended. */
+  public void close() {
+    List.copyOf(unansweredIds).forEach(wanted -> respond(wanted, PushOutcome.UNKNOWN_ID));
+    fetchedShares.values().forEach(Share::close);
+    executor.execute(
+        () -> {
+          if (session != null) {
+            session.close();
+          }
+        });
+    executor.shutdown();
+  }
+}

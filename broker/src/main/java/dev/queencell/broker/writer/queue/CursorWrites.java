@@ -1,0 +1,220 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.journal.Snapshot;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.writer.tenant.Tenants;
+import dev.queencell.platform.process.BudgetUse;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Persists the changes of cursors (consumer groups' positions in partitions). A commit that changes
+ * few cursors updates their rows. A commit that changes many appends those that have a row to the
+ * cursor log, as one entry, and their rows lag until the next checkpoint. A busy cursor then costs
+ * PostgreSQL one update every few seconds, not one per commit.
+ *
+ * <p>The log is read only when a broker starts or takes over. Tenant loads and moves read the
+ * cursors' rows, so a tenant's rows are brought up to date before it is unloaded or moved. Wakeups
+ * still change the cursors of a moving tenant, and those changes are never logged.
+ */
+public final class CursorWrites {
+  /** A new term reads the whole log into its heap: 7 MiB, and about as much for the cursors. */
+  private static final int LOG_CURSORS_MAX = 100_000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(CursorWrites.class);
+
+  private final Tenants tenants;
+  private final LongAdder faults;
+  private final int loggedMin;
+  private final List<GroupCursor> dirty = new ArrayList<>();
+
+  /** The cursors whose last change is in the log alone. */
+  private final SequencedSet<GroupCursor> lagging = new LinkedHashSet<>();
+
+  /** The last change of each cursor in the log that the last term has left. */
+  private final SequencedMap<Key, CursorRow> inherited = new LinkedHashMap<>();
+
+  /** The stamp of the log's first row; 0 while the log is empty. */
+  private long firstStamp;
+
+  /** The changes of cursors that this term has in the log. */
+  private int logged;
+
+  private volatile int loggedAtClose;
+
+  private record Key(long partitionId, long groupId) {}
+
+  /**
+   * @param loggedMin a commit with at least this many changed cursors logs them
+   * @param faults counts the cursors whose position no rule explains
+   */
+  public CursorWrites(Tenants tenants, int loggedMin, LongAdder faults) {
+    this.faults = faults;
+
+    this.tenants = tenants;
+    this.loggedMin = loggedMin;
+  }
+
+  /** Reads the log that the last term has left, before the writer starts. */
+  public void load(Snapshot snapshot) throws SQLException {
+    firstStamp =
+        snapshot.loggedCursors(
+            row -> inherited.put(new Key(row.partitionId(), row.groupId()), row));
+  }
+
+  /** Whether the last term's log has yet to be applied; nothing else may be decided before. */
+  public boolean isRestoring() {
+    return !inherited.isEmpty();
+  }
+
+  /** Applies some cursors of the last term's log, and empties the log with the last of them. */
+  public void restore(Commit rows, int cursorsMax) {
+    for (int i = 0; i < cursorsMax && isRestoring(); i++) {
+      rows.restoredCursors.add(inherited.pollFirstEntry().getValue());
+    }
+    if (!isRestoring()) {
+      emptyLog(rows);
+    }
+  }
+
+  void markDirty(GroupCursor cursor) {
+    if (!cursor.dirty) {
+      cursor.dirty = true;
+      dirty.add(cursor);
+    }
+  }
+
+  /**
+   * Adds the changed cursors to a commit that closes, and reports the partition of each.
+   *
+   * @param logStamp a time that no other commit has; 0 when the commit must not log
+   */
+  public void close(Commit rows, long logStamp, Consumer<Partition> changed) {
+    boolean logs = logStamp != 0 && dirty.size() >= loggedMin;
+    for (var cursor : dirty) {
+      check(cursor);
+      cursor.dirty = false;
+      if (logs && cursor.revision > 0 && tenants.moveRefusal(cursor.tenant()) == null) {
+        rows.logCursor(logStamp, cursor.toRow());
+        cursor.written(rows);
+        lagging.add(cursor);
+        logged++;
+        firstStamp = firstStamp == 0 ? logStamp : firstStamp;
+      } else {
+        lagging.remove(cursor);
+        writeRow(rows, cursor);
+      }
+      changed.accept(cursor.partition);
+      if (!cursor.gone) {
+        cursor.partition.queue.idle.follow(cursor.partition);
+      }
+    }
+    dirty.clear();
+    loggedAtClose = logged;
+  }
+
+  /** Fails a test. A cell goes on, since to end the term would stop all tenants for one cursor. */
+  private void check(GroupCursor cursor) {
+    var fault = cursor.takeFault();
+    if (fault != null) {
+      var text =
+          "the cursor of group %d in partition %d, at offset %d, %s"
+              .formatted(cursor.group.id, cursor.partition.id, cursor.committed(), fault);
+      faults.increment();
+      LOG.error("tenant {}: {}", cursor.tenant(), text);
+      assert false : text;
+    }
+  }
+
+  private static void writeRow(Commit rows, GroupCursor cursor) {
+    cursor.revision = CursorRow.revisionAfter(cursor.revision);
+    rows.cursor(cursor.toRow());
+    cursor.written(rows);
+  }
+
+  /** The changes of cursors in the log; for any thread. */
+  public BudgetUse logUse() {
+    return new BudgetUse(loggedAtClose, LOG_CURSORS_MAX);
+  }
+
+  /** Whether the checkpoint must begin before its time. */
+  public boolean isLogFull() {
+    return logged >= LOG_CURSORS_MAX;
+  }
+
+  /** Whether the log has rows, which a checkpoint is to delete. */
+  boolean isCheckpointDue() {
+    return firstStamp != 0;
+  }
+
+  /**
+   * Writes the rows of some lagging cursors, after a {@link #close} that has not logged. True when
+   * none is left; the commit then empties the log.
+   */
+  boolean checkpoint(Commit rows, int cursorsMax) {
+    for (int i = 0; i < cursorsMax && !lagging.isEmpty(); i++) {
+      catchUp(rows, lagging.removeFirst());
+    }
+    if (lagging.isEmpty()) {
+      emptyLog(rows);
+    }
+    return lagging.isEmpty();
+  }
+
+  /** Writes the rows of the lagging and the changed cursors of some queues now, each once. */
+  void checkpoint(Commit rows, Predicate<Queue> ofQueue) {
+    for (var cursor : dirty) {
+      if (ofQueue.test(cursor.partition.queue)) {
+        cursor.dirty = false;
+        lagging.add(cursor);
+      }
+    }
+    dirty.removeIf(cursor -> !cursor.dirty);
+    for (var cursors = lagging.iterator(); cursors.hasNext(); ) {
+      var cursor = cursors.next();
+      if (ofQueue.test(cursor.partition.queue)) {
+        cursors.remove();
+        catchUp(rows, cursor);
+      }
+    }
+  }
+
+  /** Writes the row of an unchanged cursor if it lags, or is missing and not implied. */
+  void writeNow(Commit rows, GroupCursor cursor) {
+    boolean isImplied =
+        cursor.group.subscribes() && cursor.committed() == cursor.partition.firstOffset - 1;
+    if (lagging.remove(cursor) || (cursor.revision == 0 && !isImplied)) {
+      writeRow(rows, cursor);
+    }
+  }
+
+  /** Writes a lagging cursor's row, unless the cursor is deleted: its row may be gone already. */
+  private void catchUp(Commit rows, GroupCursor cursor) {
+    if (!cursor.gone) {
+      writeRow(rows, cursor);
+    }
+  }
+
+  private void emptyLog(Commit rows) {
+    rows.cursorLogGoneFrom = firstStamp;
+    firstStamp = 0;
+    logged = 0;
+    loggedAtClose = 0;
+  }
+
+  /** Takes a deleted queue's cursors out of the next checkpoint. */
+  void drop(Queue queue) {
+    lagging.removeIf(cursor -> cursor.partition.queue == queue);
+  }
+}

@@ -1,0 +1,65 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.store.Timeline;
+
+/**
+ * Maintains an upper bound of the time at which a partition's last delayed message falls due. To
+ * survive crashes and moves, it is stored in the partition's row, rounded up to a minute, so
+ * messages with equal delays update the row at most once a minute.
+ */
+public record DueTimes(Partition partition) {
+  private static final long SECOND_MICROS = 1_000_000;
+  private static final long MINUTE_MICROS = 60 * SECOND_MICROS;
+
+  /** A delay up to this long writes no row; a load assumes it for the newest message. */
+  private static final int UNSTORED_SECONDS_MAX = 60;
+
+  /** Notes a delayed message that the open commit appends. */
+  public void add(int delaySeconds, OpenCommit commit) {
+    raise(commit.nowMicros(), delaySeconds);
+    int minutes = (int) Math.ceilDiv(partition.lastDueMicros, MINUTE_MICROS);
+    if (delaySeconds > UNSTORED_SECONDS_MAX && minutes > partition.storedDueMinutes) {
+      partition.storedDueMinutes = minutes;
+      commit.rows().paging.lastDueMicros.put(partition.id, minutes * MINUTE_MICROS);
+    }
+  }
+
+  /** Restores an upper bound from the partition's row. */
+  public void load(long storedMicros) {
+    if (partition.queue.options.delaysMessages()) {
+      partition.lastDueMicros = partition.firstOffset < partition.nextOffset ? storedMicros : 0;
+      raise(partition.newestAtMicros, UNSTORED_SECONDS_MAX);
+    }
+  }
+
+  /** Whether a delay was running when the queue's last group was deleted. */
+  public boolean hasOrphanedJobs(Timeline timeline) {
+    long orphanedAt = partition.queue.options.orphanedAtMicros();
+    return partition.oldestAtMicros < orphanedAt && isRunningAt(orphanedAt, timeline);
+  }
+
+  /** Forgets the last due time, unless a seek or an inheritance can bring back a waiting job. */
+  void forgetIfEnded(OpenCommit commit) {
+    if (partition.openCount() > 0) {
+      // The order of last due times has to list every partition with deferred messages.
+      partition.lastDueMicros = Math.max(partition.lastDueMicros, partition.writtenMicros());
+    } else if (!isRunningAt(commit.nowMicros(), commit.timeline())
+        && !hasOrphanedJobs(commit.timeline())) {
+      partition.lastDueMicros = 0;
+    }
+  }
+
+  /** Whether a delay runs at a time. Allows for outages that a wrong wall clock has overstated. */
+  public boolean isRunningAt(long micros, Timeline timeline) {
+    long oldest = partition.oldestAtMicros;
+    return partition.lastDueMicros != 0
+        && partition.firstOffset < partition.nextOffset
+        && micros <= partition.lastDueMicros + timeline.ageFrom(oldest) - oldest;
+  }
+
+  /** An added second covers the time until the message's segment is sealed. */
+  private void raise(long writtenMicros, int delaySeconds) {
+    partition.lastDueMicros =
+        Math.max(partition.lastDueMicros, writtenMicros + (delaySeconds + 1) * SECOND_MICROS);
+  }
+}

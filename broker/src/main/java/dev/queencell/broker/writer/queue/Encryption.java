@@ -1,0 +1,85 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.OptionRefusedException;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Slice;
+
+/**
+ * Encrypts and decrypts the payloads of queues with {@code encryptionEnabled}. While the broker has
+ * no key, such a queue refuses new messages, so that none of them is stored in plain text.
+ *
+ * <p>Code that appends a message checks {@link #refusal} first; {@code Appends} encrypts.
+ */
+public record Encryption(PayloadCipher cipher) {
+  private static final String NO_KEY =
+      "the queue is encrypted (encryptionEnabled) and this broker has no QUEEN_ENCRYPTION_KEY";
+
+  /** Why nothing can be appended to a queue with these options; null when it can. */
+  public String refusal(QueueOptions options) {
+    return options.encryptionEnabled() && !cipher.loaded() ? NO_KEY : null;
+  }
+
+  /**
+   * Checks new options of a queue.
+   *
+   * @throws OptionRefusedException when they enable encryption without a key
+   */
+  public void check(QueueOptions options) {
+    if (refusal(options) != null) {
+      throw new OptionRefusedException(
+          "options.encryptionEnabled can't be true: this broker has no QUEEN_ENCRYPTION_KEY");
+    }
+  }
+
+  public PushItem stored(PushItem item, QueueOptions options) {
+    if (!options.encryptionEnabled()) {
+      return item;
+    }
+    if (!cipher.loaded()) {
+      throw new IllegalStateException(NO_KEY);
+    }
+    return new PushItem(
+        item.queue(),
+        item.partition(),
+        item.transactionId(),
+        item.producer(),
+        sealed(item.payload()),
+        item.id(),
+        item.delaySeconds(),
+        item.headers() == null ? null : sealed(item.headers()),
+        item.sqs(),
+        null);
+  }
+
+  /** Encrypts a stored payload that moves, if its queue now requires that and a key is loaded. */
+  public Slice moved(Slice payload, QueueOptions options) {
+    boolean wanted = options.encryptionEnabled() && cipher.loaded();
+    return wanted && !cipher.opens(payload) ? sealed(payload) : payload;
+  }
+
+  /** Stored headers that move with their payload, as {@link #moved}; null stays null. */
+  public byte[] movedHeaders(Slice headers, QueueOptions options) {
+    return headers == null ? null : moved(headers, options).toBytes();
+  }
+
+  /** A stored payload or headers as their producer sent them; null stays null. */
+  public Slice opened(Slice stored) {
+    return cipher.opened(stored);
+  }
+
+  /** A value that belongs to no queue, as it is stored: sealed if there is a general key. */
+  public byte[] storedWithoutQueue(Slice value) {
+    return (cipher.hasGeneralKey() ? sealed(value) : value).toBytes();
+  }
+
+  /** A timer's or a stream's value of an encrypted queue, as it is stored. */
+  public byte[] sealedIfPossible(Slice value) {
+    return (cipher.loaded() ? sealed(value) : value).toBytes();
+  }
+
+  private Slice sealed(Slice payload) {
+    return Slice.of(cipher.seal(payload.array(), payload.offset(), payload.length()));
+  }
+}

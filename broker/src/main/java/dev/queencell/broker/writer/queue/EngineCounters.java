@@ -1,0 +1,88 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.engine.EngineStats;
+import dev.queencell.broker.engine.Metering;
+import dev.queencell.broker.writer.inbox.CommandMeters;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * The queue engine's metrics counters since the process started, such as pushes, pops and commits.
+ * They outlive a change of database ownership. Thread-safe.
+ */
+public final class EngineCounters {
+  public final LongAdder pushRequests = new LongAdder();
+  public final LongAdder pushMessages = new LongAdder();
+  public final LongAdder popRequests = new LongAdder();
+  public final LongAdder popMessages = new LongAdder();
+  public final LongAdder popEmpty = new LongAdder();
+  public final LongAdder ackRequests = new LongAdder();
+  public final LongAdder ackMessages = new LongAdder();
+  public final LongAdder ackFailed = new LongAdder();
+  final LongAdder leasesExpired = new LongAdder();
+  public final LongAdder redeliveries = new LongAdder();
+  public final LongAdder coldReads = new LongAdder();
+
+  public final LongAdder memoryRefusals = new LongAdder();
+
+  /** Commands that were refused because there was no memory to load their tenant. */
+  public final LongAdder loadRefusals = new LongAdder();
+
+  /** Cursors that were committed with a position that no rule explains. */
+  public final LongAdder cursorFaults = new LongAdder();
+
+  public final LongAdder takeovers = new LongAdder();
+  public final LongAdder parked = new LongAdder();
+  public final Widths autopilotOn = new Widths();
+  public final Widths autopilotShadow = new Widths();
+  public final CommandMeters commands = new CommandMeters();
+  public final TenantMeters tenants = new TenantMeters();
+  private final LongAdder commits = new LongAdder();
+  private final LongAdder commitMessages = new LongAdder();
+  private final LongAdder commitNanos = new LongAdder();
+
+  /** Counts the pops whose width in partitions the broker chose, and sums those widths. */
+  public static final class Widths {
+    private final LongAdder pops = new LongAdder();
+    private final LongAdder partitions = new LongAdder();
+
+    public void chose(int width) {
+      pops.increment();
+      partitions.add(width);
+    }
+
+    public Metering.Autopilot read() {
+      return new Metering.Autopilot(pops.sum(), partitions.sum());
+    }
+  }
+
+  public void committed(long nanos, int messages) {
+    commits.increment();
+    commitNanos.add(nanos);
+    commitMessages.add(messages);
+  }
+
+  public EngineStats snapshot(long queues, long partitions, long tailCacheBytes, long inboxBytes) {
+    return new EngineStats(
+        pushRequests.sum(),
+        pushMessages.sum(),
+        popRequests.sum(),
+        popMessages.sum(),
+        popEmpty.sum(),
+        ackRequests.sum(),
+        ackMessages.sum(),
+        ackFailed.sum(),
+        leasesExpired.sum(),
+        redeliveries.sum(),
+        commits.sum(),
+        commitMessages.sum(),
+        commitNanos.sum(),
+        coldReads.sum(),
+        cursorFaults.sum(),
+        takeovers.sum(),
+        parked.sum(),
+        queues,
+        partitions,
+        tailCacheBytes,
+        inboxBytes);
+  }
+}

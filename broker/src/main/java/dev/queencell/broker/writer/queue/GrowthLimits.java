@@ -1,0 +1,134 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
+import dev.queencell.broker.writer.tenant.Tenants;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Checks whether a tenant's memory and plan allow a new queue, partition or group. Commands call
+ * this before the {@link QueueDirectory} creates one. {@code CapCheck} checks the caps that come
+ * with a request.
+ */
+public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAccounting accounting) {
+  /** The heap that a new queue takes; 0 if the queue exists or is awaited. */
+  public long bytesToMake(UUID tenant, String queueName) {
+    return directory.findPopped(tenant, queueName) == null ? QueueCharge.ofQueue(queueName) : 0;
+  }
+
+  /** The heap that the missing queues and partitions of some items take. */
+  public long bytesToAppend(UUID tenant, List<PushItem> items) {
+    Map<String, Set<String>> missing = new HashMap<>(0);
+    Queue queue = null;
+    long bytes = 0;
+    for (var item : items) {
+      if (queue == null || !queue.key.name().equals(item.queue())) {
+        queue = directory.findPopped(tenant, item.queue());
+      }
+      if (queue == null || !queue.partitions.containsKey(item.partition())) {
+        var names = missing.computeIfAbsent(item.queue(), _ -> new HashSet<>());
+        bytes += queue == null && names.isEmpty() ? QueueCharge.ofQueue(item.queue()) : 0;
+        bytes += names.add(item.partition()) ? QueueCharge.ofPartition(queue, item.partition()) : 0;
+      }
+    }
+    return bytes;
+  }
+
+  /** Whether an item's partition exists, or fits into the tenant's memory with its queue. */
+  public boolean admits(UUID tenant, PushItem item) {
+    return accounting.admits(tenant, bytesToAppend(tenant, List.of(item)));
+  }
+
+  /** The same for a spooled item, which may exceed the memory limit. */
+  public boolean admitsSpooled(UUID tenant, PushItem item) {
+    long bytes = bytesToAppend(tenant, List.of(item));
+    return bytes == 0 || accounting.admitsOverdraft(bytes + accounting.potentialBytes(tenant));
+  }
+
+  public boolean hasCapacity(UUID tenant, long bytes) {
+    return accounting.admits(tenant, bytes);
+  }
+
+  /** See {@link MemoryAccounting#require}. */
+  public void requireCapacity(UUID tenant, long bytes) {
+    accounting.require(tenant, bytes);
+  }
+
+  public boolean isShortOfCapacity(UUID tenant) {
+    return accounting.isShort(tenant);
+  }
+
+  /** Whether a queue has a group of this name, or its tenant may have one more. */
+  public boolean admitsGroup(UUID tenant, Queue queue, String name, int groupsMax) {
+    return name.equals(PopRequest.QUEUE_MODE)
+        || (queue != null && queue.groups.containsKey(name))
+        || tenants.sums(tenant).groups() < groupsMax;
+  }
+
+  /** Whether this partition exists, or its tenant's FIFO queues may have one more. */
+  public boolean admitsMessageGroup(Queue queue, String partition, long groupsMax) {
+    if (!queue.isFifo()
+        || directory.partitionCount() + directory.pagedOutCount() < groupsMax
+        || queue.partitions.containsKey(partition)) {
+      return true;
+    }
+    long groups = 0;
+    for (var own : directory.queuesOf(queue.key.tenant())) {
+      groups += own.isFifo() ? own.idle.withWork() : 0;
+    }
+    return groups < groupsMax;
+  }
+
+  /**
+   * Whether a queue has the partition for a copy of a message, or its plan allows one more. A
+   * redrive, a move task and a replay run without a request, and so use the stored limits.
+   */
+  public boolean admitsCopy(Queue queue, String partition) {
+    var plan = tenants.limits(queue.key.tenant());
+    // A tenant at its limit may still have each message group in a dead-letter queue too.
+    return queue.isFifo()
+        ? admitsMessageGroup(queue, partition, 2L * plan.count(PlanLimit.MAX_MESSAGE_GROUPS))
+        : queue.partitions.containsKey(partition)
+            || queue.idle.withWork()
+                < (long) QueueCaps.PARTITIONS_FACTOR
+                    * partitionsMax(queue, plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE));
+  }
+
+  /** Whether fewer partitions of a queue have work than its plan allows. */
+  public boolean isBelowPartitionCap(Queue queue) {
+    return queue.idle.withWork()
+        < tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
+  }
+
+  /** Whether the row of a queue's next partition would count towards no storage quota. */
+  public boolean includesAnotherPartition(Queue queue) {
+    int included = tenants.limits(queue.key.tenant()).includedPartitions();
+    return included == 0 || queue.partitionCount() < included;
+  }
+
+  /** How many partitions a queue lacks to reach its plan's cap. */
+  public int partitionsLeft(Queue queue) {
+    return tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
+        - queue.partitions.size();
+  }
+
+  /**
+   * What a cap allows a queue, which may be null. A queue that is never paged gets only the
+   * included partitions.
+   */
+  public int partitionsMax(Queue queue, int cap) {
+    if (queue == null || queue.idle.isPageable() || cap < QueueCaps.BEYOND_STORAGE) {
+      return cap;
+    }
+    var plan = tenants.limits(queue.key.tenant());
+    return plan.capsPartitions() ? plan.includedPartitions() : cap;
+  }
+}

@@ -1,0 +1,266 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.engine.IdMint;
+import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.host.PagingSizes;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.store.Rows.PagedRow;
+import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.clock.WriterClock;
+import dev.queencell.broker.writer.inbox.Command;
+import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+
+/**
+ * The database commit that the writer is currently filling: its rows, its timestamp, the changed
+ * partitions and group positions, and the commands that get their response once it is durable.
+ */
+public final class OpenCommit {
+  /** A commit that has copied this many bytes of stored messages takes no more from the cache. */
+  public static final long COPIED_BYTES_MAX = 1024 * 1024;
+
+  /** About what a row takes beside its values, with its index. */
+  private static final int ROW_BYTES = 128;
+
+  /** The bytes of stored messages that the commit files as dead letters, or moves. */
+  private long copiedBytes;
+
+  /** The number of messages that the commit appends. */
+  int messagesAppended;
+
+  /** Tenants for which the commit responds to a lagging consumer. */
+  public final Set<UUID> behind = new HashSet<>();
+
+  public final List<Command> responses = new ArrayList<>();
+
+  /** The partitions that have an {@link OpenSegment}. */
+  public final List<Partition> opened = new ArrayList<>();
+
+  /** The partitions that were created since segments were last sealed. */
+  public final List<Partition> created = new ArrayList<>();
+
+  /** The queues that the pager has to visit. */
+  public final SequencedSet<Queue> pagingDue = new LinkedHashSet<>();
+
+  /** The queues whose {@link PagedOut} the commit stores. */
+  public final Set<Queue> pagingChanged = new LinkedHashSet<>();
+
+  public final PagingSizes sizes;
+  public final PagingSizes shortSizes;
+
+  private final Disk disk;
+  private final IdMint mint;
+  private final Executor later;
+
+  private final CursorWrites cursors;
+  private final List<Partition> checkpointDue = new ArrayList<>();
+  private final List<Partition> contentsChanged = new ArrayList<>();
+  private Commit rows = new Commit();
+  private long nowMicros;
+  private Timeline timeline = Timeline.STEADY;
+
+  public OpenCommit(
+      Executor later, IdMint mint, CursorWrites cursors, PagingSizes sizes, Disk disk) {
+    this.disk = disk;
+    this.sizes = sizes;
+    this.shortSizes = sizes.whenShort();
+    this.mint = mint;
+    this.cursors = cursors;
+    this.later = later;
+  }
+
+  public Commit rows() {
+    return rows;
+  }
+
+  /** Counts a row with some bytes of values towards its tenant's use of the disk. */
+  public void countRow(UUID tenant, long bytes) {
+    disk.wrote(tenant, ROW_BYTES + bytes);
+  }
+
+  /** Counts bytes of stored messages that the commit files as dead letters, or moves. */
+  public void copied(long bytes) {
+    copiedBytes += bytes;
+  }
+
+  /** Adds a statement on rows that the writer does not keep in memory. */
+  public void change(Statements statements, String name, Object... parameters) {
+    rows.changes.add(session -> new Tx(session, statements).change(name, parameters));
+  }
+
+  /** The time of all decisions of the commit, and the creation time of its messages. */
+  public long nowMicros() {
+    return nowMicros;
+  }
+
+  /** Runs a task with a later commit, when others have had their turn. */
+  public void later(Runnable task) {
+    later.execute(task);
+  }
+
+  /** How broker time relates to the wall clock, as of {@link #nowMicros}. */
+  public Timeline timeline() {
+    return timeline;
+  }
+
+  /** The commit's time by the wall clock. */
+  public long wallMicros() {
+    return timeline.wallMicros(nowMicros);
+  }
+
+  /** Takes a timestamp that is greater than all earlier timestamps. */
+  public void stamp(WriterClock clock, long nanoTime) {
+    var stamp = clock.stamp(nanoTime);
+    timeline = stamp.clock().timeline();
+    nowMicros = stamp.micros();
+  }
+
+  public UUID mint(PushTag tag) {
+    return mint.next(nowMicros, tag);
+  }
+
+  public UUID mint() {
+    return mint.next(nowMicros);
+  }
+
+  /** Sends a command's response once the commit is durable. */
+  public void respond(Command command) {
+    responses.add(command);
+  }
+
+  /** Records that the commit responds to a consumer of the group, which may be falling behind. */
+  public void serves(Group group) {
+    if (group.behind) {
+      behind.add(group.queue.key.tenant());
+    }
+  }
+
+  /** Marks a cursor as changed: it is written or logged as it stands when the commit closes. */
+  void dirty(GroupCursor cursor) {
+    cursor.partition.usedAt(nowMicros);
+    cursors.markDirty(cursor);
+  }
+
+  /** Marks a partition as changed: the commit writes its row. */
+  public void contentsChanged(Partition partition) {
+    if (!partition.contentsChanged) {
+      partition.contentsChanged = true;
+      contentsChanged.add(partition);
+    }
+  }
+
+  public void closeContents() {
+    for (var partition : contentsChanged) {
+      partition.contentsChanged = false;
+      partition.queue.idle.follow(partition);
+      rows.contents(partition.id, partition.contents());
+    }
+    contentsChanged.clear();
+  }
+
+  /** Marks a partition for the next checkpoint: its row lags its segments. */
+  public void checkpointDue(Partition partition) {
+    if (!partition.checkpointDue) {
+      partition.checkpointDue = true;
+      checkpointDue.add(partition);
+    }
+  }
+
+  public boolean isCheckpointDue() {
+    return !checkpointDue.isEmpty() || cursors.isCheckpointDue();
+  }
+
+  /**
+   * Adds up to {@code rowsOfEach} partitions and as many cursors to the checkpoint; true when none
+   * is left. For each segment of the commit two more partitions are added, so that the checkpoint
+   * outpaces the appends.
+   */
+  public boolean checkpoint(int rowsOfEach) {
+    int rowsMax = rowsOfEach + 2 * rows.segmentCount();
+    boolean all = checkpointDue.size() <= rowsMax;
+    var some = all ? checkpointDue : checkpointDue.subList(0, rowsMax);
+    for (var partition : some) {
+      partition.checkpointDue = false;
+      if (!partition.contentsChanged) {
+        rows.contents(partition.id, partition.contents());
+      }
+    }
+    some.clear();
+    return cursors.checkpoint(rows, rowsOfEach) && all;
+  }
+
+  /** Adds the checkpoint of a tenant's cursors now. */
+  public void checkpointCursors(UUID tenant) {
+    cursors.checkpoint(rows, queue -> queue.key.tenant().equals(tenant));
+  }
+
+  /** Adds the checkpoint of some queues now, before their cursors are discarded. */
+  public void checkpoint(Set<Queue> leaving) {
+    cursors.checkpoint(rows, leaving::contains);
+    for (var partition : checkpointDue) {
+      if (leaving.contains(partition.queue)) {
+        contentsChanged(partition);
+      }
+    }
+    checkpointDue.removeIf(partition -> leaving.contains(partition.queue));
+  }
+
+  /** Adds the up-to-date rows of a partition that is paged out, and of its cursors. */
+  void pageOut(Partition partition, boolean isReady) {
+    for (var cursor : partition.cursors()) {
+      cursors.writeNow(rows, cursor);
+    }
+    rows.paging.pagedOut.add(
+        new PagedRow(
+            partition.id,
+            partition.contents(),
+            partition.queue.pagedOut.epoch(),
+            partition.usedMicros(),
+            partition.backlogDueMicros(nowMicros()),
+            partition.lastDueMicros,
+            partition.deferredTotals(),
+            isReady));
+  }
+
+  /** Takes the partitions that were paged out off the next checkpoint. */
+  public void dropPagedOut() {
+    checkpointDue.removeIf(partition -> partition.isPagedOut);
+  }
+
+  /** Takes a deleted partition out of the next checkpoint. */
+  public void drop(Partition partition) {
+    if (partition.checkpointDue) {
+      checkpointDue.remove(partition);
+    }
+  }
+
+  /** Takes a deleted queue out of the next checkpoint. */
+  public void drop(Queue queue) {
+    cursors.drop(queue);
+    pagingChanged.remove(queue);
+    checkpointDue.removeIf(partition -> partition.queue == queue);
+  }
+
+  public void begin() {
+    rows = new Commit();
+    messagesAppended = 0;
+    copiedBytes = 0;
+  }
+
+  public long copiedBytes() {
+    return copiedBytes;
+  }
+
+  public int messagesAppended() {
+    return messagesAppended;
+  }
+}

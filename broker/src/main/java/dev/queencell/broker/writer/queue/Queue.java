@@ -1,0 +1,326 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.Scope;
+import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.rule.RetentionPolicy;
+import dev.queencell.broker.store.QueueCounts;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.SlotRange;
+import dev.queencell.broker.store.StoredSize;
+import dev.queencell.broker.writer.paging.IdlePartitions;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+
+/**
+ * A queue in memory: its options, partitions and groups. Only the writer's thread changes it; any
+ * thread may read {@link #id}, {@link #key} and {@link #deadLetters}.
+ */
+public final class Queue {
+  /** What PostgreSQL takes for a partition with its indexes, and for each of its cursors. */
+  private static final int PARTITION_ROW_BYTES = 768;
+
+  private static final int CURSOR_ROW_BYTES = 192;
+
+  /** The rows of this many message groups of an SQS FIFO queue count towards no quota. */
+  private static final int FIFO_PARTITIONS_FREE = 10_000;
+
+  /** A queue's identity: its name is unique only within its tenant. */
+  public record Key(UUID tenant, String name) {}
+
+  public final long id;
+  public final Key key;
+
+  /** The partitions in memory; the others are {@link #pagedOut}. */
+  public final Map<String, Partition> partitions = new HashMap<>();
+
+  public final Map<Long, Partition> partitionsById = new HashMap<>();
+  public final Map<String, Group> groups = new HashMap<>();
+
+  /** The queue was popped before any push or configure, see {@link QueueDirectory#awaited}. */
+  boolean awaited;
+
+  long createdAtMicros;
+  String namespace;
+  String task;
+  public QueueOptions options;
+
+  public final FilledPartitions filled = new FilledPartitions();
+  public final AwaitedPartitions<Group> awaitedPartitions = new AwaitedPartitions<>();
+  public final QueueSize size = new QueueSize(this::pending);
+  public final QueueCharge charge;
+  public final IdlePartitions idle;
+  public PagedOut pagedOut;
+
+  /** The value of {@link #isCrowded} when retention last scheduled the partitions. */
+  private boolean wasCrowded;
+
+  private boolean isShortOfStorage;
+
+  /** The serial number of the last discovery pop that the queue served. */
+  private long served;
+
+  private RetentionPolicy retention;
+
+  /** The rings of table slots for new segments and keys; null for the never truncated slot. */
+  private Ring segmentRing;
+
+  private Ring hashRing;
+
+  /** The slots that rows of this queue may be in. */
+  SlotRange slots = SlotRange.NONE;
+
+  SlotRange hashSlots = SlotRange.NONE;
+
+  /** Dead letters of all its partitions; counted with every change, read by the metrics. */
+  public final AtomicLong deadLetters = new AtomicLong();
+
+  /** Stored bytes of its dead letters, see {@link QueueDirectory#addDeadLetterBytes}. */
+  long deadLetterBytes;
+
+  /** Stored bytes of the copies in its partitions in memory, see {@code MessageTimeouts}. */
+  long copyBytes;
+
+  /** What happened since the last minute was written, see {@link QueueMinutes}; null: nothing. */
+  QueueCounts minuteCounts;
+
+  /** The counters of the queue's tenant, over all its queues. */
+  final TenantMeters.Counters meters;
+
+  /** Makes a queue without options; call {@link #change} before any other use. */
+  Queue(
+      long id,
+      Key key,
+      TenantMeters.Counters meters,
+      MemoryAccounting accounting,
+      OpenCommit commit,
+      PagedOut unpaged) {
+    this.pagedOut = unpaged;
+    this.idle = new IdlePartitions(this, commit);
+    this.id = id;
+    this.key = key;
+    this.meters = meters;
+    this.charge = new QueueCharge(this, accounting);
+  }
+
+  /** Sets the queue's options, and with them the table slots of its new rows. */
+  public void change(String namespace, String task, QueueOptions changed) {
+    this.namespace = namespace;
+    this.task = task;
+    options = changed;
+    retention = RetentionPolicy.of(changed);
+    segmentRing = retention.segmentRing();
+    hashRing = retention.hashRing();
+    mayBeIn(SlotRange.of(segmentRing), SlotRange.of(hashRing));
+  }
+
+  /** Widens the range of table slots that reads of this queue must cover. */
+  void mayBeIn(SlotRange segments, SlotRange hashes) {
+    slots = slots.with(segments);
+    hashSlots = hashSlots.with(hashes);
+  }
+
+  QueueRow toRow() {
+    return new QueueRow(
+        id,
+        key.tenant(),
+        key.name(),
+        namespace,
+        task,
+        OptionsJson.write(options),
+        createdAtMicros,
+        slots,
+        hashSlots,
+        awaited);
+  }
+
+  /** The number of groups that count towards the plan's limit. */
+  public long namedGroups() {
+    return groups.values().stream().filter(group -> !group.isQueueMode()).count();
+  }
+
+  /** The number of cursors that have leased messages. Walks over all partitions. */
+  public long leases() {
+    return partitions.values().stream()
+        .flatMap(partition -> Stream.of(partition.cursors()))
+        .filter(cursor -> cursor.processing() > 0)
+        .count();
+  }
+
+  /** The number of pops that are parked on the queue, in all its groups. */
+  public int parkedPops() {
+    return groups.values().stream().mapToInt(group -> group.consumers.count()).sum();
+  }
+
+  /** Whether the queue has more partitions than its plan includes, which empty ones may cause. */
+  public boolean isCrowded() {
+    return options.partitionsMax() > 0 && partitionCount() > options.partitionsMax();
+  }
+
+  /** Whether the tenant was last measured above half of its storage quota. */
+  public boolean isShortOfStorage() {
+    return isShortOfStorage;
+  }
+
+  /** Takes a measurement of the tenant's storage; true if the tenant has become short of it. */
+  public boolean measured(boolean isShort) {
+    boolean hasBecomeShort = isShort && !isShortOfStorage;
+    isShortOfStorage = isShort;
+    return hasBecomeShort;
+  }
+
+  /** Whether {@link #isCrowded} has changed since the last call. */
+  public boolean takeCrowdingChange() {
+    boolean hasChanged = wasCrowded != isCrowded();
+    wasCrowded ^= hasChanged;
+    return hasChanged;
+  }
+
+  /** Notes the serial number of a discovery pop that got messages from the queue. */
+  public void servedAs(long number) {
+    served = number;
+  }
+
+  /** Counts the stored bytes of copies; fewer for a negative number. */
+  public void copied(long bytes) {
+    copyBytes += bytes;
+  }
+
+  public boolean isIn(Scope scope) {
+    return scope.holds(key.tenant(), key.name(), namespace, task);
+  }
+
+  public boolean matches(PopRequest discovery) {
+    return matches(discovery.namespace(), namespace) && matches(discovery.task(), task);
+  }
+
+  private static boolean matches(String wanted, String actual) {
+    return wanted == null || wanted.isEmpty() || wanted.equals(actual);
+  }
+
+  public StoredSize storedSize() {
+    return retention.storedSize(options);
+  }
+
+  /** What the messages of all partitions count towards the tenant's storage. */
+  public long retainedBytes() {
+    long bytes = bytesBesidePartitions();
+    for (var partition : partitions.values()) {
+      bytes += partition.storedBytes();
+    }
+    return bytes;
+  }
+
+  /** The part of {@link #retainedBytes} that no partition in memory has. */
+  public long bytesBesidePartitions() {
+    return copyBytes
+        + pagedOut.totals().stored().bytes()
+        + pagedOut.totals().deferredBytes()
+        + partitionRowBytes();
+  }
+
+  /** The rows of partitions beyond those that the plan includes; only the quota bounds them. */
+  public long partitionRowBytes() {
+    int free = isFifo() ? FIFO_PARTITIONS_FREE : options.partitionsMax();
+    int count = partitionCount();
+    if (free == 0 || count <= free) {
+      return 0;
+    }
+    long cursors = 0;
+    for (var group : groups.values()) {
+      cursors += group.isRegistered() ? count : group.partitionsReadByName();
+    }
+    return (count - free) * (PARTITION_ROW_BYTES + CURSOR_ROW_BYTES * cursors / count);
+  }
+
+  private long pending() {
+    return pagedOut.backlogAtLeast()
+        + partitions.values().stream().mapToLong(Partition::pending).sum();
+  }
+
+  /** Whether a partition in memory has ever had a message; a pop creates one without. */
+  public boolean hasWritten(String partitionName) {
+    var partition = partitions.get(partitionName);
+    return partition != null && partition.nextOffset > 0;
+  }
+
+  /** All partitions, in memory or paged out. */
+  public int partitionCount() {
+    return (int) Math.min(Integer.MAX_VALUE, partitions.size() + pagedOut.count());
+  }
+
+  public boolean isFifo() {
+    return options.sqs() != null && SqsCommands.isFifo(key.name());
+  }
+
+  /** Whether some open message has a copy, in a partition in memory or in a paged-out one. */
+  public boolean hasCopies() {
+    return copyBytes > 0 || pagedOut.hasDeferred();
+  }
+
+  /** Whether the queue has had delayed jobs, and lets later messages overtake them. */
+  public boolean defersJobs() {
+    return options.delaysMessages() && QueueOptions.DELIVERY_SHARED.equals(options.delivery());
+  }
+
+  // What other packages read.
+
+  public boolean awaited() {
+    return awaited;
+  }
+
+  public long createdAtMicros() {
+    return createdAtMicros;
+  }
+
+  public String namespace() {
+    return namespace;
+  }
+
+  public String task() {
+    return task;
+  }
+
+  public QueueOptions options() {
+    return options;
+  }
+
+  public PagedOut pagedOut() {
+    return pagedOut;
+  }
+
+  public long served() {
+    return served;
+  }
+
+  public RetentionPolicy retention() {
+    return retention;
+  }
+
+  public Ring segmentRing() {
+    return segmentRing;
+  }
+
+  public Ring hashRing() {
+    return hashRing;
+  }
+
+  public SlotRange slots() {
+    return slots;
+  }
+
+  public long deadLetterBytes() {
+    return deadLetterBytes;
+  }
+
+  public long copyBytes() {
+    return copyBytes;
+  }
+}

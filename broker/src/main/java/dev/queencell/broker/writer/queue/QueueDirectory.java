@@ -1,0 +1,597 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.broker.engine.DeadLetterCommands;
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.rule.DeclareRules;
+import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.DeadLetterRow;
+import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.store.Rows.PartitionRow;
+import dev.queencell.broker.store.Rows.QueueRow;
+import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
+import dev.queencell.broker.writer.tenant.Tenant;
+import dev.queencell.broker.writer.tenant.Tenants;
+import dev.queencell.platform.Counts;
+import java.util.Collection;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The registry of all queues in memory, with their partitions and consumer groups, by name and id.
+ * It also creates and deletes them: in memory and in the open commit at once, with the charge to
+ * the {@link MemoryAccounting}. The caller checks the {@link GrowthLimits} first.
+ */
+public final class QueueDirectory {
+  private static final QueueOptions IMPLICIT =
+      QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
+
+  /** The options of a queue that is created by an encrypted message. */
+  public static final QueueOptions IMPLICIT_ENCRYPTED = OptionsJson.encrypting(IMPLICIT);
+
+  public final FormerIds formerIds;
+
+  private final MemoryAccounting accounting;
+
+  private final QueueIndex all;
+  private final OpenCommit commit;
+  private final QueueMinutes history;
+  private final TenantMeters meters;
+  private final Tenants tenants;
+  private final PagedOut unpaged;
+  private final Function<Group, Group.Consumers> newConsumers;
+  private final TenantQueues queues = new TenantQueues();
+
+  /**
+   * Queues that are only popped from: nothing was pushed to them or configured yet. They hold the
+   * groups of consumers that came first, so that these miss nothing. Other requests don't see them.
+   */
+  private final TenantQueues awaited = new TenantQueues();
+
+  /** The queues that have paged out deferred messages since they were loaded, or before. */
+  private final TenantQueues withPagedDeferred = new TenantQueues();
+
+  private long partitionCount;
+  private long pagedOutCount;
+  private long queueId;
+  private long partitionId;
+  private long groupId;
+
+  public QueueDirectory(
+      QueueIndex all,
+      HighestIds ids,
+      Tenants tenants,
+      MemoryAccounting accounting,
+      FormerIds formerIds,
+      OpenCommit commit,
+      QueueMinutes history,
+      TenantMeters meters,
+      PagedOut unpaged,
+      Function<Group, Group.Consumers> newConsumers) {
+    this.all = all;
+    this.tenants = tenants;
+    this.accounting = accounting;
+    this.formerIds = formerIds;
+    this.commit = commit;
+    this.history = history;
+    this.meters = meters;
+    this.unpaged = unpaged;
+    this.newConsumers = newConsumers;
+    this.queueId = ids.queueId();
+    this.partitionId = ids.partitionId();
+    this.groupId = ids.groupId();
+  }
+
+  /**
+   * Keeps numbers free for rows that come from another cell.
+   *
+   * @param partitionFloor all partitions get higher numbers from here on
+   * @return the numbers before the free ones
+   */
+  public HighestIds reserve(long queues, long partitions, long groups, long partitionFloor) {
+    var before = new HighestIds(queueId, Math.max(partitionId, partitionFloor), groupId);
+    queueId += queues;
+    partitionId = before.partitionId() + partitions;
+    groupId += groups;
+    return before;
+  }
+
+  public Collection<Queue> queues() {
+    return all.all();
+  }
+
+  public Collection<Queue> queuesOf(UUID tenant) {
+    return queues.of(tenant);
+  }
+
+  /** The queues of one tenant that may have groups: with those that are only awaited. */
+  public List<Queue> poppedOf(UUID tenant) {
+    return Stream.concat(queuesOf(tenant).stream(), awaited.of(tenant).stream()).toList();
+  }
+
+  /** The groups of all queues, also of awaited ones. */
+  public Stream<Group> groups() {
+    return Stream.concat(queues().stream(), awaited.all().stream())
+        .flatMap(queue -> queue.groups.values().stream());
+  }
+
+  /** A tenant's groups of one name, or for null of all names; one for each queue that they read. */
+  public Stream<Group> groupsOf(UUID tenant, String name) {
+    return poppedOf(tenant).stream()
+        .flatMap(queue -> queue.groups.values().stream())
+        .filter(group -> name == null || group.name.equals(name));
+  }
+
+  public long partitionCount() {
+    return partitionCount;
+  }
+
+  /** The paged-out partitions of the queues in memory. */
+  public long pagedOutCount() {
+    return pagedOutCount;
+  }
+
+  /** Whether a partition is in memory: neither deleted nor paged out. */
+  public boolean isThere(Partition partition) {
+    return all.find(partition.queue.id) == partition.queue
+        && partition.queue.partitionsById.get(partition.id) == partition;
+  }
+
+  /** A queue, or null. */
+  public Queue find(UUID tenant, String name) {
+    return queues.find(tenant, name);
+  }
+
+  /** A tenant's queue by number, or null. */
+  public Queue find(UUID tenant, long id) {
+    return all.find(tenant, id);
+  }
+
+  /** The queue of a snapshot; null when that queue is gone. */
+  public Queue find(SqsQueue seen) {
+    var queue = find(seen.tenant(), seen.name());
+    return queue != null && queue.id == seen.id() && queue.options.sqs() != null ? queue : null;
+  }
+
+  /** A partition by its names, or null. */
+  public Partition find(UUID tenant, String queueName, String name) {
+    var queue = find(tenant, queueName);
+    return queue == null ? null : queue.partitions.get(name);
+  }
+
+  /** A tenant's partition by its id; null when the tenant has no such partition. */
+  public Partition find(UUID tenant, PartitionId id) {
+    var queue = all.find(tenant, id.queue());
+    return queue == null ? null : queue.partitionsById.get(id.partition());
+  }
+
+  /** Finds a queue, or creates it with the implicit lease time. */
+  public Queue queue(UUID tenant, String name) {
+    return queue(tenant, name, IMPLICIT);
+  }
+
+  /** Finds a queue, or creates it with {@code encryptionEnabled}. */
+  public Queue queueForEncrypted(UUID tenant, String name) {
+    return queue(tenant, name, IMPLICIT_ENCRYPTED);
+  }
+
+  private Queue queue(UUID tenant, String name, QueueOptions options) {
+    var queue = find(tenant, name);
+    return queue != null
+        ? queue
+        : create(tenant, name, part(name, 0), part(name, 1), underPlan(tenant, options));
+  }
+
+  /** Whether a queue's options, namespace and task are those that a push would have given it. */
+  public static boolean hasImplicitOptions(Queue queue) {
+    var implicit = OptionsJson.retaining(IMPLICIT, queue.options.defaultRetentionSeconds());
+    return queue.options.sqs() == null
+        && DeclareRules.differingAsStored(queue.options, implicit).isEmpty()
+        && queue.namespace.equals(part(queue.key.name(), 0))
+        && queue.task.equals(part(queue.key.name(), 1));
+  }
+
+  /** The options of a tenant's new queue: these, with its plan's default retention. */
+  public QueueOptions underPlan(UUID tenant, QueueOptions options) {
+    return OptionsJson.retaining(options, defaultRetentionSeconds(tenant));
+  }
+
+  /** The default retention of a tenant's plan; the open commit stores changed limits. */
+  public int defaultRetentionSeconds(UUID tenant) {
+    tenants.storeLimits(tenant, commit.rows());
+    return tenants.limits(tenant).countOrZero(PlanLimit.DEFAULT_RETENTION_SECONDS);
+  }
+
+  /** A queue that exists or is awaited; else null. */
+  public Queue findPopped(UUID tenant, String name) {
+    var queue = find(tenant, name);
+    return queue != null ? queue : awaited.find(tenant, name);
+  }
+
+  /** Finds a queue to pop from; a missing one is created as awaited. */
+  public Queue popped(UUID tenant, String name) {
+    var queue = findPopped(tenant, name);
+    if (queue == null) {
+      // The plan's limit on groups counts an awaited queue that has a named group.
+      forgetOldest(
+          tenant,
+          tenants.limits(tenant).count(PlanLimit.MAX_QUEUES),
+          old -> old.namedGroups() == 0);
+      forgetOldest(tenant, Limits.AWAITED_QUEUES_MAX, _ -> true);
+      queue = newQueue(++queueId, tenant, name);
+      queue.awaited = true;
+      add(queue, "", "", IMPLICIT, commit.nowMicros());
+      write(queue);
+    }
+    return queue;
+  }
+
+  /** Deletes the oldest counted awaited queues without a parked pop, until one more fits. */
+  private void forgetOldest(UUID tenant, int queuesMax, Predicate<Queue> counts) {
+    if (awaited.of(tenant).size() >= queuesMax) {
+      var counted = awaited.of(tenant).stream().filter(counts).toList();
+      counted.stream()
+          .filter(old -> old.parkedPops() == 0)
+          .limit(Math.max(0, counted.size() + 1 - queuesMax))
+          .forEach(this::remove);
+    }
+  }
+
+  /** Creates a queue; an awaited queue of that name becomes it, and keeps its groups. */
+  public Queue create(
+      UUID tenant, String name, String namespace, String task, QueueOptions options) {
+    var queue = awaited.find(tenant, name);
+    if (queue == null) {
+      queue = newQueue(++queueId, tenant, name);
+    } else {
+      awaited.remove(queue);
+      queue.awaited = false;
+    }
+    add(queue, namespace, task, options, commit.nowMicros());
+    write(queue);
+    return queue;
+  }
+
+  /** Stores options that differ only in the broker's own notes. */
+  public void note(Queue queue, QueueOptions noted) {
+    queue.options = noted;
+    write(queue);
+  }
+
+  /** Records since when a queue's next group inherits the waiting jobs; 0 for no inheritance. */
+  public void orphan(Queue queue, long atMicros) {
+    if (atMicros != queue.options.orphanedAtMicros()) {
+      note(queue, OptionsJson.orphaned(queue.options, atMicros));
+    }
+  }
+
+  /** Records the time of the upgrade from which a queue's grace period runs; 0 ends it. */
+  public void upgraded(Queue queue, long atMicros) {
+    note(queue, OptionsJson.upgraded(queue.options, atMicros));
+  }
+
+  /** Records that a queue has had a message with a delay of its own. */
+  public void delaysMessages(Queue queue) {
+    if (!queue.options.delaysMessages()) {
+      note(queue, OptionsJson.delaying(queue.options));
+      if (QueueOptions.DELIVERY_SHARED.equals(queue.options.delivery())) {
+        // From now on, the cursors look ahead for their next message's due time.
+        queue.groups.values().forEach(group -> group.cursors().forEach(GroupCursor::reconsider));
+      }
+    }
+  }
+
+  private Queue newQueue(long id, UUID tenant, String name) {
+    if (tenants.state(tenant) == Tenant.State.EMPTY) {
+      tenants.become(tenant, Tenant.State.LOADED, null);
+      tenants.use(tenant, commit.nowMicros());
+    }
+    return new Queue(
+        id, new Queue.Key(tenant, name), meters.of(tenant), accounting, commit, unpaged);
+  }
+
+  /** Puts a queue's row, as it is now, into the open commit. */
+  public void write(Queue queue) {
+    commit.rows().queues.add(queue.toRow());
+    all.publish(queue);
+    queue.charge.described();
+  }
+
+  /** Takes a stored queue into memory. */
+  public Queue load(QueueRow row) {
+    var queue = newQueue(row.id(), row.tenant(), row.name());
+    queue.mayBeIn(row.slots(), row.hashSlots());
+    queue.awaited = row.awaited();
+    var options = OptionsJson.read(row.optionsJson());
+    add(queue, row.namespace(), row.task(), options, row.createdAtMicros());
+    history.load(queue);
+    return queue;
+  }
+
+  private void add(Queue queue, String namespace, String task, QueueOptions options, long micros) {
+    queue.createdAtMicros = micros;
+    queue.change(namespace, task, options);
+    queue.charge.described();
+    if (queue.awaited) {
+      awaited.add(queue);
+    } else {
+      queues.add(queue);
+      all.add(queue);
+    }
+  }
+
+  /** Deletes a queue, which may be awaited; retention sweeps its rows later. */
+  public void remove(Queue queue) {
+    history.drop(queue);
+    release(queue);
+    queue.groups.values().forEach(Group::cancelSeeding);
+    commit.rows().deletedQueues.add(queue.id);
+  }
+
+  /** Takes a queue out of memory, and leaves its rows; the open commit writes its counts. */
+  public void unload(Queue queue) {
+    history.unload(queue);
+    release(queue);
+  }
+
+  private void release(Queue queue) {
+    tenants.addGroups(queue.key.tenant(), -queue.namedGroups());
+    addDeadLetterBytes(queue, -queue.deadLetterBytes);
+    queue.charge.release();
+    partitionCount = Counts.add(partitionCount, -queue.partitions.size(), "partitions in memory");
+    pagedOutCount = Counts.add(pagedOutCount, -queue.pagedOut.count(), "paged-out partitions");
+    withPagedDeferred.remove(queue);
+    awaited.remove(queue);
+    queues.remove(queue);
+    all.remove(queue);
+  }
+
+  /**
+   * The partition of an item, created with its queue when it is new.
+   *
+   * @param previous the partition of the item before, which most often is the same; or null
+   */
+  public Partition partition(UUID tenant, PushItem item, Partition previous) {
+    if (previous != null
+        && previous.name.equals(item.partition())
+        && previous.queue.key.name().equals(item.queue())) {
+      return previous;
+    }
+    return partition(queue(tenant, item.queue()), item.partition());
+  }
+
+  /** A partition, created when it is new. */
+  public Partition partition(Queue queue, String name) {
+    var partition = queue.partitions.get(name);
+    return partition != null ? partition : create(queue, name);
+  }
+
+  private Partition create(Queue queue, String name) {
+    long createdAt = commit.nowMicros();
+    var partition = new Partition(queue, ++partitionId, name, createdAt, Contents.NONE);
+    partition.keyless = true;
+    add(partition);
+    queue.idle.add(partition);
+    commit.created.add(partition);
+    history.add(queue, QueueCount.PARTITIONS_CREATED, 1);
+    commit.rows().partitions.add(new PartitionRow(partition.id, queue.id, name, createdAt));
+    noteCap(queue);
+    return partition;
+  }
+
+  /** Records the plan's included partitions in a queue that outgrows them, and keeps it current. */
+  private void noteCap(Queue queue) {
+    int cap = tenants.limits(queue.key.tenant()).includedPartitions();
+    int noted = queue.options.partitionsMax();
+    boolean matters = noted != 0 || queue.partitionCount() > cap;
+    // The message groups of SQS have a limit and a cleanup of their own.
+    if (cap != 0 && cap != noted && matters && queue.options.sqs() == null) {
+      note(queue, OptionsJson.capped(queue.options, cap));
+    }
+  }
+
+  public void add(Partition partition) {
+    partition.queue.partitions.put(partition.name, partition);
+    partition.queue.partitionsById.put(partition.id, partition);
+    partition.queue.charge.count(partition, 1);
+    Stream.of(partition.cursors()).forEach(cursor -> cursor.group.list(cursor));
+    partition.queue.filled.follow(partition);
+    partitionCount++;
+  }
+
+  public void remove(Partition partition) {
+    for (var cursor : partition.cursors()) {
+      cursor.discard();
+      cursor.gone = true;
+      cursor.group.unlist(cursor);
+    }
+    partition.queue.partitions.remove(partition.name);
+    partition.queue.partitionsById.remove(partition.id);
+    partition.queue.charge.count(partition, -1);
+    partition.queue.idle.remove(partition);
+    partitionCount = Counts.add(partitionCount, -1, "partitions in memory");
+  }
+
+  /** Takes an idle partition out of memory; its queue's sums go on counting it. */
+  public void pageOut(Partition partition) {
+    var queue = partition.queue;
+
+    partition.readers().forEach(group -> group.lap.beforePageOut(partition, partitionId));
+    new DueTimes(partition).forgetIfEnded(commit);
+    commit.pageOut(partition, queue.pagedOut.add(partition));
+    noteDeferred(queue);
+    partition.isPagedOut = true;
+    for (var cursor : partition.cursors()) {
+      if (cursor.inWindow && cursor.isInLine()) {
+        cursor.group.lap.returnTo(cursor);
+      }
+      cursor.group.ready.pagedOut(cursor);
+      cursor.endSuspension();
+    }
+    queue.filled.follow(partition);
+    remove(partition);
+    pagedOutCount++;
+  }
+
+  /** No partition has a higher id, and all later ones will. */
+  public long lastPartitionId() {
+    return partitionId;
+  }
+
+  /** Takes a partition into memory that was built from its paged-out rows. */
+  public void pageIn(Partition partition) {
+    partition.queue.idle.holders().forEach(holder -> holder.beforePageIn(partition));
+    partition.queue.pagedOut.remove(partition);
+    partition.pagedRow = null;
+    commit.rows().paging.pagedIn.add(partition.id);
+    partition.isPagedOut = false;
+    partition.isStoredIdle = true;
+    add(partition);
+    partition.queue.idle.add(partition);
+    pagedOutCount = Counts.add(pagedOutCount, -1, "paged-out partitions");
+  }
+
+  /** Gives a queue its own paging state, before its first page-out or at its load. */
+  public void beginPaging(Queue queue, Function<OpenCommit, PagedOut> state) {
+    queue.pagedOut = state.apply(commit);
+    noteDeferred(queue);
+    pagedOutCount += queue.pagedOut.count();
+  }
+
+  private void noteDeferred(Queue queue) {
+    if (queue.pagedOut.hasDeferred()) {
+      withPagedDeferred.add(queue);
+    }
+  }
+
+  /** The stored bytes of a tenant's deferred messages in paged-out partitions. */
+  public long pagedDeferredBytes(UUID tenant) {
+    long bytes = 0;
+    for (var queue : withPagedDeferred.of(tenant)) {
+      bytes += queue.pagedOut.totals().deferredBytes();
+    }
+    return bytes;
+  }
+
+  /** Whether those bytes are only an upper bound. */
+  public boolean isCountingDeferred(UUID tenant) {
+    return withPagedDeferred.of(tenant).stream().anyMatch(queue -> queue.pagedOut.isCounting());
+  }
+
+  /** Adds the changed {@link PagedOut} of each queue to a commit that closes. */
+  public void closePaging() {
+    commit.pagingChanged.forEach(queue -> commit.rows().paging.states.add(queue.pagedOut.toRow()));
+    commit.pagingChanged.clear();
+  }
+
+  /** Marks a loaded queue for the pager, if it may have anything to page. */
+  public void loaded(Queue queue) {
+    if (queue.pagedOut.hasBegun() || queue.idle.isWorthReview() || queue.idle.hasSurplus()) {
+      commit.pagingDue.add(queue);
+    }
+  }
+
+  /** A group, created without a subscription when it is new. */
+  public Group group(Queue queue, String name) {
+    var group = queue.groups.get(name);
+    if (group == null) {
+      long now = commit.nowMicros();
+      var row = new GroupRow(++groupId, queue.id, name, false, "all", 0, false, true, now);
+      group = add(queue, row);
+      commit.rows().groups.add(row);
+    }
+    return group;
+  }
+
+  /** Takes a new or a stored group into memory. */
+  public Group add(Queue queue, GroupRow row) {
+    var group = new Group(queue, row, commit, newConsumers);
+    queue.groups.put(row.name(), group);
+    queue.charge.count(group, 1);
+    if (group.subscribes()) {
+      queue.filled.subscribe(group);
+    }
+    tenants.addGroups(queue.key.tenant(), group.isQueueMode() ? 0 : 1);
+    return group;
+  }
+
+  /** Deletes a group that has no cursors. */
+  public void remove(Group group) {
+    group.cancelSeeding();
+    group.queue.pagedOut.forget(group);
+    group.queue.groups.remove(group.name);
+    group.queue.charge.count(group, -1);
+    if (group.subscribes()) {
+      group.queue.filled.unsubscribe(group);
+    }
+    tenants.addGroups(group.queue.key.tenant(), group.isQueueMode() ? 0 : -1);
+    commit.rows().deletedGroups.add(group.id);
+  }
+
+  /** Puts a dead letter into the open commit, and counts it. */
+  public void file(Partition partition, DeadLetterRow letter) {
+    commit.rows().deadLetters.add(letter);
+    commit.countRow(partition.queue.key.tenant(), letter.storedBytes());
+    partition.addDeadLetters(1);
+    addDeadLetterBytes(partition.queue, letter.storedBytes());
+    history.deadLettered(partition.queue);
+  }
+
+  /** Removes the row of a dead letter whose queue exists. */
+  public void remove(DeadLetterCommands.Row row) {
+    commit.rows().deadLettersGone.add(row.id());
+    var queue = all.find(row.queueId());
+    addDeadLetterBytes(queue, -row.storedBytes());
+    var partition = queue.partitionsById.get(row.partitionId());
+    if (partition != null) {
+      partition.addDeadLetters(-1);
+    } else if (queue.pagedOut.count() > 0) {
+      queue.deadLetters.decrementAndGet();
+      queue.pagedOut.lostDeadLetter(row.partitionId());
+    }
+  }
+
+  /** Changes the bytes of a queue's dead letters, and its tenant's sum. */
+  public void addDeadLetterBytes(Queue queue, long more) {
+    queue.deadLetterBytes += more;
+    tenants.addDeadLetterBytes(queue.key.tenant(), more);
+  }
+
+  /** Gives the subscription of a group that is gone to a new group, which has no cursors yet. */
+  public void resubscribe(Group gone) {
+    var row =
+        new GroupRow(
+            ++groupId,
+            gone.queue.id,
+            gone.name,
+            true,
+            gone.mode,
+            gone.subscribedFromMicros,
+            gone.conflation,
+            false,
+            gone.createdAtMicros);
+    add(gone.queue, row);
+    commit.rows().groups.add(row);
+  }
+
+  private static String part(String name, int index) {
+    var parts = name.split("\\.", 3);
+    // Without a dot there is neither namespace nor task in a name.
+    return parts.length == 1 ? "" : parts[index];
+  }
+
+  public Timeline timeline() {
+    return commit.timeline();
+  }
+}

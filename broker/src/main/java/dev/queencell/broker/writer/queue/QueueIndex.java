@@ -1,0 +1,67 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import java.util.Collection;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * A concurrent index of the queues in memory, for threads other than the writer's. Any thread may
+ * find a queue, and read its id, key and atomic fields; only the writer's thread changes anything.
+ */
+public final class QueueIndex {
+  /** A queue, a group or a partition is gone, and its rows are left. */
+  public final AtomicBoolean rowsLeft = new AtomicBoolean(true);
+
+  private final Map<Long, Queue> byId = new ConcurrentHashMap<>();
+  private final Map<Queue.Key, SqsQueue> sqs = new ConcurrentHashMap<>();
+  private final Map<Queue.Key, SqsQueue> sqsWithRunningMove = new ConcurrentHashMap<>();
+
+  /** A queue by number, or null. */
+  public Queue find(long id) {
+    return byId.get(id);
+  }
+
+  /** A tenant's queue by number; null also for another tenant's. */
+  public Queue find(UUID tenant, long id) {
+    var queue = byId.get(id);
+    return queue != null && queue.key.tenant().equals(tenant) ? queue : null;
+  }
+
+  public Collection<Queue> all() {
+    return byId.values();
+  }
+
+  void add(Queue queue) {
+    byId.put(queue.id, queue);
+    publish(queue);
+  }
+
+  void remove(Queue queue) {
+    byId.remove(queue.id);
+    sqs.remove(queue.key);
+    sqsWithRunningMove.remove(queue.key);
+  }
+
+  /** An SQS queue by name, or null. */
+  public SqsQueue sqs(UUID tenant, String name) {
+    return sqs.get(new Queue.Key(tenant, name));
+  }
+
+  public Collection<SqsQueue> sqsWithRunningMove() {
+    return sqsWithRunningMove.values();
+  }
+
+  /** Publishes the options of an SQS queue, which every send and receive needs first. */
+  void publish(Queue queue) {
+    if (queue.options.sqs() != null) {
+      var key = queue.key;
+      var view =
+          new SqsQueue(key.tenant(), queue.id, key.name(), queue.createdAtMicros, queue.options);
+      sqs.put(key, view);
+      sqsWithRunningMove.compute(key, (_, _) -> view.sqs().runningMove() == null ? null : view);
+    }
+  }
+}

@@ -1,0 +1,172 @@
+package dev.queencell.broker.writer.queue;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A consumer group's <em>ready list</em>: its cursors with messages to deliver, longest ready
+ * first. Pops take their partitions from its head.
+ *
+ * <p>Each cursor has a flag that says whether it is listed, so that adding it needs no search. A
+ * cursor that had the flag and no entry would never be added again, and its partition would starve.
+ * So the flag is private to this class, which changes both together: <b>a flagged cursor is listed
+ * exactly once</b>.
+ *
+ * <p>An entry may be stale, since its cursor may have been served by name, deleted or paged out. A
+ * pop skips such an entry. Only the entry of a paged-out cursor lacks the flag, until a sweep
+ * removes it.
+ *
+ * @param <C> a group's cursor
+ */
+public final class ReadyCursors<C extends ReadyCursors.Entry> {
+  /** A sweep is worth its cost once this part of the entries may be paged out. */
+  private static final int SWEEP_PARTS = 16;
+
+  /** The state that the list keeps in each cursor, where it needs no object of its own. */
+  public abstract static class Entry {
+    private boolean isListed;
+
+    /**
+     * The unread {@code FilledPartitions} up to this number come before the cursor. It is negative
+     * once a pop has taken the cursor out, and then gives the order in which that happened.
+     */
+    private long rank;
+
+    Entry() {}
+
+    /** Whether the cursor is in its group's ready list. */
+    public final boolean inReady() {
+      return isListed;
+    }
+
+    /** Whether the filled partition of this number has been ready for longer than the cursor. */
+    final boolean isBehind(long filledAs) {
+      return filledAs <= rank;
+    }
+  }
+
+  private final ArrayDeque<C> cursors = new ArrayDeque<>(0);
+
+  /** An upper bound of the entries whose partitions are paged out. */
+  private int pagedOut;
+
+  /** The rank of the cursor that a pop has taken out last. */
+  private long takenRank = Long.MIN_VALUE;
+
+  ReadyCursors() {}
+
+  /** Java hides the private fields of an entry behind a type variable. */
+  private static Entry entryOf(Entry cursor) {
+    return cursor;
+  }
+
+  /** The number of entries, with the stale ones. */
+  public int size() {
+    return cursors.size();
+  }
+
+  boolean isEmpty() {
+    return cursors.isEmpty();
+  }
+
+  public C first() {
+    return cursors.element();
+  }
+
+  public Stream<C> stream() {
+    return cursors.stream();
+  }
+
+  /** Adds a cursor at the end, behind a number of filled partitions, unless it is listed. */
+  void addLast(C cursor, long filledPartitions) {
+    if (flag(cursor)) {
+      entryOf(cursor).rank = filledPartitions;
+      cursors.addLast(cursor);
+    }
+  }
+
+  /**
+   * Adds a cursor at the front, unless it is listed. Cursors that pops have taken out return in the
+   * order in which they left, whichever read ends first.
+   */
+  void addFirst(C cursor) {
+    if (flag(cursor)) {
+      long rank = Math.min(0, entryOf(cursor).rank);
+      entryOf(cursor).rank = rank;
+      var ahead = new ArrayList<C>(0);
+      while (!isEmpty() && entryOf(first()).rank < rank) {
+        ahead.add(cursors.remove());
+      }
+      cursors.addFirst(cursor);
+      for (int i = ahead.size() - 1; i >= 0; i--) {
+        cursors.addFirst(ahead.get(i));
+      }
+    }
+  }
+
+  /** Flags a cursor that is about to be added; false if it is listed already. */
+  private static boolean flag(Entry cursor) {
+    boolean isNew = !cursor.isListed;
+    cursor.isListed = true;
+    return isNew;
+  }
+
+  private static void unflag(Entry cursor) {
+    cursor.isListed = false;
+  }
+
+  /** Takes the first cursor out, for a caller that only looks at it and puts it in front again. */
+  public C borrowFirst() {
+    var cursor = cursors.remove();
+    unflag(cursor);
+    return cursor;
+  }
+
+  /** Takes the first cursor out for a pop. */
+  public C takeFirst() {
+    var cursor = borrowFirst();
+    var entry = entryOf(cursor);
+    entry.rank = entry.rank < 0 ? entry.rank : ++takenRank;
+    return cursor;
+  }
+
+  /** Removes those of some cursors that are listed, and returns them. */
+  public List<C> remove(Stream<C> some) {
+    var removed = some.filter(Entry::inReady).toList();
+    removed.forEach(ReadyCursors::unflag);
+    sweep();
+    return removed;
+  }
+
+  public void clear() {
+    cursors.forEach(ReadyCursors::unflag);
+    cursors.clear();
+  }
+
+  void sort(Comparator<C> order) {
+    var sorted = cursors.stream().sorted(order).toList();
+    cursors.clear();
+    cursors.addAll(sorted);
+  }
+
+  /** Notes that a cursor's partition is paged out. Its entry stays until {@link #dropPagedOut}. */
+  void pagedOut(C cursor) {
+    pagedOut += cursor.inReady() ? 1 : 0;
+    unflag(cursor);
+  }
+
+  /** Removes the entries of paged-out cursors, once they are worth a sweep. */
+  public void dropPagedOut() {
+    if (pagedOut > size() / SWEEP_PARTS) {
+      sweep();
+    }
+  }
+
+  private void sweep() {
+    pagedOut = 0;
+    cursors.removeIf(cursor -> !cursor.inReady());
+  }
+}

@@ -1,0 +1,177 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.api.plan.Holdings;
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.broker.engine.QueueCaps;
+import dev.queencell.broker.engine.TenantLimits;
+import dev.queencell.broker.writer.tenant.Tenants;
+import dev.queencell.platform.HttpProblem;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+/**
+ * Enforces a tenant's storage quota on requests, on the runs of schedules, and on the copies that
+ * the broker itself makes of stored messages. It measures a tenant's stored bytes at most once a
+ * second.
+ *
+ * <p>A tenant is <em>full</em> once it reaches its quota, until it is down to nine tenths of it, so
+ * that refusals don't flap. Consuming goes on meanwhile, so messages may still become dead letters
+ * until the tenant exceeds its quota by a margin: the quota once more, within bounds. Workers may
+ * use the first half of that margin to store the results of the jobs that they complete.
+ *
+ * <p>A method with {@link QueueCaps} uses the quota that came with the request; the others use the
+ * tenant's stored limits.
+ */
+public final class StorageQuota {
+  private static final long MARGIN_BYTES_MIN = 8L << 20;
+  private static final long MARGIN_BYTES_MAX = 1L << 30;
+  private static final double RELEASE_SHARE = 0.9;
+
+  /** A measurement visits all partitions of its tenant, so it is used for this long. */
+  private static final long MEASURED_MICROS = 1_000_000;
+
+  private final OpenCommit commit;
+  private final Tenants tenants;
+  private final ToLongFunction<UUID> storedBytes;
+  private final Function<UUID, Holdings> holdings;
+
+  /** Each tenant's stored bytes; cleared for all at once. Other threads read it too. */
+  private final Map<UUID, Long> measured = new ConcurrentHashMap<>();
+
+  /** What takes up each tenant's storage, as a refusal says it; cleared with {@link #measured}. */
+  private final Map<UUID, String> usageTexts = new HashMap<>();
+
+  private volatile long measuredSinceMicros;
+
+  public StorageQuota(
+      OpenCommit commit,
+      Tenants tenants,
+      ToLongFunction<UUID> storedBytes,
+      Function<UUID, Holdings> holdings) {
+    this.commit = commit;
+    this.tenants = tenants;
+    this.storedBytes = storedBytes;
+    this.holdings = holdings;
+  }
+
+  /**
+   * Refuses a request that adds to the storage of a full tenant.
+   *
+   * @throws HttpProblem 403, with what takes up the storage if the caller may know that
+   */
+  public void require(UUID tenant, QueueCaps caps) {
+    if (refuses(tenant, caps)) {
+      throw refusal(tenant, caps);
+    }
+  }
+
+  /** Whether {@link #require} refuses. */
+  public boolean refuses(UUID tenant, QueueCaps caps) {
+    return isFull(tenant, caps.retainedBytesMax);
+  }
+
+  /** Whether a full tenant may store so many bytes more, with the completion of a message. */
+  public boolean marginAdmits(UUID tenant, QueueCaps caps, long bytes) {
+    long bytesMax = caps.retainedBytesMax;
+    return bytesOf(tenant) + bytes - marginBytes(bytesMax) / 2 <= bytesMax;
+  }
+
+  private static long marginBytes(long bytesMax) {
+    return Math.clamp(bytesMax, MARGIN_BYTES_MIN, MARGIN_BYTES_MAX);
+  }
+
+  /**
+   * Like {@link #require}, for the state of a stream. That must grow for its query to consume, so
+   * it gets the largest margin, whatever the quota.
+   */
+  public void requireForStreamState(UUID tenant, QueueCaps caps) {
+    long bytesMax = caps.retainedBytesMax;
+    if (bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) - MARGIN_BYTES_MAX > bytesMax) {
+      throw refusal(tenant, caps);
+    }
+  }
+
+  private HttpProblem refusal(UUID tenant, QueueCaps caps) {
+    if (!caps.showsUse) {
+      return briefRefusal();
+    }
+    return refusal(
+        usageTexts.computeIfAbsent(tenant, _ -> "In use: " + holdings.apply(tenant).inWords()));
+  }
+
+  /** The refusal of a full tenant's request that does not say what takes up the storage. */
+  public static HttpProblem briefRefusal() {
+    return refusal("GET /api/v1/account shows what uses the space, to an API key with scopes");
+  }
+
+  private static HttpProblem refusal(String details) {
+    var text =
+        "the cluster stores as much as max_retained_bytes allows; consuming and deleting still work. ";
+    return new HttpProblem(403, text + details, "storage_quota_exceeded")
+        .limitedBy(PlanLimit.MAX_RETAINED_BYTES.column());
+  }
+
+  /** Whether a current measurement shows that {@link #require} passes. For any thread. */
+  public boolean isKnownToPass(UUID tenant, QueueCaps caps, long nowMicros) {
+    return nowMicros - measuredSinceMicros < MEASURED_MICROS
+        && measured.getOrDefault(tenant, Long.MAX_VALUE) < caps.retainedBytesMax
+        && !tenants.wasFull(tenant);
+  }
+
+  /** Whether a tenant is full by the quota that its last request has named. */
+  public boolean isFull(UUID tenant) {
+    return isFull(tenant, tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES));
+  }
+
+  private boolean isFull(UUID tenant, long bytesMax) {
+    if (bytesMax == TenantLimits.UNLIMITED) {
+      return false;
+    }
+    long bytes = bytesOf(tenant);
+    boolean wasFull = tenants.wasFull(tenant);
+    boolean isFull = bytes >= bytesMax || (wasFull && bytes > bytesMax * RELEASE_SHARE);
+    if (isFull != wasFull) {
+      tenants.noteFull(tenant, isFull);
+    }
+    return isFull;
+  }
+
+  /** Whether a tenant stores more than its plan allows, so that its move tasks fail. */
+  public boolean isOver(UUID tenant) {
+    long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);
+    return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) > bytesMax;
+  }
+
+  /** Whether a tenant stores so much that no more of its messages may become dead letters. */
+  public boolean isFarOver(UUID tenant) {
+    long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);
+    return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) - marginBytes(bytesMax) > bytesMax;
+  }
+
+  /** Whether a tenant stores more than a share of its quota. */
+  public boolean isAbove(UUID tenant, double share) {
+    long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);
+    return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) > bytesMax * share;
+  }
+
+  /**
+   * Adds bytes that were just stored, such as a dead letter or a job's result, to the current
+   * measurement.
+   */
+  public void copied(UUID tenant, long bytes) {
+    measured.computeIfPresent(tenant, (_, before) -> before + bytes);
+  }
+
+  private long bytesOf(UUID tenant) {
+    if (commit.nowMicros() - measuredSinceMicros >= MEASURED_MICROS) {
+      measured.clear();
+      usageTexts.clear();
+      measuredSinceMicros = commit.nowMicros();
+    }
+    return measured.computeIfAbsent(tenant, storedBytes::applyAsLong);
+  }
+}

@@ -1,0 +1,175 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.store.Segment;
+import dev.queencell.platform.Counts;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+
+/**
+ * Caches recent segments (batches of messages), unpacked, under one byte budget, so that a pop of
+ * recent messages needs no SQL. Eviction is first in, first out.
+ *
+ * <p>A segment that all groups complete quickly is evicted early. It would otherwise be promoted to
+ * the old generation, where only a long garbage collection frees it. A large segment of a queue
+ * without a group is evicted early too: each collection would copy it while all tenants wait, and
+ * reading it again is cheap.
+ *
+ * <p>A tenant that holds more than half of a full cache displaces only its own segments. Unlike in
+ * a {@code Budget}, a tenant that is alone may fill the cache, since its segments can be evicted at
+ * any time.
+ *
+ * <p>The cache shrinks as the tenants' queues take more heap, and as pushes wait with unread
+ * bodies, down to an eighth of its budget.
+ */
+public final class TailCache {
+  /** Heap of a segment beside its frames, with the list that a partition needs for its first. */
+  private static final int OVERHEAD_BYTES = 144;
+
+  /** Heap of a push that waits unread, with its connection: an estimate from a heap histogram. */
+  private static final int UNREAD_PUSH_BYTES = 10 * 1024;
+
+  private static final int SHARE_KEPT = 8;
+  private static final int SWEEP_PARTS = 16;
+
+  /** The part of the budget that holds the newest segments, completed or not. */
+  private static final int SHARE_YOUNG = 64;
+
+  private static final int LARGE_SEGMENT_BYTES = 256 * 1024;
+
+  private record Entry(Partition partition, Segment segment) {
+    UUID tenant() {
+      return partition.queue.key.tenant();
+    }
+
+    boolean isLargeAndUnread() {
+      return segment.frames().length >= LARGE_SEGMENT_BYTES && partition.queue.groups.isEmpty();
+    }
+
+    boolean isCompleted() {
+      if (partition.isPagedOut) {
+        return true;
+      }
+      for (var cursor : partition.cursors()) {
+        if (cursor.needs(segment)) {
+          return false;
+        }
+      }
+      return partition.cursors().length > 0 && !partition.isUnread();
+    }
+  }
+
+  private final ArrayDeque<Entry> young = new ArrayDeque<>();
+  private final ArrayDeque<Entry> old = new ArrayDeque<>();
+
+  /** The bytes of each tenant among the old segments. */
+  private final Map<UUID, Long> oldBytes = new HashMap<>();
+
+  private final long budgetBytes;
+  private final LongSupplier plannedBytes;
+  private final IntSupplier unreadPushes;
+  private long bytes;
+  private long youngBytes;
+
+  /** The partitions that were paged out since the last sweep. */
+  private int pagedOut;
+
+  /**
+   * @param plannedBytes how much of the budget the heap's plan grants now
+   * @param unreadPushes how many pushes wait with an unread body
+   */
+  public TailCache(long budgetBytes, LongSupplier plannedBytes, IntSupplier unreadPushes) {
+    this.unreadPushes = unreadPushes;
+    this.budgetBytes = budgetBytes;
+    this.plannedBytes = plannedBytes;
+  }
+
+  public void add(Partition partition, Segment segment) {
+    if (!partition.cache(segment)) {
+      return;
+    }
+    young.add(new Entry(partition, segment));
+    bytes += cost(segment);
+    youngBytes += cost(segment);
+    // The newest segment stays whatever its size, since a pop is about to read it.
+    while (youngBytes > budgetBytes / SHARE_YOUNG && young.size() > 1) {
+      var aged = young.remove();
+      youngBytes = Counts.add(youngBytes, -cost(aged.segment()), "young cached bytes");
+      if (aged.isCompleted() || aged.isLargeAndUnread()) {
+        forget(aged);
+      } else {
+        old.add(aged);
+        countOld(aged, cost(aged.segment()));
+      }
+    }
+    long available = available();
+    while (!old.isEmpty() && (bytes > available || old.element().isCompleted())) {
+      var oldest = old.remove();
+      var tenant = partition.queue.key.tenant();
+      if (!oldest.tenant().equals(tenant)
+          && !oldest.isCompleted()
+          && oldBytes.getOrDefault(tenant, 0L) > available / 2) {
+        old.add(oldest);
+      } else {
+        countOld(oldest, -cost(oldest.segment()));
+        forget(oldest);
+      }
+    }
+  }
+
+  private void countOld(Entry entry, long more) {
+    oldBytes.merge(
+        entry.tenant(), more, (before, added) -> before + added == 0 ? null : before + added);
+  }
+
+  private void forget(Entry entry) {
+    entry.partition().uncache(entry.segment());
+    bytes = Counts.add(bytes, -cost(entry.segment()), "cached bytes");
+  }
+
+  private long available() {
+    long lent = (long) unreadPushes.getAsInt() * UNREAD_PUSH_BYTES;
+    return Math.max(plannedBytes.getAsLong() - lent, budgetBytes / SHARE_KEPT);
+  }
+
+  /** Evicts the segments of queues that leave memory, which would keep their partitions in it. */
+  public void drop(Set<Queue> queues) {
+    dropIf(partition -> queues.contains(partition.queue));
+  }
+
+  /** The same for paged-out partitions, once they are enough to be worth a sweep. */
+  public void pagedOut(int partitions) {
+    pagedOut += partitions;
+    if (pagedOut > (young.size() + old.size()) / SWEEP_PARTS) {
+      pagedOut = 0;
+      dropIf(partition -> partition.isPagedOut);
+    }
+  }
+
+  private void dropIf(Predicate<Partition> leaves) {
+    old.stream()
+        .filter(entry -> leaves.test(entry.partition()))
+        .forEach(entry -> countOld(entry, -cost(entry.segment())));
+    youngBytes = dropIf(leaves, young);
+    bytes = youngBytes + dropIf(leaves, old);
+  }
+
+  /** Returns the bytes that stay. */
+  private static long dropIf(Predicate<Partition> leaves, ArrayDeque<Entry> entries) {
+    entries.removeIf(entry -> leaves.test(entry.partition()));
+    return entries.stream().mapToLong(entry -> cost(entry.segment())).sum();
+  }
+
+  public long bytes() {
+    return bytes;
+  }
+
+  private static long cost(Segment segment) {
+    return (long) segment.frames().length + OVERHEAD_BYTES;
+  }
+}

@@ -1,0 +1,110 @@
+package dev.queencell.broker.writer.span;
+
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.writer.clock.WriterClock;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.platform.process.BudgetUse;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/**
+ * Remembers ended leases on message ranges in which some messages were completed only implicitly,
+ * by the acknowledgement of a later one. A consumer that processes a batch in parallel may still
+ * send a transaction for each of those messages, and the lease distinguishes that transaction from
+ * a duplicate.
+ *
+ * <p>A lease is kept until at most a minute after its deadline, within its tenant's share of a
+ * small budget.
+ */
+public final class EndedLeases {
+  private static final long AFTER_DEADLINE_NANOS = 60_000_000_000L;
+  private static final int OF_CURSOR_MAX = 64;
+
+  private final TenantShares budget;
+
+  /** Oldest first. */
+  private final Map<GroupCursor, List<Kept>> byCursor = new HashMap<>();
+
+  private final WriterClock clock;
+
+  private record Kept(Lease lease, TenantShares.Share share) {}
+
+  public EndedLeases(WriterClock clock, LongSupplier budgetBytes) {
+    this.budget = new TenantShares(budgetBytes, "too many leases have ended");
+    this.clock = clock;
+  }
+
+  /** Keeps a lease that has just ended, if a transaction may still come for it. */
+  public void add(GroupCursor cursor, Lease lease) {
+    if (!lease.awaitsTransactions()) {
+      return;
+    }
+    var earlier = byCursor.getOrDefault(cursor, List.of());
+    if (!lease.hasTransactions()) {
+      // Most consumers without transactions name only a batch's last message, and send nothing
+      // later. Their leases get one place for each cursor, and a quarter of the budget.
+      if (!earlier.isEmpty() || budget.freeBytes() < budget.budgetBytes() * 3 / 4) {
+        return;
+      }
+    } else if (earlier.size() == OF_CURSOR_MAX) {
+      remove(cursor, earlier.getFirst().lease());
+    }
+    var tenant = cursor.tenant();
+    if (budget.allowance(tenant) > 0) {
+      var share = budget.open(tenant);
+      long heapBytes = lease.shrink();
+      share.resize(heapBytes);
+      byCursor.computeIfAbsent(cursor, _ -> new ArrayList<>(1)).add(new Kept(lease, share));
+      long until = lease.deadlineNanos + AFTER_DEADLINE_NANOS;
+      lease.wakeup = clock.at(until, () -> remove(cursor, lease));
+    }
+  }
+
+  /** For any thread. */
+  public BudgetUse use() {
+    return budget.use();
+  }
+
+  public boolean keepsAnyOf(GroupCursor cursor) {
+    return byCursor.containsKey(cursor);
+  }
+
+  /**
+   * Whether a cursor's ended leases keep its partition from being paged out. A consumer that
+   * acknowledges only the last message of each batch leaves one on every partition, for minutes. A
+   * queue with too many idle partitions in memory drops those leases, or its groups could not page
+   * in the rest of their backlog.
+   */
+  public boolean needsMemory(GroupCursor cursor) {
+    return keepsAnyOf(cursor)
+        && (!cursor.partition.queue.idle.isOverfull()
+            || of(cursor).stream().anyMatch(Lease::hasTransactions));
+  }
+
+  /** A cursor's kept leases, oldest first; a copy. */
+  public List<Lease> of(GroupCursor cursor) {
+    return byCursor.getOrDefault(cursor, List.of()).stream().map(Kept::lease).toList();
+  }
+
+  /** Forgets a lease, if it is kept. */
+  public void remove(GroupCursor cursor, Lease lease) {
+    var kept = byCursor.getOrDefault(cursor, List.of());
+    for (int i = 0; i < kept.size(); i++) {
+      if (kept.get(i).lease() == lease) {
+        lease.wakeup.cancel();
+        kept.remove(i).share().close();
+        if (kept.isEmpty()) {
+          byCursor.remove(cursor);
+        }
+        return;
+      }
+    }
+  }
+
+  public void clear(GroupCursor cursor) {
+    of(cursor).forEach(lease -> remove(cursor, lease));
+  }
+}

@@ -1,0 +1,264 @@
+package dev.queencell.broker.writer.span;
+
+import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.writer.clock.Wakeups;
+import dev.queencell.broker.writer.queue.StateInput;
+import dev.queencell.broker.writer.queue.StateOutput;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * One consumer's exclusive hold, until a deadline, on a partition's messages after its group's
+ * position, up to {@link #end}. It has their transaction ids, so that an acknowledgement finds its
+ * offset without a read. The deadline is monotonic: a jump of the wall clock neither shortens nor
+ * prolongs it.
+ *
+ * <p>A lease that was loaded after a crash has no ids until they are read back.
+ */
+public final class Lease {
+  /** Above so many messages, a map from keys to offsets is cheaper than a scan. */
+  private static final int SCAN_MAX = 64;
+
+  // Estimates of the heap: a lease with its wakeup, a message's key and offset, its place in the
+  // map.
+  private static final int OWN_BYTES = 150;
+  private static final int MESSAGE_BYTES = 3 * Long.BYTES;
+  private static final int MAPPED_BYTES = 72;
+
+  /** The heap of a lease that {@link EndedLeases} keeps, beside its messages. */
+  private static final int ENDED_BYTES = 512;
+
+  public final UUID id;
+  public final long end;
+  public long deadlineNanos;
+  public Wakeups.Wakeup<Runnable> wakeup;
+
+  /** The {@link #heapBytes} that the memory accounting has been charged. */
+  public int chargedBytes;
+
+  /** Who popped; null after a crash. */
+  public Caller holder;
+
+  /** The lease is relaxed and not stored yet, see {@code Leases}. */
+  public boolean unwritten;
+
+  /** The number of the lease's pop, since pops may share a lease id; 0 after a crash. */
+  long popNumber;
+
+  /** The highest offset that acknowledgements have completed during this lease; or -1. */
+  private long completed = -1;
+
+  /** A message was completed only by the acknowledgement of a later one. */
+  private boolean skips;
+
+  /** The messages that a transaction has acknowledged, counted back from the end; null for none. */
+  private BitSet transacted;
+
+  private long[] keys;
+  private long[] offsets;
+  private int count;
+  private Map<TransactionKey, Integer> firstIndex;
+
+  public Lease(UUID id, long end, long deadlineNanos) {
+    this.id = id;
+    this.end = end;
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  public boolean isLive(long nanoTime) {
+    return deadlineNanos - nanoTime > 0;
+  }
+
+  public boolean hasKeys() {
+    return keys != null;
+  }
+
+  /** Notes the pop that takes the lease, and its messages. */
+  public Lease takenBy(Caller consumer, long numberOfPop, List<Run> runs) {
+    holder = consumer;
+    popNumber = numberOfPop;
+    index(runs);
+    return this;
+  }
+
+  /** Notes that acknowledgements have completed the leased messages up to an offset. */
+  public void completedUpTo(long offset) {
+    completed = Math.min(end, offset);
+  }
+
+  /** Notes that a message was completed only by the acknowledgement of a later one. */
+  public void skipped() {
+    skips = true;
+  }
+
+  /** Remembers the keys of the leased messages. */
+  public void index(List<Run> runs) {
+    int total = 0;
+    for (var run : runs) {
+      total += run.count();
+    }
+    keys = new long[2 * total];
+    offsets = new long[total];
+    for (var run : runs) {
+      var frame = new Frames.Reader(run.frames());
+      frame.skip(run.skip());
+      for (int i = 0; i < run.count(); i++) {
+        frame.next();
+        var key = TransactionKey.of(frame);
+        keys[2 * count] = key.high();
+        keys[2 * count + 1] = key.low();
+        offsets[count++] = run.firstOffset() + i;
+      }
+    }
+  }
+
+  /** Notes that a transaction has acknowledged a message; ignores one that is not leased here. */
+  public void transacted(long offset) {
+    if (count > 0 && offset >= offsets[0] && offset <= end) {
+      transacted = transacted == null ? new BitSet() : transacted;
+      transacted.set((int) (end - offset));
+    }
+  }
+
+  public boolean isTransacted(long offset) {
+    return transacted != null && transacted.get((int) (end - offset));
+  }
+
+  boolean hasTransactions() {
+    return transacted != null;
+  }
+
+  /** Whether a consumer may still be working on a message that counts as completed. */
+  public boolean awaitsTransactions() {
+    return skips
+        && (transacted == null
+            || transacted.nextClearBit((int) (end - completed)) <= end - offsets[0]);
+  }
+
+  int heapBytes() {
+    return OWN_BYTES + count * (MESSAGE_BYTES + (firstIndex == null ? 0 : MAPPED_BYTES));
+  }
+
+  /** Drops what only a live lease needs; returns the bytes of heap that remain. */
+  long shrink() {
+    firstIndex = null;
+    holder = null;
+    return ENDED_BYTES + (long) MESSAGE_BYTES * count;
+  }
+
+  /** The leased offsets above {@code committed}, in order. */
+  public long[] offsetsAbove(long committed) {
+    return Arrays.stream(offsets).filter(offset -> offset > committed).toArray();
+  }
+
+  /** How many leased messages lie above {@code from}, up to and with {@code to}. */
+  public int countBetween(long from, long to) {
+    int between = 0;
+    for (int i = 0; i < count; i++) {
+      between += offsets[i] > from && offsets[i] <= to ? 1 : 0;
+    }
+    return between;
+  }
+
+  /** The leased offsets of each of these keys, in order; the completed ones too. */
+  public Map<TransactionKey, List<Long>> offsetsOf(Set<TransactionKey> wanted) {
+    var found = new HashMap<TransactionKey, List<Long>>();
+    for (int i = 0; i < count; i++) {
+      var key = new TransactionKey(keys[2 * i], keys[2 * i + 1]);
+      if (wanted.contains(key)) {
+        found.computeIfAbsent(key, none -> new ArrayList<>()).add(offsets[i]);
+      }
+    }
+    return found;
+  }
+
+  /**
+   * Finds the offsets of keys that name the next leased messages above {@code committed} in their
+   * order, as most acknowledgements do. False for any other keys; {@code into} is then unchanged.
+   */
+  public boolean findInOrder(TransactionKey[] wanted, long committed, long[] into) {
+    int found = Arrays.binarySearch(offsets, committed + 1);
+    int first = found < 0 ? -found - 1 : found;
+    if (wanted.length > count - first) {
+      return false;
+    }
+    for (int i = 0; i < wanted.length; i++) {
+      if (!matches(first + i, wanted[i])) {
+        return false;
+      }
+    }
+    System.arraycopy(offsets, first, into, 0, wanted.length);
+    return true;
+  }
+
+  /** The smallest leased offset above {@code committed} with this key; -1 when there is none. */
+  public long find(TransactionKey key, long committed) {
+    return count > SCAN_MAX ? findIndexed(key, committed) : scan(key, committed, 0);
+  }
+
+  private long findIndexed(TransactionKey key, long committed) {
+    if (firstIndex == null) {
+      firstIndex = HashMap.newHashMap(count);
+      for (int i = 0; i < count; i++) {
+        firstIndex.putIfAbsent(new TransactionKey(keys[2 * i], keys[2 * i + 1]), i);
+      }
+    }
+    var first = firstIndex.get(key);
+    return first == null ? -1 : scan(key, committed, first);
+  }
+
+  private long scan(TransactionKey key, long committed, int from) {
+    for (int i = from; i < count; i++) {
+      if (offsets[i] > committed && matches(i, key)) {
+        return offsets[i];
+      }
+    }
+    return -1;
+  }
+
+  private boolean matches(int index, TransactionKey key) {
+    return keys[2 * index] == key.high() && keys[2 * index + 1] == key.low();
+  }
+
+  /** Saves all but id, end and deadline. */
+  public void save(StateOutput out) {
+    out.optional(holder, out::caller).number(popNumber).number(completed).flag(skips);
+    out.optional(transacted, bits -> out.bytes(bits.toByteArray()));
+    out.optional(keys, out::numbers).optional(offsets, out::numbers);
+  }
+
+  public Lease restore(StateInput in) {
+    holder = in.optional(in::caller);
+    popNumber = in.number();
+    completed = in.number();
+    skips = in.flag();
+    transacted = in.optional(() -> BitSet.valueOf(in.bytes()));
+    keys = in.optional(in::numbers);
+    offsets = in.optional(in::numbers);
+    count = offsets == null ? 0 : offsets.length;
+    return this;
+  }
+
+  // What other packages read.
+
+  public boolean unwritten() {
+    return unwritten;
+  }
+
+  public long popNumber() {
+    return popNumber;
+  }
+
+  public long completed() {
+    return completed;
+  }
+}

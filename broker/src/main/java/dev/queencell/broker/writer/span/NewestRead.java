@@ -1,0 +1,72 @@
+package dev.queencell.broker.writer.span;
+
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.StoredSegments;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The database read for a conflating pop, which delivers only a partition's newest due message. It
+ * searches the stored batches (segments) backwards, from the offset {@code before} down to {@code
+ * head}.
+ *
+ * @param skipsMax how many segments the read may pass whose messages all have delays of their own
+ * @param withHead the pop needs the segment of {@code head} too
+ */
+public record NewestRead(
+    SegmentReader.Source source,
+    long head,
+    long before,
+    Visibility visible,
+    int skipsMax,
+    boolean withHead) {
+  /** An empty segment, which marks the end of the search for the newest due message. */
+  public static final Segment NONE = new Segment(0, 0, Long.MAX_VALUE, new byte[0]);
+
+  private static final int EXPIRED_SEGMENTS_MAX = 256;
+
+  /** Returns the searched segments, newest first, then {@link #NONE}, then those at the head. */
+  public List<Segment> segments(StoredSegments reader, long bytesMax) throws SQLException {
+    var segments = new ArrayList<Segment>();
+    long notAfterMicros = visible.nowMicros() - visible.delayMicros();
+    boolean foundDue = false;
+    long end = before;
+    while (!foundDue
+        && end > head
+        && segments.size() <= skipsMax
+        && Segment.bytesOf(segments) < bytesMax) {
+      var segment = reader.newest(source.partitionId(), end, notAfterMicros).orElse(NONE);
+      end = segment.base();
+      if (segment.end() > head) {
+        segments.add(segment);
+        foundDue = visible.lastDue(segment, (int) Math.max(0, head - end), segment.count()) >= 0;
+      }
+    }
+    long firstHidden = segments.isEmpty() ? head : segments.getFirst().end();
+    if (!foundDue && firstHidden < before) {
+      // The first segment that the queue's delay hides shows how long the pop has to wait.
+      segments.addAll(0, reader.forward(source, firstHidden, firstHidden + 1, 1, bytesMax));
+    }
+    segments.add(NONE);
+    if (withHead && segments.stream().noneMatch(segment -> segment.holds(head))) {
+      segments.addAll(atHead(reader, Math.max(1, bytesMax - Segment.bytesOf(segments))));
+    }
+    return segments;
+  }
+
+  /** The segments from the head on, up to the first whose last message has not expired. */
+  private List<Segment> atHead(StoredSegments reader, long bytesMax) throws SQLException {
+    var found = reader.forward(source, head, head + 1, 1, bytesMax);
+    if (found.stream().anyMatch(this::hasExpired)) {
+      found = reader.forward(source, head, before, EXPIRED_SEGMENTS_MAX, bytesMax);
+    }
+    return found.stream().limit(found.stream().takeWhile(this::hasExpired).count() + 1).toList();
+  }
+
+  private boolean hasExpired(Segment segment) {
+    return visible.isExpired(segment, segment.count() - 1);
+  }
+}

@@ -1,0 +1,385 @@
+package dev.queencell.broker.writer.span;
+
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.AckRules;
+import dev.queencell.broker.rule.AckRules.AckVerdict;
+import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.writer.ack.AckBatch;
+import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
+import dev.queencell.broker.writer.ack.AckBatch.Step;
+import dev.queencell.broker.writer.ack.Acks;
+import dev.queencell.broker.writer.ack.RecentErrors;
+import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.queue.GroupCursor.Suspension;
+import dev.queencell.broker.writer.queue.QueueMinutes;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Decides and applies acknowledgements on a queue that leases ranges of consecutive messages
+ * ({@link SpanCursor}); {@link AckRules} judges them together. Normally the lease in memory has the
+ * offsets of its messages. After a restart it has only its range, and its keys are read back first.
+ */
+public final class SpanAcks implements Acks {
+  private final SpanCursor cursor;
+  private final AckBatch batch;
+  private final Leases leases;
+  private final EndedLeases ended;
+  private final QueueMinutes history;
+  private final RecentErrors errors;
+  private final DeadLetterFiling deadLetters;
+  private final TransactionKey[] keys;
+  private final AckStatus[] statuses;
+
+  /** Null when the items name several leases: a span has one holder. */
+  private final LeaseRule rule;
+
+  private final DeadLetterFiling.Lookup poison = new DeadLetterFiling.Lookup();
+
+  // The inputs and the result of the latest decision.
+  private boolean leased;
+  private final long[] offsets;
+  private AckRules.Decision decision;
+
+  /** Null unless a transaction names a message that is not among the open ones of the lease. */
+  private LateAcks late;
+
+  /** In a transaction: the verdict of each item that {@link #late} has judged. */
+  private AckVerdict[] lateVerdicts;
+
+  public SpanAcks(
+      SpanCursor cursor,
+      AckBatch batch,
+      Leases leases,
+      EndedLeases ended,
+      QueueMinutes history,
+      RecentErrors errors,
+      DeadLetterFiling deadLetters) {
+    this.cursor = cursor;
+    this.leases = leases;
+    this.ended = ended;
+    this.history = history;
+    this.errors = errors;
+    this.deadLetters = deadLetters;
+    this.batch = batch;
+    this.keys = batch.keys;
+    this.offsets = new long[keys.length];
+    this.statuses = new AckStatus[keys.length];
+    Arrays.setAll(statuses, i -> batch.items.get(i).status());
+    this.rule = ruleOf(batch);
+  }
+
+  private static LeaseRule ruleOf(AckBatch batch) {
+    String named = null;
+    for (var item : batch.items) {
+      if (item.leaseId() != null && !item.leaseId().isEmpty()) {
+        if (named != null && !named.equals(item.leaseId())) {
+          return null;
+        }
+        named = item.leaseId();
+      }
+    }
+    return named == null ? batch.unnamed : LeaseRule.of(named);
+  }
+
+  @Override
+  public Step prepare(WriterCommand<?> waiter) {
+    var lease = cursor.lease();
+    var live = lease != null && lease.isLive(leases.nanoTime()) ? lease : null;
+    late = null;
+    if (rule == null || rule.refuses(live)) {
+      if (rule == null || !Arrays.stream(keys).allMatch(this::wasCompleted)) {
+        return batch.refused(AckOutcome.LEASE_INVALID);
+      }
+      Arrays.fill(offsets, AckRules.BELOW_CURSOR);
+      return decide(waiter);
+    }
+    leased = rule.limits(live);
+    if (lease != null && !lease.hasKeys()) {
+      leases.readKeys(cursor, waiter::resume);
+      return Step.READING;
+    }
+    resolve();
+    return batch.missing.isEmpty() ? decide(waiter) : Step.SEARCH;
+  }
+
+  /** Whether this is a transaction, and its lease has completed a message with the key. */
+  private boolean wasCompleted(TransactionKey key) {
+    if (batch.inTransaction && late == null) {
+      late = new LateAcks(cursor, ended, rule, keys);
+    }
+    return late != null && late.knows(key);
+  }
+
+  /** Whether the retry count restarts, because this call completes the message that failed. */
+  private boolean countsAnew() {
+    boolean completes = false;
+    for (int i = 0; cursor.retries() > 0 && i < offsets.length; i++) {
+      if (statuses[i] != AckStatus.COMPLETED) {
+        return completes && batch.items.get(i).retriesPerMessage() && offsets[i] > offsets[0];
+      }
+      completes |= i == 0 && offsets[i] > cursor.committed();
+    }
+    return false;
+  }
+
+  /** Finds the offsets of the items, or notes their keys as missing. */
+  private void resolve() {
+    var lease = cursor.lease();
+    if (lease != null && lease.findInOrder(keys, cursor.committed(), offsets)) {
+      return;
+    }
+    boolean ascending = true;
+    for (int i = 0; i < keys.length; i++) {
+      offsets[i] = offsetOf(keys[i]);
+      ascending &= i == 0 || offsets[i] > offsets[i - 1];
+    }
+    if (!ascending) {
+      resolveRepeatedIds();
+    }
+  }
+
+  private long offsetOf(TransactionKey key) {
+    long open = cursor.lease() == null ? -1 : cursor.findLeased(key, cursor.committed());
+    if (open >= 0) {
+      return open;
+    }
+    // Without a lease, the item may mean a later message with the same id.
+    if (wasCompleted(key) || (leased && cursor.findLeased(key, -1) >= 0)) {
+      return AckRules.BELOW_CURSOR;
+    }
+    if (batch.lookedUp == null) {
+      batch.missing.add(key);
+      return AckRules.UNKNOWN;
+    }
+    return batch.lookedUp.resolve(key, cursor.committed(), leased);
+  }
+
+  /** Gives the n-th acknowledgement of an id the n-th message with that id. */
+  private void resolveRepeatedIds() {
+    var places = new HashMap<TransactionKey, List<Integer>>();
+    for (int i = 0; i < keys.length; i++) {
+      if (offsets[i] >= 0) {
+        places.computeIfAbsent(keys[i], key -> new ArrayList<>(1)).add(i);
+      }
+    }
+    places.values().removeIf(ofKey -> ofKey.size() == 1);
+    if (places.isEmpty()) {
+      return;
+    }
+    Map<TransactionKey, List<Long>> inLease =
+        cursor.lease() == null ? Map.of() : cursor.lease().offsetsOf(places.keySet());
+    places.forEach(
+        (key, ofKey) -> {
+          var messages = inLease.getOrDefault(key, List.of());
+          if (!messages.contains(offsets[ofKey.getFirst()])) {
+            messages = batch.lookedUp.offsetsAbove(key);
+          }
+          var paired = AckRules.pair(ofKey.size(), messages, cursor.committed());
+          for (int i = 0; i < paired.length; i++) {
+            offsets[ofKey.get(i)] = paired[i];
+          }
+        });
+  }
+
+  private Step decide(WriterCommand<?> waiter) {
+    var options = cursor.options();
+    var lease = cursor.lease();
+    decision =
+        AckRules.decide(
+            new AckRules.Before(
+                cursor.committed(),
+                lease != null,
+                lease == null ? -1 : lease.end,
+                countsAnew() ? 0 : cursor.headFailures(),
+                options.retryLimit(),
+                options.deadLetters(),
+                options.countsDeliveries()),
+            offsets,
+            statuses);
+    lateVerdicts = batch.inTransaction ? new AckVerdict[keys.length] : null;
+    for (int i = 0; batch.inTransaction && i < keys.length; i++) {
+      if (verdict(i) == AckVerdict.DONE_BEFORE && wasCompleted(keys[i])) {
+        lateVerdicts[i] = late.claim(keys[i]);
+      }
+    }
+    return decision.deadLetter() < 0 ? Step.READY : findPoison(waiter);
+  }
+
+  private Step findPoison(WriterCommand<?> waiter) {
+    if (deadLetters.isOverQuota(cursor)) {
+      return batch.refused(AckOutcome.DLQ_REJECTED);
+    }
+    if (deadLetters.reads(poison, cursor, decision.deadLetter(), waiter::resume)) {
+      return Step.READING;
+    }
+    return poison.holds(decision.deadLetter())
+        ? Step.READY
+        : batch.refused(AckOutcome.DLQ_REJECTED);
+  }
+
+  @Override
+  public long deadLetterBytes() {
+    return decision.deadLetter() < 0 ? 0 : poison.bytes(decision.deadLetter());
+  }
+
+  @Override
+  public AckOutcome[] apply() {
+    long dead = decision.deadLetter();
+    if (dead >= 0) {
+      var cause = Objects.requireNonNullElse(error(dead), AckBatch.RETRIES_EXHAUSTED);
+      deadLetters.file(cursor, poison.segment(), dead, cause, cursor.headFailures());
+    }
+    var signal = decision.signal();
+    if (signal.isFailure()) {
+      long failed = decision.signalAt();
+      // An error is kept only while its message comes again.
+      errors.failed(cursor, failed, failed > decision.committed() ? error(failed) : null);
+    }
+    boolean released = decision.release() && cursor.lease() != null;
+    long conflated = conflated();
+    if (conflated > 0) {
+      history.add(cursor.partition.queue, QueueCount.CONFLATED, conflated);
+    }
+    countUnnamed();
+    noteCompleted();
+    long committed = decision.committed();
+    if (cursor.lease() == null && decision.retries() > 0) {
+      // Commits past the messages that retention deleted, or headFailures() would drop this
+      // failure.
+      committed = Math.max(committed, cursor.nextWanted() - 1);
+    }
+    countAttempt(signal, released);
+    boolean changed = cursor.acknowledge(committed, decision.retries());
+    cursor.group.acknowledged();
+    if (decision.batchCompleted()) {
+      cursor.batchCompleted();
+    }
+    if (released) {
+      leases.release(cursor);
+    }
+    if (signal.isUnfinished() && !decision.batchCompleted()) {
+      backOff();
+    }
+    cursor.markReady();
+    if (changed || released) {
+      cursor.markDirty();
+    }
+    var outcomes = new AckOutcome[batch.items.size()];
+    for (int i = 0; i < outcomes.length; i++) {
+      var verdict = verdict(i);
+      boolean isDead = dead >= 0 && offsets[i] == dead && verdict.isDone();
+      outcomes[i] = AckBatch.outcome(verdict, released, isDead);
+      if (conflated >= 0 && offsets[i] >= 0) {
+        outcomes[i] = outcomes[i].withConflated(conflated);
+      }
+    }
+    return outcomes;
+  }
+
+  /** Suspends the partition after a postponement, or a failure to which a backoff applies. */
+  private void backOff() {
+    long millis = cursor.options().retryDelayMs(cursor.attempts());
+    for (int i = 0; i < offsets.length; i++) {
+      if (offsets[i] == decision.signalAt() && offsets[i] > decision.committed()) {
+        millis = batch.items.get(i).backoffMs(millis);
+      }
+    }
+    if (millis > 0) {
+      leases.suspend(cursor, Suspension.Why.RETRY, leases.nanoTime() + millis * 1_000_000);
+      cursor.markDirty();
+    }
+  }
+
+  /** Takes back the attempt of a batch that is given back or postponed from its first message. */
+  private void countAttempt(AckStatus signal, boolean released) {
+    boolean isTakenBack =
+        released
+            && (signal == AckStatus.GIVE_BACK || signal == AckStatus.POSTPONE)
+            && decision.committed() < cursor.attemptBase();
+    if (isTakenBack) {
+      cursor.uncountAttempt();
+    }
+    if (!isTakenBack || signal == AckStatus.POSTPONE) {
+      cursor.answered();
+    }
+  }
+
+  /** Counts the leased messages that are completed only by the acknowledgement of a later one. */
+  private void countUnnamed() {
+    long unnamed =
+        cursor.lease() == null
+            ? 0
+            : cursor.lease().countBetween(cursor.committed(), decision.committed());
+    for (long offset : offsets) {
+      unnamed -= offset > cursor.committed() && offset <= decision.committed() ? 1 : 0;
+    }
+    if (unnamed > 0) {
+      cursor.lease().skipped();
+      history.completedUnnamed(cursor.partition.queue, unnamed);
+    }
+  }
+
+  /** Records in the lease what is completed, and by which kind of call; see {@link LateAcks}. */
+  private void noteCompleted() {
+    if (late != null) {
+      late.apply();
+    }
+    var lease = cursor.lease();
+    if (lease != null) {
+      lease.completedUpTo(Math.min(decision.committed(), decision.signalAt() - 1));
+      for (int i = 0; batch.inTransaction && i < offsets.length; i++) {
+        lease.transacted(offsets[i]);
+      }
+    }
+  }
+
+  /** Positions below the message of a conflating lease that are completed with it; or -1. */
+  private long conflated() {
+    boolean clean =
+        cursor.group.conflation()
+            && decision.batchCompleted()
+            && decision.committed() == cursor.leaseEnd()
+            && batch.items.stream().allMatch(item -> item.status() == AckStatus.COMPLETED);
+    return clean ? decision.committed() - cursor.nextWanted() : -1;
+  }
+
+  @Override
+  public AckVerdict verdict(int index) {
+    return lateVerdicts != null && lateVerdicts[index] != null
+        ? lateVerdicts[index]
+        : decision.verdict(offsets[index], statuses[index]);
+  }
+
+  @Override
+  public boolean isLeased(int index) {
+    var lease = cursor.lease();
+    return lease != null
+        && lease.isLive(leases.nanoTime())
+        && offsets[index] > cursor.committed()
+        && offsets[index] <= lease.end;
+  }
+
+  /** The error that was sent for a message, else the first error of the call; or null. */
+  private String error(long offset) {
+    String first = null;
+    for (int i = 0; i < offsets.length; i++) {
+      var error = batch.items.get(i).error();
+      if (error != null && offsets[i] == offset && statuses[i] != AckStatus.COMPLETED) {
+        return error;
+      }
+      if (first == null) {
+        first = error;
+      }
+    }
+    return first;
+  }
+}

@@ -1,0 +1,400 @@
+package dev.queencell.broker.writer.span;
+
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.RetryRow;
+import dev.queencell.broker.store.Rows.SpanState;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Seek;
+import dev.queencell.broker.writer.queue.StateInput;
+import dev.queencell.broker.writer.queue.StateOutput;
+import java.util.UUID;
+
+/**
+ * A consumer group's position in one partition under the delivery mode {@code span}: one consumer
+ * at a time leases the consecutive messages after the cursor, and an acknowledgement completes all
+ * messages up to its own.
+ */
+public final class SpanCursor extends GroupCursor {
+  /** A partition with this many pending messages ignores its {@code windowBuffer}. */
+  public static final int WINDOW_MESSAGES = 100;
+
+  /** The live lease, or null. */
+  public Lease lease;
+
+  /** Delivery attempts of the batch that began at {@link #attemptBase}. */
+  private int attempts;
+
+  private long attemptBase = -1;
+
+  /** The failures of the batch at the cursor that count towards {@code retryLimit}. */
+  public int retries;
+
+  /** Leases in a row that expired without an acknowledgement, see {@code LeaseExpiry}. */
+  public int unanswered;
+
+  /** Up to this offset each lease covers one message; -1 for no such offset. */
+  public long singlyUpTo = -1;
+
+  /** The cursor's row has a {@link RetryRow} that is not empty. */
+  private boolean hasStoredRetry;
+
+  private final Leases leases;
+
+  public SpanCursor(Leases leases, Group group, Partition partition, long committed) {
+    super(group, partition, committed);
+    this.leases = leases;
+  }
+
+  @Override
+  public boolean isHeld() {
+    return lease != null || super.isHeld();
+  }
+
+  @Override
+  protected boolean needsMemory() {
+    return super.needsMemory() || lease != null || leases.endedNeedMemory(this);
+  }
+
+  @Override
+  public void pass(long last) {
+    completeUpTo(last);
+    attempts = 0;
+    retries = 0;
+    unanswered = 0;
+  }
+
+  /** Completes the next messages up to an offset, as a pop with auto-ack delivers them. */
+  public void deliverCompleted(long last) {
+    long start = nextWanted();
+    pass(last);
+    attemptBase = start;
+  }
+
+  /** Leases the next messages, and returns which attempt that is. */
+  public int deliver(Lease next) {
+    long start = nextWanted();
+    if (attemptBase == start) {
+      attempts = Math.max(1, attempts + 1);
+    } else {
+      // Expired leases and failures of a deleted message don't count against the next message.
+      unanswered = 0;
+      retries = headFailures();
+      attempts = 1;
+    }
+    attemptBase = start;
+    lease = next;
+    lease.unwritten = options().relaxesLeases();
+    leases.watch(this);
+    return attempts;
+  }
+
+  /**
+   * Applies an acknowledgement.
+   *
+   * @param failures those of the batch that now begins at the cursor
+   * @return whether the position or those failures have changed
+   */
+  public boolean acknowledge(long upTo, int failures) {
+    boolean changes = upTo != committed() || failures != retries;
+    completeUpTo(upTo);
+    retries = failures;
+    return changes;
+  }
+
+  /** Notes that a consumer has responded, which ends a row of expired leases. */
+  public void answered() {
+    if (unanswered > 0) {
+      unanswered = 0;
+      markDirty();
+    }
+  }
+
+  /** Takes back the last attempt, whose messages never ran. */
+  public void uncountAttempt() {
+    attempts = Math.max(0, attempts - 1);
+  }
+
+  public void batchCompleted() {
+    attempts = 0;
+  }
+
+  /** Lets leases cover several messages again. */
+  public void endSingleDeliveries() {
+    singlyUpTo = -1;
+  }
+
+  @Override
+  public long deliverable() {
+    // Of a conflated partition only the newest message is delivered.
+    return group.conflation() ? Math.min(1, undelivered()) : undelivered();
+  }
+
+  @Override
+  public boolean wasDelivered() {
+    return attemptBase >= 0;
+  }
+
+  @Override
+  public boolean isIdle(long nowMicros) {
+    return lease == null;
+  }
+
+  @Override
+  public long wakeMicros() {
+    return lease == null ? Long.MAX_VALUE : leases.microsAt(lease.deadlineNanos);
+  }
+
+  @Override
+  public Head head() {
+    long nanoTime = leases.nanoTime();
+
+    return new Head(
+        nextWanted(),
+        0,
+        0,
+        lease == null
+            ? Hold.NONE
+            : new Hold(lease.id, lease.holder, 0, lease.deadlineNanos - nanoTime),
+        lease != null || attemptBase == nextWanted() ? attempts : 0,
+        headFailures(),
+        awaitsRetry() ? Math.max(0, suspension().wakeup().at - nanoTime) : 0,
+        0,
+        false);
+  }
+
+  @Override
+  public ReadPosition position() {
+    long leftNanos = lease == null ? 0 : lease.deadlineNanos - leases.nanoTime();
+    var expiresAt = leases.instantIn(leftNanos);
+    return new ReadPosition.Span(
+        group.name, committed(), leftNanos > 0 ? lease.end : -1, expiresAt);
+  }
+
+  @Override
+  public Renewal renew(UUID leaseId, int seconds) {
+    long now = leases.nanoTime();
+    if (!lease.isLive(now)) {
+      return new Renewal(0, Long.MAX_VALUE);
+    }
+    long wished = now + seconds * 1_000_000_000L;
+    if (wished - lease.deadlineNanos > 0) {
+      lease.deadlineNanos = wished;
+      markDirty();
+    }
+    return new Renewal(1, lease.deadlineNanos - now);
+  }
+
+  @Override
+  public void giveBack(UUID leaseId, long popNumber) {
+    if (popNumber == 0 || lease.popNumber == 0 || lease.popNumber == popNumber) {
+      uncountAttempt();
+      endLease(leaseId);
+    }
+  }
+
+  @Override
+  public boolean endLease(UUID leaseId) {
+    if (lease == null || (leaseId != null && !leaseId.equals(lease.id))) {
+      return false;
+    }
+    leases.release(this);
+    markDirty();
+    markReady();
+    return true;
+  }
+
+  @Override
+  public boolean mayGiveUp(long offset) {
+    return group.conflation() ? offset >= nextWanted() : offset == nextWanted();
+  }
+
+  @Override
+  public int failuresOf(long offset) {
+    return headFailures();
+  }
+
+  /**
+   * As {@link #retries}, but 0 if no lease is live and retention has deleted the first message of
+   * the batch that failed.
+   */
+  public int headFailures() {
+    long head = nextWanted();
+    return lease == null && head != attemptBase && head > committed() + 1 ? 0 : retries;
+  }
+
+  @Override
+  protected void reset(long newCommitted, Seek seek) {
+    leases.release(this);
+    if (newCommitted < committed()) {
+      leases.forgetEnded(this);
+    }
+    seekTo(newCommitted);
+    pass(newCommitted);
+    endSingleDeliveries();
+    markReady();
+  }
+
+  @Override
+  public void reconsider() {
+    if (lease != null && lease.unwritten && !options().relaxesLeases()) {
+      markDirty();
+    }
+    markReady();
+  }
+
+  @Override
+  public void discard() {
+    leases.release(this);
+    leases.forgetEnded(this);
+  }
+
+  @Override
+  public long heldBytes() {
+    return lease == null ? 0 : lease.heapBytes();
+  }
+
+  public void chargeLease() {
+    partition.queue.charge.hold(heldBytes() - lease.chargedBytes);
+    lease.chargedBytes = lease.heapBytes();
+  }
+
+  /** As {@link Lease#find} in the live lease, which may grow by that. */
+  public long findLeased(TransactionKey key, long above) {
+    long offset = lease.find(key, above);
+    chargeLease();
+    return offset;
+  }
+
+  /** The last leased offset; -1 without a lease. */
+  public long leaseEnd() {
+    return lease == null ? -1 : lease.end;
+  }
+
+  @Override
+  public long processing() {
+    return lease == null
+        ? 0
+        : Math.max(0, lease.end - Math.max(committed(), partition.firstOffset() - 1));
+  }
+
+  @Override
+  public void written(Commit rows) {
+    if (lease != null) {
+      lease.unwritten = false;
+    }
+    long retryAtMicros = awaitsRetry() ? suspendedUntilMicros() : 0;
+    long singly = singlyUpTo > committed() ? singlyUpTo : -1;
+    boolean hasRetry = unanswered > 0 || singly >= 0 || retryAtMicros != 0;
+    if (hasRetry || hasStoredRetry) {
+      rows.open.retries.add(
+          new RetryRow(partition.id, group.id, unanswered, singly, retryAtMicros));
+    }
+    hasStoredRetry = hasRetry;
+  }
+
+  @Override
+  public CursorRow toRow() {
+    boolean leased = lease != null;
+    var state =
+        new SpanState(
+            leased ? lease.id : null,
+            leaseEnd(),
+            leased ? leases.microsAt(lease.deadlineNanos) : 0,
+            attempts,
+            attemptBase,
+            retries);
+    return CursorRow.ofSpan(partition.id, group.id, revision(), committed(), state);
+  }
+
+  @Override
+  public void load(CursorRow row) {
+    var state = row.spanState();
+    attempts = state.attempts();
+    attemptBase = state.attemptBase();
+    retries = state.retries();
+    if (state.leaseId() != null) {
+      long deadlineNanos = leases.deadlineNanos(state.leaseUntilMicros());
+      lease = new Lease(state.leaseId(), state.leaseEnd(), deadlineNanos);
+      leases.watch(this);
+    }
+  }
+
+  /** Restores what failed deliveries have left. */
+  public void load(RetryRow row) {
+    unanswered = row.unanswered();
+    singlyUpTo = row.singlyUpTo();
+    hasStoredRetry = true;
+    if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) {
+      suspendUntil(Suspension.Why.RETRY, row.retryAtMicros());
+      if (partition.isPagedOut()) {
+        suspension().wakeup().cancel();
+      }
+    }
+  }
+
+  @Override
+  public void pagedIn() {
+    if (suspension() != null) {
+      suspendUntil(suspension().why(), suspendedUntilMicros());
+    }
+  }
+
+  @Override
+  public boolean hasStateToSave() {
+    return super.hasStateToSave() || lease != null || leases.hasEnded(this);
+  }
+
+  @Override
+  public void save(StateOutput out) {
+    super.save(out);
+    leases.save(this, out);
+  }
+
+  @Override
+  public void restore(StateInput in) {
+    super.restore(in);
+    leases.restore(this, in);
+  }
+
+  @Override
+  protected long suspendedUntilMicros() {
+    return leases.microsAt(suspension().wakeup().at);
+  }
+
+  @Override
+  public void suspendUntil(Suspension.Why why, long micros) {
+    leases.suspend(this, why, leases.nanosAt(micros));
+  }
+
+  // What other packages read.
+
+  public Lease lease() {
+    return lease;
+  }
+
+  public int attempts() {
+    return attempts;
+  }
+
+  public long attemptBase() {
+    return attemptBase;
+  }
+
+  public int retries() {
+    return retries;
+  }
+
+  public int unanswered() {
+    return unanswered;
+  }
+
+  public long singlyUpTo() {
+    return singlyUpTo;
+  }
+}

@@ -1,0 +1,229 @@
+package dev.queencell.broker.writer.targets;
+
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.crypto.TargetSecrets;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.TargetCommands;
+import dev.queencell.broker.engine.TargetCommands.Change;
+import dev.queencell.broker.engine.TargetCommands.Changed;
+import dev.queencell.broker.engine.TargetCommands.From;
+import dev.queencell.broker.engine.TargetCommands.View;
+import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.rule.TargetRules;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Target;
+import dev.queencell.broker.writer.admin.QueueAdmin;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.pop.ParkedPops;
+import dev.queencell.broker.writer.queue.GrowthLimits;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueCharge;
+import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Applies management requests to the targets of queues: sets, shows and removes them. */
+public record TargetAdmin(
+    OpenCommit commit,
+    QueueDirectory directory,
+    GrowthLimits growth,
+    PayloadCipher cipher,
+    Cursors cursors,
+    ParkedPops parked,
+    QueueAdmin queues,
+    DueTargets due) {
+  /** Deleting a queue's groups would lift a refusal too, but the target would repeat their jobs. */
+  private static final String USE_A_NEW_QUEUE =
+      "set the target on a new queue and push there, and let the workers finish this one";
+
+  /**
+   * Sets a target, and creates its queue if necessary.
+   *
+   * @throws HttpProblem before anything has changed
+   */
+  public Changed put(UUID tenant, Change sent) {
+    if (!cipher.loaded()) {
+      throw new HttpProblem(
+          409,
+          "this cell has no encryption key for a target's secrets; its operator must set one",
+          "no_encryption_key");
+    }
+    var queue = directory.find(tenant, sent.queue());
+    var before =
+        queue == null ? directory.underPlan(tenant, OptionsJson.read("{}")) : queue.options();
+    if (before.target() == null) {
+      requireFit(queue, directory.findPopped(tenant, sent.queue()), sent.from());
+    }
+    var target = changed(before.target(), sent, before.unshiftedMicros(commit.nowMicros()));
+    if (target.equals(before.target())) {
+      return new Changed(view(queue).orElseThrow(), false);
+    }
+    var options = fitted(OptionsJson.withTarget(before, target));
+    if (queue == null) {
+      queue = queues.create(tenant, sent.queue(), "", "", options);
+    } else {
+      growth.requireCapacity(
+          tenant,
+          QueueCharge.ofConfiguring(queue, sent.queue(), queue.namespace(), queue.task(), options)
+              + queue.charge.ofRegistering(PopRequest.QUEUE_MODE));
+      change(queue, options);
+    }
+    cursors.registerTarget(
+        directory.group(queue, PopRequest.QUEUE_MODE),
+        sent.from() == From.NEW && queue.namedGroups() > 0);
+    due.advanced(queue);
+    return new Changed(view(queue).orElseThrow(), true);
+  }
+
+  /** Checks that a queue, which may be missing or only awaited, can get its first target. */
+  private static void requireFit(Queue queue, Queue popped, From from) {
+    if (queue != null && queue.options().sqs() != null) {
+      throw unsupported("an SQS queue can't have a target; set it on a new queue, and push there");
+    }
+    if (queue != null && queue.options().leasesSpans() && !queue.groups.isEmpty()) {
+      throw unsupported(
+          "a queue with delivery \"span\" can't have a target once it has been popped; "
+              + USE_A_NEW_QUEUE);
+    }
+    if (popped != null && popped.groups.values().stream().anyMatch(group -> group.conflation())) {
+      throw unsupported("a consumer group conflates this queue; " + USE_A_NEW_QUEUE);
+    }
+    if (from == null
+        && queue != null
+        && !queue.groups.isEmpty()
+        && !queue.groups.containsKey(PopRequest.QUEUE_MODE)) {
+      throw new HttpProblem(
+          409,
+          "only named consumer groups have read this queue; send \"from\":\"new\", or"
+              + " \"from\":\"all\" to deliver the stored messages too",
+          "target_needs_from");
+    }
+  }
+
+  private static HttpProblem unsupported(String why) {
+    return new HttpProblem(409, why, "target_unsupported");
+  }
+
+  /** The options of a queue with a target; what the tenant has set stays. */
+  private static QueueOptions fitted(QueueOptions options) {
+    var changes = Json.object();
+    if (options.leasesSpans()) {
+      changes.put("delivery", QueueOptions.DELIVERY_SHARED);
+    }
+    try {
+      return OptionsJson.apply(options, changes, false);
+    } catch (IllegalArgumentException e) {
+      throw unsupported("a target needs delivery \"shared\", and " + e.getMessage());
+    }
+  }
+
+  /** The target after a request; equal to the one before if the request changes nothing. */
+  private Target changed(Target before, Change sent, long now) {
+    var old = before == null ? null : before.settings();
+    var stored = old == null ? null : TargetSecrets.open(old.sealed(), cipher).orElse(null);
+    if (sent.url() == null && stored == null) {
+      throw HttpProblem.badRequest("bad body: url is missing");
+    }
+    var whole = sent.url() == null ? old.url() + stored.query() : sent.url();
+    var url = whole.split("\\?", 2)[0];
+    var secrets = secrets(sent, whole.substring(url.length()), isOnHost(old, url) ? stored : null);
+    boolean isSameUrl = stored != null && whole.equals(old.url() + stored.query());
+    boolean isSameCall = isSameUrl && secrets.equals(stored);
+    var settings =
+        new Target.Settings(
+            url,
+            !secrets.query().isEmpty(),
+            secrets.signing().size(),
+            secrets.headers().keySet().stream().sorted().toList(),
+            isSameCall ? old.sealed() : secrets.seal(cipher),
+            sent.timeoutSeconds()
+                .orElse(
+                    old == null ? TargetCommands.TIMEOUT_SECONDS_DEFAULT : old.timeoutSeconds()),
+            sent.concurrency()
+                .orElse(old == null ? TargetCommands.CONCURRENCY_DEFAULT : old.concurrency()));
+    if (before == null) {
+      return new Target(settings, now, false, TargetRules.fresh(now, null));
+    }
+    return new Target(
+        settings,
+        settings.equals(old) ? before.revision() : Math.max(now, before.revision() + 1),
+        before.consented() && isSameUrl,
+        health(before.health(), isSameCall, sent.resumes(), now));
+  }
+
+  private static boolean isOnHost(Target.Settings settings, String url) {
+    return settings != null
+        && URI.create(settings.url()).getHost().equalsIgnoreCase(URI.create(url).getHost());
+  }
+
+  /**
+   * @param kept null when nothing may be kept: one host's credentials never go to another
+   */
+  private static TargetSecrets secrets(Change sent, String query, TargetSecrets kept) {
+    if (sent.secrets() == null && kept == null) {
+      throw HttpProblem.badRequest(
+          "bad body: secrets is missing; a new target needs it, and so does one on another host");
+    }
+    List<String> signing = sent.secrets() == null ? kept.signing() : sent.secrets();
+    Map<String, String> keptHeaders = kept == null ? Map.of() : kept.headers();
+    return new TargetSecrets(query, signing, sent.headers() == null ? keptHeaders : sent.headers());
+  }
+
+  /** A failing target that is resumed stays so until a call has reached it. */
+  private static Target.Health health(
+      Target.Health before, boolean isSameCall, boolean resumes, long now) {
+    if (!isSameCall || before.stoppedBecause() != null) {
+      return TargetRules.fresh(now, isSameCall ? before.lastError() : null);
+    }
+    return resumes && before.restUntilMicros() > now
+        ? new Target.Health(
+            before.sinceMicros(), null, before.outage(), 0, before.window(), before.lastError())
+        : before;
+  }
+
+  /** Changes a queue's options, and ends the pops of the deliverer, whose settings are stale. */
+  private void change(Queue queue, QueueOptions options) {
+    var group = queue.groups.get(PopRequest.QUEUE_MODE);
+    if (group != null) {
+      parked.endOfTarget(group);
+    }
+    queues.change(queue, queue.namespace(), queue.task(), options);
+  }
+
+  /** Removes a target; false without one. Its calls in flight still settle their messages. */
+  public boolean delete(UUID tenant, String name) {
+    var queue = directory.find(tenant, name);
+    if (queue == null || queue.options().target() == null) {
+      return false;
+    }
+    change(queue, OptionsJson.withTarget(queue.options(), null));
+    due.advanced(queue);
+    return true;
+  }
+
+  /** The target of a queue, which may be null. */
+  public Optional<View> view(Queue queue) {
+    if (queue == null || queue.options().target() == null) {
+      return Optional.empty();
+    }
+    var options = queue.options();
+    var health = options.target().health();
+    var timeline = commit.timeline();
+    var error = health.lastError();
+    long restUntil = TargetRules.restUntilMicros(options);
+    boolean rests = restUntil > commit.nowMicros() && restUntil != Long.MAX_VALUE;
+    return Optional.of(
+        new View(
+            queue.key.name(),
+            options.target(),
+            timeline.instant(options.shiftedMicros(health.sinceMicros())),
+            error == null ? null : timeline.instant(options.shiftedMicros(error.atMicros())),
+            rests ? timeline.instant(restUntil) : null));
+  }
+}

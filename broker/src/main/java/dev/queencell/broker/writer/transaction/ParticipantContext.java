@@ -1,0 +1,327 @@
+package dev.queencell.broker.writer.transaction;
+
+import dev.queencell.broker.engine.DeadLetterCommands;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.StreamAck;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.rule.DeliveryOptions;
+import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.Rows.DeadLetterRow;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.entries.Entries;
+import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.push.Appends;
+import dev.queencell.broker.writer.queue.Encryption;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GrowthLimits;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.span.AckByCount;
+import dev.queencell.broker.writer.tenant.Tenants;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The API through which a {@link TransactionParticipant} reads and changes its tenant's data inside
+ * a transaction: key-value entries, timers, messages, and a stream processor's acknowledgement.
+ * Valid only on the writer thread, during the participant's method that receives it.
+ */
+public final class ParticipantContext {
+
+  /** A group without a lease counts as idle so long after its last pop or acknowledgement. */
+  private static final long IDLE_MICROS = 300_000_000;
+
+  private final OpenCommit commit;
+  private final QueueDirectory directory;
+  private final Tenants tenants;
+  private final GrowthLimits growth;
+  private final Encryption encryption;
+  private final Entries entries;
+  private final Appends appends;
+  private final AckByCount streamAcks;
+  private final WriterCommand<?> command;
+  private final UUID tenant;
+
+  /** The memory that the transaction's participants and pushes have required so far. */
+  private long requiredBytes;
+
+  public ParticipantContext(
+      OpenCommit commit,
+      QueueDirectory directory,
+      Tenants tenants,
+      GrowthLimits growth,
+      Encryption encryption,
+      Entries entries,
+      Appends appends,
+      AckByCount streamAcks,
+      WriterCommand<?> command) {
+    this.commit = commit;
+    this.directory = directory;
+    this.tenants = tenants;
+    this.growth = growth;
+    this.encryption = encryption;
+    this.entries = entries;
+    this.appends = appends;
+    this.streamAcks = streamAcks;
+    this.command = command;
+    this.tenant = command.tenant;
+  }
+
+  /** The time of the transaction's commit, in broker time. */
+  public long nowMicros() {
+    return commit.nowMicros();
+  }
+
+  /** The same by the wall clock. */
+  public long wallMicros() {
+    return commit.wallMicros();
+  }
+
+  /** How broker time relates to the wall clock. */
+  public Timeline timeline() {
+    return commit.timeline();
+  }
+
+  public UUID mintId() {
+    return commit.mint();
+  }
+
+  /**
+   * The entry of one of the participant's {@link TransactionParticipant#keys}, or null. Only an
+   * entry of the key-value state comes with its value.
+   */
+  public Entry entry(EntryKey key) {
+    return entries.get(key);
+  }
+
+  /** Whether an entry that was read outside the writer is unchanged since. */
+  public boolean isCurrent(Entry read) {
+    return entries.isCurrent(read);
+  }
+
+  public long entryCount(EntryKey.Kind kind) {
+    return entries.sum(tenant, kind).entries();
+  }
+
+  /** Creates or replaces an entry. */
+  public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
+    if (key.kind() == EntryKey.Kind.TIMER) {
+      // Stores the default for the queue that the timer may make.
+      var _ = directory.defaultRetentionSeconds(tenant);
+    }
+    return entries.put(key, dueAtMicros, attributes, value);
+  }
+
+  /** Gives an entry of the key-value state another expiry, and keeps its version. */
+  public Entry prolong(Entry before, long dueAtMicros) {
+    return entries.prolong(before, dueAtMicros);
+  }
+
+  /** Removes the entry of a key, if it has one. */
+  public void remove(EntryKey key) {
+    entries.remove(key);
+  }
+
+  /** A value that belongs to no queue, as it is stored: encrypted if there is a general key. */
+  public byte[] stored(Slice value) {
+    return encryption.storedWithoutQueue(value);
+  }
+
+  /** A value of an encrypted queue, as it is stored: encrypted whenever this broker has a key. */
+  public byte[] sealed(Slice value) {
+    return encryption.sealedIfPossible(value);
+  }
+
+  /** A stored value as its client sent it. */
+  public Slice opened(Slice stored) {
+    return encryption.opened(stored);
+  }
+
+  /** The name of a partition's queue; null when the tenant has no such partition. */
+  public String queueOf(PartitionId id) {
+    var partition = directory.find(tenant, id);
+    return partition == null ? null : partition.queue.key.name();
+  }
+
+  /** Whether a queue exists and has {@code encryptionEnabled}. */
+  public boolean isEncrypted(String queueName) {
+    var queue = queue(queueName);
+    return queue != null && queue.options().encryptionEnabled();
+  }
+
+  /** Why no stream can read a queue that exists; null when one can. */
+  public String cycleRefusal(String queueName) {
+    return DeliveryOptions.cycleRefusal(queue(queueName).options());
+  }
+
+  /** Whether the offsets of an acknowledgement's lease are known; if not, they are read first. */
+  public boolean isReady(StreamAck ack) {
+    return streamAcks.isReady(ack, command);
+  }
+
+  /** Why an acknowledgement is rejected, as a message for the client; null when it is valid. */
+  public String refusal(StreamAck ack) {
+    return streamAcks.refusal(tenant, ack);
+  }
+
+  /** Applies an acknowledgement that has no refusal. */
+  public StreamAck.Done acknowledge(StreamAck ack) {
+    return streamAcks.apply(tenant, ack);
+  }
+
+  /** Whether all deduplication keys are in memory; if not, the transaction waits for a read. */
+  public boolean areKnown(List<PushItem> items) {
+    var keys = items.stream().map(Appends::key).toArray(TransactionKey[]::new);
+    return appends.originals(command, items, keys) != null;
+  }
+
+  /** The offset of the message that has the item's transaction id; negative when there is none. */
+  public long originalOffset(PushItem item) {
+    return appends.originalOffset(tenant, item);
+  }
+
+  /** Why a queue takes no message; null when it does. */
+  public String refusal(String queueName) {
+    var queue = queue(queueName);
+    return queue == null ? null : appends.refusal(queue);
+  }
+
+  /** Whether pushes to a queue are paused; messages that were accepted earlier still enter. */
+  public boolean isPaused(String queueName) {
+    var queue = queue(queueName);
+    return queue != null && queue.options().paused().pushes();
+  }
+
+  public boolean hasQueue(String queueName) {
+    return queue(queueName) != null;
+  }
+
+  /** Whether a queue that exists has reached its {@code maxSize}. */
+  public boolean isFull(String queueName) {
+    return appends.isFull(queue(queueName));
+  }
+
+  /** Whether the disk is too full for more of the tenant's data. */
+  public boolean isDiskFull() {
+    return appends.isDiskFull(tenant);
+  }
+
+  /** Whether the tenant has used up its storage quota. */
+  public boolean isStorageFull() {
+    return appends.quota().isFull(tenant);
+  }
+
+  /**
+   * Fails the transaction unless the memory budget covers those of some queues, and of some items'
+   * partitions, that don't exist yet. For {@link TransactionParticipant#decide}.
+   */
+  public void requireCapacity(List<String> queueNames, List<PushItem> items) {
+    for (var name : queueNames) {
+      requiredBytes += growth.bytesToMake(tenant, name);
+    }
+    requiredBytes += growth.bytesToAppend(tenant, items);
+    growth.requireCapacity(tenant, requiredBytes);
+  }
+
+  /** Whether an item's partition exists, or fits into the memory budget. */
+  public boolean hasCapacityFor(PushItem item) {
+    return growth.admits(tenant, item);
+  }
+
+  /** Whether a tenant moves or has moved to another cell; background tasks skip its entries. */
+  public boolean isMoving(UUID other) {
+    return tenants.moveRefusal(other) != null;
+  }
+
+  /**
+   * The groups that have yet to complete a message of a queue that exists, by name. Once one group
+   * has completed the message, idle groups are left out.
+   *
+   * @param appendedAtMicros a partition that is younger has only the name of the message's
+   * @return null when the message waits for nobody; empty when it is stored and no group reads it
+   */
+  public List<String> awaitedGroups(
+      String queueName, String partitionName, long offset, long appendedAtMicros) {
+    var partition = queue(queueName).partitions.get(partitionName);
+    if (partition == null || partition.createdAtMicros > appendedAtMicros) {
+      return null;
+    }
+    boolean isStored = offset >= partition.firstOffset();
+    boolean isCompleted = false;
+    var awaited = new ArrayList<Group>();
+    for (var group : partition.readers()) {
+      var cursor = partition.cursor(group);
+      if (cursor == null ? group.subscribes() && isStored : cursor.isPending(offset)) {
+        awaited.add(group);
+      } else {
+        isCompleted |= cursor != null;
+      }
+    }
+    if (isCompleted) {
+      long sinceMicros = Math.max(appendedAtMicros, commit.nowMicros() - IDLE_MICROS);
+      awaited.removeIf(group -> !group.isActive(partition, sinceMicros));
+    }
+    return awaited.isEmpty() && (isCompleted || !isStored)
+        ? null
+        : awaited.stream().map(group -> group.name).sorted().toList();
+  }
+
+  /** Creates a queue as a push would, unless it exists. */
+  public void createQueue(String queueName) {
+    directory.queue(tenant, queueName);
+  }
+
+  /** Creates a queue with {@code encryptionEnabled}, unless it exists. */
+  public void createEncrypted(String queueName) {
+    directory.queueForEncrypted(tenant, queueName);
+  }
+
+  /** See {@link Appends#keptEncrypted}. */
+  public PushItem keptEncrypted(PushItem opened) {
+    return appends.keptEncrypted(tenant, opened);
+  }
+
+  /** Appends a message, also a duplicate; returns its offset. */
+  public long append(PushItem item) {
+    var partition = directory.partition(tenant, item, null);
+    long offset = partition.nextOffset();
+    boolean newKey = item.transactionId() != null && originalOffset(item) < 0;
+    appends.append(partition, item.id(), item, null, newKey ? Appends.key(item) : null);
+    appends.count(partition.queue, 1);
+    return offset;
+  }
+
+  /** Files a timer's message, which never had an offset, as a dead letter of its queue. */
+  public void deadLetter(PushItem item, String cause, int failures) {
+    var partition = directory.partition(tenant, item, null);
+
+    var payload = encryption.moved(item.payload(), partition.queue.options());
+    directory.file(
+        partition,
+        new DeadLetterRow(
+            commit.mint(),
+            partition.queue.id,
+            partition.id,
+            DeadLetterCommands.TIMER_GROUP,
+            -1,
+            item.id(),
+            item.transactionId().toBytes(),
+            payload.toBytes(),
+            cause,
+            failures,
+            commit.nowMicros(),
+            null,
+            item.producer() == null ? null : item.producer().toBytes(),
+            encryption.movedHeaders(item.headers(), partition.queue.options())));
+  }
+
+  /** A queue of the tenant, or null. */
+  Queue queue(String name) {
+    return directory.find(tenant, name);
+  }
+}

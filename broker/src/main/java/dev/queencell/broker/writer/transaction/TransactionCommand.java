@@ -1,0 +1,469 @@
+package dev.queencell.broker.writer.transaction;
+
+import dev.queencell.broker.engine.AckItem;
+import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.CommandKind;
+import dev.queencell.broker.engine.Destination;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.engine.QueueCaps;
+import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.engine.Transactions;
+import dev.queencell.broker.engine.Transactions.Ack;
+import dev.queencell.broker.engine.Transactions.Operation;
+import dev.queencell.broker.engine.Transactions.Outcome;
+import dev.queencell.broker.engine.Transactions.Push;
+import dev.queencell.broker.engine.Transactions.Reason;
+import dev.queencell.broker.engine.Transactions.Request;
+import dev.queencell.broker.engine.Transactions.Result;
+import dev.queencell.broker.rule.AckRules.AckVerdict;
+import dev.queencell.broker.rule.DeliveryOptions;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.writer.RepeatedPushes;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.ack.AckBatch;
+import dev.queencell.broker.writer.ack.AckBatch.Step;
+import dev.queencell.broker.writer.ack.Acknowledgements;
+import dev.queencell.broker.writer.entries.Entries;
+import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.push.Appends;
+import dev.queencell.broker.writer.push.CapCheck;
+import dev.queencell.broker.writer.push.PushCommand;
+import dev.queencell.broker.writer.push.PushCommand.Attempts;
+import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.QueueMinutes;
+import dev.queencell.broker.writer.queue.StorageQuota;
+import dev.queencell.platform.HttpProblem;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The command for a transaction: pushes, acknowledgements and {@link TransactionParticipant}s that
+ * are applied atomically. It first validates everything without changing anything, and restarts
+ * after each database read that it needs. It then applies participants, pushes and
+ * acknowledgements, in that order, in one commit.
+ */
+public final class TransactionCommand extends WriterCommand<Outcome> {
+  /** Of an id in a refusal's text; the index of the operation says the rest. */
+  private static final int ID_CHARS_MAX = 100;
+
+  /** Dead letters that are allowed even when the tenant's response memory is used up. */
+  private static final long LETTER_BYTES_MIN = 1024 * 1024;
+
+  /** The acknowledgements of each partition and batch, with the indices of their operations. */
+  public final Map<AckBatch, List<Integer>> batches = new LinkedHashMap<>();
+
+  /** Null for the broker's own transactions, which have no tags. */
+  private final RepeatedPushes repeats;
+
+  private final List<Operation> operations;
+
+  /** For each operation: its message; null for an acknowledgement. */
+  private final PushItem[] items;
+
+  /** For each operation: its key; null without one, and where it has a leader. */
+  private final TransactionKey[] keys;
+
+  /** For a push whose key an earlier one of the transaction has: that one. */
+  private final Map<Integer, Integer> leaders = new HashMap<>();
+
+  private final List<TransactionParticipant> participants;
+  private final QueueCaps caps;
+  private final List<Destination> destinations = new ArrayList<>(0);
+  private final List<EntryKey> entryKeys;
+
+  private Outcome refusal;
+
+  /** Charges the dead letters to the tenant's response memory until the commit; or null. */
+  private Share letters;
+
+  /** The dead letters may be as large together as the response to one pop. */
+  private long letterBytesMax;
+
+  /** A deduplication key with the names of its queue and partition, which may not exist yet. */
+  private record OwnKey(String queue, String partition, TransactionKey key) {}
+
+  public TransactionCommand(
+      Request request, List<TransactionParticipant> participants, RepeatedPushes repeats) {
+    super(request.tenant(), request.operations().isEmpty() ? CommandKind.MAINT : CommandKind.PUSH);
+    this.repeats = repeats;
+    this.participants = participants;
+    this.entryKeys =
+        participants.stream().flatMap(participant -> participant.keys().stream()).toList();
+    this.operations = request.operations();
+    this.items = new PushItem[operations.size()];
+    this.keys = new TransactionKey[items.length];
+    var firstOf = new HashMap<OwnKey, Integer>();
+    for (int i = 0; i < items.length; i++) {
+      if (operations.get(i) instanceof Push(var item, _, _)) {
+        items[i] = item;
+        var key = Appends.key(item);
+        var leader =
+            key == null
+                ? null
+                : firstOf.putIfAbsent(new OwnKey(item.queue(), item.partition(), key), i);
+        if (leader == null) {
+          keys[i] = key;
+        } else {
+          leaders.put(i, leader);
+        }
+      }
+    }
+    this.caps = request.caps();
+    if (!caps.isUnlimited()) {
+      destinations.addAll(Destination.of(pushes().toList()));
+      participants.forEach(participant -> destinations.addAll(participant.destinations()));
+    }
+    this.messages = operations.size();
+    this.bytes =
+        pushes().mapToLong(PushCommand::bytesOf).sum()
+            + participants.stream().mapToLong(TransactionParticipant::bytes).sum();
+  }
+
+  @Override
+  public boolean lacksCapacity(Disk disk) {
+    return disk.refuses(tenant)
+        && (operations.stream().anyMatch(Push.class::isInstance)
+            || participants.stream().anyMatch(TransactionParticipant::grows));
+  }
+
+  public void process(
+      ParticipantContext context,
+      Entries entries,
+      CapCheck capCheck,
+      Appends appends,
+      Acknowledgements acks,
+      TenantShares responses,
+      QueueDirectory directory,
+      QueueMinutes history) {
+    if (repeats != null && pushes().anyMatch(item -> repeats.isSuperseded(tenant, item))) {
+      refuse(Attempts.superseded());
+      abandon();
+      return;
+    }
+    if (!entries.knows(entryKeys, this)) {
+      return;
+    }
+    boolean needsMargin = requireStorage(context, appends.quota());
+    var step =
+        capCheck.admit(this, caps, destinations) ? prepareParticipants(context) : Step.READING;
+    if (step == Step.READY) {
+      step = preparePushes(context, appends);
+    }
+    long letterBytes = 0;
+    for (var each = batches.keySet().iterator(); step == Step.READY && each.hasNext(); ) {
+      var batch = each.next();
+      step = prepareAcks(acks, batch);
+      if (step == Step.READY && batch.acks().deadLetterBytes() > 0) {
+        step = holdDeadLetter(responses, batch, letterBytes);
+        letterBytes += batch.acks().deadLetterBytes();
+      }
+    }
+    if (step == Step.REFUSED) {
+      finish(refusal);
+    } else if (step == Step.READY) {
+      if (needsMargin) {
+        useMargin(appends.quota());
+      }
+      participants.forEach(participant -> participant.apply(context));
+      var results = new Result[items.length];
+      Set<Queue> touched = new HashSet<>();
+      applyPushes(appends, directory, results, touched);
+      applyAcks(acks, results, touched);
+      touched.forEach(queue -> history.add(queue, QueueCount.TRANSACTIONS, 1));
+      finish(Outcome.done(List.of(results)));
+    }
+  }
+
+  /**
+   * Refuses a transaction that adds to a full tenant's storage, unless it may complete a message.
+   *
+   * @return true when the transaction fits only into the quota's margin
+   */
+  private boolean requireStorage(ParticipantContext context, StorageQuota quota) {
+    if (pushes().findAny().isEmpty()
+        && participants.stream().noneMatch(participant -> participant.needsQuota(context))) {
+      if (participants.stream().anyMatch(TransactionParticipant::grows)) {
+        quota.requireForStreamState(tenant, caps);
+      }
+      return false;
+    }
+    if (quota.refuses(tenant, caps)
+        && (hasCompletingParticipant()
+            || operations.stream().anyMatch(TransactionCommand::completes))
+        && quota.marginAdmits(tenant, caps, bytes)) {
+      return true;
+    }
+    quota.require(tenant, caps);
+    return false;
+  }
+
+  private boolean hasCompletingParticipant() {
+    return participants.stream().anyMatch(TransactionParticipant::completesLeased);
+  }
+
+  private static boolean completes(Operation operation) {
+    return operation instanceof Ack(_, var ack) && ack.status() == AckStatus.COMPLETED;
+  }
+
+  /** The margin is for workers: a transaction that completes no leased message is refused. */
+  private void useMargin(StorageQuota quota) {
+    if (!hasCompletingParticipant()
+        && batches.keySet().stream().noneMatch(AckBatch::completesLeased)) {
+      quota.require(tenant, caps);
+    }
+    quota.copied(tenant, bytes);
+  }
+
+  private Stream<PushItem> pushes() {
+    return Arrays.stream(items).filter(Objects::nonNull);
+  }
+
+  /**
+   * The outcome of an earlier attempt, reconstructed from its stored messages; null when no attempt
+   * has committed, and then none will. Blocks.
+   *
+   * @throws HttpProblem without messages, or when a part of the outcome can't be reconstructed
+   */
+  public Outcome earlierOutcome(WriterCalls calls) {
+    var pushes = pushes().toList();
+    if (pushes.isEmpty()) {
+      throw PushTag.inDoubt();
+    }
+    var stored = repeats.findStored(calls, tenant, pushes);
+    if (pushes.stream().noneMatch(item -> stored.containsKey(item.tag().value()))) {
+      return null;
+    }
+    var results = new Result[items.length];
+    for (int i = 0; i < results.length; i++) {
+      var id =
+          items[i] == null ? null : stored.get(items[leaders.getOrDefault(i, i)].tag().value());
+      // Only the first attempt's response said whether a failed message became a dead letter.
+      if (operations.get(i) instanceof Ack(_, var ack) ? ack.status().isFailure() : id == null) {
+        throw PushTag.inDoubt();
+      }
+      results[i] = new Result(true, id, leaders.containsKey(i), null, false, -1);
+    }
+    return Outcome.done(List.of(results));
+  }
+
+  private Step prepareParticipants(ParticipantContext context) {
+    for (var participant : participants) {
+      if (!participant.isReady(context)) {
+        return Step.READING;
+      }
+      if (!participant.decide(context)) {
+        refusal = Outcome.refused(Reason.PARTICIPANT, null);
+        return Step.REFUSED;
+      }
+    }
+    return Step.READY;
+  }
+
+  private Step preparePushes(ParticipantContext context, Appends appends) {
+    for (var item : items) {
+      var queue = item == null ? null : context.queue(item.queue());
+      if (queue == null) {
+        continue;
+      }
+      if (queue.options().paused().pushes()) {
+        refusal = Outcome.refused(Reason.QUEUE_PAUSED, PushOutcome.QUEUE_PAUSED.text());
+        return Step.REFUSED;
+      }
+      var problem = appends.refusal(queue);
+      problem = problem == null ? queue.retention().delayRefusal(item.delaySeconds()) : problem;
+      if (problem != null) {
+        refusal = Outcome.refused(Reason.DB_ERROR, problem);
+        return Step.REFUSED;
+      }
+    }
+    var originals = appends.originals(this, Arrays.asList(items), keys);
+    if (originals == null) {
+      return Step.READING;
+    }
+    for (int i = 0; i < items.length; i++) {
+      if (originals[i] >= 0) {
+        var error =
+            "QDUP duplicate messages in queue \"%s\" partition \"%s\"; transaction rolled back"
+                .formatted(items[i].queue(), items[i].partition());
+        var result = new Result(false, PushOutcome.UNKNOWN_ID, true, null, false, originals[i]);
+        refusal = new Outcome(Reason.DUPLICATE, error, i, List.of(result), null);
+        return Step.REFUSED;
+      }
+    }
+    context.requireCapacity(List.of(), pushes().toList());
+    return checkDelays(context);
+  }
+
+  /**
+   * Follows the search for duplicates, by which a repeated transaction learns that it is stored.
+   */
+  private Step checkDelays(ParticipantContext context) {
+    for (int i = 0; i < items.length; i++) {
+      if (items[i] != null && items[i].delaySeconds() > 0) {
+        var queue = context.queue(items[i].queue());
+        var problem =
+            DeliveryOptions.delayRefusal(queue == null ? null : queue.options(), items[i]);
+        if (problem != null) {
+          refusal = new Outcome(Reason.BAD_REQUEST, problem, i, List.of(), null);
+          return Step.REFUSED;
+        }
+      }
+    }
+    return Step.READY;
+  }
+
+  private Step prepareAcks(Acknowledgements acks, AckBatch batch) {
+    var step = acks.prepare(batch, this);
+    if (step == Step.REFUSED) {
+      var code =
+          batch.refusal().equals(AckOutcome.LEASE_INVALID) ? code(AckVerdict.NOT_HELD) : null;
+      refusal = rejected(batches.get(batch).getFirst(), batch.refusal(), code);
+    }
+    for (int i = 0; i < batch.items.size() && step == Step.READY; i++) {
+      var verdict = batch.acks().verdict(i);
+      if (verdict != AckVerdict.DONE) {
+        return refuse(acks, batches.get(batch).get(i), why(verdict, batch.items.get(i)), verdict);
+      }
+    }
+    return step;
+  }
+
+  private Step holdDeadLetter(TenantShares responses, AckBatch batch, long bytesBefore) {
+    if (letters == null) {
+      letters = responses.open(tenant);
+      letterBytesMax = Math.max(LETTER_BYTES_MIN, responses.allowance(tenant));
+      var share = letters;
+      var _ = future.whenComplete((outcome, failure) -> share.close());
+    }
+    letters.resize(Math.max(letters.bytes(), bytesBefore + batch.acks().deadLetterBytes()));
+    if (bytesBefore < letterBytesMax) {
+      return Step.READY;
+    }
+    var error =
+        "the dead letters of this transaction exceed %d bytes; send them in several transactions"
+            .formatted(letterBytesMax);
+    refusal = rejected(batches.get(batch).getFirst(), error, null);
+    return Step.REFUSED;
+  }
+
+  /** Refuses the transaction. One with a new acknowledgement in any partition is no repetition. */
+  private Step refuse(Acknowledgements acks, int index, String error, AckVerdict verdict) {
+    boolean mayRepeat = verdict == AckVerdict.REPEATED || verdict == AckVerdict.DONE_BEFORE;
+    boolean hasNew = false;
+    for (var each = batches.keySet().iterator(); mayRepeat && !hasNew && each.hasNext(); ) {
+      var batch = each.next();
+      var step = acks.prepare(batch, this);
+      if (step == Step.READING) {
+        return step;
+      }
+      hasNew =
+          step == Step.READY
+              && IntStream.range(0, batch.items.size())
+                  .anyMatch(i -> batch.acks().verdict(i) == AckVerdict.DONE);
+    }
+    refusal = rejected(index, error, hasNew ? null : code(verdict));
+    return Step.REFUSED;
+  }
+
+  private static String code(AckVerdict verdict) {
+    return switch (verdict) {
+      case REPEATED -> "already_committed";
+      case DONE_BEFORE -> "maybe_committed";
+      case NOT_HELD -> "lease_invalid";
+      default -> null;
+    };
+  }
+
+  private static String why(AckVerdict verdict, AckItem item) {
+    return switch (verdict) {
+      case NOT_HELD -> AckOutcome.LEASE_INVALID;
+      case NOT_FILED -> AckOutcome.DLQ_REJECTED;
+      case BEYOND_LEASE -> "ack is beyond the leased batch";
+      case REPEATED -> of(item, "already committed by an earlier call");
+      case DONE_BEFORE ->
+          of(item, "already committed, and the broker can't tell whether by this transaction");
+      case TOO_LATE -> of(item, "already committed, and can't fail any more");
+      case BEHIND_FAILURE -> of(item, "a message before it fails in the same transaction");
+      case CONTRADICTED -> of(item, "the same transaction also lets this message fail");
+      default -> "ack references unknown transactionId";
+    };
+  }
+
+  private static String of(AckItem item, String why) {
+    var id = item.transactionId().text();
+    var begin = id.length() <= ID_CHARS_MAX ? id : id.substring(0, ID_CHARS_MAX) + "…";
+    return "ack of \"%s\" can't be done: %s".formatted(begin, why);
+  }
+
+  /**
+   * The refusal of an acknowledgement, which is that of the whole.
+   *
+   * @param index of the operation
+   */
+  public static Outcome rejected(int index, String error, String code) {
+    return new Outcome(
+        Reason.ACK_REJECTED, "QTXN " + error + "; transaction rolled back", index, List.of(), code);
+  }
+
+  private void applyPushes(
+      Appends appends, QueueDirectory directory, Result[] results, Set<Queue> touched) {
+    for (int i = 0; i < results.length; i++) {
+      if (leaders.containsKey(i)) {
+        var first = results[leaders.get(i)];
+        results[i] = new Result(true, first.messageId(), true, null, false, first.offset());
+      } else if (operations.get(i) instanceof Push(var sent, var traceId, var wasEncrypted)) {
+        var item = wasEncrypted ? appends.keptEncrypted(tenant, sent) : sent;
+        var partition = directory.partition(tenant, item, null);
+        long offset = partition.nextOffset();
+        var id = appends.append(partition, null, item, traceId, keys[i]);
+        results[i] = new Result(true, id, false, null, false, offset);
+        touched.add(partition.queue);
+        appends.count(partition.queue, 1);
+      }
+    }
+  }
+
+  private void applyAcks(Acknowledgements acks, Result[] results, Set<Queue> touched) {
+    for (var batch : batches.keySet()) {
+      var outcomes = batch.acks().apply();
+      touched.add(batch.cursor().partition.queue);
+      acks.count(tenant, batch, outcomes);
+      for (int i = 0; i < outcomes.length; i++) {
+        var acked = outcomes[i];
+        results[batches.get(batch).get(i)] =
+            new Result(acked.success(), null, false, acked.error(), acked.deadLettered(), -1);
+      }
+    }
+  }
+
+  @Override
+  public void fail() {
+    future.complete(Outcome.refused(Reason.DB_ERROR, Transactions.REFUSED));
+  }
+
+  @Override
+  public void namePartitions(PartitionNames names) {
+    pushes().forEach(names::addOf);
+    CapCheck.name(caps, destinations, names);
+    batches.keySet().forEach(batch -> names.add(batch.partitionId()));
+    participants.forEach(participant -> participant.partitions(names::add, names::add));
+  }
+}
