@@ -137,7 +137,7 @@ public final class Retention implements Runnable {
                 || compaction.isUnderWay()
                 || deletedTenants.isUnderWay();
         waitMs = done && more ? 0 : config.intervalMs();
-        waitMs = writer.takePagedIn() ? Math.min(waitMs, NEXT_PAGE_MS) : waitMs;
+        waitMs = writer.takeMoreFollow() ? Math.min(waitMs, NEXT_PAGE_MS) : waitMs;
       }
     } catch (OwnershipLostException | InterruptedException e) {
       // The next term has a retention of its own.

@@ -6,7 +6,6 @@ import dev.queencell.broker.writer.dedup.DedupWindows;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.WaitingCommands;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.paging.Lookups;
 import dev.queencell.broker.writer.pop.PopCommand;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.residency.CommandAdmission;
@@ -14,6 +13,7 @@ import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.HttpProblem;
 import java.sql.SQLException;
+import java.util.function.Consumer;
 
 /**
  * Takes each command from its {@link CommandAdmission} to its handler, and resumes it after it has
@@ -25,11 +25,17 @@ final class CommandDispatcher implements WriterCommand.Processor {
     void handle(Command command) throws SQLException;
   }
 
+  /** Brings the partitions that a command names into memory, so that no handler has to. */
+  interface Prefetch {
+    /** Whether the command must wait for that; it is then resumed. */
+    boolean holds(Command command, Consumer<Command> resume);
+  }
+
   private final OpenCommit commit;
   private final Tenants tenants;
   private final CommandAdmission admission;
   private final WaitingCommands waiting;
-  private final Lookups lookups;
+  private final Prefetch prefetch;
   private final DedupWindows dedup;
   private final Handler handler;
 
@@ -38,14 +44,14 @@ final class CommandDispatcher implements WriterCommand.Processor {
       Tenants tenants,
       CommandAdmission admission,
       WaitingCommands waiting,
-      Lookups lookups,
+      Prefetch prefetch,
       DedupWindows dedup,
       Handler handler) {
     this.commit = commit;
     this.tenants = tenants;
     this.admission = admission;
     this.waiting = waiting;
-    this.lookups = lookups;
+    this.prefetch = prefetch;
     this.dedup = dedup;
     this.handler = handler;
   }
@@ -57,7 +63,7 @@ final class CommandDispatcher implements WriterCommand.Processor {
       command.refuse(refusal);
       return;
     }
-    if (lookups.holds(command, this::resume)) {
+    if (prefetch.holds(command, this::resume)) {
       waiting.hold(command);
       return;
     }

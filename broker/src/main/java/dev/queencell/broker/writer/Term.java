@@ -257,12 +257,12 @@ public final class Term {
 
   /** Partitions in memory, as of the writer's last pass. */
   public long partitionCount() {
-    return parts.gauges.partitionCount;
+    return parts.gauges.partitionCount();
   }
 
   /** The partitions of all tenants, counted from memory and from summaries. */
   public long storedPartitionCount() {
-    return partitionCount() + parts.gauges.pagedOutCount + ofUnloaded(TenantSummary::partitions);
+    return parts.gauges.allPartitionCount() + ofUnloaded(TenantSummary::partitions);
   }
 
   public int unloadedTenants() {

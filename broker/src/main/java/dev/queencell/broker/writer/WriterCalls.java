@@ -100,7 +100,7 @@ public final class WriterCalls {
     return terms.counters.snapshot(
         now.queues.all().size() + now.ofUnloaded(TenantSummary::queues),
         now.storedPartitionCount(),
-        writer.gauges.cacheBytes,
+        writer.gauges.cacheBytes(),
         writer.inbox.bytes());
   }
 

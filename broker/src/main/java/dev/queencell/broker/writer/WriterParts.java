@@ -46,10 +46,13 @@ import dev.queencell.broker.writer.jobs.MessageTimeouts;
 import dev.queencell.broker.writer.jobs.OpenBudget;
 import dev.queencell.broker.writer.jobs.PopRepeat;
 import dev.queencell.broker.writer.jobs.Requeue;
+import dev.queencell.broker.writer.paging.IdlePartitions;
+import dev.queencell.broker.writer.paging.Lap;
 import dev.queencell.broker.writer.paging.Lookups;
 import dev.queencell.broker.writer.paging.PageIn;
 import dev.queencell.broker.writer.paging.PageOut;
 import dev.queencell.broker.writer.paging.PagedQueue;
+import dev.queencell.broker.writer.paging.PagedQueues;
 import dev.queencell.broker.writer.paging.Pager;
 import dev.queencell.broker.writer.paging.Walks;
 import dev.queencell.broker.writer.pop.DiscoveryPops;
@@ -158,6 +161,7 @@ public final class WriterParts {
   public final Inventories inventories;
   public final Residency residency;
   final Eviction eviction;
+  private final PagedQueues paged;
   final Lookups lookups;
   final Pager pager;
   final TenantUnloader unloader;
@@ -206,6 +210,7 @@ public final class WriterParts {
     inbox = new Inbox(term.clock, counters.commands, this::beginTurn, stage.hasThread());
     cursorWrites = new CursorWrites(tenants, host.loggedCursorsMin(), counters.cursorFaults);
     commit = newCommit(term, host);
+    paged = new PagedQueues(host.pagingSizes());
     encryption = new Encryption(config.cipher());
     history = new QueueMinutes(clock, commit, counters, term.sampler);
     var touched = new LinkedHashSet<GroupPops>();
@@ -333,8 +338,11 @@ public final class WriterParts {
         commit,
         history,
         counters.tenants,
-        PagedQueue.NONE,
-        consumers);
+        new QueueDirectory.Features(
+            queue -> new IdlePartitions(queue, commit, clock, paged),
+            PagedQueue.NONE,
+            group -> new Lap(group, cursors, directory),
+            consumers));
   }
 
   private Entries newEntries(long epoch, StoredTime time, EngineConfig config) {
@@ -359,7 +367,7 @@ public final class WriterParts {
   }
 
   private PopMatch newMatch(Set<GroupPops> touched, MessageTimeouts timeouts, int holdMs) {
-    var offers = new Offers(cursors, reader, leases, budget, timeouts);
+    var offers = new Offers(reader, leases, budget, timeouts);
     var server =
         new PopServer(
             commit, reader, offers, parked, shares.responses, history, counters, overload);
@@ -368,12 +376,11 @@ public final class WriterParts {
   }
 
   private OpenCommit newCommit(Term term, Host host) {
-    return new OpenCommit(
-        term::later, new IdMint(host.randomSeed()), cursorWrites, host.pagingSizes(), term.disk);
+    return new OpenCommit(term::later, new IdMint(host.randomSeed()), cursorWrites, term.disk);
   }
 
   private PageIn newPageIn() {
-    return new PageIn(commit, directory, cursors, retention, reader);
+    return new PageIn(commit, paged, directory, cursors, retention, reader);
   }
 
   private Overload newOverload(Term term, EngineConfig config) {
@@ -384,10 +391,10 @@ public final class WriterParts {
   }
 
   private Pager newPager() {
-    var pageOut = new PageOut(commit, directory, retention, dedup.budget, cache);
+    var pageOut = new PageOut(commit, paged, directory, retention, dedup.budget, cache);
     var walks = new Walks(commit, reader, directory, cursors, retention, newPageIn());
     return new Pager(
-        clock, commit, directory, tenants, retention, pageOut, lookups, walks, waiting::of);
+        commit, paged, directory, tenants, retention, pageOut, lookups, walks, waiting::of);
   }
 
   private TailCache newCache(long bytes) {
@@ -408,13 +415,14 @@ public final class WriterParts {
         retention,
         backlogs,
         dueTargets,
+        pager::wakeMicros,
         tenant -> discovery.hasWaiting(tenant) || waiting.of(tenant).findAny().isPresent());
   }
 
   /** Loads have their own readers, so they neither delay cold reads nor count as such. */
   private Residency newResidency(Supplier<ColdReader> newReader) {
     Function<TenantRows, TenantLoader> build =
-        rows -> new TenantLoader(directory, cursors, retention, clock, rows);
+        rows -> new TenantLoader(directory, paged, cursors, retention, clock, rows);
     return new Residency(
         clock,
         commit,
@@ -435,7 +443,8 @@ public final class WriterParts {
 
   private OpenBudget newOpenBudget() {
     LongSupplier openBytes = () -> shares.heap.openMessageBytes(accounting.openMessageBytes());
-    return new OpenBudget(clock, commit, disk::refuses, directory, openBytes);
+    var elsewhere = new OpenBudget.Elsewhere(paged::deferredBytes, paged::isCountingDeferred);
+    return new OpenBudget(clock, commit, disk::refuses, elsewhere, openBytes);
   }
 
   private Eviction newEviction(Term term, Host host) {
@@ -452,7 +461,7 @@ public final class WriterParts {
     var between =
         new BetweenCommits(
             clock, commit, stage, gauges, dedup.budget, entries, reader, queues, inbox);
-    return new Committer(clock, commit, directory, sealer, checkpoints, stage, between, responding);
+    return new Committer(clock, commit, sealer, checkpoints, stage, between, responding);
   }
 
   private Removals newRemovals() {
@@ -472,7 +481,8 @@ public final class WriterParts {
 
   private CommandDispatcher newDispatcher() {
     var admission = new CommandAdmission(tenants, residency, eviction, disk, counters);
-    return new CommandDispatcher(commit, tenants, admission, waiting, lookups, dedup, this::handle);
+    return new CommandDispatcher(
+        commit, tenants, admission, waiting, lookups::holds, dedup, this::handle);
   }
 
   /** Calls a command's handler with the parts that it uses. */

@@ -7,6 +7,7 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.jobs.MessageCursor;
 import dev.queencell.broker.writer.jobs.OpenMessage;
+import dev.queencell.broker.writer.paging.Lap;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.PartitionsInStorage;
 import dev.queencell.broker.writer.queue.Group;
@@ -92,11 +93,12 @@ final class Invariants {
 
   private static void checkReadyList(Group group) {
     var listed = new HashSet<GroupCursor>();
-    for (var cursor : group.ready.stream().toList()) {
+    for (var cursor : group.rotation.cursors()) {
       var partition = cursor.partition;
       require(listed.add(cursor), "a cursor is listed as ready at most once", partition);
-      require(cursor.inReady() || partition.isPagedOut(), "a listed cursor is flagged", partition);
-      require(!group.lap.isWaiting(cursor), "a listed cursor waits for no lap", partition);
+      require(cursor.inReady() || partition.isDetached(), "a listed cursor is flagged", partition);
+      require(
+          !((Lap) group.rotation).isWaiting(cursor), "a listed cursor waits for no lap", partition);
     }
     for (var cursor : group.cursors()) {
       require(
@@ -172,7 +174,8 @@ final class Invariants {
   private static void checkWindows(Queue queue) {
     for (var group : queue.groups.values()) {
       require(
-          group.lap.windowSize() <= group.ready.size() + group.cursorsAtOpenLimit(),
+          ((Lap) group.rotation).windowSize()
+              <= group.rotation.cursors().size() + group.cursorsAtOpenLimit(),
           "a lap's window holds only cursors that are in line",
           group.name);
     }
@@ -181,7 +184,7 @@ final class Invariants {
   /** Whether a replay waits for memory, or for paged-out messages to fall due. */
   private static boolean isReplayLimited(Group group, long nowMicros) {
     var paged = PagedQueue.of(group.queue);
-    return !group.queue.idle.admitsPage()
+    return !PartitionsInStorage.admitsPage(group.queue)
         || (!paged.hasReadyBacklog(group)
             && paged.hasDelayedBacklog(group)
             && PartitionsInStorage.dueMicros(group.queue) >= nowMicros);
@@ -197,14 +200,14 @@ final class Invariants {
           && TargetGroup.slots(pop.group().queue, writer.clock.now()) == 0) {
         continue;
       }
-      if (pop.group().cursorsAtOpenLimit() > 0 && pop.group().lap.isOn()) {
+      if (pop.group().cursorsAtOpenLimit() > 0 && pop.group().rotation.hasMore()) {
         // A lap goes no further while its window waits for the limit of open messages.
         continue;
       }
       var named = pop.request.partition();
       require(
           named != null
-              || pop.group().readyCount() > 0
+              || pop.group().rotation.size() > 0
               || pop.group().queue.options().paused().pops()
               || PagedQueue.of(pop.group().queue).isReading()
               || pop.group().isSeeding()
@@ -259,9 +262,9 @@ final class Invariants {
 
   private void check(Queue queue) {
     require(
-        queue.idle.withWork() - queue.pagedOut().withWork()
+        queue.activity.withWork() - queue.pagedOut().withWork()
             == queue.partitions.values().stream()
-                .filter(one -> one.hasWork() && !one.isFinished())
+                .filter(one -> queue.activity.hasWork(one) && !one.isFinished())
                 .count(),
         "the partitions with work add up, and none of them is finished",
         queue.key);
@@ -345,7 +348,7 @@ final class Invariants {
         "a lease holds something",
         row);
     require(
-        cursor.inReady() || cursor.group.lap.isWaiting(cursor) || !isReady(cursor),
+        cursor.inReady() || ((Lap) cursor.group.rotation).isWaiting(cursor) || !isReady(cursor),
         "a ready partition is listed as ready",
         partition);
     require(!cursor.dirty(), "no change of a cursor waits for a later commit", row);
@@ -432,11 +435,11 @@ final class Invariants {
         partitions == storedPartitions.size(),
         "a partition is in memory unless it is paged out",
         partitions);
-    require(partitions == writer.gauges.partitionCount, "partitions add up", partitions);
+    require(partitions == writer.gauges.partitionCount(), "partitions add up", partitions);
     require(
-        writer.gauges.cacheBytes >= 0 && writer.inbox.bytes() >= 0,
+        writer.gauges.cacheBytes() >= 0 && writer.inbox.bytes() >= 0,
         "no budget is overpaid",
-        writer.gauges.cacheBytes);
+        writer.gauges.cacheBytes());
     require(
         !writer.inbox.isEmpty() || writer.inbox.bytes() == 0, "an empty inbox holds no bytes", "");
   }

@@ -97,7 +97,7 @@ class JournalStageTest {
   void aDuplicateAndAReadShowNothingOfACommitThatIsLost() {
     var duplicate = push("first");
     var read =
-        simulation.engine().calls().termNow().ask(TENANT, writer -> writer.gauges.partitionCount);
+        simulation.engine().calls().termNow().ask(TENANT, writer -> writer.gauges.partitionCount());
     simulation.failNextCommit(Fault.KILLED_BEFORE_COMMIT);
 
     simulation.stepWriter();

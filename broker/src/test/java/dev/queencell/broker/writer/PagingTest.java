@@ -330,7 +330,7 @@ class PagingTest extends PagingFixture {
         simulation
             .engine()
             .calls()
-            .onQueue(TENANT, "orders", found -> found.idle.withWork())
+            .onQueue(TENANT, "orders", found -> found.activity.withWork())
             .orElseThrow());
   }
 

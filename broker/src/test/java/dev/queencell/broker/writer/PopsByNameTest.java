@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.writer.calls.GroupCalls;
+import dev.queencell.broker.writer.paging.PartitionsInStorage;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -159,7 +160,7 @@ class PopsByNameTest extends PagingFixture {
     return simulation
         .engine()
         .calls()
-        .onQueue(TENANT, "orders", found -> found.pagedOut().toRow().state().length)
+        .onQueue(TENANT, "orders", PartitionsInStorage::summaryBytes)
         .orElseThrow();
   }
 

@@ -145,7 +145,7 @@ abstract class TotalsFixture {
     for (var group : Arrays.asList(null, "billing", "audit", "search")) {
       var views = all.stream().map(one -> QueueViews.of(one, group, timeline)).toList();
       long pagedCopyBytes =
-          all.stream().filter(one -> one.isPagedOut()).mapToLong(Partition::deferredBytes).sum();
+          all.stream().filter(one -> one.isDetached()).mapToLong(Partition::deferredBytes).sum();
       checkTotals(
           views,
           found.copyBytes() + pagedCopyBytes,

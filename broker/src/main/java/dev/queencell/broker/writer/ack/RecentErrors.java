@@ -8,6 +8,7 @@ import dev.queencell.broker.writer.queue.QueueMinutes;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.UUID;
+import java.util.function.LongPredicate;
 
 /**
  * Caches, in memory only, the error text of the latest failed acknowledgement for each consumer
@@ -74,15 +75,11 @@ public final class RecentErrors {
     }
   }
 
-  /** Forgets a group's errors in all paged-out partitions, after a seek has moved those cursors. */
-  public void forgetPagedOut(Group group) {
+  /** The same for a group's cursors in some partitions, by their ids. */
+  public void forget(Group group, LongPredicate partitions) {
     var own = byTenant.get(group.queue.key.tenant());
     if (own != null) {
-      own.keySet()
-          .removeIf(
-              id ->
-                  id.groupId == group.id
-                      && !group.queue.partitionsById.containsKey(id.partitionId));
+      own.keySet().removeIf(id -> id.groupId == group.id && partitions.test(id.partitionId));
     }
   }
 

@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.QueueTotals;
 import dev.queencell.broker.writer.tenant.Tenants;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -267,41 +268,22 @@ public final class BacklogRanking {
     if (count.group == null) {
       return false;
     }
-    long waiting = count.group.cursors().stream().mapToLong(GroupCursor::waitingCount).sum();
-    waiting += count.group.queue.pagedOut().totals().backlogOf(count.group).open().waiting();
+    long waiting = new QueueTotals(count.group.queue).waiting(count.group);
     return count.messages > waiting || count.group.queue.options().paused().pops();
   }
 
   private void count(Queue queue, long nowMicros, List<Count> into) {
-    var pending = new HashMap<Group, Long>();
-    long kept = 0;
-    var pagedOut = queue.pagedOut().totals();
-    long pushedMicros = queue.pagedOut().newestMicros();
-    for (var partition : queue.partitions.values()) {
-      long here = partition.nextOffset() - partition.firstOffset();
-      kept += here;
-      pushedMicros = Math.max(pushedMicros, partition.newestAtMicros());
-      for (var cursor : partition.cursors()) {
-        // A group with unread partitions starts from all kept messages, and its cursors correct
-        // that.
-        long more = cursor.pending() - (cursor.group.unread() > 0 ? here : 0);
-        if (more != 0) {
-          pending.merge(cursor.group, more, Long::sum);
-        }
-      }
-    }
+    var backlogs = new QueueTotals(queue).backlogs();
+    long pushedMicros = backlogs.newestMicros();
     for (var group : queue.groups.values()) {
       long lastMicros = Math.max(group.lastPopMicros(), group.lastAckMicros());
       long seenMicros =
           group.consumers.count() > 0 ? nowMicros : Math.max(lastMicros, group.createdAtMicros);
       var consumer = nowMicros - seenMicros < ABSENT_MICROS ? Consumer.PRESENT : Consumer.ABSENT;
-      long messages =
-          pending.getOrDefault(group, 0L)
-              + (group.unread() > 0 ? kept : 0)
-              + pagedOut.backlogOf(group).messages();
+      long messages = backlogs.byGroup().get(group);
       into.add(new Count(queue.key, group, null, messages, consumer, seenMicros, pushedMicros));
     }
-    kept += pagedOut.stored().messages();
+    long kept = backlogs.stored();
     if (queue.groups.isEmpty() && kept > 0) {
       into.add(new Count(queue.key, null, null, kept, Consumer.NO_GROUP, 0, pushedMicros));
     }

@@ -12,12 +12,12 @@ import dev.queencell.broker.writer.jobs.MessageTimeouts;
 import dev.queencell.broker.writer.jobs.Requeue;
 import dev.queencell.broker.writer.paging.PagedChanges;
 import dev.queencell.broker.writer.paging.PagedQueue;
+import dev.queencell.broker.writer.paging.PartitionWalk;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.OpenCommit;
-import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.queue.Seek;
@@ -167,18 +167,10 @@ public record GroupAdmin(
       return false;
     }
     PagedChanges.of(queue).seek(group, seek.sinceMicros(), neverSkips(seek, queue));
-    notifyTasks(group, null, seek);
-    errors.forgetPagedOut(group);
+    PartitionWalk.sought(group, null, seek);
+    errors.forget(group, id -> !queue.partitionsById.containsKey(id));
     queue.size.readersChanged();
     return true;
-  }
-
-  /**
-   * Tells a queue's long-running tasks, such as a backfill, of a seek in one partition, or for null
-   * in all paged-out ones.
-   */
-  private static void notifyTasks(Group group, Partition partition, Seek seek) {
-    group.queue.idle.holders().forEach(holder -> holder.sought(group, partition, seek));
   }
 
   /** A seek back moves no cursor forward, except in a queue that leases spans. */
@@ -188,7 +180,7 @@ public record GroupAdmin(
 
   /** Restarts a group's lap at the oldest partitions, after a seek of the whole queue. */
   public void restartLap(CursorKey key) {
-    named(key.tenant(), key.group(), key.queue()).forEach(cursors::restartLap);
+    named(key.tenant(), key.group(), key.queue()).forEach(group -> group.rotation.restart());
   }
 
   /** The progress of one step of a seek: the partitions processed, and how many of them existed. */
@@ -225,7 +217,7 @@ public record GroupAdmin(
         var group = directory.group(queue, key.group());
         var cursor = partition.cursor(group);
         long committed = start.getValue() - 1;
-        notifyTasks(group, partition, seek);
+        PartitionWalk.sought(group, partition, seek);
         if (!seek.back()) {
           // Ends the pause that DeferredSweep has set. After a seek back, it runs out by itself.
           group.resumeDeferrals();
@@ -267,10 +259,10 @@ public record GroupAdmin(
       retention.lostReader(partition);
       deleted += cursor != null || group.subscribes() ? 1 : 0;
     }
-    group.lap.clear();
+    group.rotation.clear();
 
     directory.remove(group);
-    group.queue.idle.groupRemoved();
+    group.queue.activity.groupRemoved();
     group.queue.size.readersChanged();
 
     if (!deleteMetadata && group.isRegistered()) {

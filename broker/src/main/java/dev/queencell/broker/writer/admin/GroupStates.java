@@ -9,7 +9,6 @@ import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.jobs.MessageCursor;
 import dev.queencell.broker.writer.jobs.MessageStatus;
-import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.pop.DiscoveryPops;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
@@ -17,6 +16,7 @@ import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.QueueTotals;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -100,21 +100,18 @@ public record GroupStates(
 
   /** A group with some of its cursors. */
   GroupState of(Group group, Collection<GroupCursor> cursors) {
-    return of(group, cursors, pagedOut(group));
+    return of(group, cursors, new QueueTotals(group.queue).unlisted(group));
   }
 
   private GroupState of(Group group, LaggingCursors.Found found) {
     int read = group.subscribes() ? group.queue.partitions.size() : group.cursorCount();
     boolean consumed = group.cursors().stream().anyMatch(GroupStates::hasConsumed);
-    return of(
-        group,
-        found.cursors(),
-        pagedOut(group)
-            .plus(
-                read - found.cursors().size(),
-                found.otherPartitions(),
-                found.otherMessages(),
-                consumed));
+    int others = read - found.cursors().size();
+    var unlisted =
+        new QueueTotals(group.queue)
+            .unlisted(group)
+            .plus(others, found.otherPartitions(), found.otherMessages(), consumed);
+    return of(group, found.cursors(), unlisted);
   }
 
   private GroupState of(
@@ -147,22 +144,6 @@ public record GroupStates(
         partitions.stream().map(one -> cursors.view(group, one)).filter(Objects::nonNull).toList());
   }
 
-  private static GroupState.PagedCursors pagedOut(Group group) {
-    var paged = PagedQueue.of(group.queue);
-    long count = paged.totals().readBy(group).partitions();
-    var backlog = paged.totals().backlogOf(group);
-    return count == 0
-        ? GroupState.PagedCursors.NONE
-        : new GroupState.PagedCursors(
-            count,
-            backlog.partitions(),
-            0,
-            backlog.messages(),
-            backlog.open().messages(),
-            backlog.open().waiting(),
-            paged.hasConsumed(group));
-  }
-
   private GroupState.Cursor of(GroupCursor cursor) {
     var partition = cursor.partition;
     var head = cursor.head();
@@ -173,7 +154,7 @@ public record GroupStates(
         cursor.pending(),
         head.offset(),
         dueAt(cursor, head),
-        // Deleted messages count at once, since no pop moves a paged-out cursor over them.
+        // Deleted messages count at once, since a pop may never move the cursor over them.
         completed + Math.max(0, partition.firstOffset() - 1 - cursor.passed()),
         hasConsumed(cursor),
         new GroupState.Open(

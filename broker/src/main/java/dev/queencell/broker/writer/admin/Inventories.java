@@ -8,9 +8,9 @@ import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.store.DiskUsage;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.entries.Entries;
-import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.QueueTotals;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
@@ -40,17 +40,15 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
       long deadLetterBytes,
       @JsonSetter(nulls = Nulls.AS_EMPTY) long partitionBytes) {
     public static Size of(Queue queue) {
-      var partitions = queue.partitions.values();
-      var pagedOut = queue.pagedOut().totals();
+      var totals = new QueueTotals(queue);
       return new Size(
           queue.key.name(),
           queue.partitionCount(),
-          queue.partitionCount() - queue.idle.withWork(),
-          queue.retainedBytes(),
-          partitions.stream().mapToLong(Partition::completedBytes).sum()
-              + Math.max(0, pagedOut.stored().bytes() - pagedOut.backlog().bytes()),
+          queue.partitionCount() - queue.activity.withWork(),
+          totals.retainedBytes(),
+          totals.completedBytes(),
           queue.deadLetterBytes(),
-          queue.partitionRowBytes());
+          totals.partitionRowBytes());
     }
 
     Inventory.QueueRow row() {
@@ -139,7 +137,9 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
     var summary = tenants.summary(tenant);
     return bytesBesideQueues(tenant)
         + (summary == null ? 0 : summary.storedBytes())
-        + directory.queuesOf(tenant).stream().mapToLong(Queue::retainedBytes).sum();
+        + directory.queuesOf(tenant).stream()
+            .mapToLong(one -> new QueueTotals(one).retainedBytes())
+            .sum();
   }
 
   /** The same, unless the tenant has no summary and is not loaded yet. */
@@ -159,17 +159,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
   public static long fingerprintOf(Collection<Queue> queues) {
     long sum = 0;
     for (var queue : queues) {
-      long print =
-          queue.id * MIX
-              + queue.bytesBesidePartitions()
-              - MIX * queue.pagedOut().totals().backlog().bytes();
-      // emptyPartitions derives from withWork, which changes at an append, before the bytes do.
-      print = print * MIX + queue.idle.withWork();
-      for (var partition : queue.partitions.values()) {
-        print = print * MIX + partition.id;
-        print = print * MIX + partition.storedBytes();
-        print = print * MIX + partition.completedBytes();
-      }
+      long print = new QueueTotals(queue).fingerprint(MIX);
       // Mixed, so that opposite changes of two queues don't cancel each other.
       sum += (print ^ (print >>> 32)) * MIX;
     }

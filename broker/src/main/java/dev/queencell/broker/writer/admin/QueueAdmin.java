@@ -11,7 +11,6 @@ import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.jobs.MessageTimeouts;
-import dev.queencell.broker.writer.paging.PagedChanges;
 import dev.queencell.broker.writer.pop.DiscoveryPops;
 import dev.queencell.broker.writer.queue.Encryption;
 import dev.queencell.broker.writer.queue.GrowthLimits;
@@ -110,7 +109,7 @@ public record QueueAdmin(
       return;
     }
     queue.change(namespace, task, options);
-    PagedChanges.of(queue).optionsChanged(before);
+
     directory.write(queue);
     // The new options may release messages that the old ones held back.
     for (var partition : queue.partitions.values()) {

@@ -6,6 +6,7 @@ import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueTotals;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.UUID;
@@ -35,14 +36,14 @@ public final class QueueViews {
         group != null
             && queue.groups.size() > 1
             && !group.subscribes()
-            && group.partitionsReadByName() > 0;
+            && new QueueTotals(queue).partitionsReadByName(group) > 0;
     var ofGroup = isByName ? pagedOut.backlogOf(group) : pagedOut.depthOf(group);
     var backlog = groupName == null ? pagedOut.backlog() : ofGroup;
     long retained = pagedOut.retained();
     long pending = backlog.messages();
     long processing = 0;
     long segments = pagedOut.stored().segments();
-    long retainedBytes = queue.bytesBesidePartitions();
+    long retainedBytes = new QueueTotals(queue).bytesBesidePartitions();
     long pendingPartitions = backlog.partitions();
     long readyPartitions = backlog.readyPartitions();
     long ready = backlog.ready();

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.queue.QueueTotals;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 
@@ -36,7 +37,8 @@ final class BackgroundWait {
     try {
       boolean isCounting;
       do {
-        isCounting = calls.onQueue(tenant, queue, one -> one.pagedOut().isCounting()).orElse(false);
+        isCounting =
+            calls.onQueue(tenant, queue, one -> new QueueTotals(one).isCounting()).orElse(false);
       } while (isCounting && pause());
     } catch (EngineUnavailableException _) {
       // The change is durable, so the request succeeds. The queue's next load counts again.

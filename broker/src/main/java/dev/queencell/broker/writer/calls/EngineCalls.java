@@ -38,6 +38,7 @@ import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.pop.PopCommand;
 import dev.queencell.broker.writer.push.CapCheck;
 import dev.queencell.broker.writer.push.PushCommand;
+import dev.queencell.broker.writer.queue.QueueTotals;
 import dev.queencell.broker.writer.queue.StorageQuota;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -313,7 +314,9 @@ public abstract class EngineCalls implements Engine {
           var size = found == null ? null : found.storedSize();
           var view = writer.queueAdmin.configure(tenant, settings);
           resizes.set(
-              found != null && found.pagedOut().isCounting() && !found.storedSize().equals(size));
+              found != null
+                  && new QueueTotals(found).isCounting()
+                  && !found.storedSize().equals(size));
           return view;
         };
     var view = calls.inSteps(tenant, underCaps(caps, settings.destinations(), configure));

@@ -17,6 +17,7 @@ import dev.queencell.broker.writer.admin.GroupStates.Detail;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.queue.QueueTotals;
 import dev.queencell.broker.writer.targets.TargetGroup;
 import dev.queencell.platform.HttpProblem;
 import java.time.Instant;
@@ -246,7 +247,9 @@ public record GroupCalls(WriterCalls calls) {
           }
           var deleted = writer.groupAdmin.delete(tenant, name, queue, deleteMetadata);
           var counting =
-              groups.stream().map(group -> group.queue).filter(one -> one.pagedOut().isCounting());
+              groups.stream()
+                  .map(group -> group.queue)
+                  .filter(one -> new QueueTotals(one).isCounting());
           return new Attempt(deleted, counting.map(one -> one.key.name()).toList(), null);
         };
     return calls.run(tenant, () -> WriterTask.of(tenant, body).flushing());

@@ -20,6 +20,7 @@ import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterParts;
 import dev.queencell.broker.writer.delivery.CursorJobs;
+import dev.queencell.broker.writer.paging.BuiltPartition;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.push.AppendWatch;
 import dev.queencell.broker.writer.queue.FormerIds;
@@ -70,7 +71,7 @@ public record LogCalls(WriterCalls calls) {
     Newest addAll(Collection<Partition> partitions) {
       for (var one : partitions) {
         var end = new MessageOrder(one.writtenMicros(), one.id, Long.MAX_VALUE);
-        boolean isFilled = one.firstOffset() < one.nextOffset() || one.mayRetain();
+        boolean isFilled = one.firstOffset() < one.nextOffset() || BuiltPartition.mayRetain(one);
         if (isFilled && horizon.isBefore(end) && ids.add(one.id)) {
           byEnd.put(end, stateOf(one));
         }

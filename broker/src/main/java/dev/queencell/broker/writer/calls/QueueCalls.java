@@ -20,7 +20,6 @@ import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.jobs.DeferredSweep;
-import dev.queencell.broker.writer.paging.PagedChanges;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.Seek;
@@ -99,7 +98,7 @@ public record QueueCalls(WriterCalls calls) {
         one -> partition == null || partition.equals(one.name) ? one.nextOffset() - 1 : null;
     Function<Queue, List<DeferredSweep.SweptCursor>> toSweep =
         found -> DeferredSweep.cursorsToSweep(found, null, committed, Seek.TO_THE_END);
-    long deleted = begun.pagedOutMessages;
+    long deleted = begun.emptiedAtOnce;
     deleted +=
         new SeekCalls(calls).sweepDeferred(tenant, queue, toSweep, Seek.TO_THE_END, Long.MAX_VALUE);
     for (int from = 0; from < names.size(); ) {
@@ -111,8 +110,8 @@ public record QueueCalls(WriterCalls calls) {
     return OptionalLong.of(deleted);
   }
 
-  /** A purge's progress: the partitions left to empty, and the paged-out messages removed. */
-  private record Purge(List<String> names, long pagedOutMessages) {}
+  /** A purge's progress: the partitions left to empty, and the messages that are gone already. */
+  private record Purge(List<String> names, long emptiedAtOnce) {}
 
   /** Null when the queue or the partition is missing. */
   private static Purge beginPurge(Queue queue, String partition) {
@@ -120,7 +119,7 @@ public record QueueCalls(WriterCalls calls) {
       return null;
     }
     return partition == null
-        ? new Purge(List.copyOf(queue.partitions.keySet()), PagedChanges.of(queue).purge())
+        ? new Purge(List.copyOf(queue.partitions.keySet()), queue.beginPurge())
         : new Purge(List.of(partition), 0);
   }
 

@@ -51,11 +51,11 @@ public final class RetentionCalls {
   }
 
   /**
-   * Whether partitions have been paged in for retention since the last call. More may follow, so
-   * the next round should begin soon.
+   * Whether more due partitions have been announced since the last call, so that the next round
+   * should begin soon.
    */
-  public boolean takePagedIn() {
-    return term.parts.retention.pagedIn.getAndSet(false);
+  public boolean takeMoreFollow() {
+    return term.parts.retention.moreFollow.getAndSet(false);
   }
 
   /** Begins a round with partitions that have a segment old enough to go. */

@@ -20,7 +20,7 @@ public final class Wakeups<T> {
    * One scheduled object with its deadline. Cancelling releases the object at once; the entry
    * leaves the queue later.
    */
-  public static final class Wakeup<T> {
+  public static class Wakeup<T> {
     public final long at;
     private T subject;
     private int rank;
@@ -41,13 +41,17 @@ public final class Wakeups<T> {
 
   /** Of the wakeups of one instant, the one with the lowest rank comes first. */
   Wakeup<T> at(long instant, int rank, T subject) {
+    var wakeup = new Wakeup<>(instant, subject);
+    wakeup.rank = rank;
+    add(wakeup);
+    return wakeup;
+  }
+
+  public void add(Wakeup<T> wakeup) {
     if (heap.size() > sweepSize) {
       removeIf(any -> false);
     }
-    var wakeup = new Wakeup<>(instant, subject);
-    wakeup.rank = rank;
     heap.add(wakeup);
-    return wakeup;
   }
 
   /** Removes the wakeups of some subjects, and all cancelled ones. */

@@ -4,7 +4,6 @@ import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.commit.JournalStage.Closed;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.queue.OpenCommit;
-import dev.queencell.broker.writer.queue.QueueDirectory;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -17,7 +16,7 @@ import java.util.function.Consumer;
 public final class Committer {
   private final WriterClock clock;
   private final OpenCommit commit;
-  private final QueueDirectory directory;
+
   private final SegmentSealer sealer;
   private final Checkpoints checkpoints;
   private final JournalStage stage;
@@ -27,7 +26,6 @@ public final class Committer {
   public Committer(
       WriterClock clock,
       OpenCommit commit,
-      QueueDirectory directory,
       SegmentSealer sealer,
       Checkpoints checkpoints,
       JournalStage stage,
@@ -35,7 +33,7 @@ public final class Committer {
       Consumer<Runnable> responding) {
     this.clock = clock;
     this.commit = commit;
-    this.directory = directory;
+
     this.sealer = sealer;
     this.checkpoints = checkpoints;
     this.stage = stage;
@@ -64,7 +62,7 @@ public final class Committer {
     sealer.seal();
     checkpoints.addOffsets(nanoTime);
     commit.closeContents();
-    directory.closePaging();
+
     stage.await();
     var carried = List.copyOf(commit.responses);
     commit.responses.clear();

@@ -17,9 +17,11 @@ public final class MemoryGauges {
   private final Entries entries;
   private final Shares shares;
 
-  public volatile long cacheBytes;
-  public volatile long partitionCount;
-  public volatile long pagedOutCount;
+  private volatile long cacheBytes;
+
+  private volatile long partitionCount;
+
+  private volatile long allPartitionCount;
 
   public MemoryGauges(
       TailCache cache,
@@ -37,8 +39,22 @@ public final class MemoryGauges {
   void publish() {
     cacheBytes = cache.bytes();
     partitionCount = directory.partitionCount();
-    pagedOutCount = directory.pagedOutCount();
+    allPartitionCount = directory.allPartitionCount();
     shares.ledgerHolds(accounting.use().used());
     shares.timerNameBytes.set(entries.timerDestinations.heapBytes());
+  }
+
+  public long cacheBytes() {
+    return cacheBytes;
+  }
+
+  /** The partitions in memory. */
+  public long partitionCount() {
+    return partitionCount;
+  }
+
+  /** All partitions of the queues in memory. */
+  public long allPartitionCount() {
+    return allPartitionCount;
   }
 }

@@ -53,7 +53,7 @@ public final class DedupBudget {
   }
 
   void admit(Partition partition, DedupWindow window) {
-    partition.admitWindow(window);
+    PartitionKeys.of(partition).window = window;
     used(partition, 0);
   }
 
@@ -61,13 +61,13 @@ public final class DedupBudget {
   void used(Partition partition, long bytesBefore) {
     byUse.addLast(partition);
     resized(partition, bytesBefore);
-    if (partition.window().isCrowded() && partition.window().bytes() >= LARGE_BYTES) {
+    if (windowOf(partition).isCrowded() && windowOf(partition).bytes() >= LARGE_BYTES) {
       crowded.add(partition);
     }
   }
 
   private void resized(Partition partition, long bytesBefore) {
-    long now = partition.window().bytes();
+    long now = windowOf(partition).bytes();
     bytes += now - bytesBefore;
     if (now >= LARGE_BYTES && bytesBefore < LARGE_BYTES) {
       large.add(partition);
@@ -84,8 +84,8 @@ public final class DedupBudget {
   }
 
   private void uncount(Partition partition) {
-    bytes = Counts.add(bytes, -partition.window().bytes(), "bytes of deduplication windows");
-    partition.dropWindow();
+    bytes = Counts.add(bytes, -windowOf(partition).bytes(), "bytes of deduplication windows");
+    PartitionKeys.of(partition).window = null;
     large.remove(partition);
     crowded.remove(partition);
   }
@@ -96,15 +96,16 @@ public final class DedupBudget {
     expireOne();
     holdCrowded(budget);
     while (bytes > budget && !large.isEmpty()) {
-      var largest = Collections.max(large, Comparator.comparingLong(each -> each.window().bytes()));
-      if (largest.window().bytes() <= claimBytes(budget)) {
+      var largest =
+          Collections.max(large, Comparator.comparingLong(each -> windowOf(each).bytes()));
+      if (windowOf(largest).bytes() <= claimBytes(budget)) {
         break;
       }
       shrink(largest, DedupWindow::halve);
     }
     for (var oldest = byUse.iterator(); bytes > budget && oldest.hasNext(); ) {
       var partition = oldest.next();
-      if (partition.windowPins() == 0) {
+      if (PartitionKeys.of(partition).pins == 0) {
         oldest.remove();
         uncount(partition);
       }
@@ -124,7 +125,7 @@ public final class DedupBudget {
   private void holdCrowded(long budget) {
     long free = budget - bytes;
     for (var partition : crowded) {
-      long size = partition.window().bytes();
+      long size = windowOf(partition).bytes();
       if (size < WINDOW_BYTES_MAX && (size <= free || 2 * size <= claimBytes(budget))) {
         free -= size;
       } else {
@@ -139,10 +140,14 @@ public final class DedupBudget {
   }
 
   private void shrink(Partition partition, Consumer<DedupWindow> how) {
-    long bytesBefore = partition.window().bytes();
-    long from = partition.window().forgottenBelow();
-    how.accept(partition.window());
+    long bytesBefore = windowOf(partition).bytes();
+    long from = windowOf(partition).forgottenBelow();
+    how.accept(windowOf(partition));
     resized(partition, bytesBefore);
     forgot.accept(partition, from);
+  }
+
+  private static DedupWindow windowOf(Partition partition) {
+    return PartitionKeys.of(partition).window;
   }
 }

@@ -10,6 +10,7 @@ import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.ReadBatch;
+import dev.queencell.platform.Counts;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -110,22 +111,24 @@ public final class DedupWindows {
   }
 
   private DedupWindow window(Partition partition) {
-    if (partition.keyless()) {
+    if (partition.dedupPart() == Partition.NOTHING_STORED) {
 
       budget.admit(partition, new DedupWindow(Long.MIN_VALUE));
     }
-    return partition.window();
+    return PartitionKeys.of(partition).window;
   }
 
   private LookupResult resultOf(Partition partition, TransactionKey key) {
-    return partition.windowPins() == 0 ? null : results.get(new PartitionKey(partition, key));
+    return PartitionKeys.of(partition).pins == 0
+        ? null
+        : results.get(new PartitionKey(partition, key));
   }
 
   /** Reads what deciding on some keys needs, and pins it until the command's {@link #release}. */
   public void load(Partition partition, List<TransactionKey> keys, Command command, Runnable then) {
     var own = pins.computeIfAbsent(command, none -> new Pins(new HashSet<>(2), new HashSet<>()));
     if (own.windows().add(partition)) {
-      partition.pinWindow();
+      PartitionKeys.of(partition).pins++;
     }
     for (var key : keys) {
       var asked = new PartitionKey(partition, key);
@@ -136,17 +139,18 @@ public final class DedupWindows {
     waiting
         .computeIfAbsent(partition, none -> new ArrayList<>())
         .add(new PendingLookup(then, keys));
-    if (!partition.windowLoading()) {
+    if (!PartitionKeys.of(partition).isReading) {
       readNext(partition);
     }
   }
 
   private void readNext(Partition partition) {
-    partition.awaitKeys(waiting.containsKey(partition));
-    if (!partition.windowLoading()) {
+    var keys = PartitionKeys.of(partition);
+    keys.isReading = waiting.containsKey(partition);
+    if (!keys.isReading) {
       return;
     }
-    if (partition.window() != null && partition.window().covers(since(partition))) {
+    if (keys.window != null && keys.window.covers(since(partition))) {
       search(partition);
     } else {
       readWindow(partition);
@@ -158,8 +162,10 @@ public final class DedupWindows {
     budget.remove(partition);
     var read = new DedupRead(partition, since(partition));
     long keysMax = budget.readKeysMax();
+    var keys = PartitionKeys.of(partition);
     // Windows that drive each other out are not read whole again and again.
-    read.planWindow(partition.beginWindowRead() ? keysMax : Math.min(keysMax, DedupRead.FEW_KEYS));
+    read.planWindow(keys.wasRead ? Math.min(keysMax, DedupRead.FEW_KEYS) : keysMax);
+    keys.wasRead = true;
     shortReads.add(
         read.tenant, read, window -> admit(partition, window), () -> readAlone(partition, read));
   }
@@ -188,7 +194,7 @@ public final class DedupWindows {
   }
 
   private void search(Partition partition) {
-    var window = partition.window();
+    var window = PartitionKeys.of(partition).window;
     long since = since(partition);
     var read = new DedupRead(partition, since);
     var asked = new HashMap<TransactionKey, LookupResult>();
@@ -227,8 +233,9 @@ public final class DedupWindows {
   }
 
   private void forgot(Partition partition, long from) {
-    if (from / SURVEY_OFFSETS != partition.window().forgottenBelow() / SURVEY_OFFSETS) {
-      partition.window().searches = 0;
+    var window = PartitionKeys.of(partition).window;
+    if (from / SURVEY_OFFSETS != window.forgottenBelow() / SURVEY_OFFSETS) {
+      window.searches = 0;
       var read = new DedupRead(partition, since(partition));
       read.planSurvey();
       run(read, () -> {});
@@ -253,7 +260,10 @@ public final class DedupWindows {
   public void release(Command command) {
     var own = pins.isEmpty() ? null : pins.remove(command);
     if (own != null) {
-      own.windows().forEach(Partition::unpinWindow);
+      for (var partition : own.windows()) {
+        var keys = PartitionKeys.of(partition);
+        keys.pins = Counts.add(keys.pins, -1, "pins of a deduplication window");
+      }
       for (var asked : own.results()) {
         results.compute(asked, (same, result) -> --result.commands == 0 ? null : result);
       }

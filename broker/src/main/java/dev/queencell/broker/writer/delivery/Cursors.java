@@ -14,6 +14,7 @@ import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.Seek;
+import dev.queencell.broker.writer.retention.Appointment;
 import dev.queencell.broker.writer.span.SpanCursor;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -52,7 +53,9 @@ public record Cursors(
 
   /** Gives a group a cursor on a partition, of the queue's mode of delivery. */
   public GroupCursor add(Group group, Partition partition, long committed) {
-    return partition.addCursor(create(group, partition, committed));
+    var cursor = create(group, partition, committed);
+    group.rotation.added(cursor);
+    return partition.addCursor(cursor);
   }
 
   private GroupCursor create(Group group, Partition partition, long committed) {
@@ -70,14 +73,6 @@ public record Cursors(
       follow(cursor);
     }
     return cursor;
-  }
-
-  /** The cursor whose turn it is, at the head of the ready list of a group that has one ready. */
-  public GroupCursor firstReady(Group group) {
-    if (group.isUnreadNext()) {
-      add(group, group.firstUnread(), group.firstUnread().firstOffset() - 1).lineUp(true);
-    }
-    return group.ready.first();
   }
 
   /** A cursor for each partition that a group reads, only to be looked at. */
@@ -123,14 +118,6 @@ public record Cursors(
     }
   }
 
-  /** Starts a new lap after a seek or subscription, if the queue is large enough to page. */
-  public void restartLap(Group group) {
-    if (group.queue.idle.mayPageOut()) {
-      group.lap.restart();
-      group.consumers.touch(null);
-    }
-  }
-
   /** Moves a cursor and ends its leases and suspension; later messages count as undelivered. */
   public void move(GroupCursor cursor, long committed, Seek seek) {
     reader.drop(cursor);
@@ -148,7 +135,7 @@ public record Cursors(
     }
     placeNew(partition.queue.awaitedPartitions.groupsAt(partition.name), partition, isFirst);
     for (var cursor : partition.cursors()) {
-      cursor.pushed();
+      cursor.group.rotation.pushed(cursor);
       if (cursor.isGathering() && cursor.pending() >= SpanCursor.WINDOW_MESSAGES) {
         cursor.endSuspension();
       }
@@ -211,7 +198,7 @@ public record Cursors(
     } else {
       placeSince(group, toBackfill);
     }
-    group.queue.idle.storeAllIdleWithBacklog();
+    group.queue.activity.storeAllIdleWithBacklog();
   }
 
   private void subscribe(Group group, PopRequest request) {
@@ -259,8 +246,8 @@ public record Cursors(
   }
 
   private void sortReady(Group group) {
-    group.sortReady(Map.of());
-    restartLap(group);
+    group.rotation.sort(Map.of());
+    group.rotation.restart();
   }
 
   /** A crash during the backfill leaves the group unseeded, so that its next pop resumes it. */
@@ -273,8 +260,8 @@ public record Cursors(
     Runnable then =
         () -> {
           if (isNeeded && group.isSeeding()) {
-            // No look-ahead has run in the partitions that were paged out during the backfill.
-            group.queue.pagedOut().searchJobsToDefer();
+            // No look-ahead has run in the partitions that left memory during the backfill.
+            group.queue.reconsiderDelayed();
           }
           end(group);
         };
@@ -350,11 +337,13 @@ public record Cursors(
 
   /** Retention keeps all messages during a seeding, and looks again when a cursor changes. */
   private void resumeRetention(Group group) {
-    group.queue.pagedOut().readersChanged();
+    group.queue.reconsiderCompleted();
     var waiting =
-        group.cursors().stream().filter(cursor -> cursor.partition.waitsForGroup()).toList();
-    // Some of these partitions may be paged out between two commits, so the pager looks once more.
-    writeWhile(group::exists, waiting.iterator(), () -> group.queue.pagedOut().readersChanged());
+        group.cursors().stream()
+            .filter(cursor -> Appointment.waitsForGroup(cursor.partition))
+            .toList();
+    // Some of these partitions may leave memory between two commits, so retention looks once more.
+    writeWhile(group::exists, waiting.iterator(), () -> group.queue.reconsiderCompleted());
   }
 
   private static void write(GroupCursor placed) {
@@ -374,8 +363,8 @@ public record Cursors(
   /** Places the cursors by the subscription's instant, once that has been read. */
   private void placeSince(Group group, PartitionWalk toBackfill) {
     group.beginSeeding();
-    if (group.inherits() || !toBackfill.isEmpty() || group.queue.pagedOut().hasBegun()) {
-      // A page-in writes the group's cursors, and a crash must not leave them without a backfill.
+    if (group.inherits() || !toBackfill.isEmpty() || !group.queue.hasStayedWhole()) {
+      // A lookup may write the group's cursors, and a crash must not leave them without a backfill.
       commit.rows().groups.add(group.toRow(false));
     }
     var _ = addCursorsAtEnds(group);

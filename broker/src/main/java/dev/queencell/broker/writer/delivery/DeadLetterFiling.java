@@ -160,7 +160,7 @@ public record DeadLetterFiling(
   }
 
   /**
-   * Call this before {@link #file}, which can't redrive to a partition that may be paged out. True
+   * Call this before {@link #file}, which can't redrive to a partition that needs a lookup. True
    * when that partition must be looked up, after which {@code then} runs.
    */
   public boolean looksUpTarget(GroupCursor cursor, Runnable then) {
@@ -172,24 +172,21 @@ public record DeadLetterFiling(
     var queue = redrive != null && needsLookup(cursor, redrive) ? target(cursor, redrive) : null;
     if (queue != null) {
       var name = targetName(cursor.partition);
-      queue
-          .pagedOut()
-          .lookUp(
-              List.of(name),
-              List.of(),
-              () -> {
-                if (target(cursor, redrive) == queue) {
-                  directory.partition(queue, name);
-                }
-                then.run();
-              });
+      queue.lookUp(
+          name,
+          () -> {
+            if (target(cursor, redrive) == queue) {
+              directory.partition(queue, name);
+            }
+            then.run();
+          });
     }
     return queue != null;
   }
 
   private boolean needsLookup(GroupCursor cursor, Redrive redrive) {
     var queue = directory.find(cursor.tenant(), redrive.toQueue());
-    return queue != null && queue.pagedOut().mayHold(targetName(cursor.partition));
+    return queue != null && queue.needsLookup(targetName(cursor.partition));
   }
 
   private static String targetName(Partition from) {

@@ -134,7 +134,7 @@ public final class Leases {
     if (decision.givesUp() && !(options.deadLetters() && deadLetters.isOverQuota(cursor))) {
       if (lease.end + 1 < cursor.partition.nextOffset()) {
         // The cursor joins the ready list now, whether or not the dead letter must be read first.
-        cursor.lineUp(false);
+        cursor.group.rotation.putLast(cursor);
       }
       giveUp(cursor, lease, new DeadLetterFiling.Lookup());
       return;

@@ -48,12 +48,12 @@ public abstract class Command {
   }
 
   /**
-   * Names every partition that the command finds by name or id. Those that are paged out are paged
-   * in first, and all stay in memory while the command waits.
+   * Names every partition that the command finds by name or id. They are looked up first, and stay
+   * in memory while the command waits.
    */
   public void namePartitions(PartitionNames names) {}
 
-  /** Notes that a term has paged in the partitions that the command names. */
+  /** Notes that a term has looked up the partitions that the command names. */
   public void lookedUpBy(Object term) {
     lookedUpIn = term;
   }

@@ -3,6 +3,8 @@ package dev.queencell.broker.writer.jobs;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.jobs.CopyWalk.Copy;
+import dev.queencell.broker.writer.paging.BuiltPartition;
+import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.PartitionWalk;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.DueTimes;
@@ -97,7 +99,7 @@ public final class Backfill {
             ? queue.partitions.values().stream()
             : Stream.ofNullable(queue.partitions.get(partition));
     Predicate<Partition> isWanted = one -> isNeededSince(group, one, sinceMicros);
-    var walk = new PartitionWalk(group, timeouts, moved.filter(isWanted), isWanted);
+    var walk = new PartitionWalk(group, moved.filter(isWanted), isWanted);
     if (partition == null && mayHavePagedSources(group, sinceMicros)) {
       walk.addPagedOut(_ -> true);
     }
@@ -122,14 +124,13 @@ public final class Backfill {
     var walk =
         new PartitionWalk(
             group,
-            timeouts,
             queue.options().leasesSpans() ? Stream.empty() : unplaced,
             one -> isNeeded(group, one) || inherits(one.cursor(group)));
     if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && queue.defersJobs())) {
-      long placedEpoch = queue.pagedOut().lastPlacedEpoch(group);
+      long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group);
       Predicate<Partition> wasPlaced =
           one ->
-              one.pagedRow().epoch() < placedEpoch
+              BuiltPartition.rowOf(one).epoch() < placedEpoch
                   || (one.cursor(group) != null && one.cursor(group).revision() > 0);
       walk.addPagedOut(
           one ->

@@ -286,7 +286,7 @@ public final class DeferredMessages {
 
   private void charge(long moreBytes) {
     bytes += moreBytes;
-    long owed = cursor.partition.isPagedOut() ? 0 : bytes;
+    long owed = cursor.partition.isDetached() ? 0 : bytes;
     cursor.chargeDeferred(owed - chargedBytes);
     chargedBytes = owed;
   }

@@ -115,16 +115,18 @@ final class LookAhead {
               stopAt(head, 0);
             } else {
               passDelayed(found.getFirst());
-              keepForLap(reader, found.getFirst());
+              keepForPop(reader, found.getFirst());
             }
           }
           cursor.settle();
         });
   }
 
-  /** Spares the pop that a lap is about to bring here a second read of a segment. */
-  private void keepForLap(ColdReader reader, Segment segment) {
-    if (cursor.inWindow() && !isBlocked() && segment.holds(cursor.nextWanted())) {
+  /** Spares a pop that is about to come here a second read of a segment. */
+  private void keepForPop(ColdReader reader, Segment segment) {
+    if (cursor.group.rotation.isChosen(cursor)
+        && !isBlocked()
+        && segment.holds(cursor.nextWanted())) {
       reader.cache(cursor.partition, segment);
     }
   }

@@ -42,7 +42,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * message is delivered while an earlier one is leased or waits.
  *
  * <p>Call {@link #settle} after the last change of open messages. {@link CursorSchedule} sets the
- * one wakeup, {@link CursorSeek} decides seeks, and {@link StoredMessageCursor} stores the open messages.
+ * one wakeup, {@link CursorSeek} decides seeks, and {@link StoredMessageCursor} stores the open
+ * messages.
  */
 public final class MessageCursor extends GroupCursor {
   public static final long MICROS = 1_000_000;
@@ -266,12 +267,12 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  protected boolean hasDue() {
+  public boolean hasDue() {
     return super.hasDue() && !isAboutToDefer();
   }
 
   @Override
-  protected boolean needsMemory() {
+  public boolean needsMemory() {
     return super.needsMemory() || isAboutToDefer() || (openCount() > 0 && !mayPageOutOpen());
   }
 
@@ -282,7 +283,7 @@ public final class MessageCursor extends GroupCursor {
   private boolean mayPageOutOpen() {
     return offloaded().isAllInRows()
         && nextDueOrExpiryMicros() > nowMicros() + DUE_LEAD_MICROS
-        && (offloaded().startsWithJob() || partition.queue.idle.isCrowded())
+        && (offloaded().startsWithJob() || partition.queue.activity.isCrowded())
         && (offloaded().deferredCount() >= openCount()
             || !budget.lacksStorageToDefer(partition.queue));
   }

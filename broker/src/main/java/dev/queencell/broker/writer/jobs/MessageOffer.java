@@ -359,7 +359,7 @@ public final class MessageOffer implements PopClaims.Offer {
 
   /** Ends the pop's search here, and leaves the partition at the front of the ready list. */
   private void keepTurn() {
-    cursor.lineUp(true);
+    cursor.group.rotation.putFirst(cursor);
     claims.closed = true;
   }
 
@@ -541,12 +541,10 @@ public final class MessageOffer implements PopClaims.Offer {
     return headDueMicros == 0;
   }
 
-  /** Whether a job may wait in memory, which keeps its partition from being paged out. */
+  /** Whether a job may wait in memory, which keeps its partition there too. */
   private boolean mayHoldPartition(OpenMessage delayed) {
-    var partition = cursor.partition;
-    return partition.isFresh()
-        || !MessageCursor.waitsLong(delayed, visible.nowMicros())
-        || !partition.queue.idle.isOverfull();
+    return !MessageCursor.waitsLong(delayed, visible.nowMicros())
+        || cursor.group.queue.activity.hasRoomFor(cursor.partition);
   }
 
   /** Moves the cursor over the new messages that were offered, set aside or found expired. */

@@ -6,7 +6,6 @@ import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Queue;
-import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.platform.Counts;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
@@ -20,6 +19,7 @@ import java.util.SequencedSet;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /**
  * Bounds the number of open (leased, retrying or delayed) messages in memory: for a consumer group,
@@ -74,13 +74,19 @@ public final class OpenBudget {
     }
   }
 
+  /**
+   * The stored bytes of a tenant's deferred messages whose cursors are not in memory, and whether a
+   * recount may lower them.
+   */
+  public record Elsewhere(ToLongFunction<UUID> bytes, Predicate<UUID> isCounting) {}
+
   private final WriterClock clock;
   private final OpenCommit commit;
 
   /** Whether a full disk refuses new data of a tenant. */
   private final Predicate<UUID> lacksDisk;
 
-  private final QueueDirectory directory;
+  private final Elsewhere elsewhere;
 
   private final Budget<UUID> open;
   private final Map<UUID, Account> accounts = new HashMap<>();
@@ -111,12 +117,12 @@ public final class OpenBudget {
       WriterClock clock,
       OpenCommit commit,
       Predicate<UUID> lacksDisk,
-      QueueDirectory directory,
+      Elsewhere elsewhere,
       LongSupplier heapBytes) {
     this.clock = clock;
     this.commit = commit;
     this.lacksDisk = lacksDisk;
-    this.directory = directory;
+    this.elsewhere = elsewhere;
     this.open = new Budget<>(() -> heapBytes.getAsLong() / Limits.OPEN_MESSAGE_BYTES);
   }
 
@@ -212,7 +218,7 @@ public final class OpenBudget {
     long bytesMax =
         group.terms() == null ? DEFERRED_BYTES_WITHOUT_TERMS : group.terms().deferredBytesMax();
     long bytes =
-        (account == null ? 0 : account.deferredBytes) + directory.pagedDeferredBytes(tenant);
+        (account == null ? 0 : account.deferredBytes) + elsewhere.bytes.applyAsLong(tenant);
     return bytes >= bytesMax || lacksDisk.test(tenant);
   }
 
@@ -227,7 +233,7 @@ public final class OpenBudget {
 
   /** Whether a recount may show that the quota is not full. */
   boolean isCounting(Group group) {
-    return directory.isCountingDeferred(group.queue.key.tenant());
+    return elsewhere.isCounting.test(group.queue.key.tenant());
   }
 
   /** Reserves capacity for messages that are being read; a negative number releases it. */
@@ -334,7 +340,7 @@ public final class OpenBudget {
     for (var cursor : woken.reversed()) {
       endWaitAtLimit(cursor);
       if (cursor.isReady()) {
-        cursor.lineUp(true);
+        cursor.group.rotation.putFirst(cursor);
       }
       cursor.markReady();
     }

@@ -162,7 +162,7 @@ public final class Requeue {
   }
 
   private PartitionWalk partitionsOf(Group group) {
-    var found = new PartitionWalk(group, timeouts, withCopies(group), one -> hasCopies(group, one));
+    var found = new PartitionWalk(group, withCopies(group), one -> hasCopies(group, one));
     if (mayHavePagedCopies(group)) {
       found.addPagedOut(one -> mayLoseAny(one.cursor(group)));
     }

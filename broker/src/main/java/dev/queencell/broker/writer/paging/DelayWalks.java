@@ -48,7 +48,10 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   /** Pages in the next partitions whose delayed backlog has fallen due. */
   boolean due(Queue queue, boolean isLoaded) {
     var paged = PagedQueue.of(queue);
-    boolean isDue = isLoaded && paged.dueMicros() <= commit.nowMicros() && queue.idle.admitsPage();
+    boolean isDue =
+        isLoaded
+            && paged.dueMicros() <= commit.nowMicros()
+            && IdlePartitions.of(queue).admitsPage();
     if (!isDue && !paged.isDuePageAwaited) {
       return false;
     }
@@ -100,7 +103,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   }
 
   private boolean hasCapacityForPage(Queue queue) {
-    return !queue.idle.isOverfull()
+    return !queue.activity.isOverfull()
         && queue.groups.values().stream().noneMatch(group -> group.isSeeding())
         && !cursors.lacksStorageToDefer(queue);
   }
@@ -111,7 +114,9 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
    */
   boolean pageInOutdated(Queue queue) {
     var paged = PagedQueue.of(queue);
-    if (!paged.hasOutdatedRows() || !queue.idle.admitsPage() || queue.idle.hasHeldBacklog()) {
+    if (!paged.hasOutdatedRows()
+        || !IdlePartitions.of(queue).admitsPage()
+        || IdlePartitions.of(queue).hasHeldBacklog()) {
       return false;
     }
     search(queue, paged.outdatedAfter, DelayWalks::isOutdated, next -> paged.outdatedAfter = next);
@@ -119,7 +124,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   }
 
   private static boolean isOutdated(Partition partition) {
-    var row = partition.pagedRow();
+    var row = BuiltPartition.rowOf(partition);
     return partition.openCount() != row.deferred().rows()
         || Stream.of(partition.cursors())
             .anyMatch(cursor -> cursor.nextDueOrExpiryMicros() < row.wakeMicros());
@@ -140,8 +145,8 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   }
 
   /**
-   * Searches a page for a group's {@link Group#nextDue}. Pages are ordered by the first due time of
-   * any group, so the search goes on up to the due time of its best result.
+   * Searches a page for a group's {@link Samples#nextDue}. Pages are ordered by the first due time
+   * of any group, so the search goes on up to the due time of its best result.
    */
   boolean pageInNextDue(Queue queue) {
     var paged = PagedQueue.of(queue);
@@ -151,7 +156,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
     for (var entry : paged.groups.entrySet()) {
       var group = entry.getKey();
       var own = entry.getValue();
-      var best = group.nextDue();
+      var best = Lap.of(group).samples.nextDue();
       var after = best == null ? own.waitingAfter : own.nextDueSearchedUpTo;
       if (after.micros() < dueMicrosOf(best) && paged.sums.backlogOf(group).open().waiting() > 0) {
         pageIn.read(
@@ -159,7 +164,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
             Order.DUE,
             after,
             (_, page) -> {
-              if (Objects.equals(best, group.nextDue())) {
+              if (Objects.equals(best, Lap.of(group).samples.nextDue())) {
                 takeNextDue(group, own, page);
               }
             });
@@ -181,10 +186,10 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
             .filter(cursor -> cursor != null && cursor.waitingCount() > 0)
             .min(Comparator.comparingLong(GroupCursor::nextWaitingDueMicros))
             .orElse(null);
-    if (dueMicrosOf(first) < dueMicrosOf(group.nextDue())) {
-      group.setNextDue(first);
+    if (dueMicrosOf(first) < dueMicrosOf(Lap.of(group).samples.nextDue())) {
+      Lap.of(group).samples.setNextDue(first);
       pageIn.take(first.partition);
-    } else if (group.nextDue() == null) {
+    } else if (Lap.of(group).samples.nextDue() == null) {
       own.waitingAfter = own.nextDueSearchedUpTo;
     }
   }

@@ -3,12 +3,14 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.clock.WriterClock;
+import dev.queencell.broker.writer.queue.Activity;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
-import dev.queencell.broker.writer.queue.Seek;
+import dev.queencell.broker.writer.queue.QueueTotals;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Predicate;
@@ -18,17 +20,15 @@ import java.util.stream.Stream;
  * Tracks which of a queue's partitions in memory may be paged out (left only in the database), and
  * offers them, longest idle first.
  *
- * <p>A partition <em>has work</em>, and counts against a plan's cap, from a new message until every
- * group that reads it has completed all its messages. A later seek or subscription does not change
- * that. A new message also makes it <em>fresh</em>: it stays in memory, and pops find it at once.
+ * <p>A new message makes a partition <em>fresh</em>: it stays in memory, and pops find it at once.
  * It stops being fresh when its work ends, or when its queue has too many fresh partitions. Every
- * other partition is <em>idle</em>, and may be paged out, unless it is <em>resident</em>.
+ * other partition counts as idle here, and may be paged out, unless it is <em>resident</em>.
  *
  * <p>Each page-in stores the totals of all groups that read paged-out partitions. With a group for
  * each device, a poll would pay for all devices. So in a queue with many groups, the partitions of
  * a group that pops only a few by name are resident: they stay in memory, like the group itself.
  */
-public final class IdlePartitions {
+public final class IdlePartitions implements Activity {
 
   /** All queues are reviewed at the same instants, so that they share commits. */
   private static final long REVIEW_MICROS = 10_000_000;
@@ -49,23 +49,6 @@ public final class IdlePartitions {
 
   /** A group with up to so many partitions keeps them resident, whatever its tenant holds. */
   private static final int RESIDENT_PER_GROUP_MIN = 8;
-
-  /** A task of several commits that pins partitions in memory until it has processed them. */
-  public interface Holder {
-    /** Called for each partition that is about to be paged in; the task may begin to hold it. */
-    void beforePageIn(Partition partition);
-
-    boolean holds(Partition partition);
-
-    /** Whether held partitions wait for their turn. */
-    boolean hasBacklog();
-
-    /** Skips the partitions whose turn has not begun. */
-    void cancel();
-
-    /** Called for a seek in one partition, or with null for one in all paged-out partitions. */
-    void sought(Group group, Partition partition, Seek seek);
-  }
 
   /** Longest idle first. A listed partition may have work again, or be resident or deleted. */
   private final ArrayDeque<Partition> recent = new ArrayDeque<>(0);
@@ -98,91 +81,135 @@ public final class IdlePartitions {
   private int freshLeft;
 
   private long shedAtMicros;
-  private List<Holder> holders = List.of();
 
-  public IdlePartitions(Queue queue, OpenCommit commit) {
+  /** The walks under way, which keep partitions in memory until they have visited them. */
+  final List<PartitionWalk> walks = new ArrayList<>(0);
+
+  private final WriterClock clock;
+  private final PagedQueues all;
+
+  public IdlePartitions(Queue queue, OpenCommit commit, WriterClock clock, PagedQueues all) {
     this.queue = queue;
     this.commit = commit;
+    this.clock = clock;
+    this.all = all;
   }
 
-  /** The partitions that count against the plan's cap. */
+  static IdlePartitions of(Queue queue) {
+    return (IdlePartitions) queue.activity;
+  }
+
+  @Override
+  public void review() {
+    all.due.add(queue);
+  }
+
+  @Override
+  public void loaded() {
+    if (queue.pagedOut().hasBegun() || isWorthReview() || hasSurplus()) {
+      review();
+    }
+  }
+
+  @Override
+  public void release() {
+    cancelWakeup();
+    all.withDeferred.remove(queue);
+  }
+
+  @Override
+  public boolean hasWork(Partition partition) {
+    return Mark.HAS_WORK.isOn(partition);
+  }
+
+  @Override
+  public int withWorkInMemory() {
+    return withWork;
+  }
+
+  @Override
+  public boolean hasRoomFor(Partition partition) {
+    return Mark.FRESH.isOn(partition) || !isOverfull();
+  }
+
+  @Override
   public int withWork() {
-    return withWork + queue.pagedOut.withWork();
+    return withWork + queue.pagedOut().withWork();
   }
 
   /** The idle partitions in memory. */
-  public int count() {
+  int count() {
     return queue.partitions.size() - fresh - resident;
   }
 
-  /** Counts a partition that gets a message. */
+  @Override
   public void appended(Partition partition) {
-    if (!partition.isFresh) {
-      partition.recurs = partition.nextOffset > 0;
+    if (!Mark.FRESH.isOn(partition)) {
+      Mark.RECURS.set(partition, partition.nextOffset() > 0);
       addWork(partition);
       if (hasSurplus()) {
-        commit.pagingDue.add(queue);
+        review();
       }
     }
   }
 
-  /** Records the append of a requeued message, which leaves an idle partition idle. */
+  @Override
   public void requeued(Partition partition) {
-    partition.isStoredIdle = false;
+    Mark.STORED_IDLE.set(partition, false);
   }
 
-  /** Counts a loaded partition. Unless stored as idle, it has work until it is found finished. */
+  @Override
   public void load(Partition partition, long idleOffset) {
-    partition.isStoredIdle = idleOffset == partition.nextOffset;
-    if (!partition.isStoredIdle) {
+    Mark.STORED_IDLE.set(partition, idleOffset == partition.nextOffset());
+    if (!Mark.STORED_IDLE.isOn(partition)) {
       addWork(partition);
     }
   }
 
   private void addWork(Partition partition) {
-    partition.isStoredIdle = false;
+    Mark.STORED_IDLE.set(partition, false);
     setWork(partition, true);
-    setResident(partition, false);
-    setFresh(partition, true);
+    resident += Mark.RESIDENT.set(partition, false);
+    fresh += Mark.FRESH.set(partition, true);
   }
 
-  /** Reclassifies a partition after a change of its cursors or messages. */
+  @Override
   public void follow(Partition partition) {
     storeIfIdleWithBacklog(partition);
     recheck(partition);
   }
 
   private void recheck(Partition partition) {
-    partition.idleReviews = 0;
-    if (partition.hasWork && partition.isFinished()) {
+    Mark.setReviews(partition, 0);
+    if (Mark.HAS_WORK.isOn(partition) && partition.isFinished()) {
       setWork(partition, false);
     }
-    if (!partition.hasWork || !partition.isFresh) {
+    if (!Mark.HAS_WORK.isOn(partition) || !Mark.FRESH.isOn(partition)) {
       add(partition);
     }
   }
 
+  @Override
   public void groupRemoved() {
     queue.partitions.values().forEach(this::recheck);
     storeAllIdleWithBacklog();
   }
 
-  /**
-   * Stores that a partition is idle although it has a backlog, as after a seek back. A load would
-   * otherwise take that backlog for work, and count the partition against the plan's cap.
-   */
+  @Override
   public void storeIfIdleWithBacklog(Partition partition) {
     if (hasUnstoredIdleBacklog(partition)) {
-      partition.isStoredIdle = true;
-      commit.rows().paging.idleOffsets.put(partition.id, partition.nextOffset);
+      Mark.STORED_IDLE.set(partition, true);
+      commit.rows().paging.idleOffsets.put(partition.id, partition.nextOffset());
     }
   }
 
   private static boolean hasUnstoredIdleBacklog(Partition partition) {
-    return !partition.hasWork && !partition.isStoredIdle && !partition.isFinished();
+    return !Mark.HAS_WORK.isOn(partition)
+        && !Mark.STORED_IDLE.isOn(partition)
+        && !partition.isFinished();
   }
 
-  /** The same for all partitions in memory, a bounded number with each commit. */
+  @Override
   public void storeAllIdleWithBacklog() {
     storeSome(
         queue.partitions.values().stream()
@@ -204,23 +231,24 @@ public final class IdlePartitions {
   }
 
   /** Marks a partition as idle or resident, whatever its backlog. */
+  @Override
   public void add(Partition partition) {
-    setFresh(partition, false);
-    setResident(partition, belongsToSmallGroup(partition));
-    if (!partition.isListedIdle && !partition.isResident && isPageable()) {
-      partition.isListedIdle = true;
+    fresh += Mark.FRESH.set(partition, false);
+    resident += Mark.RESIDENT.set(partition, belongsToSmallGroup(partition));
+    if (!Mark.LISTED.isOn(partition) && !Mark.RESIDENT.isOn(partition) && isPageable()) {
+      Mark.LISTED.set(partition, true);
       recent.add(partition);
     }
     if ((reviewAtMicros == Long.MAX_VALUE && isWorthReview())
         || excess() > 0
-        || queue.pagedOut.totals().backlog().messages() > 0) {
-      commit.pagingDue.add(queue);
+        || queue.pagedOut().totals().backlog().messages() > 0) {
+      review();
     }
   }
 
   /** Whether one of the queue's many groups pops a partition by name, and few others. */
   private boolean belongsToSmallGroup(Partition partition) {
-    int few = commit.sizes.kept();
+    int few = all.sizes.kept();
     if (queue.groups.size() <= few) {
       return false;
     }
@@ -228,73 +256,58 @@ public final class IdlePartitions {
         queue.charge.admitsExtraPartitions() ? few : Math.min(few, RESIDENT_PER_GROUP_MIN);
     return Stream.of(partition.cursors())
         .map(cursor -> cursor.group)
-        .anyMatch(group -> !group.subscribes() && group.partitionsReadByName() <= partitionsMax);
+        .anyMatch(
+            group ->
+                !group.subscribes()
+                    && new QueueTotals(queue).partitionsReadByName(group) <= partitionsMax);
   }
 
-  public List<Holder> holders() {
-    return holders;
+  @Override
+  public boolean isWalked() {
+    return !walks.isEmpty();
   }
 
-  public void addHolder(Holder holder) {
-    holders = Stream.concat(holders.stream(), Stream.of(holder)).toList();
+  @Override
+  public void cancelWalks() {
+    walks.forEach(PartitionWalk::cancel);
   }
 
-  public void removeHolder(Holder holder) {
-    holders = holders.stream().filter(one -> !one.equals(holder)).toList();
+  boolean isHeld(Partition partition) {
+    return isWalked() && walks.stream().anyMatch(walk -> walk.holds(partition));
   }
 
-  public boolean isHeld(Partition partition) {
-    return hasHolder() && holders.stream().anyMatch(holder -> holder.holds(partition));
+  /** Whether partitions wait in memory for their turn in a walk. */
+  boolean hasHeldBacklog() {
+    return walks.stream().anyMatch(PartitionWalk::hasBacklog);
   }
 
-  public boolean hasHolder() {
-    return !holders.isEmpty();
+  private boolean isPageable() {
+    return !queue.hasFewPartitions();
   }
 
-  /** Whether partitions wait in memory for their turn with a holder. */
-  public boolean hasHeldBacklog() {
-    return holders.stream().anyMatch(Holder::hasBacklog);
-  }
-
-  /** A standard queue of SQS has a few partitions, and chooses among them by their number. */
-  public boolean isPageable() {
-    return queue.options.sqs() == null || queue.isFifo();
-  }
-
-  public PagingSizes sizes() {
-    return queue.charge.isMemoryShort() ? commit.shortSizes : commit.sizes;
+  PagingSizes sizes() {
+    return queue.charge.isMemoryShort() ? all.shortSizes : all.sizes;
   }
 
   /** Whether the queue has more partitions than always stay in memory. */
-  public boolean mayPageOut() {
-    return isPageable() && queue.partitionCount() > commit.sizes.kept();
+  boolean mayPageOut() {
+    return isPageable() && queue.partitionCount() > all.sizes.kept();
   }
 
-  public void setWork(Partition partition, boolean hasWork) {
-    withWork += Boolean.compare(hasWork, partition.hasWork);
-    partition.hasWork = hasWork;
-  }
-
-  private void setFresh(Partition partition, boolean isFresh) {
-    fresh += Boolean.compare(isFresh, partition.isFresh);
-    partition.isFresh = isFresh;
-  }
-
-  private void setResident(Partition partition, boolean isResident) {
-    resident += Boolean.compare(isResident, partition.isResident);
-    partition.isResident = isResident;
+  void setWork(Partition partition, boolean hasWork) {
+    withWork += Mark.HAS_WORK.set(partition, hasWork);
   }
 
   /** Whether more partitions are fresh than may stay without a consumer. */
-  public boolean hasSurplus() {
-    return fresh > commit.shortSizes.fresh() && fresh > sizes().fresh() && isPageable();
+  boolean hasSurplus() {
+    return fresh > all.shortSizes.fresh() && fresh > sizes().fresh() && isPageable();
   }
 
   /**
    * When to {@link #shed} next. The choice visits all partitions, so their number must have grown
    * by a quarter, or some time passed.
    */
-  public long sheddingDueMicros() {
+  long sheddingDueMicros() {
     if (!hasSurplus()) {
       return Long.MAX_VALUE;
     }
@@ -302,36 +315,37 @@ public final class IdlePartitions {
   }
 
   /** Makes some fresh partitions idle. They keep their work. */
-  public void shed(List<Partition> partitions) {
+  void shed(List<Partition> partitions) {
     partitions.forEach(this::add);
     freshLeft = fresh;
     shedAtMicros = commit.nowMicros();
   }
 
-  /** Forgets a partition that has left its queue. */
+  @Override
   public void remove(Partition partition) {
     setWork(partition, false);
-    setFresh(partition, false);
-    setResident(partition, false);
+    fresh += Mark.FRESH.set(partition, false);
+    resident += Mark.RESIDENT.set(partition, false);
     for (var cursor : partition.cursors()) {
-      cursor.group.lap.stopWaiting(cursor);
-      cursor.group.lap.endTurn(cursor);
+      Lap.of(cursor.group).stopWaiting(cursor);
+      Lap.of(cursor.group).served(cursor);
     }
-    if (partition.isListedIdle && recent.size() + recurring.size() > 2 * queue.partitions.size()) {
+    if (Mark.LISTED.isOn(partition)
+        && recent.size() + recurring.size() > 2 * queue.partitions.size()) {
       recent.removeIf(one -> queue.partitionsById.get(one.id) != one);
       recurring.removeIf(one -> queue.partitionsById.get(one.id) != one);
     }
   }
 
   /** Whether enough partitions could leave to be worth a commit. */
-  public boolean isWorthReview() {
-    return Math.min(count(), recent.size() + recurring.size()) > commit.sizes.kept() * 3 / 2;
+  boolean isWorthReview() {
+    return Math.min(count(), recent.size() + recurring.size()) > all.sizes.kept() * 3 / 2;
   }
 
   /** How many partitions have to leave before their time. */
   private int excess() {
 
-    if (count() <= commit.shortSizes.waiting()) {
+    if (count() <= all.shortSizes.waiting()) {
       return 0;
     }
     var sizes = sizes();
@@ -340,39 +354,46 @@ public final class IdlePartitions {
   }
 
   /** Whether the partitions that wait for a page-out exceed their bound by more than the slack. */
+  @Override
   public boolean isOverfull() {
     return excess() > sizes().slack();
   }
 
   /** Whether all idle partitions do so, including the recurring ones, which may wait longer. */
+  @Override
   public boolean isCrowded() {
     return count() > sizes().waiting() + sizes().slack();
   }
 
-  /**
-   * Whether leases keep more partitions in memory than the plan includes and a lap may hold.
-   *
-   * @param group null for one that does not exist yet
-   */
+  @Override
   public boolean hasTooManyLeases(Group group) {
-    long max = queue.options.partitionsMax() + (long) OVERFLOW_FACTOR * commit.sizes.slack();
-    return queue.options.partitionsMax() > 0
+    long max = queue.options().partitionsMax() + (long) OVERFLOW_FACTOR * all.sizes.slack();
+    return queue.options().partitionsMax() > 0
         && queue.partitions.size() > max
         && !queue.charge.admitsExtraPartitions()
         && leasedPartitions(_ -> true) > max
-        && (leasedPartitions(one -> one == group) > commit.sizes.slack()
+        && (leasedPartitions(one -> one == group) > all.sizes.slack()
             || !queue.charge.isWithinShare());
   }
 
   private long leasedPartitions(Predicate<Group> by) {
-    return queue.partitions.values().stream().filter(one -> one.isLeased(by)).count();
+    return queue.partitions.values().stream().filter(one -> isLeased(one, by)).count();
+  }
+
+  private static boolean isLeased(Partition partition, Predicate<Group> by) {
+    for (var cursor : partition.cursors()) {
+      if (cursor.processing() > 0 && by.test(cursor.group)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
    * Whether a group's pops may have partitions paged in. The leases of other groups don't stop a
    * group that has few of its own, while the tenant is within its share of memory.
    */
-  public boolean admitsPageFor(Group group) {
+  boolean admitsPageFor(Group group) {
     return admitsPage()
         || (queue.groups.size() > 1
             && leasedPartitions(one -> one == group) <= sizes().slack()
@@ -382,13 +403,13 @@ public final class IdlePartitions {
   }
 
   /** Whether more partitions may be paged in that no request names. */
-  public boolean admitsPage() {
+  boolean admitsPage() {
     return Math.min(count(), recent.size()) < OVERFLOW_FACTOR * sizes().slack()
         || queue.charge.admitsExtraPartitions();
   }
 
   /** When partitions may next be paged out; {@code Long.MAX_VALUE} for never. */
-  public long dueMicros() {
+  long dueMicros() {
     if (!isWorthReview()) {
       reviewAtMicros = Long.MAX_VALUE;
     } else if (reviewAtMicros == Long.MAX_VALUE) {
@@ -408,21 +429,21 @@ public final class IdlePartitions {
    * @param evicts takes a partition out of the queue, or returns false
    * @return how many have left
    */
-  public int evict(int partitionsMax, Predicate<Partition> evicts) {
+  int evict(int partitionsMax, Predicate<Partition> evicts) {
     if (reviewAtMicros <= commit.nowMicros()) {
       reviewAtMicros = Long.MAX_VALUE;
       recentToReview = recent.size();
       recurringToReview = recurring.size();
     }
     int before = count();
-    int floor = Math.max(commit.sizes.kept(), before - partitionsMax);
+    int floor = Math.max(all.sizes.kept(), before - partitionsMax);
     if (excess() > 0) {
       trim(floor, evicts);
     }
     review(floor, evicts);
     int removed = before - count();
     // Back off when few partitions could leave, so that not every commit scans the rest.
-    boolean foundFew = removed < commit.sizes.kept() && count() > floor && excess() > 0;
+    boolean foundFew = removed < all.sizes.kept() && count() > floor && excess() > 0;
     backoffUntilMicros =
         removed == 0 || foundFew ? commit.nowMicros() + BACKOFF_MICROS / (1 + removed) : 0;
     return removed;
@@ -434,7 +455,7 @@ public final class IdlePartitions {
       for (int visits = Math.min(list.size(), STEP_VISITS_MAX);
           visits > 0 && count() > floor && excess() > -EXCESS_MARGIN;
           visits--) {
-        visit(list.remove(), one -> (takesRecurring || !one.recurs) && evicts.test(one));
+        visit(list.remove(), one -> (takesRecurring || !Mark.RECURS.isOn(one)) && evicts.test(one));
       }
     }
   }
@@ -442,12 +463,13 @@ public final class IdlePartitions {
   private void review(int floor, Predicate<Partition> evicts) {
     Predicate<Partition> leaves =
         one -> {
-          one.idleReviews = (byte) Math.min(IDLE_REVIEWS_IF_RECURRING, one.idleReviews + 1);
-          return one.idleReviews >= (one.recurs ? IDLE_REVIEWS_IF_RECURRING : IDLE_REVIEWS)
+          Mark.setReviews(one, Math.min(IDLE_REVIEWS_IF_RECURRING, Mark.reviews(one) + 1));
+          return Mark.reviews(one)
+                  >= (Mark.RECURS.isOn(one) ? IDLE_REVIEWS_IF_RECURRING : IDLE_REVIEWS)
               && evicts.test(one);
         };
     for (int visits = 0; visits < STEP_VISITS_MAX; visits++) {
-      boolean hasSpare = count() > commit.sizes.kept();
+      boolean hasSpare = count() > all.sizes.kept();
       recentToReview = hasSpare ? Math.min(recentToReview, recent.size()) : 0;
       recurringToReview = hasSpare ? Math.min(recurringToReview, recurring.size()) : 0;
       if (count() <= floor || recentToReview + recurringToReview == 0) {
@@ -465,18 +487,18 @@ public final class IdlePartitions {
 
   /** Offers a partition that was taken off its list, and lists it again if it stays idle. */
   private void visit(Partition partition, Predicate<Partition> evicts) {
-    partition.isListedIdle = false;
-    if (!partition.isFresh
-        && !partition.isResident
+    Mark.LISTED.set(partition, false);
+    if (!Mark.FRESH.isOn(partition)
+        && !Mark.RESIDENT.isOn(partition)
         && queue.partitionsById.get(partition.id) == partition
         && !evicts.test(partition)) {
-      partition.isListedIdle = true;
-      (partition.recurs ? recurring : recent).add(partition);
+      Mark.LISTED.set(partition, true);
+      (Mark.RECURS.isOn(partition) ? recurring : recent).add(partition);
     }
   }
 
   /** Schedules a visit of the pager at a time, or earlier. */
-  public void wakeAt(WriterClock clock, long micros) {
+  void wakeAt(long micros) {
     if (micros != Long.MAX_VALUE && (wakeup == null || micros < wakeupMicros)) {
       cancelWakeup();
       wakeupMicros = micros;
@@ -485,15 +507,20 @@ public final class IdlePartitions {
               micros,
               () -> {
                 wakeup = null;
-                commit.pagingDue.add(queue);
+                review();
               });
     }
   }
 
-  public void cancelWakeup() {
+  private void cancelWakeup() {
     if (wakeup != null) {
       wakeup.cancel();
       wakeup = null;
     }
+  }
+
+  /** Runs a task after a pause. */
+  void retryIn(long micros, Runnable task) {
+    var _ = clock.atMicros(commit.nowMicros() + micros, task);
   }
 }

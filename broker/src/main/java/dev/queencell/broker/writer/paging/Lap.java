@@ -1,9 +1,12 @@
 package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.host.PagingSizes;
+import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.Rotation;
 import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;
 import java.util.Collections;
@@ -32,9 +35,9 @@ import java.util.stream.Stream;
  *       window.
  * </ul>
  *
- * <p>{@code LapRefill} advances the lap, and adds the paged-out partitions.
+ * <p>{@link LapRefill} advances the lap, and adds the paged-out partitions.
  */
-public final class Lap {
+public final class Lap extends Rotation {
   /** One pop reads the segments of at most this many partitions from PostgreSQL. */
   public static final int PAGED_WIDTH_MAX = 512;
 
@@ -47,8 +50,6 @@ public final class Lap {
   private static final int EARLY_PARTS = 4;
 
   private static final NavigableMap<Long, GroupCursor> NONE = Collections.emptyNavigableMap();
-
-  private final Group group;
 
   /** By partition id. An entry may have ceased to be ready. */
   private NavigableMap<Long, GroupCursor> waiting = NONE;
@@ -67,33 +68,125 @@ public final class Lap {
   /** Whether the lap has skipped ids, or has passed some before its tenant was loaded. */
   private boolean hasGap;
 
-  public Lap(Group group) {
-    this.group = group;
+  final Samples samples = new Samples();
+  private final Cursors cursors;
+  private final QueueDirectory directory;
+
+  public Lap(Group group, Cursors cursors, QueueDirectory directory) {
+    super(group);
+    this.cursors = cursors;
+    this.directory = directory;
   }
 
-  public long atId() {
+  static Lap of(Group group) {
+    return (Lap) group.rotation;
+  }
+
+  private LapRefill refill() {
+    return new LapRefill(cursors, directory, group);
+  }
+
+  /** A pop that has begun its reads has had its refill, unless the window has since shrunk. */
+  @Override
+  public long prepare(int width, Reads reads) {
+    if (!isOn() || (reads.haveBegun() && (windowSize() >= width || reads.areUnderWay()))) {
+      return 0;
+    }
+    refill().refillFor(width);
+    return waitEndMicros(width);
+  }
+
+  @Override
+  public long waitEndMicros(int width) {
+    return refill().holdsPop(width) ? refill().refillWaitEndMicros() : 0;
+  }
+
+  @Override
+  public boolean search() {
+    return refill().refillIfEmpty();
+  }
+
+  @Override
+  public boolean isSearching() {
+    return PagedQueue.of(group.queue).pagesInFor(group);
+  }
+
+  @Override
+  public boolean maySearchLong() {
+    return PagedQueue.of(group.queue).hasDelayedBacklog(group)
+        || (group.queue.defersJobs() && isOn());
+  }
+
+  @Override
+  public boolean hasMore() {
+    return isOn();
+  }
+
+  @Override
+  public long dueMicros() {
+    var paged = PagedQueue.of(group.queue);
+    return paged.hasDelayedBacklog(group) ? paged.dueMicros() : Long.MAX_VALUE;
+  }
+
+  @Override
+  public long deferredDueMicros() {
+    var paged = PagedQueue.of(group.queue);
+    return paged.hasDeferred(group) ? paged.dueMicros() : Long.MAX_VALUE;
+  }
+
+  @Override
+  protected GroupCursor beginReading(Partition unread) {
+    return cursors.add(group, unread, unread.firstOffset() - 1);
+  }
+
+  @Override
+  public void added(GroupCursor cursor) {
+    if (Mark.FRESH.isOn(cursor.partition)) {
+      pushed(cursor);
+    }
+  }
+
+  @Override
+  public void putFirst(GroupCursor cursor) {
+    super.putFirst(cursor);
+    stopWaiting(cursor);
+  }
+
+  @Override
+  public void putLast(GroupCursor cursor) {
+    super.putLast(cursor);
+    stopWaiting(cursor);
+  }
+
+  /** Whether a cursor is in the window. */
+  @Override
+  public boolean isChosen(GroupCursor cursor) {
+    return !window.isEmpty() && window.contains(cursor);
+  }
+
+  long atId() {
     return atId;
   }
 
-  public boolean hasGap() {
+  boolean hasGap() {
     return hasGap;
   }
 
   /** Whether laps decide on the group's turns; otherwise its ready list alone does. */
-  public boolean isOn() {
-    return hasBegun() || !waiting.isEmpty() || group.queue.pagedOut.hasReadyBacklog(group);
+  boolean isOn() {
+    return hasBegun() || !waiting.isEmpty() || PagedQueue.of(group.queue).hasReadyBacklog(group);
   }
 
-  public boolean hasBegun() {
+  boolean hasBegun() {
     return atId != NOT_BEGUN;
   }
 
-  public boolean isAtEnd() {
+  boolean isAtEnd() {
     return atId >= endId;
   }
 
   /** Begins a lap over the partitions up to an id. */
-  public void begin(long lastId) {
+  void begin(long lastId) {
     atId = 0;
     endId = lastId;
     isExtended = false;
@@ -105,19 +198,19 @@ public final class Lap {
    * long ready list. Otherwise the partitions that stay in memory would get two turns before the
    * paged-out ones get one.
    */
-  public void beforePageOut(Partition partition, long lastId) {
+  void beforePageOut(Partition partition, long lastId) {
     if (!isOn()
-        && group.readyCount() > group.queue.idle.sizes().windowStep()
-        && partition.hasDueFor(group)) {
+        && size() > IdlePartitions.of(group.queue).sizes().windowStep()
+        && new PartitionSummary(partition).hasDueFor(group)) {
       begin(lastId);
-      atId = (group.isUnreadNext() ? group.firstUnread : group.ready.first().partition).id - 1;
+      atId = (isUnreadNext() ? group.firstUnread() : ready.first().partition).id - 1;
       hasGap = true;
-      putBack(group.ready.stream().filter(one -> one.fetched.isEmpty()));
+      putBack(ready.stream().filter(one -> one.fetched().isEmpty()));
     }
   }
 
   /** Adds the partitions that were created during the lap; false if that has been done before. */
-  public boolean extend(long lastId) {
+  boolean extend(long lastId) {
     if (isExtended) {
       return false;
     }
@@ -127,33 +220,38 @@ public final class Lap {
   }
 
   /** Leaves the turns to the ready list, once no paged-out partition needs one. */
-  public void end() {
+  void end() {
     atId = NOT_BEGUN;
     lineUpEarly(_ -> true);
   }
 
-  /** Ends the lap, and makes all idle partitions wait for the next one, which starts at once. */
+  /** Makes all idle partitions wait for the next lap, which starts at once. */
+  @Override
   public void restart() {
-    atId = NOT_BEGUN;
-    List.copyOf(window).forEach(this::endTurn);
-    putBack(group.ready.stream().filter(one -> !one.partition.isFresh()));
+    if (IdlePartitions.of(group.queue).mayPageOut()) {
+      atId = NOT_BEGUN;
+      List.copyOf(window).forEach(this::served);
+      putBack(ready.stream().filter(one -> !Mark.FRESH.isOn(one.partition)));
+      group.consumers.touch(null);
+    }
   }
 
-  /** Empties the lap and the ready list of a group that has lost its cursors. */
+  @Override
   public void clear() {
     atId = NOT_BEGUN;
-    List.copyOf(window).forEach(this::endTurn);
+    List.copyOf(window).forEach(this::served);
     waiting = NONE;
-    group.ready.clear();
+    ready.clear();
   }
 
   /** Puts a ready cursor into the ready list if it has a turn, and else lets it wait for one. */
-  public void offer(GroupCursor cursor) {
+  @Override
+  protected void offer(GroupCursor cursor) {
     if (cursor.inReady()) {
       return;
     }
-    if (cursor.inWindow || !isOn() || (cursor.isPushed && admitsEarly())) {
-      cursor.lineUp(false);
+    if (isChosen(cursor) || !isOn() || (isPushed(cursor) && admitsEarly())) {
+      putLast(cursor);
     } else {
       addWaiting(cursor);
     }
@@ -161,9 +259,8 @@ public final class Lap {
 
   /** Whether few enough entries of the ready list are early turns, and not of the window. */
   private boolean admitsEarly() {
-    return group.ready.size()
-            - Math.max(0, window.size() - group.fetching - group.cursorsAtOpenLimit)
-        < Math.ceilDiv(group.queue.idle.sizes().windowStep(), EARLY_PARTS);
+    return ready.size() - Math.max(0, window.size() - group.fetching() - group.cursorsAtOpenLimit())
+        < Math.ceilDiv(IdlePartitions.of(group.queue).sizes().windowStep(), EARLY_PARTS);
   }
 
   private void addWaiting(GroupCursor cursor) {
@@ -175,18 +272,18 @@ public final class Lap {
     return cursor.equals(waiting.get(cursor.partition.id));
   }
 
-  public void stopWaiting(GroupCursor cursor) {
+  void stopWaiting(GroupCursor cursor) {
     if (!waiting.isEmpty()) {
       waiting.remove(cursor.partition.id, cursor);
     }
   }
 
   /** Gives some waiting cursors a turn before the lap reaches them. */
-  public void lineUpEarly(Predicate<GroupCursor> chosen) {
+  void lineUpEarly(Predicate<GroupCursor> chosen) {
     for (var cursor : waiting.values().stream().filter(chosen).toList()) {
       stopWaiting(cursor);
-      if (cursor.needsTurn()) {
-        cursor.lineUp(false);
+      if (needsTurn(cursor)) {
+        putLast(cursor);
         group.consumers.touch(null);
       }
     }
@@ -196,7 +293,7 @@ public final class Lap {
    * Moves on to an id, and admits the cursors that wait on the way. Returns false if the lap ends,
    * or the window reaches a size, before that id.
    */
-  public boolean advanceTo(long id, int size) {
+  boolean advanceTo(long id, int size) {
     long lastId = Math.min(id, endId);
     while (windowSize() < size) {
       var next = waiting.higherEntry(atId);
@@ -206,7 +303,7 @@ public final class Lap {
       }
       atId = next.getKey();
       var cursor = waiting.remove(atId);
-      if (cursor.needsTurn()) {
+      if (needsTurn(cursor)) {
         addToWindow(cursor);
         cursor.markReady();
       }
@@ -214,32 +311,57 @@ public final class Lap {
     return false;
   }
 
-  public void addToWindow(GroupCursor cursor) {
+  void addToWindow(GroupCursor cursor) {
     window = window.isEmpty() ? new LinkedHashSet<>() : window;
     window.add(cursor);
-    cursor.inWindow = true;
   }
 
   /** The cursors of the window, without those that a pop is reading for. */
   public int windowSize() {
-    if (window.size() > group.ready.size() + group.fetching + group.cursorsAtOpenLimit) {
+    if (window.size() > ready.size() + group.fetching() + group.cursorsAtOpenLimit()) {
       dropUnserved();
     }
-    return Math.max(0, window.size() - group.fetching);
+    return Math.max(0, window.size() - group.fetching());
   }
 
   /** Ends the turns of the cursors in which a pop has found nothing to deliver. */
-  public void dropUnserved() {
-    window.stream().filter(one -> !one.isInLine() && !one.fetching).toList().forEach(this::endTurn);
+  void dropUnserved() {
+    window.stream().filter(one -> !isInLine(one) && !one.fetching()).toList().forEach(this::served);
   }
 
-  /** Notes that a cursor has had its turn. */
-  public void endTurn(GroupCursor cursor) {
-    cursor.isPushed = false;
-    if (cursor.inWindow) {
-      cursor.inWindow = false;
+  @Override
+  public void served(GroupCursor cursor) {
+    forgetPush(cursor);
+    if (!window.isEmpty()) {
       window.remove(cursor);
     }
+  }
+
+  /** Whether pops will soon reach the partitions that the group has not begun. */
+  boolean needsUnread() {
+    return group.unread() > 0 && !group.isSeeding() && !group.isBeingDeleted() && isTurnNear(null);
+  }
+
+  /**
+   * Whether a cursor's partition must stay in memory, because the group's status shows it, or a pop
+   * will soon reach it.
+   */
+  boolean needs(GroupCursor cursor) {
+    if (!cursor.hasPending()) {
+      return false;
+    }
+    if (samples.has(cursor)) {
+      return true;
+    }
+    if (group.isSeeding() || group.isBeingDeleted() || cursor.isWaiting()) {
+      return false;
+    }
+    long now = group.nowMicros();
+    if (cursor.isDelayed()
+        && (cursor.openCount() == cursor.waitingCount() || cursor.blockedUntilMicros() > now)) {
+      return cursor.delayedUntilMicros() <= now + GroupCursor.DUE_LEAD_MICROS;
+    }
+    return isTurnNear(cursor);
   }
 
   /**
@@ -247,7 +369,7 @@ public final class Lap {
    *
    * @param cursor null for a partition that the group has not begun
    */
-  public boolean isTurnNear(GroupCursor cursor) {
+  boolean isTurnNear(GroupCursor cursor) {
     if (cursor != null && cursor.inReady() && keepsPlace(cursor)) {
       return true;
     }
@@ -255,34 +377,47 @@ public final class Lap {
     // consumers.
     return !(cursor == null ? isOn() : isWaiting(cursor))
         && (group.consumers.awaitsAny()
-            || (group.cursorsAtOpenLimit > 0 && group.hasPoppedLately())
-            || group.queue.pagedOut.pagesInFor(group));
+            || (group.cursorsAtOpenLimit() > 0 && group.hasPoppedLately())
+            || isSearching());
   }
 
   /**
    * Whether a cursor in the ready list is near enough to its turn to stay in memory. The groups
    * without a recent pop together keep at most one window there.
    */
-  private boolean keepsPlace(GroupCursor ready) {
+  private boolean keepsPlace(GroupCursor cursor) {
     var queue = group.queue;
-    int readyMax = queue.idle.sizes().ready();
+    int readyMax = IdlePartitions.of(queue).sizes().ready();
     return group.hasPoppedLately()
-        ? (ready.inWindow ? windowSize() : group.ready.size()) <= readyMax
-            && queue.idle.admitsPage()
-        : ready.inWindow
-            && queue.filled.subscribers().stream().mapToInt(one -> one.lap.windowSize()).sum()
+        ? (isChosen(cursor) ? windowSize() : ready.size()) <= readyMax
+            && IdlePartitions.of(queue).admitsPage()
+        : isChosen(cursor)
+            && queue.filled.subscribers().stream().mapToInt(one -> of(one).windowSize()).sum()
                 <= Math.min(WINDOW_MAX, readyMax)
             && !queue.charge.isMemoryShort();
   }
 
+  /** Takes a cursor out of the ready list whose partition is paged out. */
+  void pagedOut(GroupCursor cursor) {
+    if (isChosen(cursor) && isInLine(cursor)) {
+      returnTo(cursor);
+    }
+    ready.detached(cursor);
+  }
+
+  /** Removes the entries that such cursors have left, once they are worth a sweep. */
+  void dropPagedOut() {
+    ready.dropDetached();
+  }
+
   /** Moves the lap back to a cursor that is paged out unserved, so that it keeps its turn. */
-  public void returnTo(GroupCursor cursor) {
+  private void returnTo(GroupCursor cursor) {
     var behind =
         window.stream()
             .dropWhile(one -> !one.equals(cursor))
-            .filter(one -> !one.fetching && one.fetched.isEmpty())
+            .filter(one -> !one.fetching() && one.fetched().isEmpty())
             .toList();
-    behind.forEach(this::endTurn);
+    behind.forEach(this::served);
     putBack(behind.stream());
     // A cursor above atId was admitted by the previous lap, so returning to it skips ids.
     hasGap |= cursor.partition.id > atId;
@@ -291,20 +426,30 @@ public final class Lap {
 
   /** Moves cursors from the ready list to the waiting ones. */
   private void putBack(Stream<GroupCursor> cursors) {
-    for (var cursor : group.ready.remove(cursors.filter(one -> !one.gone))) {
-      cursor.isPushed = false;
+    for (var cursor : ready.remove(cursors.filter(one -> !one.gone()))) {
+      forgetPush(cursor);
       addWaiting(cursor);
     }
   }
 
+  @Override
   public void save(StateOutput out) {
     out.number(atId + 1).number(endId).flag(isExtended);
   }
 
+  @Override
   public void restore(StateInput in) {
     atId = in.number() - 1;
     endId = in.number();
     isExtended = in.flag();
     hasGap = true;
+  }
+
+  @Override
+  public void restore(GroupCursor cursor, long filledPartitions, boolean isChosen) {
+    super.restore(cursor, filledPartitions, isChosen);
+    if (isChosen) {
+      addToWindow(cursor);
+    }
   }
 }

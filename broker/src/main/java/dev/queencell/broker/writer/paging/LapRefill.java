@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.queue.Group;
-import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import java.util.List;
@@ -18,14 +17,14 @@ import java.util.function.Consumer;
  * backlog. It then requests pages from the pager, which hands them to {@link #admit}. Pops wait for
  * those pages for a while ({@link #holdsPop}).
  */
-public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) {
+record LapRefill(Cursors cursors, QueueDirectory directory, Group group) {
 
   /** All pops wait this long for the pages of a refill, which keeps the order of delivery. */
   private static final long REFILL_WAIT_MICROS = 1_000_000;
 
   /** Refills a window that runs low, before a pop takes up to {@code width} partitions. */
-  public void refillFor(int width) {
-    var lap = group.lap;
+  void refillFor(int width) {
+    var lap = Lap.of(group);
     if (!lap.isOn() || !delivers()) {
       return;
     }
@@ -33,30 +32,30 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
     while (group.unread() > 0 && group.queue.charge.admitsSpareCursors()) {
       var _ = cursors.need(group.firstUnread(), group.name);
     }
-    int step = group.queue.idle.sizes().windowStep();
+    int step = IdlePartitions.of(group.queue).sizes().windowStep();
     int needed = Math.max(width, step);
     int neededFromPages = Math.min(needed, Lap.PAGED_WIDTH_MAX);
     int before = lap.windowSize();
     if (before < needed && fillFromMemory(needed + step) && before < neededFromPages) {
       if (admitsPage()) {
         PagedQueue.of(group.queue).requestPages(group, neededFromPages + step);
-      } else if (group.readyCount() < neededFromPages) {
+      } else if (group.rotation.size() < neededFromPages) {
         lap.lineUpEarly(_ -> true);
       }
     }
-    if (group.cursorsAtOpenLimit() > 0 && group.readyCount() == 0) {
+    if (group.cursorsAtOpenLimit() > 0 && group.rotation.size() == 0) {
       // The window waits for the limit of open messages, and only completions free capacity.
-      lap.lineUpEarly(GroupCursor::hasRedelivery);
+      lap.lineUpEarly(one -> one.openCount() > one.waitingCount() + one.processing());
     }
   }
 
   /** Refills an empty window; true if that has added partitions, or a page is on its way. */
-  public boolean refillIfEmpty() {
-    int before = group.readyCount();
-    if (before == 0 || group.lap.windowSize() == 0) {
+  boolean refillIfEmpty() {
+    int before = group.rotation.size();
+    if (before == 0 || Lap.of(group).windowSize() == 0) {
       refillFor(1);
     }
-    if (group.readyCount() > before) {
+    if (group.rotation.size() > before) {
       group.touchLater();
       return true;
     }
@@ -71,11 +70,11 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
   /** Goes on with a refill; true if it needs the page after the lap's position. */
   boolean needsPage(int size) {
     // Most of a page that tops the window up would be read in vain.
-    int enough = size - group.queue.idle.sizes().windowStep() / 2;
-    return group.lap.isOn()
+    int enough = size - IdlePartitions.of(group.queue).sizes().windowStep() / 2;
+    return Lap.of(group).isOn()
         && delivers()
         && fillFromMemory(size)
-        && group.lap.windowSize() < enough
+        && Lap.of(group).windowSize() < enough
         && admitsPage();
   }
 
@@ -90,33 +89,33 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
       return;
     }
     for (var partition : page) {
-      if (!group.lap.advanceTo(partition.id - 1, size)) {
+      if (!Lap.of(group).advanceTo(partition.id - 1, size)) {
         return;
       }
       reached.accept(partition);
-      group.lap.advanceTo(partition.id, size);
+      Lap.of(group).advanceTo(partition.id, size);
     }
     if (page.isEmpty()) {
-      group.lap.advanceTo(Long.MAX_VALUE, size);
+      Lap.of(group).advanceTo(Long.MAX_VALUE, size);
     }
   }
 
   /** Until when all pops wait for the pages that were requested. */
-  public long refillWaitEndMicros() {
+  long refillWaitEndMicros() {
     return PagedQueue.of(group.queue).groups.get(group).askedMicros + REFILL_WAIT_MICROS;
   }
 
   /** Whether a pop for {@code width} partitions must wait for the next page. */
-  public boolean holdsPop(int width) {
+  boolean holdsPop(int width) {
     var paged = PagedQueue.of(group.queue);
     return paged.pagesInFor(group)
         && (paged.nowMicros() < refillWaitEndMicros()
-            || (group.readyCount() < Math.min(width, PagingSizes.USUAL.windowStep())
+            || (group.rotation.size() < Math.min(width, PagingSizes.USUAL.windowStep())
                 && !paged.groups.get(group).foundNothing));
   }
 
   private boolean admitsPage() {
-    return delivers() && group.queue.idle.admitsPageFor(group);
+    return delivers() && IdlePartitions.of(group.queue).admitsPageFor(group);
   }
 
   private boolean delivers() {
@@ -125,7 +124,7 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
 
   /** Fills the window up to a size; true if a paged-out partition may be next before that. */
   private boolean fillFromMemory(int size) {
-    var lap = group.lap;
+    var lap = Lap.of(group);
     var own = PagedQueue.of(group.queue).groups.getOrDefault(group, new PagedGroup());
     long lastId = directory.lastPartitionId();
     lap.dropUnserved();

@@ -22,6 +22,7 @@ import java.util.function.Consumer;
  */
 public record PageIn(
     OpenCommit commit,
+    PagedQueues all,
     QueueDirectory directory,
     Cursors cursors,
     RetentionSchedule retention,
@@ -35,12 +36,12 @@ public record PageIn(
   /** How many partitions one read brings with their cursors. */
   int pageSize(Queue queue) {
     return Math.clamp(
-        PAGE_CURSORS_MAX / Math.max(1, PagedQueue.cursorsEach(queue)), 1, commit.sizes.page());
+        PAGE_CURSORS_MAX / Math.max(1, PagedQueue.cursorsEach(queue)), 1, all.sizes.page());
   }
 
   /** Ends a read; false when its rows must not be used. */
   boolean end(PartitionRead read) {
-    commit.pagingDue.add(read.queue);
+    read.queue.activity.review();
     return PagedQueue.of(read.queue).reads.end(read.rows)
         && directory.find(read.queue.key.tenant(), read.queue.id) == read.queue;
   }
@@ -82,7 +83,7 @@ public record PageIn(
       Group group, long afterId, PagedGroup.Bounds bounds, Consumer<List<Partition>> then) {
     var queue = group.queue;
     var read = PartitionRead.begin(queue, true);
-    long placedEpoch = queue.pagedOut().lastPlacedEpoch(group);
+    long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group);
     var wanted =
         new PagedRows.Candidates(
             queue.id,
@@ -106,7 +107,7 @@ public record PageIn(
             var page = read.partitions(cursors);
             then.accept(page);
             for (var partition : page) {
-              if (!partition.isPagedOut()) {
+              if (!partition.isDetached()) {
                 segments
                     .getOrDefault(partition.id, List.of())
                     .forEach(segment -> reader.cache(partition, segment));
@@ -159,7 +160,14 @@ public record PageIn(
   /** Pages in a partition that a read has built. */
   void take(Partition partition) {
 
-    directory.pageIn(partition);
+    var idle = IdlePartitions.of(partition.queue);
+    idle.walks.forEach(walk -> walk.beforePageIn(partition));
+    PagedQueue.of(partition.queue).remove(partition);
+    ((BuiltPartition) partition).row = null;
+    commit.rows().paging.pagedIn.add(partition.id);
+    Mark.STORED_IDLE.set(partition, true);
+    directory.attach(partition);
+    idle.add(partition);
     if (partition.sweepDue()) {
       commit.contentsChanged(partition);
     }

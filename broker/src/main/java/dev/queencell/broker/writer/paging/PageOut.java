@@ -2,7 +2,10 @@ package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.dedup.DedupBudget;
+import dev.queencell.broker.writer.dedup.PartitionKeys;
+import dev.queencell.broker.writer.queue.DueTimes;
 import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
@@ -22,6 +25,7 @@ import java.util.stream.Stream;
  */
 public record PageOut(
     OpenCommit commit,
+    PagedQueues all,
     QueueDirectory directory,
     RetentionSchedule retention,
     DedupBudget windows,
@@ -35,13 +39,14 @@ public record PageOut(
    * @return the number of evicted partitions and cursors
    */
   int step(Queue queue, Predicate<Partition> isNamed, int rowsMax) {
-    var idle = queue.idle;
+    var idle = IdlePartitions.of(queue);
     if (idle.sheddingDueMicros() <= commit.nowMicros()) {
       shed(queue);
     }
 
     int rowsEach = 1 + PagedQueue.cursorsEach(queue);
-    var beginning = queue.filled.subscribers().stream().filter(Group::needsUnread).toList();
+    var beginning =
+        queue.filled.subscribers().stream().filter(one -> Lap.of(one).needsUnread()).toList();
 
     boolean isSettled = queue.filled.subscribers().stream().noneMatch(Group::isPlacingCursors);
 
@@ -51,10 +56,10 @@ public record PageOut(
             one ->
                 isSettled && !isNamed.test(one) && !isNextOfAny(beginning, one) && tryPageOut(one));
     if (removed > 0) {
-      commit.dropPagedOut();
-      cache.pagedOut(removed);
+      commit.dropDetached();
+      cache.detached(removed);
 
-      queue.groups.values().forEach(group -> group.ready.dropPagedOut());
+      queue.groups.values().forEach(group -> Lap.of(group).dropPagedOut());
       if (PagedQueue.of(queue).sums.backlog().messages() > 0) {
         commit.later(PagedQueue.of(queue)::touchLaggingGroups);
       }
@@ -72,33 +77,34 @@ public record PageOut(
     var consuming = queue.filled.subscribers().stream().filter(Group::isConsuming).toList();
     var byDemand =
         queue.partitions.values().stream()
-            .filter(Partition::isFresh)
+            .filter(Mark.FRESH::isOn)
             .collect(Collectors.partitioningBy(one -> isWanted(one, consuming)));
     var wanted = byDemand.get(true);
     int kept =
         Math.max(
-            queue.idle.sizes().fresh(),
+            IdlePartitions.of(queue).sizes().fresh(),
             wanted.size() / (queue.charge.admitsExtraPartitions() ? 1 : 2));
     // Sorting 100,000 partitions would stall the writer, and usually all wanted ones stay.
     var fresh =
         Stream.concat(
             kept < wanted.size() ? wanted.stream().sorted(BY_ID) : wanted.stream(),
             byDemand.get(false).stream().sorted(BY_ID));
-    queue.idle.shed(fresh.skip(kept).toList().reversed());
+    IdlePartitions.of(queue).shed(fresh.skip(kept).toList().reversed());
   }
 
   private static boolean isWanted(Partition partition, List<Group> consumingSubscribers) {
-    return consumingSubscribers.stream().anyMatch(partition::hasDueFor)
+    var summary = new PartitionSummary(partition);
+    return consumingSubscribers.stream().anyMatch(summary::hasDueFor)
         || Stream.of(partition.cursors())
             .map(cursor -> cursor.group)
-            .anyMatch(group -> group.isConsuming() && partition.hasDueFor(group));
+            .anyMatch(group -> group.isConsuming() && summary.hasDueFor(group));
   }
 
   /** Whether some group has yet to begin a partition, and will do so soon. */
   private static boolean isNextOfAny(List<Group> groups, Partition partition) {
     return partition.firstOffset() < partition.nextOffset()
         && groups.stream()
-            .anyMatch(group -> partition.cursor(group) == null && group.needsUnread());
+            .anyMatch(group -> partition.cursor(group) == null && Lap.of(group).needsUnread());
   }
 
   private boolean tryPageOut(Partition partition) {
@@ -110,19 +116,41 @@ public record PageOut(
       if (!queue.pagedOut().hasBegun()) {
         directory.beginPaging(queue, open -> new PagedQueue(queue, open));
       }
-      directory.pageOut(partition);
+      pageOut(partition, PagedQueue.of(queue));
     }
     return leaves;
   }
 
+  private void pageOut(Partition partition, PagedQueue paged) {
+    partition
+        .readers()
+        .forEach(group -> Lap.of(group).beforePageOut(partition, directory.lastPartitionId()));
+    new DueTimes(partition).forgetIfEnded(commit);
+    boolean isReady = paged.add(partition);
+    commit.checkpointCursors(partition);
+    commit
+        .rows()
+        .paging
+        .pagedOut
+        .add(new PartitionSummary(partition).toRow(paged.epoch, isReady, commit.nowMicros()));
+    all.noteDeferred(partition.queue);
+    for (var cursor : partition.cursors()) {
+      Lap.of(cursor.group).pagedOut(cursor);
+      cursor.endSuspension();
+    }
+    directory.detach(partition);
+  }
+
   private boolean mayLeave(Partition partition) {
-    return !partition.needsMemory()
+    return !partition.hasUnwrittenChanges()
+        && !PartitionKeys.areInUse(partition)
+        && Stream.of(partition.cursors()).noneMatch(GroupCursor::needsMemory)
         && partition.openCount() <= PartitionRead.DEFERRED_ROWS_MAX
-        && !partition.queue.idle.isHeld(partition)
+        && !IdlePartitions.of(partition.queue).isHeld(partition)
         && !hasDelayedSqsMessages(partition)
         && retention.wakeMicros(partition) > commit.nowMicros() + Walks.EXPIRY_LEAD_MICROS
         && partition.queue.awaitedPartitions.groupsAt(partition.name).isEmpty()
-        && Stream.of(partition.cursors()).noneMatch(cursor -> cursor.group.needs(cursor));
+        && Stream.of(partition.cursors()).noneMatch(cursor -> Lap.of(cursor.group).needs(cursor));
   }
 
   /** SQS counts its delayed messages in memory, also those that a native group has skipped. */
@@ -130,6 +158,6 @@ public record PageOut(
     var queue = partition.queue;
     return queue.isFifo()
         && partition.newestAtMicros() + Visibility.delayMicros(queue.options()) > commit.nowMicros()
-        && !queue.idle.isCrowded();
+        && !queue.activity.isCrowded();
   }
 }

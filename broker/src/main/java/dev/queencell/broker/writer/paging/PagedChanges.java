@@ -8,8 +8,8 @@ import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement.Kind;
 import dev.queencell.broker.writer.queue.Group;
-import dev.queencell.broker.writer.queue.PagedTotals;
 import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.Tally;
 
 /**
  * Applies a queue-wide change (a subscription, seek, purge, group deletion or new options) to the
@@ -64,7 +64,7 @@ public record PagedChanges(PagedQueue paged) {
     if (changesBacklog) {
       boolean isAll = readsAll(placement) && !mayKeepDeferred;
       boolean isKnown = isAll || paged.isCaughtUp(group);
-      var known = isAll ? sums.stored.unread() : PagedTotals.Tally.NONE;
+      var known = isAll ? sums.stored.unread() : Tally.NONE;
       var atMost = sums.backlogAtMost(sums.backlogOf(group).open());
       sums.backlogByGroup.put(group, isKnown ? known : atMost);
       followBacklogOfGroup(isKnown, hadDeferred);
@@ -128,7 +128,7 @@ public record PagedChanges(PagedQueue paged) {
     var sums = paged.sums;
     boolean isDerived = isKnown && (!hadDeferred || sums.deriveOutliving()) && sums.deriveBacklog();
     if (!isDerived) {
-      sums.backlog = sums.backlogAtMost(PagedTotals.Open.NONE);
+      sums.backlog = sums.backlogAtMost(Tally.Open.NONE);
     }
     if (!isDerived || paged.isCounting()) {
       paged.beginRecount(Recount.Scope.BACKLOGS);

@@ -3,15 +3,14 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.store.Rows.PagingRow;
+import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.PagedOut;
-import dev.queencell.broker.writer.queue.PagedTotals;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
-import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.retention.Appointment;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.retention.UpgradeGrace;
 import java.util.ArrayDeque;
@@ -21,7 +20,6 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -139,11 +137,6 @@ public final class PagedQueue implements PagedOut {
     return (PagedQueue) queue.pagedOut();
   }
 
-  /** Restores the state of a queue that has its groups. */
-  public static void load(QueueDirectory directory, Queue queue, PagingRow row) {
-    directory.beginPaging(queue, commit -> PagingState.restore(new PagedQueue(queue, commit), row));
-  }
-
   /** About how many cursors, stored or implied, one of a queue's partitions has at most. */
   static int cursorsEach(Queue queue) {
     return Math.min(
@@ -160,13 +153,8 @@ public final class PagedQueue implements PagedOut {
   }
 
   @Override
-  public PagedTotals totals() {
+  public PagedOut.Totals totals() {
     return sums;
-  }
-
-  @Override
-  public long epoch() {
-    return epoch;
   }
 
   @Override
@@ -174,11 +162,12 @@ public final class PagedQueue implements PagedOut {
     return newestMicros;
   }
 
+  @Override
   public boolean hasConsumed(Group group) {
     return peek(group).hasConsumed;
   }
 
-  /** Whether a read is under way, or waits for its turn. */
+  @Override
   public boolean isReading() {
     return reads.isUnderWay || !reads.lookups.isEmpty() || !reads.listings.isEmpty();
   }
@@ -209,7 +198,7 @@ public final class PagedQueue implements PagedOut {
   @Override
   public void lookUp(Collection<String> names, Collection<Long> ids, Runnable then) {
     reads.lookups.add(new PagedReads.Lookup(new ArrayDeque<>(names), new ArrayDeque<>(ids), then));
-    commit.pagingDue.add(queue);
+    queue.activity.review();
   }
 
   public void list(PagedReads.Request request, Consumer<PagedReads.Page> then) {
@@ -217,7 +206,7 @@ public final class PagedQueue implements PagedOut {
       then.accept(PagedReads.Page.EMPTY);
     } else {
       reads.listings.add(new PagedReads.Waiting(request, then));
-      commit.pagingDue.add(queue);
+      queue.activity.review();
     }
   }
 
@@ -225,9 +214,9 @@ public final class PagedQueue implements PagedOut {
   void changed() {
     withWork = (int) Math.min(withWork, sums.backlog().partitions());
     if (!queue.charge.isReleased()) {
-      commit.pagingChanged.add(queue);
+      commit.addWhenClosing(queue, rows -> rows.paging.states.add(PagingState.toRow(this)));
     }
-    commit.pagingDue.add(queue);
+    queue.activity.review();
   }
 
   long nowMicros() {
@@ -279,12 +268,12 @@ public final class PagedQueue implements PagedOut {
     return peek(group).backlogAfter();
   }
 
-  @Override
+  /** Whether a group may have a due message in one of the partitions. */
   public boolean hasReadyBacklog(Group group) {
     return !peek(group).ready.after().isEnd();
   }
 
-  @Override
+  /** The epoch of a group's last subscription or seek; 0 for none. */
   public long lastPlacedEpoch(Group group) {
     var placements = peek(group).placements;
     return placements.isEmpty() ? 0 : placements.getLast().epoch();
@@ -327,7 +316,7 @@ public final class PagedQueue implements PagedOut {
     changed();
   }
 
-  @Override
+  /** Returns an epoch that is later than those of all partitions that are paged out now. */
   public long beginEpoch() {
     discardRead();
     return ++epoch;
@@ -378,19 +367,18 @@ public final class PagedQueue implements PagedOut {
   }
 
   @Override
+  public void optionsChanged(QueueOptions before) {
+    new PagedChanges(this).optionsChanged(before);
+  }
+
+  @Override
+  public long purge() {
+    return new PagedChanges(this).purge();
+  }
+
+  @Override
   public void lostDeadLetter(long partitionId) {
     reads.lostDeadLetter(partitionId);
-  }
-
-  @Override
-  public PagingRow toRow() {
-    return PagingState.toRow(this);
-  }
-
-  @Override
-  public void listWithJobs(Position after, BiConsumer<List<Partition>, Position> then) {
-    var request = new PagedReads.Listing(Order.LAST_DUE, after, Integer.MAX_VALUE, true);
-    list(request, page -> then.accept(page.partitions(), page.next()));
   }
 
   /** When retention next needs one of the partitions. */
@@ -424,18 +412,16 @@ public final class PagedQueue implements PagedOut {
         : commit.timeline().ageFrom(position.micros()) + seconds * 1_000_000L;
   }
 
-  // Single partitions.
-
-  @Override
+  /** Counts a partition that is paged out; true if some group may have a due message there. */
   public boolean add(Partition partition) {
-    withWork += partition.hasWork() ? 1 : 0;
+    withWork += Mark.HAS_WORK.isOn(partition) ? 1 : 0;
     addToSums(partition, 1);
     noteConsumed(partition);
     if (partition.firstOffset() == partition.nextOffset()) {
       rewind(Expiry.DISUSE, partition.usedMicros());
     } else {
       rewind(Expiry.AGE, partition.oldestAtMicros());
-      if (!partition.waitsForGroup()) {
+      if (!Appointment.waitsForGroup(partition)) {
         rewind(Expiry.COMPLETION, partition.oldestAtMicros());
       }
     }
@@ -447,11 +433,11 @@ public final class PagedQueue implements PagedOut {
     return notePositions(partition);
   }
 
-  @Override
+  /** Subtracts a partition that is paged in. */
   public void remove(Partition partition) {
     if (withWork > 0 && !partition.isFinished()) {
       withWork--;
-      queue.idle.setWork(partition, true);
+      IdlePartitions.of(queue).setWork(partition, true);
     }
     addToSums(partition, -1);
   }
@@ -476,7 +462,7 @@ public final class PagedQueue implements PagedOut {
    */
   private boolean notePositions(Partition partition) {
     boolean isReady = false;
-    long dueMicros = partition.backlogDueMicros(nowMicros());
+    long dueMicros = new PartitionSummary(partition).dueMicros(nowMicros());
     dueAfter = dueMicros == 0 ? dueAfter : dueAfter.rewoundTo(dueMicros);
     for (var group : partition.readers()) {
       var paged = of(group);
@@ -509,7 +495,7 @@ public final class PagedQueue implements PagedOut {
     if (cursor.waitingCount() > 0) {
       own.addBacklog(cursor.partition, true);
       own.waitingAfter = own.waitingAfter.rewoundTo(partitionDueMicros);
-      cursor.group.pagedOutUntil(cursor.nextWaitingDueMicros());
+      Lap.of(cursor.group).samples.pagedOutUntil(cursor.nextWaitingDueMicros());
     }
     return isReady;
   }
@@ -535,10 +521,10 @@ public final class PagedQueue implements PagedOut {
     var own = of(group);
     own.askedMicros = own.wantedSize == 0 ? nowMicros() : own.askedMicros;
     own.wantedSize = Math.max(own.wantedSize, windowSize);
-    commit.pagingDue.add(queue);
+    queue.activity.review();
   }
 
-  @Override
+  /** Whether pages have been requested for a group's lap. */
   public boolean pagesInFor(Group group) {
     return peek(group).wantedSize > 0;
   }
@@ -555,7 +541,7 @@ public final class PagedQueue implements PagedOut {
 
   void requestDuePage() {
     isDuePageAwaited = true;
-    commit.pagingDue.add(queue);
+    queue.activity.review();
   }
 
   /** When the next delayed backlog falls due; {@code Long.MAX_VALUE} for never. */

@@ -2,23 +2,23 @@ package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.writer.queue.Group;
-import dev.queencell.broker.writer.queue.PagedTotals;
-import dev.queencell.broker.writer.queue.PagedTotals.Tally;
+import dev.queencell.broker.writer.queue.PagedOut;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;
+import dev.queencell.broker.writer.queue.Tally;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Keeps the {@link PagedTotals} of a queue's paged-out partitions: what they store, which of them
- * each consumer group reads, and the backlog (uncompleted messages) of each group and of the queue.
- * A page-out adds a partition, and a page-in subtracts it. After a change of the whole queue, the
- * {@code derive} methods compute the new totals where the old ones determine them; otherwise a
- * {@link Recount} fills a second instance, which this one {@linkplain #take takes}.
+ * Keeps the {@link PagedOut.Totals} of a queue's paged-out partitions: what they store, which of
+ * them each consumer group reads, and the backlog (uncompleted messages) of each group and of the
+ * queue. A page-out adds a partition, and a page-in subtracts it. After a change of the whole
+ * queue, the {@code derive} methods compute the new totals where the old ones determine them;
+ * otherwise a {@link Recount} fills a second instance, which this one {@linkplain #take takes}.
  */
-final class PagedSums implements PagedTotals {
+final class PagedSums implements PagedOut.Totals {
 
   /**
    * A count of the deferred messages whose segments retention has deleted, so that they are stored
@@ -167,7 +167,12 @@ final class PagedSums implements PagedTotals {
         partition.bytes()
             - Partition.completedBytes(partition.bytes(), partition.messages(), pending);
     return new Tally(
-        1, 1, pending, 0, bytes, new Open(open, waiting, waiting == pending ? 1 : 0, openBytes));
+        1,
+        1,
+        pending,
+        0,
+        bytes,
+        new Tally.Open(open, waiting, waiting == pending ? 1 : 0, openBytes));
   }
 
   /** Adds a sum to the stored totals, to some groups' backlogs, and perhaps to the queue's. */
@@ -203,7 +208,7 @@ final class PagedSums implements PagedTotals {
   }
 
   /** The largest backlog that a reader with these open messages can have. */
-  Tally backlogAtMost(Open open) {
+  Tally backlogAtMost(Tally.Open open) {
     long filled = stored.filled() + outliving.emptyPartitions;
     return new Tally(
         filled,
@@ -211,7 +216,7 @@ final class PagedSums implements PagedTotals {
         retained(),
         0,
         stored.bytes(),
-        new Open(open.messages(), 0, 0, open.bytes()));
+        new Tally.Open(open.messages(), 0, 0, open.bytes()));
   }
 
   /** Takes the result of a recount, which may lack groups that have joined since. */

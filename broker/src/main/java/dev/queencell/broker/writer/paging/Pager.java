@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Queue;
@@ -27,8 +26,8 @@ import java.util.stream.Stream;
  * @param waitingCommands returns a tenant's commands that wait for any read
  */
 public record Pager(
-    WriterClock clock,
     OpenCommit commit,
+    PagedQueues all,
     QueueDirectory directory,
     Tenants tenants,
     RetentionSchedule retention,
@@ -46,20 +45,26 @@ public record Pager(
   private static final long RETRY_MICROS = 100_000;
 
   public boolean isDue() {
-    return !commit.pagingDue.isEmpty();
+    return !all.due.isEmpty();
   }
 
   /** Call this when a pass has served its pops, before its commit closes. */
   public void run() {
     int rowsLeft = COMMIT_ROWS + ROWS_PER_SEGMENT * commit.rows().segmentCount();
     while (isDue()) {
-      var queue = commit.pagingDue.getFirst();
+      var queue = all.due.getFirst();
       if (!PagedQueue.of(queue).reads.isUnderWay) {
         rowsLeft -= visit(queue, rowsLeft);
       }
-      commit.pagingDue.remove(queue);
+      all.due.remove(queue);
     }
     lookups.askShared();
+  }
+
+  /** When the pager next needs a queue's tenant in memory; {@code Long.MAX_VALUE} for never. */
+  public long wakeMicros(Queue queue) {
+    var paged = PagedQueue.of(queue);
+    return Math.min(paged.wakeMicros(), paged.expiryMicros(retention));
   }
 
   /** Returns the rows that were paged out. */
@@ -77,25 +82,25 @@ public record Pager(
 
     // A task that holds partitions, such as a backfill, goes on paging in meanwhile, so the
     // partitions that it has finished must be able to leave.
-    boolean pagesOut = isLoaded || queue.idle.hasHolder();
+    boolean pagesOut = isLoaded || queue.activity.isWalked();
     int rows = 0;
-    if (pagesOut && rowsMax > 0 && queue.idle.dueMicros() <= now) {
+    if (pagesOut && rowsMax > 0 && IdlePartitions.of(queue).dueMicros() <= now) {
       rows =
           pageOut.step(
               queue, lookups.namedBy(waitingCommands.apply(tenant), queue)::contains, rowsMax);
       walks.scanLoaded(queue);
     }
-    if (pagesOut && rows >= rowsMax && queue.idle.isOverfull()) {
+    if (pagesOut && rows >= rowsMax && queue.activity.isOverfull()) {
       // One read may page in more than one commit pages out, so the next commit pages out first.
-      commit.later(() -> commit.pagingDue.add(queue));
+      commit.later(() -> queue.activity.review());
     } else if (!startRead(queue, isLoaded)) {
       long read =
           Math.min(PagedQueue.of(queue).expiryMicros(retention), walks.delays().dueMicros(queue));
       long due =
           Math.min(
-              Math.max(queue.idle.dueMicros(), now + STEP_PAUSE_MICROS),
+              Math.max(IdlePartitions.of(queue).dueMicros(), now + STEP_PAUSE_MICROS),
               read > now ? read : now + RETRY_MICROS);
-      queue.idle.wakeAt(clock, isLoaded ? due : now + RETRY_MICROS);
+      IdlePartitions.of(queue).wakeAt(isLoaded ? due : now + RETRY_MICROS);
     }
     return rows;
   }
@@ -115,7 +120,7 @@ public record Pager(
             one -> isLoaded && delays.pageInOutdated(one),
             one -> isLoaded && delays.pageInUndeferred(one),
             one -> delays.due(one, isLoaded),
-            one -> (isLoaded || one.idle.hasHolder()) && walks.recount(one),
+            one -> (isLoaded || one.activity.isWalked()) && walks.recount(one),
             one -> isLoaded && walks.expire(one));
     int turn = PagedQueue.of(queue).reads.turn++;
     if (turn % 2 == 0 && lookups.start(queue)) {

@@ -5,10 +5,9 @@ import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement;
 import dev.queencell.broker.writer.paging.PagedQueue.Expiry;
 import dev.queencell.broker.writer.queue.Group;
-import dev.queencell.broker.writer.queue.PagedTotals;
-import dev.queencell.broker.writer.queue.PagedTotals.Tally;
 import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;
+import dev.queencell.broker.writer.queue.Tally;
 import dev.queencell.broker.writer.retention.UpgradeGrace;
 import java.util.Objects;
 import java.util.function.LongConsumer;
@@ -194,10 +193,10 @@ final class PagingState {
     var sums = paged.sums;
     sums.outliving = PagedSums.Outliving.restore(in);
 
-    sums.backlog = sums.backlog.with(PagedTotals.Open.restore(in));
+    sums.backlog = sums.backlog.with(Tally.Open.restore(in));
     for (var group : paged.groups.keySet()) {
       sums.outlivingByGroup.put(group, PagedSums.Outliving.restore(in));
-      sums.backlogByGroup.put(group, sums.backlogOf(group).with(PagedTotals.Open.restore(in)));
+      sums.backlogByGroup.put(group, sums.backlogOf(group).with(Tally.Open.restore(in)));
     }
   }
 

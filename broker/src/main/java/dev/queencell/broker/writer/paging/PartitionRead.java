@@ -292,7 +292,6 @@ final class PartitionRead {
    * page-in writes it.
    */
   Partition build(PagedRows.Row row, Cursors cursors) {
-    var identity = row.identity();
     var stored = row.contents();
     boolean isFilled = stored.firstOffset() < stored.nextOffset();
     boolean isPurged = isPurged(row);
@@ -303,12 +302,13 @@ final class PartitionRead {
                 stored.nextOffset(), stored.nextOffset(), 0, 0, 0, stored.newestAtMicros(), true)
             : stored;
     var partition =
-        new Partition(queue, identity.id(), identity.name(), identity.createdAtMicros(), contents);
-    partition.readAsPagedOut(
-        row,
-        isPurged ? 0 : row.lastDueMicros(),
-        Math.max(row.usedMicros(), isPurged ? paged.purgedAtMicros : 0),
-        deadLetters.getOrDefault(partition.id, 0L));
+        new BuiltPartition(
+            queue,
+            row,
+            contents,
+            isPurged ? 0 : row.lastDueMicros(),
+            Math.max(row.usedMicros(), isPurged ? paged.purgedAtMicros : 0),
+            deadLetters.getOrDefault(row.identity().id(), 0L));
     if (readsCursors) {
       for (var group : groupsThatMayHaveCursors(partition)) {
         addCursor(cursors, partition, group, paged.of(group).placements);
@@ -342,7 +342,7 @@ final class PartitionRead {
    */
   private void addCursor(
       Cursors cursors, Partition partition, Group group, List<Placement> placements) {
-    boolean isPurged = isPurged(partition.pagedRow());
+    boolean isPurged = isPurged(BuiltPartition.rowOf(partition));
     var id = new CursorId(partition.id, group.id);
     var row = cursorRows.get(id);
     boolean isMoved = row != null && isPurged;
@@ -354,7 +354,7 @@ final class PartitionRead {
     Predicate<OpenRow> isEnded = _ -> isPurged;
     for (var placement : placements) {
       // The row reflects placements up to its epoch, and a subscription moves no existing cursor.
-      if (placement.epoch() > partition.pagedRow().epoch()
+      if (placement.epoch() > BuiltPartition.rowOf(partition).epoch()
           && (placement.kind() != Placement.Kind.SUBSCRIPTION || (row == null && !isMoved))) {
         long start = startOf(partition, placement.sinceMicros());
         isEnded =
@@ -394,7 +394,8 @@ final class PartitionRead {
       if (isMoved) {
         span.endSingleDeliveries();
       }
-      if (span.awaitsRetry() && (isMoved || partition.pagedRow().epoch() < paged.resumedEpoch)) {
+      if (span.awaitsRetry()
+          && (isMoved || BuiltPartition.rowOf(partition).epoch() < paged.resumedEpoch)) {
         span.endSuspension();
         span.outdateRow();
       }
@@ -407,7 +408,7 @@ final class PartitionRead {
       // The queue's sums count a message as waiting if it was not due at the page-out.
       messages.load(
           new DeferredMessages.PagedOutRows(byEnd.get(false), byEnd.get(true)),
-          partition.pagedRow().wakeMicros());
+          BuiltPartition.rowOf(partition).wakeMicros());
     }
   }
 

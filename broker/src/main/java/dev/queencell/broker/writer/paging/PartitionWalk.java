@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.paging;
 
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.jobs.MessageCursor;
-import dev.queencell.broker.writer.jobs.MessageTimeouts;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * it, and keeps the partition in memory until its turn is over. So none is missed. It also hears of
  * seeks, so that a backfill leaves out what the group has skipped meanwhile.
  */
-public final class PartitionWalk implements IdlePartitions.Holder {
+public final class PartitionWalk {
   /** How many idle partitions the walk may add once the queue admits no further page-ins. */
   private static final int SPARE_PARTITIONS = 1_024;
 
@@ -48,7 +48,7 @@ public final class PartitionWalk implements IdlePartitions.Holder {
 
   public final Group group;
   private final Queue queue;
-  private final MessageTimeouts timeouts;
+
   private final Predicate<Partition> isWanted;
 
   /** The partitions that wait for their turn, each with its {@code skippedUntilMicros}. */
@@ -84,17 +84,14 @@ public final class PartitionWalk implements IdlePartitions.Holder {
    *
    * @param isWanted tested at a partition's turn
    */
-  public PartitionWalk(
-      Group group,
-      MessageTimeouts timeouts,
-      Stream<Partition> inMemory,
-      Predicate<Partition> isWanted) {
+  public PartitionWalk(Group group, Stream<Partition> inMemory, Predicate<Partition> isWanted) {
+
     this.group = group;
     this.queue = group.queue;
-    this.timeouts = timeouts;
+
     this.isWanted = isWanted;
     inMemory.forEach(one -> waiting.put(one, 0L));
-    queue.idle.addHolder(this);
+    IdlePartitions.of(queue).walks.add(this);
   }
 
   /** Extends a new walk to those of the partitions that are paged out now which pass a filter. */
@@ -102,9 +99,10 @@ public final class PartitionWalk implements IdlePartitions.Holder {
     if (queue.pagedOut().count() > 0) {
       // A page-out stamps the partition with the queue's epoch. So one that is paged out from now
       // on, as after its turn, fails this test.
-      long epoch = queue.pagedOut().beginEpoch();
+      long epoch = PagedQueue.of(queue).beginEpoch();
       isWantedIfPagedOut =
-          one -> one.pagedRow().epoch() < epoch && isWanted.test(one) && filter.test(one);
+          one ->
+              BuiltPartition.rowOf(one).epoch() < epoch && isWanted.test(one) && filter.test(one);
       after = Position.START;
     }
   }
@@ -178,25 +176,25 @@ public final class PartitionWalk implements IdlePartitions.Holder {
     if (after == null || isOver() || pagedOutSkippedUntilMicros == Long.MAX_VALUE) {
       return false;
     }
+    var idle = IdlePartitions.of(queue);
     // A group that reads a paged-out backlog may keep the queue at its limit of idle partitions
     // indefinitely, so the walk may exceed that limit.
-    if (queue.idle.admitsPage()) {
+    if (idle.admitsPage()) {
       idleMax = Integer.MAX_VALUE;
     } else {
-      idleMax = Math.min(idleMax, queue.idle.count() + SPARE_PARTITIONS);
+      idleMax = Math.min(idleMax, idle.count() + SPARE_PARTITIONS);
     }
-    if (queue.idle.count() > idleMax) {
+    if (idle.count() > idleMax) {
       // Raise the limit on each retry, or partitions too large to page out would stall the walk.
       idleMax++;
-      timeouts.wakeupIn(RETRY_MICROS, then);
+      idle.retryIn(RETRY_MICROS, then);
     } else {
-      queue
-          .pagedOut()
-          .listWithJobs(
-              after,
-              (page, next) -> {
-                after = next;
-                pageIn(page, then);
+      PagedQueue.of(queue)
+          .list(
+              new PagedReads.Listing(PagedRows.Order.LAST_DUE, after, Integer.MAX_VALUE, true),
+              page -> {
+                after = page.next();
+                pageIn(page.partitions(), then);
               });
     }
     return true;
@@ -218,23 +216,28 @@ public final class PartitionWalk implements IdlePartitions.Holder {
 
   /** Lets all partitions of the walk leave memory. */
   public void close() {
-    queue.idle.removeHolder(this);
+    IdlePartitions.of(queue).walks.remove(this);
   }
 
-  @Override
-  public void beforePageIn(Partition partition) {
+  void beforePageIn(Partition partition) {
     if (isWantedIfPagedOut.test(partition)) {
       waiting.put(partition, pagedOutSkippedUntilMicros);
     }
   }
 
-  @Override
-  public boolean holds(Partition partition) {
+  boolean holds(Partition partition) {
     return current.containsKey(partition) || waiting.containsKey(partition);
   }
 
-  @Override
-  public void sought(Group moved, Partition partition, Seek seek) {
+  /**
+   * Tells the walks of a group's queue of a seek in one partition, or for null in all paged-out
+   * ones.
+   */
+  public static void sought(Group moved, Partition partition, Seek seek) {
+    IdlePartitions.of(moved.queue).walks.forEach(walk -> walk.follow(moved, partition, seek));
+  }
+
+  private void follow(Group moved, Partition partition, Seek seek) {
     if (moved == group && current.containsKey(partition)) {
       // The cursor's move cancels a backfill, so the partition gets another turn.
       waiting.putIfAbsent(partition, current.get(partition));
@@ -250,13 +253,12 @@ public final class PartitionWalk implements IdlePartitions.Holder {
     }
   }
 
-  @Override
+  /** Skips the partitions whose turn has not begun. */
   public void cancel() {
     isCancelled = true;
   }
 
-  @Override
-  public boolean hasBacklog() {
+  boolean hasBacklog() {
     return !waiting.isEmpty();
   }
 }

@@ -84,7 +84,10 @@ public record Walks(
       } else if (!own.ready.equals(before)) {
         group.touchLater();
       }
-      if (own.wantedSize > 0 || (withSamples && group.lacksSample())) {
+      if (own.wantedSize > 0
+          || (withSamples
+              && paged.hasReadyBacklog(group)
+              && Lap.of(group).samples.lacksLagging())) {
         // The groups take turns.
         paged.groups.put(group, paged.groups.remove(group));
         if (own.wantedSize > 0) {
@@ -107,14 +110,14 @@ public record Walks(
    * Reads the page after a lap's position, and admits its partitions with a backlog to the window.
    */
   private void readLap(Group group, PagedGroup own) {
-    long afterId = group.lap.atId();
+    long afterId = Lap.of(group).atId();
     pageIn.readCandidates(
         group,
         afterId,
         own.ready,
         page -> {
           own.foundNothing = true;
-          if (group.lap.atId() == afterId) {
+          if (Lap.of(group).atId() == afterId) {
             refill(group)
                 .admit(page, own.wantedSize, one -> own.foundNothing &= !takeIfReady(group, one));
           }
@@ -150,7 +153,7 @@ public record Walks(
       return PagedQueue.of(group.queue).of(group).addBacklog(partition, true);
     }
     pageIn.take(partition);
-    group.sampleBy(cursors.need(partition, group.name));
+    Lap.of(group).samples.lagging = cursors.need(partition, group.name);
     return true;
   }
 
@@ -177,7 +180,7 @@ public record Walks(
     }
     paged.expiring.removeIf(
         one -> queue.partitionsById.get(one.id) != one || retention.wakeMicros(one) > now);
-    if (paged.expiring.size() >= EXPIRING_MAX || queue.idle.hasHeldBacklog()) {
+    if (paged.expiring.size() >= EXPIRING_MAX || IdlePartitions.of(queue).hasHeldBacklog()) {
       return false;
     }
     var rule =
@@ -212,7 +215,7 @@ public record Walks(
       } else if (isDue) {
         pageIn.take(partition);
         paged.expiring.add(partition);
-        retention.pagedIn.set(true);
+        retention.moreFollow.set(true);
       }
     }
     paged.expiresAfter.put(rule, after);

@@ -2,7 +2,6 @@ package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.clock.WriterClock;
-import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import java.util.ArrayList;
@@ -28,13 +27,13 @@ final class BatchLinger {
   private Wakeups.Wakeup<Runnable> wakeup;
 
   /** Whether the pop is held, and so not served in this pass. Begins or ends the hold as needed. */
-  boolean holds(WriterClock clock, Cursors cursors, Group group, PopCommand pop, long nanoTime) {
+  boolean holds(WriterClock clock, Group group, PopCommand pop, long nanoTime) {
     long holdMs = group.queue.options().minPopWaitTime();
     if (holdMs == 0 || !pop.waits || pop.request.batch() == 1 || awaitsRead) {
       return false;
     }
 
-    long there = available(cursors, group, pop);
+    long there = available(group, pop);
     if (there == 0 || there >= pop.request.batch()) {
       end();
       return false;
@@ -74,20 +73,20 @@ final class BatchLinger {
   }
 
   /** Messages that the pop would get now, counted no further than its batch. */
-  private static long available(Cursors cursors, Group group, PopCommand pop) {
+  private static long available(Group group, PopCommand pop) {
     int partitionsLeft = pop.widthMax();
     long messages = 0;
     var counted = new ArrayList<GroupCursor>();
-    while (group.readyCount() > 0 && partitionsLeft > 0 && messages < pop.request.batch()) {
-      var cursor = cursors.firstReady(group);
-      counted.add(group.ready.borrowFirst());
+    while (group.rotation.size() > 0 && partitionsLeft > 0 && messages < pop.request.batch()) {
+      var cursor = group.rotation.first();
+      counted.add(group.rotation.borrow());
       if (cursor.isReady()) {
         messages += cursor.deliverable();
         partitionsLeft--;
       }
     }
     counted.removeIf(cursor -> cursor.gone());
-    counted.reversed().forEach(cursor -> cursor.lineUp(true));
+    counted.reversed().forEach(group.rotation::putFirst);
     return messages;
   }
 }

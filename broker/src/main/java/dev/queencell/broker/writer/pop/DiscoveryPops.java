@@ -51,7 +51,7 @@ public final class DiscoveryPops {
       }
       // A read that it waited for may be of a queue that has been moved elsewhere since.
       boolean waitsForReads = !pop.waits || pop.reads.areAwaited();
-      boolean hasBacklog = group.readyCount() > 0 || group.lap.isOn();
+      boolean hasBacklog = group.rotation.size() > 0 || group.rotation.hasMore();
       return waitsForReads || (hasBacklog && group.queue.matches(pop.request));
     }
 

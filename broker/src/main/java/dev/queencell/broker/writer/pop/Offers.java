@@ -1,13 +1,11 @@
 package dev.queencell.broker.writer.pop;
 
-import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.jobs.MessageCursor;
 import dev.queencell.broker.writer.jobs.MessageOffer;
 import dev.queencell.broker.writer.jobs.MessageTimeouts;
 import dev.queencell.broker.writer.jobs.OpenBudget;
 import dev.queencell.broker.writer.queue.ColdReader;
-import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.span.SpanCursor;
 import dev.queencell.broker.writer.span.SpanOffer;
@@ -21,15 +19,7 @@ import dev.queencell.broker.writer.span.SpanOffer;
  * brings none of them back.
  */
 public record Offers(
-    Cursors cursors,
-    ColdReader reader,
-    Leases leases,
-    OpenBudget budget,
-    MessageTimeouts timeouts) {
-  /** The cursor whose turn it is to offer messages to a group that has one ready. */
-  GroupCursor firstReady(Group group) {
-    return cursors.firstReady(group);
-  }
+    ColdReader reader, Leases leases, OpenBudget budget, MessageTimeouts timeouts) {
 
   void collect(GroupCursor cursor, PopClaims claims) {
     if (cursor.isBehindGap()) {

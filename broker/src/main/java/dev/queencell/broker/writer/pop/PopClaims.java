@@ -132,11 +132,11 @@ public final class PopClaims {
     int before = messages;
     int partitionsMax = partitionsMax(group);
     // Each ready partition is tried once; one that becomes ready meanwhile waits its turn.
-    for (int tries = group.readyCount(); tries > 0 && wantsMore(partitionsMax); tries--) {
-      if (waitsForCapacity(source.firstReady(group))) {
+    for (int tries = group.rotation.size(); tries > 0 && wantsMore(partitionsMax); tries--) {
+      if (waitsForCapacity(group.rotation.first())) {
         break;
       }
-      claim(group.ready.takeFirst());
+      claim(group.rotation.take());
     }
     return messages > before;
   }
@@ -173,11 +173,11 @@ public final class PopClaims {
     if (request.width() != Width.AUTOPILOT && request.width() != Width.SHADOW) {
       return sent;
     }
-    // The ready list has only a small part of a lap.
+    // The line may be only a small part of the partitions that need a turn.
     int share =
-        group.lap.isOn()
+        group.rotation.hasMore()
             ? request.batch()
-            : Math.ceilDiv(group.readyCount(), Math.max(1, GroupPops.of(group).parked.size()));
+            : Math.ceilDiv(group.rotation.size(), Math.max(1, GroupPops.of(group).parked.size()));
     // An earlier round may have taken partitions without due messages out of the ready list.
     width = Math.clamp(Math.max(share, pop.reads.width(group)), 1, request.batch());
     widths.put(group, width);
@@ -280,7 +280,7 @@ public final class PopClaims {
     pop.metLargeMessage = pressure == Pressure.OVERDRAWN && bytes > pressure.popBytesMax();
     lacksCapacity |= pop.metLargeMessage;
     if (offers.isEmpty() || pop.metLargeMessage || (mayWaitForReads && !reading.isEmpty())) {
-      offers.reversed().forEach(offer -> offer.cursor().lineUp(true));
+      offers.reversed().forEach(offer -> offer.cursor().group.rotation.putFirst(offer.cursor()));
       return false;
     }
     return true;

@@ -2,8 +2,6 @@ package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.paging.LapRefill;
-import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.Queue;
@@ -38,7 +36,7 @@ public final class PopMatch {
           .thenComparingLong(group -> group.queue.served())
           .thenComparingLong(group -> group.queue.id);
 
-  /** How long a short poll may search paged-out partitions; less than the proxy's deadline. */
+  /** How long a short poll may search for a due message; less than the proxy's deadline. */
   private static final long SEARCH_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
 
   /** The groups that got a pop or a ready partition since the last pass. */
@@ -150,16 +148,15 @@ public final class PopMatch {
     if (pops.parked.isEmpty()) {
       return;
     }
-    refillWindow(pops.parked.getFirst(), group);
+    var _ = waitsForRotation(pops.parked.getFirst(), group);
     boolean held = false;
-    for (int tries = pops.parked.size(); tries > 0 && !held && group.readyCount() > 0; tries--) {
+    for (int tries = pops.parked.size(); tries > 0 && !held && group.rotation.size() > 0; tries--) {
       var pop = pops.parked.getFirst();
-      refillWindow(pop, group);
-      if (pop.reads.awaitsPage) {
+      if (waitsForRotation(pop, group)) {
         moveToEnd(pops, pop);
         continue;
       }
-      held = pops.linger.holds(clock, cursors, group, pop, nanoTime);
+      held = pops.linger.holds(clock, group, pop, nanoTime);
       if (!held) {
         serveFromReadyList(pops, pop, nanoTime);
       }
@@ -175,9 +172,9 @@ public final class PopMatch {
    */
   private void endShortPolls(GroupPops pops, boolean held, long nanoTime) {
     var group = pops.group;
-    boolean refills = !pops.parked.isEmpty() && refill(group).refillIfEmpty();
+    boolean refills = !pops.parked.isEmpty() && group.rotation.search();
     for (var pop : new ArrayList<>(pops.shortPolls)) {
-      if (held && group.readyCount() > 0) {
+      if (held && group.rotation.size() > 0) {
         serveFromReadyList(pops, pop, nanoTime);
       }
       boolean reads = refills || group.fetching() > 0;
@@ -194,51 +191,22 @@ public final class PopMatch {
     }
   }
 
-  /**
-   * Tops up the ready list of a group with a paged-out backlog (its lap's window) before a pop
-   * takes from it, and notes in {@link PopReads#awaitsPage} whether the pop must wait for that. A
-   * pop that has begun to read messages has had its refill, unless the window has since become too
-   * small for it.
-   */
-  private void refillWindow(PopCommand pop, Group group) {
-    pop.reads.awaitsPage = false;
-    if (group.lap.isOn()
-        && (!pop.reads.haveBegun()
-            || (group.lap.windowSize() < pop.widthMax() && !pop.reads.areUnderWay()))) {
-      refill(group).refillFor(pop.widthMax());
-      waitForPageIfHeld(pop, group);
-    }
-  }
-
-  private LapRefill refill(Group group) {
-    return new LapRefill(cursors, directory, group);
-  }
-
-  /**
-   * Makes a pop wait while a page of partitions is read for its group, so that it does not take
-   * other partitions out of turn. A wakeup marks the group again when that wait runs out.
-   */
-  private void waitForPageIfHeld(PopCommand pop, Group group) {
-    var window = refill(group);
-    pop.reads.awaitsPage = pop.reads.mayGoOn() && window.holdsPop(pop.widthMax());
-    if (pop.reads.awaitsPage && pop.reads.pageWakeupMicros != window.refillWaitEndMicros()) {
-      pop.reads.pageWakeupMicros = window.refillWaitEndMicros();
-      var _ = clock.atMicros(pop.reads.pageWakeupMicros, () -> group.consumers.touch(null));
-    }
+  /** Has a group's rotation line up partitions for a pop; true if the pop must wait for that. */
+  private boolean waitsForRotation(PopCommand pop, Group group) {
+    return pop.reads.awaitRotation(group, group.rotation.prepare(pop.widthMax(), pop.reads), clock);
   }
 
   /**
    * Whether a short poll is to be refused, so that its client retries. The search for a due message
-   * may have to read any number of paged-out partitions whose messages are all delayed, and an
-   * empty response would wrongly say that none is due. A long poll has its own timeout.
+   * may have to read any number of partitions whose messages are all delayed, and an empty response
+   * would wrongly say that none is due. A long poll has its own timeout.
    */
   private boolean hasSearchedTooLong(PopCommand pop, Group group, long nanoTime) {
     return !pop.waits
         && !parked.awaitsCapacity(pop)
         && !pop.isOver()
         && nanoTime - pop.cameNanos > SEARCH_NANOS_MAX
-        && (PagedQueue.of(group.queue).hasDelayedBacklog(group)
-            || (group.queue.defersJobs() && group.lap.isOn()));
+        && group.rotation.maySearchLong();
   }
 
   /**
@@ -284,7 +252,7 @@ public final class PopMatch {
       return;
     }
     var claims = server.claims(pop, nanoTime);
-    pop.reads.awaitsPage = false;
+    pop.reads.awaitsRotation = false;
     boolean awaitsReads = false;
     var candidates = new ArrayList<Group>();
     var skipped = new ArrayList<Group>(0);
@@ -293,15 +261,15 @@ public final class PopMatch {
         var group = arrival.subscribe(queue, pop.request);
         group.popped();
         pop.asks(group);
-        awaitsReads |= queue.pagedOut().pagesInFor(group) || group.fetching() > 0;
+        awaitsReads |= group.rotation.isSearching() || group.fetching() > 0;
         // A group that had nothing to offer when the pop began its reads stays skipped. So the pop
         // gets the same messages as it would have got had they all been in memory.
         if (group.isSeeding() || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
           skipped.add(group);
-        } else if (group.readyCount() > 0
+        } else if (group.rotation.size() > 0
             || group.cursorsAtOpenLimit() > 0
-            || group.lap.isOn()
-            || queue.pagedOut().hasBegun()) {
+            || group.rotation.hasMore()
+            || !queue.hasStayedWhole()) {
           candidates.add(group);
         }
       }
@@ -310,24 +278,24 @@ public final class PopMatch {
     var servedQueues = new ArrayList<Queue>();
     boolean mayTrySkipped = skipped.stream().anyMatch(group -> !group.isSeeding());
     for (var group : candidates) {
-      refillWindow(pop, group);
-      // Queues of lower rank must not overtake a backlog that is being paged in.
-      if (pop.reads.awaitsPage) {
+
+      // Queues of lower rank must not overtake a backlog that is being read.
+      if (waitsForRotation(pop, group)) {
         awaitsReads = true;
         break;
       }
-      if (group.readyCount() > 0 && claims.claimReady(group)) {
+      if (group.rotation.size() > 0 && claims.claimReady(group)) {
         servedQueues.add(group.queue);
       } else if (group.cursorsAtOpenLimit() > 0
-          && group.readyCount() == 0
+          && group.rotation.size() == 0
           && group.fetching() == 0) {
         skipped.add(group);
       }
       awaitsReads |= group.fetching() > 0;
-      if (group.readyCount() == 0 && refill(group).refillIfEmpty()) {
+      if (group.rotation.size() == 0 && group.rotation.search()) {
         awaitsReads = true;
-        waitForPageIfHeld(pop, group);
-        if (pop.reads.awaitsPage || (group.readyCount() > 0 && pop.reads.mayGoOn())) {
+        if (pop.reads.awaitRotation(group, group.rotation.waitEndMicros(pop.widthMax()), clock)
+            || (group.rotation.size() > 0 && pop.reads.mayGoOn())) {
           break;
         }
       }

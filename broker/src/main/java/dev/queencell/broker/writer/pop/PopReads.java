@@ -1,8 +1,10 @@
 package dev.queencell.broker.writer.pop;
 
+import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.Rotation;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -15,7 +17,7 @@ import java.util.Set;
  * nothing until a try finds all its messages in memory. After a bounded number of rounds, or at its
  * deadline, it takes what is there.
  */
-public final class PopReads {
+public final class PopReads implements Rotation.Reads {
   private static final int ROUNDS_MAX = 64;
 
   /** The cursors of all rounds; null before the first. */
@@ -34,11 +36,11 @@ public final class PopReads {
   /** The broker time of the first round. */
   private long sinceMicros;
 
-  /** The pop waits for a page of paged-out partitions. */
-  boolean awaitsPage;
+  /** The pop waits for its group's {@link Rotation} to find the next partitions. */
+  boolean awaitsRotation;
 
   /** The time of the last wakeup that was set to end such a wait. */
-  long pageWakeupMicros;
+  long wakeupMicros;
 
   private int rounds;
 
@@ -50,16 +52,28 @@ public final class PopReads {
     return rounds < ROUNDS_MAX && !over;
   }
 
+  /** Notes a rotation's answer: 0, or when to ask again. True if the pop waits. */
+  boolean awaitRotation(Group group, long untilMicros, WriterClock clock) {
+    awaitsRotation = untilMicros != 0 && mayGoOn();
+    if (awaitsRotation && wakeupMicros != untilMicros) {
+      wakeupMicros = untilMicros;
+      var _ = clock.atMicros(untilMicros, () -> group.consumers.touch(null));
+    }
+    return awaitsRotation;
+  }
+
+  @Override
   public boolean haveBegun() {
     return rounds > 0;
   }
 
-  /** Whether the pop has begun reads of segments, or waits for a page. */
+  /** Whether the pop has begun reads of segments, or waits for its partitions. */
   boolean areAwaited() {
-    return haveBegun() || awaitsPage;
+    return haveBegun() || awaitsRotation;
   }
 
-  boolean areUnderWay() {
+  @Override
+  public boolean areUnderWay() {
     return haveBegun() && !over && newestRound.stream().anyMatch(cursor -> cursor.fetching());
   }
 

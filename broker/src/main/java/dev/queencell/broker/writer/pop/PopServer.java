@@ -70,7 +70,7 @@ public record PopServer(
     if (!cursor.fetched().isEmpty()) {
       reader.drop(cursor);
     }
-    cursor.group.lap.endTurn(cursor);
+    cursor.group.rotation.served(cursor);
     var runs = offer.take();
     for (int i = 0; i < runs.size(); i++) {
       if (runs.get(i).deliveries() > 1) {

@@ -63,7 +63,7 @@ public record Appends(
       Partition partition, UUID id, PushItem item, UUID traceId, TransactionKey key) {
     var messageId = id == null ? commit.mint(item.tag()) : id;
     var stored = encryption.stored(item, partition.queue.options());
-    partition.queue.idle.appended(partition);
+    partition.queue.activity.appended(partition);
     appendStored(partition, messageId, stored, traceId, key);
     return messageId;
   }
@@ -82,7 +82,7 @@ public record Appends(
             frame.headers(),
             frame.isSqs(),
             null);
-    partition.queue.idle.requeued(partition);
+    partition.queue.activity.requeued(partition);
     appendStored(partition, frame.id(), item, frame.traceId(), null);
   }
 

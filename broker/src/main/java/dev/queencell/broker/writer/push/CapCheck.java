@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.QueueTotals;
 import dev.queencell.platform.HttpProblem;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -78,15 +79,14 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
   private CapVerdict checkPartitions(
       WriterCommand<?> command, QueueCaps caps, String queueName, Set<String> added) {
     var queue = directory.find(command.tenant, queueName);
-    int withWork = queue == null ? 0 : queue.idle.withWork();
+    int named = queue == null ? 0 : queue.activity.withWorkInMemory();
     int cap = growth.partitionsMax(queue, caps.partitionsMax);
-    // The names of paged-out partitions are unknown, so they lower the cap.
-    int pagedOut = queue == null ? 0 : queue.pagedOut().withWork();
+    // Only the partitions in memory are known by name, so the others lower the cap.
+    int others = queue == null ? 0 : queue.activity.withWork() - named;
     Stream<Partition> inMemory =
         queue == null ? Stream.empty() : queue.partitions.values().stream();
-    var names = inMemory.filter(Partition::hasWork).map(one -> one.name);
-    var verdict =
-        check(command, queueName, withWork - pagedOut, names, added, Math.max(0, cap - pagedOut));
+    var names = inMemory.filter(one -> queue.activity.hasWork(one)).map(one -> one.name);
+    var verdict = check(command, queueName, named, names, added, Math.max(0, cap - others));
     if (verdict == CapVerdict.EXCEEDS) {
       caps.exceed(
           PlanLimit.MAX_PARTITIONS_PER_QUEUE,
@@ -100,21 +100,17 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
 
   /** Names the group that lags in the most partitions, judged by a sample of those in memory. */
   private static String laggard(Queue queue) {
-    if (queue == null || queue.idle.withWork() == 0) {
+    if (queue == null || queue.activity.withWork() == 0) {
       return "";
     }
     var sample =
         queue.partitions.values().stream()
-            .filter(Partition::hasWork)
+            .filter(queue.activity::hasWork)
             .limit(SAMPLE_PARTITIONS)
             .toList();
     return queue.groups.values().stream()
         .map(
-            group ->
-                Map.entry(
-                    group.name,
-                    queue.pagedOut().totals().backlogOf(group).partitions()
-                        + sample.stream().filter(one -> one.pendingFor(group) > 0).count()))
+            group -> Map.entry(group.name, new QueueTotals(queue).laggingPartitions(group, sample)))
         .filter(lag -> lag.getValue() > 0)
         .max(Map.Entry.comparingByValue())
         .map(lag -> " (consumer group \"%s\" lags most)".formatted(lag.getKey()))
@@ -156,7 +152,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
     return unpromised == 0 ? CapVerdict.FITS : CapVerdict.EXCEEDS;
   }
 
-  /** Has destinations paged in, if a quota must distinguish new partitions from paged-out ones. */
+  /** Names the destinations, if a quota has to know which of their partitions exist. */
   public static void name(QueueCaps caps, List<Destination> destinations, PartitionNames names) {
     if (caps.hasPartitionQuota()) {
       destinations.forEach(to -> names.add(to.queue(), to.partition()));

@@ -89,7 +89,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
             .filter(one -> one.deadLetters() > 0 && source != destination)
             .map(one -> one.name)
             .filter(name -> destination == null || !destination.partitions.containsKey(name))
-            .filter(name -> destination == null || !destination.pagedOut().mayHold(name));
+            .filter(name -> destination == null || !destination.needsLookup(name));
     return new Destination(job.order().destination(), partitions.findAny().orElse(null));
   }
 

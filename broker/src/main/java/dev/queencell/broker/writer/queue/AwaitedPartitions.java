@@ -7,7 +7,7 @@ import java.util.Set;
 
 /**
  * The names of a queue's partitions for which pops are parked, with the groups of those pops. So
- * neither a push nor paging has to ask every group.
+ * nobody has to ask every group.
  *
  * @param <G> a consumer group
  */

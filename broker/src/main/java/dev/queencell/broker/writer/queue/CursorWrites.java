@@ -117,7 +117,7 @@ public final class CursorWrites {
       }
       changed.accept(cursor.partition);
       if (!cursor.gone) {
-        cursor.partition.queue.idle.follow(cursor.partition);
+        cursor.partition.queue.activity.follow(cursor.partition);
       }
     }
     dirty.clear();

@@ -39,7 +39,7 @@ public record DueTimes(Partition partition) {
   }
 
   /** Forgets the last due time, unless a seek or an inheritance can bring back a waiting job. */
-  void forgetIfEnded(OpenCommit commit) {
+  public void forgetIfEnded(OpenCommit commit) {
     if (partition.openCount() > 0) {
       // The order of last due times has to list every partition with deferred messages.
       partition.lastDueMicros = Math.max(partition.lastDueMicros, partition.writtenMicros());

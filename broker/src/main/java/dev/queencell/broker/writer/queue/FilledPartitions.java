@@ -16,6 +16,17 @@ import java.util.stream.Stream;
  */
 public final class FilledPartitions {
 
+  /** The links that the list keeps in each partition, where they need no object of their own. */
+  public abstract static class Entry {
+    /** The partition's number in the list; 0 outside. */
+    long filledAs;
+
+    Partition filledBefore;
+    Partition filledAfter;
+
+    Entry() {}
+  }
+
   private Partition first;
   private Partition last;
 
@@ -26,7 +37,7 @@ public final class FilledPartitions {
 
   /** Lists a partition that has got messages, and unlists one that has lost all. */
   public void follow(Partition partition) {
-    boolean isFilled = !partition.isPagedOut && partition.firstOffset < partition.sealedEnd();
+    boolean isFilled = !partition.isDetached && partition.firstOffset < partition.sealedEnd();
     if (isFilled == partition.isFilled()) {
       return;
     }

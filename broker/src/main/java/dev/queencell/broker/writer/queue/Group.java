@@ -4,17 +4,15 @@ import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.store.Rows.GroupRow;
-import dev.queencell.broker.writer.paging.Lap;
 import dev.queencell.platform.Counts;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Function;
 
 /**
- * A consumer group of one queue, in memory: its subscription, the list of partitions that have
- * messages for it, and its waiting pops.
+ * A consumer group of one queue, in memory: its subscription, its cursors, its {@link Rotation}
+ * through the partitions that have messages for it, and its waiting pops.
  */
 public final class Group {
   /** The {@link #mode} of a subscription to all stored messages. */
@@ -55,34 +53,18 @@ public final class Group {
   /** The group lags: its last pop got an old message, so pacing must not slow its consumers. */
   boolean behind;
 
-  /** The group was being seeded when its queue's paging state was last stored. */
+  /** The group was being seeded when its queue's summary row was last stored. */
   private boolean wasSeeding;
 
   /** In no order. */
   private final List<GroupCursor> cursors = new ArrayList<>(0);
-
-  public final ReadyCursors<GroupCursor> ready = new ReadyCursors<>();
 
   /** The number of unread {@link FilledPartitions}, and the first of them or null. */
   int unread;
 
   public Partition firstUnread;
 
-  /**
-   * The cursor that was last paged in for the group's backlog, or null. It stays in memory while it
-   * lags, so that the lag has an age.
-   */
-  private GroupCursor sample;
-
-  /**
-   * The cursor that was last paged in as the one whose deferred message falls due next, or null. It
-   * stays in memory until then, so that the group's status can name that message.
-   */
-  private GroupCursor nextDue;
-
-  private long nextDueMicros;
-
-  public final Lap lap = new Lap(this);
+  public final Rotation rotation;
 
   /** The cursors whose next segments are being read, plus 1 during a seeding. */
   public int fetching;
@@ -191,7 +173,12 @@ public final class Group {
     void touchAll();
   }
 
-  Group(Queue queue, GroupRow row, OpenCommit commit, Function<Group, Consumers> newConsumers) {
+  Group(
+      Queue queue,
+      GroupRow row,
+      OpenCommit commit,
+      Function<Group, Rotation> newRotation,
+      Function<Group, Consumers> newConsumers) {
     this.commit = commit;
     this.queue = queue;
     this.id = row.id();
@@ -202,6 +189,7 @@ public final class Group {
     this.subscribedFromMicros = row.subscribedFromMicros();
     this.conflation = row.conflation();
 
+    this.rotation = newRotation.apply(this);
     this.consumers = newConsumers.apply(this);
   }
 
@@ -254,9 +242,7 @@ public final class Group {
   /** Makes a registered group a reader of all partitions. */
   public void subscribe() {
     become(Subscription.ACTIVE);
-    queue.size.readersChanged();
-    queue.filled.subscribe(this);
-    queue.pagedOut.subscribe(this);
+    queue.subscribe(this);
   }
 
   /** Blocks delivery until {@link #endSeeding}, like a read of a cursor. */
@@ -375,77 +361,6 @@ public final class Group {
     return wasSeeding && isUnplaced();
   }
 
-  /** How many partitions a pop may try: the ready cursors and the unread partitions. */
-  public int readyCount() {
-    return ready.size() + (offersUnread() ? unread : 0);
-  }
-
-  /** Whether an unread partition has been ready for longer than any cursor. */
-  public boolean isUnreadNext() {
-    return offersUnread() && (ready.isEmpty() || ready.first().isBehind(firstUnread.filledAs));
-  }
-
-  private boolean offersUnread() {
-    return unread > 0 && !isSeeding() && !queue.options.paused().pops();
-  }
-
-  /**
-   * Sorts the ready list of an SQS FIFO queue, oldest message group first. A seeding, or a load
-   * after a crash, fills it in no order.
-   *
-   * @param nextMicros by partition, the time of the next new message where it is not the oldest
-   */
-  public void sortReady(Map<Long, Long> nextMicros) {
-    if (queue.isFifo()) {
-      ready.sort(
-          Comparator.<GroupCursor>comparingLong(cursor -> oldestMicros(cursor, nextMicros))
-              .thenComparingLong(cursor -> cursor.partition.id));
-    }
-  }
-
-  /** The time of a cursor's first open message; without one, of its next new message. */
-  private static long oldestMicros(GroupCursor cursor, Map<Long, Long> nextMicros) {
-    var partition = cursor.partition;
-    long since = cursor.head().sinceMicros();
-    return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
-  }
-
-  /** Whether a paged-out backlog has no partition in memory that gives its lag an age. */
-  public boolean lacksSample() {
-    return queue.pagedOut.hasReadyBacklog(this)
-        && (sample == null || sample.gone || sample.isWaiting());
-  }
-
-  /**
-   * Whether pops will soon reach the partitions that the group has not begun, which so stay in
-   * memory.
-   */
-  public boolean needsUnread() {
-    return unread > 0 && !isSeeding() && !isBeingDeleted() && lap.isTurnNear(null);
-  }
-
-  /**
-   * Whether a cursor's partition must stay in memory, because the group's status shows it, or a pop
-   * will soon reach it.
-   */
-  public boolean needs(GroupCursor cursor) {
-    if (!cursor.hasPending()) {
-      return false;
-    }
-    if (cursor.equals(sample) || cursor.equals(nextDue())) {
-      return true;
-    }
-    if (isSeeding() || isBeingDeleted() || cursor.isWaiting()) {
-      return false;
-    }
-    long now = commit.nowMicros();
-    if (cursor.isDelayed()
-        && (cursor.openCount() == cursor.waitingCount() || cursor.blockedUntilMicros() > now)) {
-      return cursor.delayedUntilMicros() <= now + GroupCursor.DUE_LEAD_MICROS;
-    }
-    return lap.isTurnNear(cursor);
-  }
-
   /** Whether a pop waits for any partition, or one has come or ended lately. */
   public boolean isConsuming() {
     return consumers.awaitsAny() || hasPoppedLately();
@@ -458,23 +373,6 @@ public final class Group {
   /** Whether a read, a deletion or a parked pop keeps the group's tenant from being unloaded. */
   public boolean isInUse() {
     return fetching > 0 || isBeingDeleted() || consumers.count() > 0;
-  }
-
-  /** The cursor in memory that represents the next due deferred message of the group, or null. */
-  public GroupCursor nextDue() {
-    return nextDue == null || nextDue.gone || nextDue.nextWaitingDueMicros() != nextDueMicros
-        ? null
-        : nextDue;
-  }
-
-  public void setNextDue(GroupCursor cursor) {
-    nextDue = cursor;
-    nextDueMicros = cursor.nextWaitingDueMicros();
-  }
-
-  /** Notes that a deferred message with a due time is paged out. */
-  public void pagedOutUntil(long dueMicros) {
-    nextDue = dueMicros < nextDueMicros ? null : nextDue;
   }
 
   public boolean isQueueMode() {
@@ -539,11 +437,6 @@ public final class Group {
     defersFromMicros = 0;
   }
 
-  /** Keeps a cursor of the paged-out backlog in memory, so that the lag has an age. */
-  public void sampleBy(GroupCursor cursor) {
-    sample = cursor;
-  }
-
   /** Records an acknowledgement that the open commit responds to. */
   public void acknowledged() {
     lastAckMicros = commit.nowMicros();
@@ -560,11 +453,6 @@ public final class Group {
 
   public int cursorCount() {
     return cursors.size();
-  }
-
-  /** How many partitions, in memory or paged out, a group without a subscription reads. */
-  public long partitionsReadByName() {
-    return cursors.size() + queue.pagedOut.totals().readBy(this).partitions();
   }
 
   /** Notes a cursor that has come into memory. */
@@ -585,7 +473,7 @@ public final class Group {
     commit.dirty(cursor);
   }
 
-  long nowMicros() {
+  public long nowMicros() {
     return commit.nowMicros();
   }
 

@@ -40,9 +40,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   /** New messages wait at the limit of open messages ({@code OpenBudget}); never set for spans. */
   private boolean isAtOpenLimit;
 
-  /** The group's {@code Lap} has given the cursor a turn. */
-  public boolean inWindow;
-
   /** A push has come since the cursor's last turn, so it may get the next one early. */
   public boolean isPushed;
 
@@ -141,7 +138,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     this.group = group;
     this.partition = partition;
     this.committed = committed;
-    isPushed = partition.isFresh();
   }
 
   public QueueOptions options() {
@@ -155,11 +151,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   /** Marks the cursor for the open commit, which writes or logs its state when it closes. */
   public void markDirty() {
     group.changed(this);
-  }
-
-  /** Notes new messages, which may earn the cursor an early turn. */
-  public void pushed() {
-    isPushed = true;
   }
 
   /** Notes that new messages wait for capacity in the {@code OpenBudget}. */
@@ -182,17 +173,13 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   /** Queues the cursor for a turn, if it has anything to deliver. */
   public void markReady() {
     if (needsTurn()) {
-      group.lap.offer(this);
+      group.rotation.offer(this);
       group.consumers.touch(partition.name);
     }
   }
 
   public boolean needsTurn() {
     return !isHeld() && (deliverable() > 0 || isBehindGap());
-  }
-
-  public boolean hasRedelivery() {
-    return openCount() > waitingCount() + processing();
   }
 
   /** No message can be delivered before this time; 0 if nothing is known. */
@@ -211,7 +198,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   }
 
   /** Whether some pending message is not known to be delayed. */
-  protected boolean hasDue() {
+  public boolean hasDue() {
     return !isDelayed() && !isWaiting();
   }
 
@@ -219,13 +206,13 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
    * Whether the cursor keeps its partition from being paged out. A backoff or a rate limit does so
    * unless the queue is crowded, so that the group's status shows it.
    */
-  protected boolean needsMemory() {
+  public boolean needsMemory() {
     return dirty
         || fetching
         || !fetched.isEmpty()
         || (suspension != null
             && !(isDelayed()
-                && (suspension.why() == Suspension.Why.DELAY || group.queue.idle.isCrowded())));
+                && (suspension.why() == Suspension.Why.DELAY || group.queue.activity.isCrowded())));
   }
 
   /** When the next waiting message falls due; {@code Long.MAX_VALUE} if none waits. */
@@ -267,31 +254,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     }
   }
 
-  /** Adds the cursor to its group's ready list, unless it is there. */
-  public void lineUp(boolean inFront) {
-    if (inFront) {
-      group.ready.addFirst(this);
-    } else {
-      group.ready.addLast(this, group.queue.filled.fills);
-    }
-    group.lap.stopWaiting(this);
-  }
-
-  /**
-   * Whether the cursor is in the ready list, or has left it only because it is at the open limit.
-   */
-  public boolean isInLine() {
-    return inReady() || isAtOpenLimit;
-  }
-
-  /** Adds a loaded cursor to the ready list, behind some of the {@link FilledPartitions}. */
-  public void lineUpBehind(long filledPartitions, boolean isInWindow) {
-    group.ready.addLast(this, filledPartitions);
-    if (isInWindow) {
-      group.lap.addToWindow(this);
-    }
-  }
-
   /** Blocks delivery until {@link #endFetch}; returns the cursor's {@link #moves}. */
   public int beginFetch() {
     fetching = true;
@@ -304,7 +266,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     fetching = false;
     group.fetching = Counts.add(group.fetching, -1, "a group's reads");
     if (isReady()) {
-      lineUp(true);
+      group.rotation.putFirst(this);
     }
     group.consumers.touch(partition.name);
   }
@@ -599,10 +561,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
 
   public boolean isAtOpenLimit() {
     return isAtOpenLimit;
-  }
-
-  public boolean inWindow() {
-    return inWindow;
   }
 
   public boolean fetching() {

@@ -76,13 +76,13 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   /** Whether this partition exists, or its tenant's FIFO queues may have one more. */
   public boolean admitsMessageGroup(Queue queue, String partition, long groupsMax) {
     if (!queue.isFifo()
-        || directory.partitionCount() + directory.pagedOutCount() < groupsMax
+        || directory.allPartitionCount() < groupsMax
         || queue.partitions.containsKey(partition)) {
       return true;
     }
     long groups = 0;
     for (var own : directory.queuesOf(queue.key.tenant())) {
-      groups += own.isFifo() ? own.idle.withWork() : 0;
+      groups += own.isFifo() ? own.activity.withWork() : 0;
     }
     return groups < groupsMax;
   }
@@ -97,14 +97,14 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
     return queue.isFifo()
         ? admitsMessageGroup(queue, partition, 2L * plan.count(PlanLimit.MAX_MESSAGE_GROUPS))
         : queue.partitions.containsKey(partition)
-            || queue.idle.withWork()
+            || queue.activity.withWork()
                 < (long) QueueCaps.PARTITIONS_FACTOR
                     * partitionsMax(queue, plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE));
   }
 
   /** Whether fewer partitions of a queue have work than its plan allows. */
   public boolean isBelowPartitionCap(Queue queue) {
-    return queue.idle.withWork()
+    return queue.activity.withWork()
         < tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
   }
 
@@ -121,11 +121,11 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   }
 
   /**
-   * What a cap allows a queue, which may be null. A queue that is never paged gets only the
-   * included partitions.
+   * What a cap allows a queue, which may be null. A queue whose partitions never leave memory gets
+   * only the included partitions.
    */
   public int partitionsMax(Queue queue, int cap) {
-    if (queue == null || queue.idle.isPageable() || cap < QueueCaps.BEYOND_STORAGE) {
+    if (queue == null || !queue.hasFewPartitions() || cap < QueueCaps.BEYOND_STORAGE) {
       return cap;
     }
     var plan = tenants.limits(queue.key.tenant());

@@ -2,10 +2,8 @@ package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushTag;
-import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Disk;
-import dev.queencell.broker.store.Rows.PagedRow;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.inbox.Command;
@@ -13,12 +11,13 @@ import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.SequencedSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
  * The database commit that the writer is currently filling: its rows, its timestamp, the changed
@@ -48,14 +47,8 @@ public final class OpenCommit {
   /** The partitions that were created since segments were last sealed. */
   public final List<Partition> created = new ArrayList<>();
 
-  /** The queues that the pager has to visit. */
-  public final SequencedSet<Queue> pagingDue = new LinkedHashSet<>();
-
-  /** The queues whose {@link PagedOut} the commit stores. */
-  public final Set<Queue> pagingChanged = new LinkedHashSet<>();
-
-  public final PagingSizes sizes;
-  public final PagingSizes shortSizes;
+  /** What adds a queue's summary row when the commit closes, however often that changes before. */
+  private final Map<Queue, Consumer<Commit>> queueRows = new LinkedHashMap<>();
 
   private final Disk disk;
   private final IdMint mint;
@@ -68,11 +61,9 @@ public final class OpenCommit {
   private long nowMicros;
   private Timeline timeline = Timeline.STEADY;
 
-  public OpenCommit(
-      Executor later, IdMint mint, CursorWrites cursors, PagingSizes sizes, Disk disk) {
+  public OpenCommit(Executor later, IdMint mint, CursorWrites cursors, Disk disk) {
     this.disk = disk;
-    this.sizes = sizes;
-    this.shortSizes = sizes.whenShort();
+
     this.mint = mint;
     this.cursors = cursors;
     this.later = later;
@@ -161,10 +152,17 @@ public final class OpenCommit {
   public void closeContents() {
     for (var partition : contentsChanged) {
       partition.contentsChanged = false;
-      partition.queue.idle.follow(partition);
+      partition.queue.activity.follow(partition);
       rows.contents(partition.id, partition.contents());
     }
     contentsChanged.clear();
+    queueRows.values().forEach(adding -> adding.accept(rows));
+    queueRows.clear();
+  }
+
+  /** Has a queue's summary added once, as it stands when the commit closes. */
+  public void addWhenClosing(Queue queue, Consumer<Commit> adding) {
+    queueRows.putIfAbsent(queue, adding);
   }
 
   /** Marks a partition for the next checkpoint: its row lags its segments. */
@@ -214,26 +212,16 @@ public final class OpenCommit {
     checkpointDue.removeIf(partition -> leaving.contains(partition.queue));
   }
 
-  /** Adds the up-to-date rows of a partition that is paged out, and of its cursors. */
-  void pageOut(Partition partition, boolean isReady) {
+  /** Brings the rows of a partition's cursors up to date now, before they leave memory. */
+  public void checkpointCursors(Partition partition) {
     for (var cursor : partition.cursors()) {
       cursors.writeNow(rows, cursor);
     }
-    rows.paging.pagedOut.add(
-        new PagedRow(
-            partition.id,
-            partition.contents(),
-            partition.queue.pagedOut.epoch(),
-            partition.usedMicros(),
-            partition.backlogDueMicros(nowMicros()),
-            partition.lastDueMicros,
-            partition.deferredTotals(),
-            isReady));
   }
 
-  /** Takes the partitions that were paged out off the next checkpoint. */
-  public void dropPagedOut() {
-    checkpointDue.removeIf(partition -> partition.isPagedOut);
+  /** Takes the partitions that have left memory off the next checkpoint. */
+  public void dropDetached() {
+    checkpointDue.removeIf(partition -> partition.isDetached);
   }
 
   /** Takes a deleted partition out of the next checkpoint. */
@@ -246,7 +234,7 @@ public final class OpenCommit {
   /** Takes a deleted queue out of the next checkpoint. */
   public void drop(Queue queue) {
     cursors.drop(queue);
-    pagingChanged.remove(queue);
+    queueRows.remove(queue);
     checkpointDue.removeIf(partition -> partition.queue == queue);
   }
 

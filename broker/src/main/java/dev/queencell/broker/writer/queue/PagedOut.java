@@ -1,10 +1,8 @@
 package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.store.Rows.PagingRow;
+import dev.queencell.broker.store.QueueOptions;
 import java.util.Collection;
-import java.util.List;
-import java.util.function.BiConsumer;
 
 /**
  * A queue's view of its paged-out partitions, which exist only as database rows: their totals,
@@ -19,10 +17,10 @@ public interface PagedOut {
     return totals().stored().partitions();
   }
 
-  /** How many of the partitions count against the plan's cap, see {@code IdlePartitions}. */
+  /** How many of the partitions count against the plan's cap, see {@link Activity}. */
   int withWork();
 
-  PagedTotals totals();
+  Totals totals();
 
   /**
    * Whether a recount is under way, until which the backlogs in the totals are only upper bounds.
@@ -48,35 +46,11 @@ public interface PagedOut {
   /** Up to here, by last writes, no partition has a backlog of a group, which may be null. */
   Position backlogAfter(Group group);
 
-  /** Whether a group may have a due message in a paged-out partition. */
-  boolean hasReadyBacklog(Group group);
-
-  /** Whether pages have been requested for a group's lap. */
-  boolean pagesInFor(Group group);
-
   /** Whether a partition may be paged out, so that it needs a lookup. PostgreSQL stores no NUL. */
   boolean mayHold(String name);
 
   /** Pages in some partitions, as far as they exist, and runs a task while they are in memory. */
   void lookUp(Collection<String> names, Collection<Long> ids, Runnable then);
-
-  /** Reads a page of the partitions with delayed jobs. The next position is null at the end. */
-  void listWithJobs(Position after, BiConsumer<List<Partition>, Position> then);
-
-  /** The epoch of the partitions that are paged out now; it numbers the changes of the queue. */
-  long epoch();
-
-  /** Returns an epoch that is later than those of all partitions that are paged out now. */
-  long beginEpoch();
-
-  /** The epoch of a group's last subscription or seek; 0 for none. */
-  long lastPlacedEpoch(Group group);
-
-  /** Counts a partition that is paged out; true if some group may have a due message there. */
-  boolean add(Partition partition);
-
-  /** Subtracts a partition that is paged in. */
-  void remove(Partition partition);
 
   /** Notes that a dead letter of a paged-out partition is deleted, which outdates a read of it. */
   void lostDeadLetter(long partitionId);
@@ -91,5 +65,56 @@ public interface PagedOut {
   /** Starts the pager's search for delayed jobs that are pending again for some group. */
   void searchJobsToDefer();
 
-  PagingRow toRow();
+  /** Whether a read is under way, or waits for its turn. */
+  boolean isReading();
+
+  /** Whether a group has completed a message that was delivered from one of the partitions. */
+  boolean hasConsumed(Group group);
+
+  /** Applies the queue's new options, by which messages may be due or expire sooner. */
+  void optionsChanged(QueueOptions before);
+
+  /** Empties the partitions; returns the number of their messages. */
+  long purge();
+
+  /**
+   * Totals of the partitions, so that reporting a queue needs no read: what is <em>stored</em>, and
+   * the <em>backlog</em> that groups have yet to complete. While {@link PagedOut#isCounting}, the
+   * backlogs are only upper bounds.
+   */
+  interface Totals {
+
+    /** All paged-out partitions, and the messages in their segments. */
+    Tally stored();
+
+    /**
+     * The queue's backlog: in each partition that of the slowest group, or all messages if no group
+     * reads the partition.
+     */
+    Tally backlog();
+
+    /**
+     * The part of {@link #stored} in the partitions that a group reads: all for a subscriber, else
+     * those that it has popped by name. Empty for null. Its bytes are not kept up to date.
+     */
+    Tally readBy(Group group);
+
+    /** What a group has yet to complete in the partitions that it reads. */
+    Tally backlogOf(Group group);
+
+    /** A group's backlog, plus all messages of the partitions that the group does not read. */
+    Tally depthOf(Group group);
+
+    /** All stored messages: those in segments, and the {@link #outliving} ones. */
+    long retained();
+
+    /**
+     * The open messages whose segments retention has deleted, and which survive as copies in their
+     * own rows.
+     */
+    long outliving();
+
+    /** What the rows of all groups' open messages count towards the storage quota. */
+    long deferredBytes();
+  }
 }

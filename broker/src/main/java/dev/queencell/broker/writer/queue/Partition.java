@@ -1,29 +1,34 @@
 package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.rule.DedupWindow;
-import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.Contents;
-import dev.queencell.broker.store.Rows.DeferredTotals;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
-import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.platform.Counts;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A partition in memory: its first and next offsets, its cached messages, and the positions of the
+ * A partition in memory: its first and next offsets, its cached messages, and the cursors of the
  * consumer groups that read it.
+ *
+ * <p>Deduplication, retention and the queue's {@link Activity} each keep their state here in one
+ * field that only they can read. A queue may have millions of partitions, so none of those costs an
+ * object before it is needed.
  */
-public final class Partition {
+public class Partition extends FilledPartitions.Entry {
+  /** The state of a feature in a partition, which only that feature can read. */
+  public interface Part {}
+
+  /** Stands for a part of a newly created partition, for which the database has nothing. */
+  public static final Part NOTHING_STORED = new Part() {};
+
   private static final GroupCursor[] NO_CURSORS = {};
 
   public final Queue queue;
@@ -39,54 +44,19 @@ public final class Partition {
   /** Messages gathered for the commit that is being filled; null when there are none. */
   private OpenSegment open;
 
-  private DedupWindow window;
-  private boolean windowLoading;
-
-  /** The partition is new and has no transaction key yet, so no window has to be read. */
-  boolean keyless;
-
-  /** The deduplication window has been read in this term. */
-  private boolean windowRead;
-
-  /** The number of commands that keep the deduplication window in memory. */
-  private int windowPins;
-
   /** Rows of {@code dead_letters} that came from here; see {@link #addDeadLetters}. */
   private long deadLetters;
 
   boolean checkpointDue;
 
-  // The state that IdlePartitions keeps here; its comment defines the first three.
-  public boolean hasWork;
-  public boolean isFresh;
-  public boolean isResident;
-
-  /** The partition has had work more than once, so it stays in memory longer. */
-  public boolean recurs;
-
-  /** The partition's row says that it is idle, so a load does not count its backlog as work. */
-  public boolean isStoredIdle;
-
-  /** The partition is in a list of candidates for a page-out. */
-  public boolean isListedIdle;
-
-  /** The reviews in a row that have found the partition unused. */
-  public byte idleReviews;
-
-  /** The row from which the object was built, until it is paged in; else null. */
-  PagedRows.Row pagedRow;
-
-  /** The object has left memory, or is a copy of stored rows that is only looked at. */
-  boolean isPagedOut;
+  /** The object is not in its queue: it has left memory, or is a copy of rows to be looked at. */
+  boolean isDetached;
 
   /** The open commit will write the partition's row. */
   boolean contentsChanged;
 
   /** Rows below {@link #firstOffset} may still be in the database. */
   private boolean sweepDue;
-
-  /** Old segments stay because a group has not completed them. */
-  private boolean waitsForGroup;
 
   /**
    * When a group last took or completed something, seconds since the epoch; 0 for unknown.
@@ -110,19 +80,14 @@ public final class Partition {
   /** The last due time that the partition's row is known to cover, in minutes since the epoch. */
   int storedDueMinutes;
 
-  /** When retention next checks the partition, in broker time; or null. */
-  private Wakeups.Wakeup<Partition> due;
-
-  /** The partition's number and neighbours among the {@link FilledPartitions}; 0 outside. */
-  long filledAs;
-
-  Partition filledBefore;
-  Partition filledAfter;
-
   private GroupCursor[] cursors = NO_CURSORS;
 
   /** Cached segments by offset, with gaps. Most partitions have none, and share the empty list. */
   private List<Segment> cached = Collections.emptyList();
+
+  private Part dedupPart;
+  private Part retentionPart;
+  private short activityBits;
 
   public Partition(Queue queue, long id, String name, long createdAtMicros, Contents contents) {
     this.queue = queue;
@@ -184,17 +149,6 @@ public final class Partition {
     queue.filled.follow(this);
   }
 
-  /** When a delayed message is next due, or a deferred one expires; 0 for never. */
-  public long backlogDueMicros(long nowMicros) {
-    long first = Long.MAX_VALUE;
-    for (var cursor : cursors) {
-      long due = cursor.delayedUntilMicros();
-      first = due > nowMicros ? Math.min(first, due) : first;
-      first = Math.min(first, cursor.nextDueOrExpiryMicros());
-    }
-    return first == Long.MAX_VALUE ? 0 : first;
-  }
-
   /** Drops the oldest segment, which ends before an offset. Its row stays until a sweep. */
   public void expireSegment(long end, long bytes) {
     segmentCount = Counts.add(segmentCount, -1, "segments of a partition");
@@ -221,31 +175,15 @@ public final class Partition {
     sweepDue = false;
   }
 
-  /** Replaces retention's wakeup, which may be null, without cancelling the former one. */
-  public void scheduleRetention(Wakeups.Wakeup<Partition> wakeup) {
-    due = wakeup;
-  }
-
-  /** Notes that old segments stay until a group completes them. */
-  public void waitForGroup() {
-    waitsForGroup = true;
-  }
-
-  public void endWaitForGroup() {
-    waitsForGroup = false;
-  }
-
   /** Restores what an unloading has saved beside the partition's row. */
   public void restore(StateInput in) {
     usedAtSeconds = in.integer();
     lastDueMicros = in.number();
-    waitsForGroup = in.flag();
   }
 
-  /** Marks a new object as the copy of a paged-out row. */
-  public void readAsPagedOut(PagedRows.Row row, long lastDue, long usedMicros, long letters) {
-    isPagedOut = true;
-    pagedRow = row;
+  /** Marks a new object as a detached copy of stored rows. */
+  protected final void copyOfRows(long lastDue, long usedMicros, long letters) {
+    isDetached = true;
     lastDueMicros = lastDue;
     usedAt(usedMicros);
     deadLetters = letters;
@@ -263,25 +201,6 @@ public final class Partition {
   /** Whether the partition holds sealed messages. */
   public boolean isFilled() {
     return filledAs != 0;
-  }
-
-  public boolean isLeased(Predicate<Group> by) {
-    for (var cursor : cursors) {
-      if (cursor.processing() > 0 && by.test(cursor.group)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** See {@code IdlePartitions}. */
-  public boolean hasWork() {
-    return hasWork;
-  }
-
-  /** See {@code IdlePartitions}. */
-  public boolean isFresh() {
-    return isFresh;
   }
 
   /** Whether some subscriber stands at the partition's beginning without a cursor. */
@@ -349,12 +268,6 @@ public final class Partition {
     return group.subscribes() ? nextOffset - firstOffset : 0;
   }
 
-  /** Whether a group has pending messages here that are not known to be delayed. */
-  public boolean hasDueFor(Group group) {
-    var cursor = cursor(group);
-    return cursor == null ? pendingFor(group) > 0 : cursor.hasDue();
-  }
-
   /** Whether the partition is empty, or has readers that have all completed all its messages. */
   public boolean isFinished() {
     for (var cursor : cursors) {
@@ -382,7 +295,7 @@ public final class Partition {
 
   /**
    * Changes cursors without postponing the partition's cleanup. A subscription or a seek of the
-   * whole queue does so, because the cleanup must not depend on which partitions are paged out.
+   * whole queue does so, because the cleanup must not depend on which partitions are in memory.
    */
   public void withoutUse(Runnable change) {
     int before = usedAtSeconds;
@@ -422,20 +335,15 @@ public final class Partition {
 
   /** Whether the partition is empty, and no lease, read or commit needs it. */
   public boolean isIdle(long nowMicros) {
-    if (firstOffset < nextOffset || sweepDue || windowLoading || windowPins > 0) {
+    if (firstOffset < nextOffset || sweepDue) {
       return false;
     }
     return Stream.of(cursors).allMatch(one -> one.isIdle(nowMicros) && !one.fetching && !one.dirty);
   }
 
-  /** Whether a commit, a sweep, deduplication or a cursor prevents a page-out. */
-  public boolean needsMemory() {
-    return open != null
-        || contentsChanged
-        || sweepDue
-        || windowLoading
-        || windowPins > 0
-        || Stream.of(cursors).anyMatch(GroupCursor::needsMemory);
+  /** Whether the open commit or a sweep has yet to change the partition's rows. */
+  public boolean hasUnwrittenChanges() {
+    return open != null || contentsChanged || sweepDue;
   }
 
   public UUID uuid() {
@@ -459,7 +367,7 @@ public final class Partition {
     System.arraycopy(cursors, at, grown, at + 1, cursors.length - at);
     grown[at] = cursor;
     cursors = grown;
-    if (!isPagedOut) {
+    if (!isDetached) {
       queue.charge.addCursors(cursor.group, 1);
       cursor.group.list(cursor);
     }
@@ -572,8 +480,8 @@ public final class Partition {
   }
 
   /** The open messages whose segments are gone. */
-  private long outliving() {
-    if (firstOffset == 0 || (pagedRow == null ? queue.copyBytes : openCount()) == 0) {
+  public long outliving() {
+    if (firstOffset == 0 || (isDetached ? openCount() : queue.copyBytes) == 0) {
       return 0;
     }
     var copied = new Roaring64NavigableMap(false, false);
@@ -593,54 +501,6 @@ public final class Partition {
     return Stream.of(cursors).mapToLong(GroupCursor::openCount).sum();
   }
 
-  /** Whether a paged-out partition that was read without its cursors may have stored messages. */
-  public boolean mayRetain() {
-    return retained() > 0
-        || (pagedRow != null
-            && pagedRow.deferred().outliving() > 0
-            && queue.pagedOut.totals().outliving() > 0);
-  }
-
-  /** The deferred messages of a partition that is about to be paged out. */
-  DeferredTotals deferredTotals() {
-    return openCount() == 0
-        ? DeferredTotals.NONE
-        : new DeferredTotals((int) openCount(), deferredBytes(), (int) outliving());
-  }
-
-  // Deduplication.
-
-  /** Takes a window into memory. A partition that has had one may have transaction keys. */
-  public void admitWindow(DedupWindow admitted) {
-    window = admitted;
-    keyless = false;
-  }
-
-  public void dropWindow() {
-    window = null;
-  }
-
-  /** Keeps the window in memory for a command, until {@link #unpinWindow}. */
-  public void pinWindow() {
-    windowPins++;
-  }
-
-  public void unpinWindow() {
-    windowPins = Counts.add(windowPins, -1, "pins of a deduplication window");
-  }
-
-  /** Notes whether commands wait for a read of transaction keys. */
-  public void awaitKeys(boolean isAwaited) {
-    windowLoading = isAwaited;
-  }
-
-  /** Notes that a read of the window begins; true if it is the first in this term. */
-  public boolean beginWindowRead() {
-    boolean isFirst = !windowRead;
-    windowRead = true;
-    return isFirst;
-  }
-
   // What other packages read.
 
   public long firstOffset() {
@@ -655,40 +515,16 @@ public final class Partition {
     return open;
   }
 
-  public DedupWindow window() {
-    return window;
-  }
-
-  public boolean windowLoading() {
-    return windowLoading;
-  }
-
-  public boolean keyless() {
-    return keyless;
-  }
-
-  public int windowPins() {
-    return windowPins;
-  }
-
   public long deadLetters() {
     return deadLetters;
   }
 
-  public PagedRows.Row pagedRow() {
-    return pagedRow;
-  }
-
-  public boolean isPagedOut() {
-    return isPagedOut;
+  public boolean isDetached() {
+    return isDetached;
   }
 
   public boolean sweepDue() {
     return sweepDue;
-  }
-
-  public boolean waitsForGroup() {
-    return waitsForGroup;
   }
 
   public int usedAtSeconds() {
@@ -715,7 +551,27 @@ public final class Partition {
     return lastDueMicros;
   }
 
-  public Wakeups.Wakeup<Partition> due() {
-    return due;
+  public Part dedupPart() {
+    return dedupPart;
+  }
+
+  public void setDedupPart(Part part) {
+    dedupPart = part;
+  }
+
+  public Part retentionPart() {
+    return retentionPart;
+  }
+
+  public void setRetentionPart(Part part) {
+    retentionPart = part;
+  }
+
+  public short activityBits() {
+    return activityBits;
+  }
+
+  public void setActivityBits(short bits) {
+    activityBits = bits;
   }
 }

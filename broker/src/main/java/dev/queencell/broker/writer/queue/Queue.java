@@ -11,12 +11,13 @@ import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.SlotRange;
 import dev.queencell.broker.store.StoredSize;
-import dev.queencell.broker.writer.paging.IdlePartitions;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -24,13 +25,6 @@ import java.util.stream.Stream;
  * thread may read {@link #id}, {@link #key} and {@link #deadLetters}.
  */
 public final class Queue {
-  /** What PostgreSQL takes for a partition with its indexes, and for each of its cursors. */
-  private static final int PARTITION_ROW_BYTES = 768;
-
-  private static final int CURSOR_ROW_BYTES = 192;
-
-  /** The rows of this many message groups of an SQS FIFO queue count towards no quota. */
-  private static final int FIFO_PARTITIONS_FREE = 10_000;
 
   /** A queue's identity: its name is unique only within its tenant. */
   public record Key(UUID tenant, String name) {}
@@ -56,7 +50,7 @@ public final class Queue {
   public final AwaitedPartitions<Group> awaitedPartitions = new AwaitedPartitions<>();
   public final QueueSize size = new QueueSize(this::pending);
   public final QueueCharge charge;
-  public final IdlePartitions idle;
+  public final Activity activity;
   public PagedOut pagedOut;
 
   /** The value of {@link #isCrowded} when retention last scheduled the partitions. */
@@ -100,10 +94,10 @@ public final class Queue {
       Key key,
       TenantMeters.Counters meters,
       MemoryAccounting accounting,
-      OpenCommit commit,
+      Function<Queue, Activity> newActivity,
       PagedOut unpaged) {
     this.pagedOut = unpaged;
-    this.idle = new IdlePartitions(this, commit);
+    this.activity = newActivity.apply(this);
     this.id = id;
     this.key = key;
     this.meters = meters;
@@ -114,11 +108,13 @@ public final class Queue {
   public void change(String namespace, String task, QueueOptions changed) {
     this.namespace = namespace;
     this.task = task;
+    var before = options;
     options = changed;
     retention = RetentionPolicy.of(changed);
     segmentRing = retention.segmentRing();
     hashRing = retention.hashRing();
     mayBeIn(SlotRange.of(segmentRing), SlotRange.of(hashRing));
+    pagedOut.optionsChanged(before);
   }
 
   /** Widens the range of table slots that reads of this queue must cover. */
@@ -209,37 +205,6 @@ public final class Queue {
     return retention.storedSize(options);
   }
 
-  /** What the messages of all partitions count towards the tenant's storage. */
-  public long retainedBytes() {
-    long bytes = bytesBesidePartitions();
-    for (var partition : partitions.values()) {
-      bytes += partition.storedBytes();
-    }
-    return bytes;
-  }
-
-  /** The part of {@link #retainedBytes} that no partition in memory has. */
-  public long bytesBesidePartitions() {
-    return copyBytes
-        + pagedOut.totals().stored().bytes()
-        + pagedOut.totals().deferredBytes()
-        + partitionRowBytes();
-  }
-
-  /** The rows of partitions beyond those that the plan includes; only the quota bounds them. */
-  public long partitionRowBytes() {
-    int free = isFifo() ? FIFO_PARTITIONS_FREE : options.partitionsMax();
-    int count = partitionCount();
-    if (free == 0 || count <= free) {
-      return 0;
-    }
-    long cursors = 0;
-    for (var group : groups.values()) {
-      cursors += group.isRegistered() ? count : group.partitionsReadByName();
-    }
-    return (count - free) * (PARTITION_ROW_BYTES + CURSOR_ROW_BYTES * cursors / count);
-  }
-
   private long pending() {
     return pagedOut.backlogAtLeast()
         + partitions.values().stream().mapToLong(Partition::pending).sum();
@@ -268,6 +233,58 @@ public final class Queue {
   /** Whether the queue has had delayed jobs, and lets later messages overtake them. */
   public boolean defersJobs() {
     return options.delaysMessages() && QueueOptions.DELIVERY_SHARED.equals(options.delivery());
+  }
+
+  /**
+   * Whether this is a standard queue of SQS, which chooses among a few partitions by their number.
+   */
+  public boolean hasFewPartitions() {
+    return options.sqs() != null && !isFifo();
+  }
+
+  /** Whether a read, a task or a pop keeps the queue from being unloaded. */
+  public boolean isInUse() {
+    return pagedOut.isReading()
+        || activity.isWalked()
+        || groups.values().stream().anyMatch(Group::isInUse);
+  }
+
+  // What concerns the paged-out partitions too.
+
+  /** Whether a partition may exist although it is not in {@link #partitions}. */
+  public boolean needsLookup(String partition) {
+    return pagedOut.mayHold(partition);
+  }
+
+  /** Runs a task while a partition is in {@link #partitions}, unless it does not exist. */
+  public void lookUp(String partition, Runnable then) {
+    pagedOut.lookUp(List.of(partition), List.of(), then);
+  }
+
+  /** Whether {@link #partitions} has always had all partitions. */
+  public boolean hasStayedWhole() {
+    return !pagedOut.hasBegun();
+  }
+
+  /** Empties all partitions but those in memory, at once; returns the number of their messages. */
+  public long beginPurge() {
+    return pagedOut.purge();
+  }
+
+  /** Makes retention search for completed messages anew, after a change of the readers. */
+  public void reconsiderCompleted() {
+    pagedOut.readersChanged();
+  }
+
+  /** Starts a search for delayed jobs that are pending again for some group. */
+  public void reconsiderDelayed() {
+    pagedOut.searchJobsToDefer();
+  }
+
+  void subscribe(Group group) {
+    size.readersChanged();
+    filled.subscribe(group);
+    pagedOut.subscribe(group);
   }
 
   // What other packages read.

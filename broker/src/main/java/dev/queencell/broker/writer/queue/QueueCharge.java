@@ -191,7 +191,8 @@ public final class QueueCharge {
   public boolean admitsLeases(String group) {
     return heldBytes <= SPAN_LEASES_BYTES_MIN
         || !queue.options.leasesSpans()
-        || (accounting.admitsOverdraft(1) && !queue.idle.hasTooManyLeases(queue.groups.get(group)));
+        || (accounting.admitsOverdraft(1)
+            && !queue.activity.hasTooManyLeases(queue.groups.get(group)));
   }
 
   /** Whether the tenant holds less than the {@link MemoryAccounting} would let it grow to. */

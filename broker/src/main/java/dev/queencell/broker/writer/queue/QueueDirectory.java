@@ -49,8 +49,8 @@ public final class QueueDirectory {
   private final QueueMinutes history;
   private final TenantMeters meters;
   private final Tenants tenants;
-  private final PagedOut unpaged;
-  private final Function<Group, Group.Consumers> newConsumers;
+
+  private final Features features;
   private final TenantQueues queues = new TenantQueues();
 
   /**
@@ -59,14 +59,18 @@ public final class QueueDirectory {
    */
   private final TenantQueues awaited = new TenantQueues();
 
-  /** The queues that have paged out deferred messages since they were loaded, or before. */
-  private final TenantQueues withPagedDeferred = new TenantQueues();
-
   private long partitionCount;
   private long pagedOutCount;
   private long queueId;
   private long partitionId;
   private long groupId;
+
+  /** What the features put into each new queue and group. */
+  public record Features(
+      Function<Queue, Activity> activity,
+      PagedOut unpaged,
+      Function<Group, Rotation> rotation,
+      Function<Group, Group.Consumers> consumers) {}
 
   public QueueDirectory(
       QueueIndex all,
@@ -77,8 +81,7 @@ public final class QueueDirectory {
       OpenCommit commit,
       QueueMinutes history,
       TenantMeters meters,
-      PagedOut unpaged,
-      Function<Group, Group.Consumers> newConsumers) {
+      Features features) {
     this.all = all;
     this.tenants = tenants;
     this.accounting = accounting;
@@ -86,8 +89,7 @@ public final class QueueDirectory {
     this.commit = commit;
     this.history = history;
     this.meters = meters;
-    this.unpaged = unpaged;
-    this.newConsumers = newConsumers;
+    this.features = features;
     this.queueId = ids.queueId();
     this.partitionId = ids.partitionId();
     this.groupId = ids.groupId();
@@ -140,6 +142,11 @@ public final class QueueDirectory {
   /** The paged-out partitions of the queues in memory. */
   public long pagedOutCount() {
     return pagedOutCount;
+  }
+
+  /** All partitions of the queues in memory. */
+  public long allPartitionCount() {
+    return partitionCount + pagedOutCount;
   }
 
   /** Whether a partition is in memory: neither deleted nor paged out. */
@@ -298,7 +305,12 @@ public final class QueueDirectory {
       tenants.use(tenant, commit.nowMicros());
     }
     return new Queue(
-        id, new Queue.Key(tenant, name), meters.of(tenant), accounting, commit, unpaged);
+        id,
+        new Queue.Key(tenant, name),
+        meters.of(tenant),
+        accounting,
+        features.activity,
+        features.unpaged);
   }
 
   /** Puts a queue's row, as it is now, into the open commit. */
@@ -351,7 +363,7 @@ public final class QueueDirectory {
     queue.charge.release();
     partitionCount = Counts.add(partitionCount, -queue.partitions.size(), "partitions in memory");
     pagedOutCount = Counts.add(pagedOutCount, -queue.pagedOut.count(), "paged-out partitions");
-    withPagedDeferred.remove(queue);
+    queue.activity.release();
     awaited.remove(queue);
     queues.remove(queue);
     all.remove(queue);
@@ -380,9 +392,9 @@ public final class QueueDirectory {
   private Partition create(Queue queue, String name) {
     long createdAt = commit.nowMicros();
     var partition = new Partition(queue, ++partitionId, name, createdAt, Contents.NONE);
-    partition.keyless = true;
+    partition.setDedupPart(Partition.NOTHING_STORED);
     add(partition);
-    queue.idle.add(partition);
+    queue.activity.add(partition);
     commit.created.add(partition);
     history.add(queue, QueueCount.PARTITIONS_CREATED, 1);
     commit.rows().partitions.add(new PartitionRow(partition.id, queue.id, name, createdAt));
@@ -419,27 +431,14 @@ public final class QueueDirectory {
     partition.queue.partitions.remove(partition.name);
     partition.queue.partitionsById.remove(partition.id);
     partition.queue.charge.count(partition, -1);
-    partition.queue.idle.remove(partition);
+    partition.queue.activity.remove(partition);
     partitionCount = Counts.add(partitionCount, -1, "partitions in memory");
   }
 
   /** Takes an idle partition out of memory; its queue's sums go on counting it. */
-  public void pageOut(Partition partition) {
-    var queue = partition.queue;
-
-    partition.readers().forEach(group -> group.lap.beforePageOut(partition, partitionId));
-    new DueTimes(partition).forgetIfEnded(commit);
-    commit.pageOut(partition, queue.pagedOut.add(partition));
-    noteDeferred(queue);
-    partition.isPagedOut = true;
-    for (var cursor : partition.cursors()) {
-      if (cursor.inWindow && cursor.isInLine()) {
-        cursor.group.lap.returnTo(cursor);
-      }
-      cursor.group.ready.pagedOut(cursor);
-      cursor.endSuspension();
-    }
-    queue.filled.follow(partition);
+  public void detach(Partition partition) {
+    partition.isDetached = true;
+    partition.queue.filled.follow(partition);
     remove(partition);
     pagedOutCount++;
   }
@@ -450,56 +449,16 @@ public final class QueueDirectory {
   }
 
   /** Takes a partition into memory that was built from its paged-out rows. */
-  public void pageIn(Partition partition) {
-    partition.queue.idle.holders().forEach(holder -> holder.beforePageIn(partition));
-    partition.queue.pagedOut.remove(partition);
-    partition.pagedRow = null;
-    commit.rows().paging.pagedIn.add(partition.id);
-    partition.isPagedOut = false;
-    partition.isStoredIdle = true;
+  public void attach(Partition partition) {
+    partition.isDetached = false;
     add(partition);
-    partition.queue.idle.add(partition);
     pagedOutCount = Counts.add(pagedOutCount, -1, "paged-out partitions");
   }
 
   /** Gives a queue its own paging state, before its first page-out or at its load. */
   public void beginPaging(Queue queue, Function<OpenCommit, PagedOut> state) {
     queue.pagedOut = state.apply(commit);
-    noteDeferred(queue);
     pagedOutCount += queue.pagedOut.count();
-  }
-
-  private void noteDeferred(Queue queue) {
-    if (queue.pagedOut.hasDeferred()) {
-      withPagedDeferred.add(queue);
-    }
-  }
-
-  /** The stored bytes of a tenant's deferred messages in paged-out partitions. */
-  public long pagedDeferredBytes(UUID tenant) {
-    long bytes = 0;
-    for (var queue : withPagedDeferred.of(tenant)) {
-      bytes += queue.pagedOut.totals().deferredBytes();
-    }
-    return bytes;
-  }
-
-  /** Whether those bytes are only an upper bound. */
-  public boolean isCountingDeferred(UUID tenant) {
-    return withPagedDeferred.of(tenant).stream().anyMatch(queue -> queue.pagedOut.isCounting());
-  }
-
-  /** Adds the changed {@link PagedOut} of each queue to a commit that closes. */
-  public void closePaging() {
-    commit.pagingChanged.forEach(queue -> commit.rows().paging.states.add(queue.pagedOut.toRow()));
-    commit.pagingChanged.clear();
-  }
-
-  /** Marks a loaded queue for the pager, if it may have anything to page. */
-  public void loaded(Queue queue) {
-    if (queue.pagedOut.hasBegun() || queue.idle.isWorthReview() || queue.idle.hasSurplus()) {
-      commit.pagingDue.add(queue);
-    }
   }
 
   /** A group, created without a subscription when it is new. */
@@ -516,7 +475,7 @@ public final class QueueDirectory {
 
   /** Takes a new or a stored group into memory. */
   public Group add(Queue queue, GroupRow row) {
-    var group = new Group(queue, row, commit, newConsumers);
+    var group = new Group(queue, row, commit, features.rotation, features.consumers);
     queue.groups.put(row.name(), group);
     queue.charge.count(group, 1);
     if (group.subscribes()) {

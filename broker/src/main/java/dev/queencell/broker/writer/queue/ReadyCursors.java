@@ -15,14 +15,14 @@ import java.util.stream.Stream;
  * So the flag is private to this class, which changes both together: <b>a flagged cursor is listed
  * exactly once</b>.
  *
- * <p>An entry may be stale, since its cursor may have been served by name, deleted or paged out. A
- * pop skips such an entry. Only the entry of a paged-out cursor lacks the flag, until a sweep
+ * <p>An entry may be stale, since its cursor may have been served by name, deleted or detached. A
+ * pop skips such an entry. Only the entry of a detached cursor lacks the flag, until a sweep
  * removes it.
  *
  * @param <C> a group's cursor
  */
 public final class ReadyCursors<C extends ReadyCursors.Entry> {
-  /** A sweep is worth its cost once this part of the entries may be paged out. */
+  /** A sweep is worth its cost once this part of the entries may be detached. */
   private static final int SWEEP_PARTS = 16;
 
   /** The state that the list keeps in each cursor, where it needs no object of its own. */
@@ -50,8 +50,8 @@ public final class ReadyCursors<C extends ReadyCursors.Entry> {
 
   private final ArrayDeque<C> cursors = new ArrayDeque<>(0);
 
-  /** An upper bound of the entries whose partitions are paged out. */
-  private int pagedOut;
+  /** An upper bound of the entries whose partitions have left memory. */
+  private int detached;
 
   /** The rank of the cursor that a pop has taken out last. */
   private long takenRank = Long.MIN_VALUE;
@@ -152,21 +152,21 @@ public final class ReadyCursors<C extends ReadyCursors.Entry> {
     cursors.addAll(sorted);
   }
 
-  /** Notes that a cursor's partition is paged out. Its entry stays until {@link #dropPagedOut}. */
-  void pagedOut(C cursor) {
-    pagedOut += cursor.inReady() ? 1 : 0;
+  /** Notes that a cursor's partition leaves memory. Its entry stays until {@link #dropDetached}. */
+  public void detached(C cursor) {
+    detached += cursor.inReady() ? 1 : 0;
     unflag(cursor);
   }
 
-  /** Removes the entries of paged-out cursors, once they are worth a sweep. */
-  public void dropPagedOut() {
-    if (pagedOut > size() / SWEEP_PARTS) {
+  /** Removes the entries of detached cursors, once they are worth a sweep. */
+  public void dropDetached() {
+    if (detached > size() / SWEEP_PARTS) {
       sweep();
     }
   }
 
   private void sweep() {
-    pagedOut = 0;
+    detached = 0;
     cursors.removeIf(cursor -> !cursor.inReady());
   }
 }

@@ -52,7 +52,7 @@ public final class TailCache {
     }
 
     boolean isCompleted() {
-      if (partition.isPagedOut) {
+      if (partition.isDetached) {
         return true;
       }
       for (var cursor : partition.cursors()) {
@@ -76,8 +76,8 @@ public final class TailCache {
   private long bytes;
   private long youngBytes;
 
-  /** The partitions that were paged out since the last sweep. */
-  private int pagedOut;
+  /** The partitions that have left memory since the last sweep. */
+  private int detached;
 
   /**
    * @param plannedBytes how much of the budget the heap's plan grants now
@@ -142,12 +142,12 @@ public final class TailCache {
     dropIf(partition -> queues.contains(partition.queue));
   }
 
-  /** The same for paged-out partitions, once they are enough to be worth a sweep. */
-  public void pagedOut(int partitions) {
-    pagedOut += partitions;
-    if (pagedOut > (young.size() + old.size()) / SWEEP_PARTS) {
-      pagedOut = 0;
-      dropIf(partition -> partition.isPagedOut);
+  /** The same for detached partitions, once they are enough to be worth a sweep. */
+  public void detached(int partitions) {
+    detached += partitions;
+    if (detached > (young.size() + old.size()) / SWEEP_PARTS) {
+      detached = 0;
+      dropIf(partition -> partition.isDetached);
     }
   }
 

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.UUID;
 
 /** A map of queues by tenant and name, which keeps each tenant's queues in insertion order. */
-final class TenantQueues {
+public final class TenantQueues {
   private final Map<UUID, Map<String, Queue>> byTenant = new HashMap<>();
 
   /** A queue, or null. */
@@ -17,19 +17,19 @@ final class TenantQueues {
     return byTenant.getOrDefault(tenant, Collections.emptyMap()).get(name);
   }
 
-  void add(Queue queue) {
+  public void add(Queue queue) {
     var own = byTenant.computeIfAbsent(queue.key.tenant(), tenant -> new LinkedHashMap<>());
     own.put(queue.key.name(), queue);
   }
 
-  void remove(Queue queue) {
+  public void remove(Queue queue) {
     var own = byTenant.get(queue.key.tenant());
     if (own != null && own.remove(queue.key.name(), queue) && own.isEmpty()) {
       byTenant.remove(queue.key.tenant());
     }
   }
 
-  Collection<Queue> of(UUID tenant) {
+  public Collection<Queue> of(UUID tenant) {
     return byTenant.getOrDefault(tenant, Map.of()).values();
   }
 

@@ -4,7 +4,6 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.commit.Committer;
 import dev.queencell.broker.writer.delivery.Leases;
-import dev.queencell.broker.writer.paging.IdlePartitions;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.push.AppendWatch;
 import dev.queencell.broker.writer.queue.Group;
@@ -116,9 +115,7 @@ public final class Removals {
 
   /** The same before a tenant's rows are deleted; cancels its backfills and requeues. */
   public boolean discard(UUID tenant) throws SQLException {
-    directory
-        .queuesOf(tenant)
-        .forEach(queue -> queue.idle.holders().forEach(IdlePartitions.Holder::cancel));
+    directory.queuesOf(tenant).forEach(queue -> queue.activity.cancelWalks());
     directory.groupsOf(tenant, null).forEach(Group::cancelDeletion);
     return unload(tenant);
   }

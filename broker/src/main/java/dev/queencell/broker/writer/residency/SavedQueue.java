@@ -10,6 +10,7 @@ import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;
+import dev.queencell.broker.writer.retention.Appointment;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -31,8 +32,11 @@ final class SavedQueue {
   /** The format of 0.7 to 0.9, which marks no offloaded redelivery as returned. */
   private static final int FORMAT_WITHOUT_RETURNED = 8;
 
-  /** The format of 0.6, which lacks only laps. It is read so that lease holders are kept. */
-  private static final int FORMAT_WITHOUT_LAPS = 7;
+  /**
+   * The format of 0.6, which lacks only the rotation's place. It is read so that lease holders are
+   * kept.
+   */
+  private static final int FORMAT_WITHOUT_ROTATION = 7;
 
   /** The record types of a saved state. None sets a wakeup, so a load restores them in steps. */
   private enum Entry {
@@ -51,10 +55,10 @@ final class SavedQueue {
   final long[] filledOrder;
 
   private final StateInput in;
-  private final boolean hasLaps;
+  private final boolean hasRotation;
 
-  private SavedQueue(long queueId, StateInput in, boolean hasLaps) {
-    this.hasLaps = hasLaps;
+  private SavedQueue(long queueId, StateInput in, boolean hasRotation) {
+    this.hasRotation = hasRotation;
     this.queueId = queueId;
     this.in = in;
     filledOrder = in.numbers();
@@ -72,15 +76,15 @@ final class SavedQueue {
             .numbers(filled.stream().mapToLong(one -> one.id).toArray());
     var detailed = new ArrayList<GroupCursor>();
     for (var partition : queue.partitions.values()) {
-      queue.idle.storeIfIdleWithBacklog(partition);
+      queue.activity.storeIfIdleWithBacklog(partition);
       if (partition.usedAtSeconds() != 0
-          || partition.waitsForGroup()
+          || Appointment.waitsForGroup(partition)
           || queue.options().delaysMessages()) {
         begin(out, Entry.PARTITION)
             .number(partition.id)
             .number(partition.usedAtSeconds())
             .number(partition.lastDueMicros())
-            .flag(partition.waitsForGroup());
+            .flag(Appointment.waitsForGroup(partition));
       }
       for (var cursor : partition.cursors()) {
         if (cursor.revision() == 0 && !cursor.dirty()) {
@@ -93,12 +97,12 @@ final class SavedQueue {
     }
     for (var group : queue.groups.values()) {
       group.save(begin(out, Entry.GROUP).number(group.id));
-      group.lap.save(out);
-      for (var cursor : group.ready.stream().toList()) {
+      group.rotation.save(out);
+      for (var cursor : group.rotation.cursors()) {
         if (!cursor.gone()) {
           name(begin(out, Entry.READY_CURSOR), cursor)
               .number(FilledPartitions.countAhead(filled, cursor))
-              .flag(cursor.inWindow());
+              .flag(group.rotation.isChosen(cursor));
         }
       }
     }
@@ -124,8 +128,10 @@ final class SavedQueue {
   static SavedQueue open(long queueId, byte[] state) {
     var in = new StateInput(state);
     long format = in.number();
-    return format == FORMAT || format == FORMAT_WITHOUT_RETURNED || format == FORMAT_WITHOUT_LAPS
-        ? new SavedQueue(queueId, in, format != FORMAT_WITHOUT_LAPS)
+    return format == FORMAT
+            || format == FORMAT_WITHOUT_RETURNED
+            || format == FORMAT_WITHOUT_ROTATION
+        ? new SavedQueue(queueId, in, format != FORMAT_WITHOUT_ROTATION)
         : null;
   }
 
@@ -133,13 +139,20 @@ final class SavedQueue {
   boolean restoreNext(Queue queue, Map<Long, Group> groups, Cursors cursors) {
     var entry = ENTRIES.get(in.integer());
     switch (entry) {
-      case PARTITION -> partition(queue).restore(in);
+      case PARTITION -> {
+        var partition = partition(queue);
+        partition.restore(in);
+        Appointment.setWaiting(partition, in.flag());
+      }
       case GROUP -> restoreGroup(groups.get(in.number()));
       case UNWRITTEN_CURSOR -> {
         var partition = partition(queue);
         cursors.add(groups.get(in.number()), partition, in.number());
       }
-      case READY_CURSOR -> cursor(queue, groups).lineUpBehind(in.number(), in.flag());
+      case READY_CURSOR -> {
+        var cursor = cursor(queue, groups);
+        cursor.group.rotation.restore(cursor, in.number(), in.flag());
+      }
       case END -> queue.servedAs(in.number());
     }
     return entry != Entry.END;
@@ -147,8 +160,8 @@ final class SavedQueue {
 
   private void restoreGroup(Group group) {
     group.restore(in);
-    if (hasLaps) {
-      group.lap.restore(in);
+    if (hasRotation) {
+      group.rotation.restore(in);
     } else {
       // Skips a position by write time and name.
       var _ = in.number();

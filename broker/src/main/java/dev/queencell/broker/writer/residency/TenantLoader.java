@@ -6,7 +6,7 @@ import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.jobs.MessageCursor;
-import dev.queencell.broker.writer.paging.PagedQueue;
+import dev.queencell.broker.writer.paging.PagedQueues;
 import dev.queencell.broker.writer.queue.DueTimes;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
@@ -30,6 +30,7 @@ import java.util.function.Consumer;
  */
 public final class TenantLoader {
   private final QueueDirectory directory;
+  private final PagedQueues paged;
   private final Cursors cursors;
   private final RetentionSchedule retention;
   private final WriterClock clock;
@@ -51,11 +52,13 @@ public final class TenantLoader {
 
   public TenantLoader(
       QueueDirectory directory,
+      PagedQueues paged,
       Cursors cursors,
       RetentionSchedule retention,
       WriterClock clock,
       TenantRows rows) {
     this.directory = directory;
+    this.paged = paged;
     this.cursors = cursors;
     this.retention = retention;
     this.clock = clock;
@@ -69,7 +72,7 @@ public final class TenantLoader {
     boolean isBuilt =
         drain(rows.queues, row -> queues.put(row.id(), directory.load(row)))
             && drain(rows.groups, this::addGroup)
-            && drain(rows.paging, row -> PagedQueue.load(directory, queues.get(row.queueId()), row))
+            && drain(rows.paging, row -> paged.load(directory, queues.get(row.queueId()), row))
             && drain(rows.partitions, this::addPartition)
             && drain(rows.cursors, this::addCursor)
             && restoreSavedEntries();
@@ -80,13 +83,13 @@ public final class TenantLoader {
     if (!isBuilt || !drain(unwatched, this::watch)) {
       return false;
     }
-    queues.values().forEach(directory::loaded);
+    queues.values().forEach(queue -> queue.activity.loaded());
     groups.values().stream()
         .filter(Group::isSeedingInterrupted)
         .forEach(group -> cursors.seed(group, false));
     groups.values().stream()
         .filter(group -> group.isQueueMode() && !rows.saved.containsKey(group.queue.id))
-        .forEach(group -> group.sortReady(rows.nextMicros));
+        .forEach(group -> group.rotation.sort(rows.nextMicros));
     return true;
   }
 
@@ -154,7 +157,7 @@ public final class TenantLoader {
         new Partition(queue, row.id(), row.name(), row.createdAtMicros(), stored.contents());
     new DueTimes(partition).load(stored.lastDueMicros());
     directory.add(partition);
-    queue.idle.load(partition, stored.idleOffset());
+    queue.activity.load(partition, stored.idleOffset());
     partitions.put(partition.id, partition);
     stepRowsLeft -= queue.filled.subscribers().size();
     unwatched.add(partition);
@@ -210,7 +213,7 @@ public final class TenantLoader {
         partition.usedAt(clock.now());
       }
       retention.watchLoaded(partition);
-      partition.queue.idle.follow(partition);
+      partition.queue.activity.follow(partition);
       for (var group : partition.queue.filled.subscribers()) {
         stepRowsLeft--;
         if (!isSaved) {

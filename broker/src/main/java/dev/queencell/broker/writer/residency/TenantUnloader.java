@@ -6,11 +6,10 @@ import dev.queencell.broker.writer.admin.BacklogRanking;
 import dev.queencell.broker.writer.admin.Inventories;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.dedup.DedupBudget;
+import dev.queencell.broker.writer.dedup.PartitionKeys;
 import dev.queencell.broker.writer.inbox.Inbox;
-import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.queue.ColdReader;
-import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
@@ -27,11 +26,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /**
  * Removes the queues of tenants from memory, between two commits. Their database rows, and a {@link
  * SavedQueue} for each queue, keep all state that a client could notice.
  *
+ * @param queueWakeMicros when a queue next has work beside that of its partitions in memory
  * @param isWaitedFor whether a tenant has pops over several queues, or commands that wait for a
  *     read or a retry
  */
@@ -47,6 +48,7 @@ public record TenantUnloader(
     RetentionSchedule retention,
     BacklogRanking backlogs,
     DueTargets targets,
+    ToLongFunction<Queue> queueWakeMicros,
     Predicate<UUID> isWaitedFor) {
 
   /** Whether a read, task or request is under way that will use the tenant's objects again. */
@@ -62,11 +64,9 @@ public record TenantUnloader(
   }
 
   private static boolean isAtWork(Queue queue) {
-    return PagedQueue.of(queue).isReading()
-        || queue.idle.hasHolder()
-        || queue.groups.values().stream().anyMatch(Group::isInUse)
+    return queue.isInUse()
         || queue.partitions.values().stream()
-            .anyMatch(one -> one.windowLoading() || RetentionSchedule.isTaken(one));
+            .anyMatch(one -> PartitionKeys.areBeingRead(one) || RetentionSchedule.isTaken(one));
   }
 
   /** Whether {@link #isAtWork}, or the tenant has commands in the inbox. */
@@ -90,7 +90,7 @@ public record TenantUnloader(
     }
   }
 
-  /** When retention, a cursor, the pager or a move task next needs the tenant loaded. */
+  /** When retention, a cursor, a queue or a move task next needs the tenant loaded. */
   long wakeMicros(UUID tenant) {
     return wakeMicros(directory.queuesOf(tenant));
   }
@@ -101,8 +101,7 @@ public record TenantUnloader(
       if (queue.options().sqs() != null && queue.options().sqs().runningMove() != null) {
         return 0;
       }
-      micros = Math.min(micros, PagedQueue.of(queue).wakeMicros());
-      micros = Math.min(micros, PagedQueue.of(queue).expiryMicros(retention));
+      micros = Math.min(micros, queueWakeMicros.applyAsLong(queue));
       for (var partition : queue.partitions.values()) {
         micros = Math.min(micros, retention.wakeMicros(partition));
         for (var cursor : partition.cursors()) {
@@ -186,7 +185,7 @@ public record TenantUnloader(
   /** Removes queues from every cache and schedule, and ends their leases without writing a row. */
   public void forget(Set<Queue> queues) {
     queues.forEach(queue -> queue.partitions.values().forEach(this::forget));
-    queues.forEach(queue -> queue.idle.cancelWakeup());
+
     cache.drop(queues);
     retention.drop(queues);
   }

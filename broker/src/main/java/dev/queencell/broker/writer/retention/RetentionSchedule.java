@@ -7,6 +7,7 @@ import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.dedup.DedupBudget;
+import dev.queencell.broker.writer.dedup.PartitionKeys;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
@@ -54,13 +55,10 @@ public final class RetentionSchedule {
   /** Partitions that are due for the cleanup; some may be in use again. */
   public final BlockingQueue<Partition> unused = new LinkedBlockingQueue<>();
 
-  /** Partitions have been paged in for retention, and more may follow. */
-  public final AtomicBoolean pagedIn = new AtomicBoolean();
+  /** More partitions are about to be scheduled that are due already. */
+  public final AtomicBoolean moreFollow = new AtomicBoolean();
 
   private volatile long nextMicros = Long.MAX_VALUE;
-
-  /** The wakeup of a partition while retention's thread works on it. */
-  private static final Wakeups.Wakeup<Partition> TAKEN = new Wakeups.Wakeup<>(0, null);
 
   /** A partition whose rows below {@code start} have expired, and are to be deleted. */
   public record Dead(Partition partition, Start start) {}
@@ -86,11 +84,12 @@ public final class RetentionSchedule {
   /** Schedules a partition's next expiry or cleanup, unless an earlier look is scheduled. */
   public void watch(Partition partition) {
     followCrowding(partition.queue);
-    if (partition.due() == TAKEN || partition.waitsForGroup()) {
+    if (isTaken(partition) || Appointment.waitsForGroup(partition)) {
       return;
     }
     long at = dueMicros(partition);
-    if (partition.due() == null ? at != Long.MAX_VALUE : at < partition.due().at) {
+    var before = Appointment.of(partition);
+    if (at < (before.isMade() ? before.at : Long.MAX_VALUE)) {
       // An empty partition waits for its cleanup; its first segment may be due long before.
       cancel(partition);
       add(partition, at);
@@ -99,10 +98,10 @@ public final class RetentionSchedule {
 
   /** The same for a partition that has been loaded, and may have been waiting for a group. */
   public void watchLoaded(Partition partition) {
-    if (partition.waitsForGroup()) {
+    if (Appointment.waitsForGroup(partition)) {
       // The grace period of release 0.8 kept more, so a wait that it has saved may be for nobody.
       if (UpgradeGrace.isRunning(partition.queue) && isHeadCompleted(partition)) {
-        partition.endWaitForGroup();
+        Appointment.setWaiting(partition, false);
       } else {
         waitForGroup(partition);
       }
@@ -113,7 +112,7 @@ public final class RetentionSchedule {
   /** Brings the cleanup of empty partitions forward when their queue has become crowded. */
   private void followCrowding(Queue queue) {
     if (queue.takeCrowdingChange()) {
-      commit.pagingDue.add(queue);
+      queue.activity.review();
       watchEmptyIfCrowded(queue);
     }
   }
@@ -129,7 +128,7 @@ public final class RetentionSchedule {
 
   private void watchEmptyIfCrowded(Queue queue) {
     if (queue.isCrowded()) {
-      commit.pagingDue.add(queue);
+      queue.activity.review();
       queue.partitions.values().stream()
           .filter(one -> one.segmentCount() == 0)
           .forEach(this::watch);
@@ -137,16 +136,14 @@ public final class RetentionSchedule {
   }
 
   public void cancel(Partition partition) {
-    if (partition.due() != null) {
-      partition.due().cancel();
-      partition.scheduleRetention(null);
-    }
+    Appointment.of(partition).cancel();
+    Appointment.clear(partition);
   }
 
   /** Computes a partition's due time anew, also when it becomes later. */
   public void watchAnew(Partition partition) {
-    partition.endWaitForGroup();
-    if (partition.due() != TAKEN) {
+    Appointment.setWaiting(partition, false);
+    if (!isTaken(partition)) {
       cancel(partition);
       watch(partition);
     }
@@ -154,7 +151,8 @@ public final class RetentionSchedule {
 
   /** Reschedules a partition whose old segments may have waited for a completed message. */
   public void completed(Partition partition) {
-    if (partition.queue.retention().completedSeconds() > 0 && partition.waitsForGroup()) {
+    if (partition.queue.retention().completedSeconds() > 0
+        && Appointment.waitsForGroup(partition)) {
       watchAnew(partition);
     }
   }
@@ -168,7 +166,9 @@ public final class RetentionSchedule {
   }
 
   private void add(Partition partition, long at) {
-    partition.scheduleRetention(due.at(at, partition));
+    var next = new Appointment(at, partition, Appointment.waitsForGroup(partition));
+    due.add(next);
+    partition.setRetentionPart(next);
     publishNext();
   }
 
@@ -217,7 +217,7 @@ public final class RetentionSchedule {
       if (partition == null) {
         break;
       }
-      partition.scheduleRetention(null);
+      Appointment.clear(partition);
       if (!directory.isThere(partition)) {
         continue;
       }
@@ -225,8 +225,7 @@ public final class RetentionSchedule {
         followGrace(partition.queue);
         watchAnew(partition);
       } else if (partition.sweepDue() || mayExpire(partition, now)) {
-        partition.scheduleRetention(TAKEN);
-        partition.endWaitForGroup();
+        partition.setRetentionPart(Appointment.TAKEN);
         taken.add(partition);
       } else if (dueMicros(partition) > now) {
         watch(partition);
@@ -244,8 +243,8 @@ public final class RetentionSchedule {
 
   /** Keeps old segments until a group completes them, or until they expire by age. */
   private void waitForGroup(Partition partition) {
-    partition.scheduleRetention(null);
-    partition.waitForGroup();
+    Appointment.clear(partition);
+    Appointment.setWaiting(partition, true);
     int seconds = partition.queue.retention().allSeconds();
     long at =
         Math.min(
@@ -262,7 +261,7 @@ public final class RetentionSchedule {
       directory.upgraded(queue, commit.nowMicros());
     } else if (UpgradeGrace.endMicros(queue) <= commit.nowMicros()) {
       directory.upgraded(queue, 0);
-      queue.pagedOut().readersChanged();
+      queue.reconsiderCompleted();
       queue.partitions.values().forEach(this::completed);
     }
   }
@@ -276,15 +275,15 @@ public final class RetentionSchedule {
 
   /** Whether retention's thread works on a partition's segments. */
   public static boolean isTaken(Partition partition) {
-    return partition.due() == TAKEN;
+    return Appointment.of(partition) == Appointment.TAKEN;
   }
 
   /** When retention next needs a partition in memory; the largest number for never. */
   public long wakeMicros(Partition partition) {
-    if (partition.due() != null) {
-      return partition.due().at;
+    if (Appointment.of(partition).isMade()) {
+      return Appointment.of(partition).at;
     }
-    return partition.waitsForGroup() ? Long.MAX_VALUE : dueMicros(partition);
+    return Appointment.waitsForGroup(partition) ? Long.MAX_VALUE : dueMicros(partition);
   }
 
   /** Whether every group has completed a partition's oldest message. */
@@ -452,6 +451,7 @@ public final class RetentionSchedule {
       boolean unusedStill =
           directory.isThere(partition)
               && partition.isIdle(now)
+              && !PartitionKeys.areInUse(partition)
               && removalMicros(partition) <= now
               && !stillNeeded.contains(partition.id);
       if (unusedStill) {
@@ -470,7 +470,7 @@ public final class RetentionSchedule {
 
   /**
    * Delays the next check of an empty partition that dead letters or a stream's state keep. Each
-   * check pages the partition in and out, so a larger queue checks each partition less often.
+   * check may have to read the partition, so a larger queue checks each partition less often.
    */
   private long backoffMicros(Queue queue) {
     return Math.max(

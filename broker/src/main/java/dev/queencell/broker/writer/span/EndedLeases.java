@@ -73,14 +73,14 @@ public final class EndedLeases {
   }
 
   /**
-   * Whether a cursor's ended leases keep its partition from being paged out. A consumer that
-   * acknowledges only the last message of each batch leaves one on every partition, for minutes. A
-   * queue with too many idle partitions in memory drops those leases, or its groups could not page
-   * in the rest of their backlog.
+   * Whether a cursor's ended leases keep its partition in memory. A consumer that acknowledges only
+   * the last message of each batch leaves one on every partition, for minutes. A queue with too
+   * many idle partitions in memory drops those leases, or its groups could not reach the rest of
+   * their backlog.
    */
   public boolean needsMemory(GroupCursor cursor) {
     return keepsAnyOf(cursor)
-        && (!cursor.partition.queue.idle.isOverfull()
+        && (!cursor.partition.queue.activity.isOverfull()
             || of(cursor).stream().anyMatch(Lease::hasTransactions));
   }
 

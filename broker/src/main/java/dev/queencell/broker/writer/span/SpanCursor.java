@@ -57,7 +57,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  protected boolean needsMemory() {
+  public boolean needsMemory() {
     return super.needsMemory() || lease != null || leases.endedNeedMemory(this);
   }
 
@@ -332,7 +332,7 @@ public final class SpanCursor extends GroupCursor {
     hasStoredRetry = true;
     if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) {
       suspendUntil(Suspension.Why.RETRY, row.retryAtMicros());
-      if (partition.isPagedOut()) {
+      if (partition.isDetached()) {
         suspension().wakeup().cancel();
       }
     }

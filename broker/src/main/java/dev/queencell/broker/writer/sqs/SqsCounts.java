@@ -8,6 +8,7 @@ import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
+import dev.queencell.broker.writer.queue.QueueTotals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -47,16 +48,16 @@ public final class SqsCounts {
       return;
     }
 
-    waiting = queue.pagedOut().totals().depthOf(queue.groups.get(PopRequest.QUEUE_MODE)).messages();
+    waiting = new QueueTotals(queue).depth(queue.groups.get(PopRequest.QUEUE_MODE));
     for (var partition : queue.partitions.values()) {
       var cursor = partition.cursor(PopRequest.QUEUE_MODE);
       long from = partition.firstOffset();
       if (cursor != null) {
         from = Math.max(from, cursor.nextWanted());
         inFlight += cursor.processing();
-        waiting += cursor.openCount() - cursor.processing();
+        waiting -= cursor.processing();
       }
-      waiting += partition.nextOffset() - from;
+
       long delayMicros = delayMicros(partition);
       if (delayMicros > 0 && from < partition.nextOffset()) {
         addDelayed(partition, from, nowMicros - delayMicros);

@@ -38,7 +38,7 @@ public final class DueTargets {
   private static final long REPEAT_MICROS_MIN = TimeUnit.SECONDS.toMicros(1);
   private static final long REPEAT_MICROS_MAX = TimeUnit.MINUTES.toMicros(5);
 
-  /** The longest pause after a pop has found nothing, while paged-out partitions may have more. */
+  /** The longest pause after a pop has found nothing, while the group's rotation may find more. */
   private static final long SEARCH_MICROS_MAX = TimeUnit.SECONDS.toMicros(10);
 
   /** The pause between a listing whose pop has found nothing, and that of a new message. */

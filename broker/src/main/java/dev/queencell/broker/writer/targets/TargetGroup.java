@@ -2,7 +2,6 @@ package dev.queencell.broker.writer.targets;
 
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.TargetRules;
-import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.Queue;
 
@@ -58,20 +57,16 @@ public final class TargetGroup {
       return Long.MAX_VALUE;
     }
     var group = of(queue);
-    if (group == null || !group.subscribes() || hasReady(queue) || group.lap.isOn()) {
+    if (group == null || !group.subscribes() || hasReady(queue) || group.rotation.hasMore()) {
       return slotAt;
     }
-    var paged = PagedQueue.of(queue);
-    if (paged.hasReadyBacklog(group)) {
-      return slotAt;
-    }
-    return paged.hasDelayedBacklog(group) ? Math.max(slotAt, paged.dueMicros()) : Long.MAX_VALUE;
+    return Math.max(slotAt, group.rotation.dueMicros());
   }
 
   /** Whether a partition in memory waits for a pop. */
   static boolean hasReady(Queue queue) {
     var group = of(queue);
-    return group != null && group.readyCount() > 0;
+    return group != null && group.rotation.size() > 0;
   }
 
   /** When the next delay, backoff, lease or rate limit ends; {@code Long.MAX_VALUE} for never. */
@@ -80,8 +75,7 @@ public final class TargetGroup {
     if (group == null || queue.options().paused().pops()) {
       return Long.MAX_VALUE;
     }
-    long micros =
-        queue.pagedOut().hasDeferred(group) ? PagedQueue.of(queue).dueMicros() : Long.MAX_VALUE;
+    long micros = group.rotation.deferredDueMicros();
     for (var cursor : group.cursors()) {
       micros = Math.min(micros, cursor.wakeMicros());
       if (cursor.suspension() != null) {

@@ -33,4 +33,14 @@ public final class PartitionsInStorage {
   public static long dueMicros(Queue queue) {
     return PagedQueue.of(queue).dueMicros();
   }
+
+  /** Whether the queue has room for partitions that no request names. */
+  public static boolean admitsPage(Queue queue) {
+    return IdlePartitions.of(queue).admitsPage();
+  }
+
+  /** The size of the stored summary of the queue's paged-out partitions. */
+  public static int summaryBytes(Queue queue) {
+    return PagingState.toRow(PagedQueue.of(queue)).state().length;
+  }
 }

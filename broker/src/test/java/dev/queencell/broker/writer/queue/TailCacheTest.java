@@ -40,7 +40,7 @@ class TailCacheTest {
             new Queue.Key(UUID.randomUUID(), "q"),
             null,
             new MemoryAccounting(0, _ -> false),
-            null,
+            _ -> null,
             null);
     return new Partition(queue, 1, "p", 0, Contents.NONE);
   }
@@ -50,6 +50,7 @@ class TailCacheTest {
         partition.queue,
         new GroupRow(id, 1, "g" + id, true, "all", 0, false, true, 0),
         null,
+        _ -> null,
         _ -> null);
   }
 

@@ -1,0 +1,45 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.store.PagedRows;
+import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.queue.Queue;
+
+/** A partition that was built from its paged-out rows. It is detached until it is paged in. */
+public final class BuiltPartition extends Partition {
+  /** Null once the partition is paged in. */
+  PagedRows.Row row;
+
+  BuiltPartition(
+      Queue queue,
+      PagedRows.Row row,
+      Contents contents,
+      long lastDueMicros,
+      long usedMicros,
+      long deadLetters) {
+    super(
+        queue,
+        row.identity().id(),
+        row.identity().name(),
+        row.identity().createdAtMicros(),
+        contents);
+    this.row = row;
+    copyOfRows(lastDueMicros, usedMicros, deadLetters);
+  }
+
+  /** The row of a partition that is built and not paged in; else null. */
+  public static PagedRows.Row rowOf(Partition partition) {
+    return partition instanceof BuiltPartition built ? built.row : null;
+  }
+
+  /**
+   * Whether a partition, which may have been read without its cursors, may have stored messages.
+   */
+  public static boolean mayRetain(Partition partition) {
+    var row = rowOf(partition);
+    return partition.retained() > 0
+        || (row != null
+            && row.deferred().outliving() > 0
+            && partition.queue.pagedOut().totals().outliving() > 0);
+  }
+}

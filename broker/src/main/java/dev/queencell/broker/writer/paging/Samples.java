@@ -1,0 +1,42 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.writer.queue.GroupCursor;
+
+/**
+ * The two cursors of a group's paged-out backlog that stay in memory, because its status shows
+ * them.
+ */
+final class Samples {
+  /** The cursor that was last paged in for the backlog, or null. It gives the lag an age. */
+  GroupCursor lagging;
+
+  /** The cursor whose deferred message falls due next, or null; and when that is. */
+  private GroupCursor nextDue;
+
+  private long nextDueMicros;
+
+  boolean has(GroupCursor cursor) {
+    return cursor.equals(lagging) || cursor.equals(nextDue());
+  }
+
+  boolean lacksLagging() {
+    return lagging == null || lagging.gone() || lagging.isWaiting();
+  }
+
+  /** Null if that cursor is not known, or has changed. */
+  GroupCursor nextDue() {
+    return nextDue == null || nextDue.gone() || nextDue.nextWaitingDueMicros() != nextDueMicros
+        ? null
+        : nextDue;
+  }
+
+  void setNextDue(GroupCursor cursor) {
+    nextDue = cursor;
+    nextDueMicros = cursor.nextWaitingDueMicros();
+  }
+
+  /** Notes that a deferred message with a due time is paged out. */
+  void pagedOutUntil(long dueMicros) {
+    nextDue = dueMicros < nextDueMicros ? null : nextDue;
+  }
+}

@@ -1,0 +1,79 @@
+package dev.queencell.broker.writer.queue;
+
+/**
+ * Follows which of a queue's partitions are in use. The queue reports each event here, and never
+ * learns what becomes of the idle ones.
+ *
+ * <p>A partition <em>has work</em>, and counts against a plan's cap, from a new message until every
+ * group that reads it has completed all its messages. A later seek or subscription does not change
+ * that. Without work it is <em>idle</em>.
+ */
+public interface Activity {
+  /** The partitions that count against the plan's cap. */
+  int withWork();
+
+  /** Those of them that are in memory. */
+  int withWorkInMemory();
+
+  boolean hasWork(Partition partition);
+
+  /** Takes a new partition as idle. */
+  void add(Partition partition);
+
+  /** Takes a loaded partition. Unless stored as idle, it has work until it is found finished. */
+  void load(Partition partition, long idleOffset);
+
+  /** Notes that all partitions of a loaded queue are there. */
+  void loaded();
+
+  /** Notes that a partition is about to get a message. */
+  void appended(Partition partition);
+
+  /** The same for a requeued message, which leaves an idle partition idle. */
+  void requeued(Partition partition);
+
+  /** Reclassifies a partition after a change of its cursors or messages. */
+  void follow(Partition partition);
+
+  void groupRemoved();
+
+  /** Forgets a partition that has left its queue. */
+  void remove(Partition partition);
+
+  /** Notes that the queue is deleted or unloaded. */
+  void release();
+
+  /**
+   * Stores that a partition is idle although it has a backlog, as after a seek back. A load would
+   * otherwise take that backlog for work, and count the partition against the plan's cap.
+   */
+  void storeIfIdleWithBacklog(Partition partition);
+
+  /** The same for all partitions in memory, a bounded number with each commit. */
+  void storeAllIdleWithBacklog();
+
+  /** Has the idle partitions looked at before the open commit closes. */
+  void review();
+
+  /** Whether the queue has more idle partitions in memory than it is granted. */
+  boolean isCrowded();
+
+  /** Whether even those that are not expected to get work again are too many. */
+  boolean isOverfull();
+
+  /** Whether a partition may take state that will keep it in memory for long. */
+  boolean hasRoomFor(Partition partition);
+
+  /**
+   * Whether leases keep more partitions in memory than the plan includes and a group may hold.
+   *
+   * @param group null for one that does not exist yet
+   */
+  boolean hasTooManyLeases(Group group);
+
+  /** Whether a task of several commits goes through the partitions. */
+  boolean isWalked();
+
+  /** Makes such tasks skip the partitions that they have not begun. */
+  void cancelWalks();
+}

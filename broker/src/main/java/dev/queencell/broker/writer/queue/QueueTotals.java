@@ -1,0 +1,151 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.engine.GroupState;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Sums over all partitions of a queue, without a read: those in memory are visited, and those that
+ * are paged out add their {@link PagedOut.Totals}. Changes nothing.
+ */
+public record QueueTotals(Queue queue) {
+  /** What PostgreSQL takes for a partition with its indexes, and for each of its cursors. */
+  private static final int PARTITION_ROW_BYTES = 768;
+
+  private static final int CURSOR_ROW_BYTES = 192;
+
+  /** The rows of this many message groups of an SQS FIFO queue count towards no quota. */
+  private static final int FIFO_PARTITIONS_FREE = 10_000;
+
+  /** What the messages of all partitions count towards the tenant's storage. */
+  public long retainedBytes() {
+    long bytes = bytesBesidePartitions();
+    for (var partition : queue.partitions.values()) {
+      bytes += partition.storedBytes();
+    }
+    return bytes;
+  }
+
+  /** The part of {@link #retainedBytes} that no partition in memory has. */
+  public long bytesBesidePartitions() {
+    return queue.copyBytes
+        + paged().stored().bytes()
+        + paged().deferredBytes()
+        + partitionRowBytes();
+  }
+
+  /** The rows of partitions beyond those that the plan includes; only the quota bounds them. */
+  public long partitionRowBytes() {
+    int free = queue.isFifo() ? FIFO_PARTITIONS_FREE : queue.options.partitionsMax();
+    int count = queue.partitionCount();
+    if (free == 0 || count <= free) {
+      return 0;
+    }
+    long cursors = 0;
+    for (var group : queue.groups.values()) {
+      cursors += group.isRegistered() ? count : partitionsReadByName(group);
+    }
+    return (count - free) * (PARTITION_ROW_BYTES + CURSOR_ROW_BYTES * cursors / count);
+  }
+
+  /** The part of {@link #retainedBytes} that every group has completed. */
+  public long completedBytes() {
+    return queue.partitions.values().stream().mapToLong(Partition::completedBytes).sum()
+        + Math.max(0, paged().stored().bytes() - paged().backlog().bytes());
+  }
+
+  /** A hash of all that the queue's inventory shows, made with an odd multiplier. */
+  public long fingerprint(long mix) {
+    long print = queue.id * mix + bytesBesidePartitions() - mix * paged().backlog().bytes();
+    // The number of partitions with work changes at an append, before the bytes do.
+    print = print * mix + queue.activity.withWork();
+    for (var partition : queue.partitions.values()) {
+      print = print * mix + partition.id;
+      print = print * mix + partition.storedBytes();
+      print = print * mix + partition.completedBytes();
+    }
+    return print;
+  }
+
+  /** How many partitions a group without a subscription reads. */
+  public long partitionsReadByName(Group group) {
+    return group.cursorCount() + paged().readBy(group).partitions();
+  }
+
+  /**
+   * A group's backlog, plus all messages of the partitions that it does not read; null reads none.
+   */
+  public long depth(Group group) {
+    long messages = paged().depthOf(group).messages();
+    for (var partition : queue.partitions.values()) {
+      var cursor = group == null ? null : partition.cursor(group);
+      messages += cursor == null ? partition.nextOffset - partition.firstOffset : cursor.pending();
+    }
+    return messages;
+  }
+
+  /** The messages of a group's backlog that wait for a delay or a retry. */
+  public long waiting(Group group) {
+    return group.cursors().stream().mapToLong(GroupCursor::waitingCount).sum()
+        + paged().backlogOf(group).open().waiting();
+  }
+
+  /** The partitions in which a group lags; of those in memory, only a sample is counted. */
+  public long laggingPartitions(Group group, List<Partition> sample) {
+    return paged().backlogOf(group).partitions()
+        + sample.stream().filter(one -> one.pendingFor(group) > 0).count();
+  }
+
+  /** The backlog of each group, the messages in segments, and the time of the newest one. */
+  public record Backlogs(Map<Group, Long> byGroup, long stored, long newestMicros) {}
+
+  /** Visits each cursor once, however many groups there are. */
+  public Backlogs backlogs() {
+    var byGroup = new HashMap<Group, Long>();
+    long stored = 0;
+    long newestMicros = queue.pagedOut.newestMicros();
+    for (var partition : queue.partitions.values()) {
+      long here = partition.nextOffset - partition.firstOffset;
+      stored += here;
+      newestMicros = Math.max(newestMicros, partition.newestAtMicros);
+      for (var cursor : partition.cursors()) {
+        // A group with unread partitions starts from all messages, and its cursors correct that.
+        long more = cursor.pending() - (cursor.group.unread > 0 ? here : 0);
+        if (more != 0) {
+          byGroup.merge(cursor.group, more, Long::sum);
+        }
+      }
+    }
+    for (var group : queue.groups.values()) {
+      byGroup.merge(
+          group, (group.unread > 0 ? stored : 0) + paged().backlogOf(group).messages(), Long::sum);
+    }
+    return new Backlogs(byGroup, stored + paged().stored().messages(), newestMicros);
+  }
+
+  /** What a group's snapshot says of the partitions that are not in memory. */
+  public GroupState.PagedCursors unlisted(Group group) {
+    long count = paged().readBy(group).partitions();
+    var backlog = paged().backlogOf(group);
+    return count == 0
+        ? GroupState.PagedCursors.NONE
+        : new GroupState.PagedCursors(
+            count,
+            backlog.partitions(),
+            0,
+            backlog.messages(),
+            backlog.open().messages(),
+            backlog.open().waiting(),
+            queue.pagedOut.hasConsumed(group));
+  }
+
+  /** Whether a recount is under way, until which backlogs and bytes are only upper bounds. */
+  public boolean isCounting() {
+    return queue.pagedOut.isCounting();
+  }
+
+  private PagedOut.Totals paged() {
+    return queue.pagedOut.totals();
+  }
+}

@@ -1,0 +1,189 @@
+package dev.queencell.broker.writer.queue;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Gives a consumer group's next partitions, or says "wait". A pop calls {@link #prepare}, and
+ * unless that makes it wait, {@link #take}s cursors while there are any.
+ *
+ * <p>This class has the <em>line</em>: the ready cursors and the group's unread {@link
+ * FilledPartitions}, longest ready first. While all of a backlog is in memory, the line alone
+ * decides. Otherwise the subclass chooses which cursors join it, and finds the other partitions;
+ * each with a due message then gets one turn before any gets a second.
+ */
+public abstract class Rotation {
+  protected final Group group;
+  protected final ReadyCursors<GroupCursor> ready = new ReadyCursors<>();
+
+  /** How far a pop has come with the reads of its messages. */
+  public interface Reads {
+    boolean haveBegun();
+
+    boolean areUnderWay();
+  }
+
+  protected Rotation(Group group) {
+    this.group = group;
+  }
+
+  // What pops ask.
+
+  /**
+   * Tops up the line for a pop that takes up to {@code width} partitions; returns {@link
+   * #waitEndMicros}, or 0 if the pop has what it needs.
+   */
+  public abstract long prepare(int width, Reads reads);
+
+  /**
+   * 0, or else the pop must wait, so that it takes no partition out of turn. Its group is marked
+   * when more have lined up, and it should ask again at this time at the latest.
+   */
+  public abstract long waitEndMicros(int width);
+
+  /** Looks for more once the line is empty; true if some have lined up, or may still. */
+  public abstract boolean search();
+
+  public abstract boolean isSearching();
+
+  /** Whether a search may have to pass any number of partitions without a due message. */
+  public abstract boolean maySearchLong();
+
+  /** Whether partitions outside the line are known to need a turn. */
+  public abstract boolean hasMore();
+
+  /** When a partition outside the line next falls due; {@code Long.MAX_VALUE} for never. */
+  public abstract long dueMicros();
+
+  /** The same, if a deferred message is among those that wait there. */
+  public abstract long deferredDueMicros();
+
+  /** The length of the line. Some of its cursors may have nothing to deliver any more. */
+  public final int size() {
+    return ready.size() + (offersUnread() ? group.unread : 0);
+  }
+
+  /**
+   * The first cursor of a line that is not empty. Call this before {@link #take} or {@link
+   * #borrow}.
+   */
+  public final GroupCursor first() {
+    if (isUnreadNext()) {
+      putFirst(beginReading(group.firstUnread));
+    }
+    return ready.first();
+  }
+
+  public final GroupCursor take() {
+    return ready.takeFirst();
+  }
+
+  /** Takes the first cursor only to look at it, and to put it first again. */
+  public final GroupCursor borrow() {
+    return ready.borrowFirst();
+  }
+
+  /** Notes that a pop has got messages from a cursor. */
+  public abstract void served(GroupCursor cursor);
+
+  // What changes the line.
+
+  /** Notes a new cursor. */
+  public abstract void added(GroupCursor cursor);
+
+  /** Notes new messages, which may earn a cursor an early turn. */
+  public final void pushed(GroupCursor cursor) {
+    cursor.isPushed = true;
+  }
+
+  /** Gives a ready cursor a turn, now or later. */
+  protected abstract void offer(GroupCursor cursor);
+
+  /** Adds a cursor at the front of the line, unless it is in it. */
+  public void putFirst(GroupCursor cursor) {
+    ready.addFirst(cursor);
+  }
+
+  public void putLast(GroupCursor cursor) {
+    ready.addLast(cursor, group.queue.filled.fills);
+  }
+
+  /** Whether a cursor was chosen for the line, and so will be popped soon. */
+  public abstract boolean isChosen(GroupCursor cursor);
+
+  /** Starts at the oldest partitions again, after a seek or a subscription. */
+  public abstract void restart();
+
+  /** Forgets all cursors, which the group has lost. */
+  public abstract void clear();
+
+  /**
+   * Sorts the ready list of an SQS FIFO queue, oldest message group first. A seeding, or a load
+   * after a crash, fills it in no order.
+   *
+   * @param nextMicros by partition, the time of the next new message where it is not the oldest
+   */
+  public final void sort(Map<Long, Long> nextMicros) {
+    if (group.queue.isFifo()) {
+      ready.sort(
+          Comparator.<GroupCursor>comparingLong(cursor -> oldestMicros(cursor, nextMicros))
+              .thenComparingLong(cursor -> cursor.partition.id));
+    }
+  }
+
+  /** The time of a cursor's first open message; without one, of its next new message. */
+  private static long oldestMicros(GroupCursor cursor, Map<Long, Long> nextMicros) {
+    var partition = cursor.partition;
+    long since = cursor.head().sinceMicros();
+    return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
+  }
+
+  // What an unloading saves.
+
+  /** The cursors of the line, in order. */
+  public final List<GroupCursor> cursors() {
+    return ready.stream().toList();
+  }
+
+  public abstract void save(StateOutput out);
+
+  public abstract void restore(StateInput in);
+
+  /** Adds a loaded cursor to the line, behind so many of the {@link FilledPartitions}. */
+  public void restore(GroupCursor cursor, long filledPartitions, boolean isChosen) {
+    ready.addLast(cursor, filledPartitions);
+  }
+
+  // For the subclass.
+
+  /** Gives the group a cursor at the start of an unread partition. */
+  protected abstract GroupCursor beginReading(Partition unread);
+
+  /** Whether an unread partition has been ready for longer than any cursor. */
+  protected final boolean isUnreadNext() {
+    return offersUnread()
+        && (ready.isEmpty() || ready.first().isBehind(group.firstUnread.filledAs));
+  }
+
+  private boolean offersUnread() {
+    return group.unread > 0 && !group.isSeeding() && !group.queue.options.paused().pops();
+  }
+
+  protected static boolean needsTurn(GroupCursor cursor) {
+    return cursor.needsTurn();
+  }
+
+  /** Whether a cursor is in the line, or has left it only because it is at the open limit. */
+  protected static boolean isInLine(GroupCursor cursor) {
+    return cursor.inReady() || cursor.isAtOpenLimit();
+  }
+
+  protected static boolean isPushed(GroupCursor cursor) {
+    return cursor.isPushed;
+  }
+
+  protected static void forgetPush(GroupCursor cursor) {
+    cursor.isPushed = false;
+  }
+}
