@@ -32,7 +32,9 @@ import dev.queencell.broker.writer.commit.SegmentSealer;
 import dev.queencell.broker.writer.dedup.DedupWindows;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.delivery.Handover;
 import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.entries.EntryCache;
 import dev.queencell.broker.writer.entries.TimerDestinations;
@@ -42,10 +44,11 @@ import dev.queencell.broker.writer.inbox.Inbox;
 import dev.queencell.broker.writer.inbox.WaitingCommands;
 import dev.queencell.broker.writer.jobs.DeferredSweep;
 import dev.queencell.broker.writer.jobs.HandleCommand;
+import dev.queencell.broker.writer.jobs.JobDelivery;
+import dev.queencell.broker.writer.jobs.JobHandover;
 import dev.queencell.broker.writer.jobs.MessageTimeouts;
 import dev.queencell.broker.writer.jobs.OpenBudget;
 import dev.queencell.broker.writer.jobs.PopRepeat;
-import dev.queencell.broker.writer.jobs.Requeue;
 import dev.queencell.broker.writer.paging.IdlePartitions;
 import dev.queencell.broker.writer.paging.Lap;
 import dev.queencell.broker.writer.paging.Lookups;
@@ -57,7 +60,6 @@ import dev.queencell.broker.writer.paging.Pager;
 import dev.queencell.broker.writer.paging.Walks;
 import dev.queencell.broker.writer.pop.DiscoveryPops;
 import dev.queencell.broker.writer.pop.GroupPops;
-import dev.queencell.broker.writer.pop.Offers;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.pop.PopArrival;
 import dev.queencell.broker.writer.pop.PopCommand;
@@ -95,6 +97,8 @@ import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.retention.TableSlots;
 import dev.queencell.broker.writer.span.AckByCount;
 import dev.queencell.broker.writer.span.EndedLeases;
+import dev.queencell.broker.writer.span.SpanDelivery;
+import dev.queencell.broker.writer.span.SpanLeases;
 import dev.queencell.broker.writer.sqs.SqsMoveCommand;
 import dev.queencell.broker.writer.sqs.SqsQueues;
 import dev.queencell.broker.writer.sqs.SqsSendCommand;
@@ -147,6 +151,8 @@ public final class WriterParts {
   public final Leases leases;
   final OpenBudget budget;
   public final Cursors cursors;
+  final Subscriptions subscriptions;
+  public final Handover handover;
   public final ParkedPops parked;
   public final RetentionSchedule retention;
   public final QueueAdmin queueAdmin;
@@ -229,15 +235,18 @@ public final class WriterParts {
     var deadLetters = newDeadLetterFiling();
     var errors = new RecentErrors(commit, history);
     ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
-    leases = new Leases(clock, accounting, reader, history, deadLetters, ended);
+    leases = new Leases(clock, accounting, reader);
+    var spanLeases = new SpanLeases(clock, leases, reader, history, deadLetters, ended);
     budget = newOpenBudget();
     var timeouts = new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
-    cursors = new Cursors(commit, reader, budget, leases, timeouts);
+    cursors = newCursors(spanLeases, timeouts, errors, deadLetters);
+    handover = new JobHandover(commit, reader, budget, timeouts, cursors, appends, deadLetters);
+    subscriptions = new Subscriptions(commit, reader, cursors, handover);
     parked = newParkedPops();
     arrival = newArrival();
-    match = newMatch(touched, timeouts, config.pace().pollHoldMs());
-    acks = newAcknowledgements(errors, deadLetters);
-    streamAcks = new AckByCount(directory, leases, history);
+    match = newMatch(touched, config.pace().pollHoldMs());
+    acks = new Acknowledgements(directory, cursors, reader, history);
+    streamAcks = new AckByCount(directory, spanLeases, history);
 
     retention = newRetention(config.retention().partitionCleanupDays());
     queueAdmin = new QueueAdmin(directory, growth, encryption, cursors, discovery, retention);
@@ -280,23 +289,24 @@ public final class WriterParts {
     return bytes;
   }
 
-  public Requeue newRequeue(Runnable then) {
-    return new Requeue(commit, reader, cursors.timeouts(), appends, groupAdmin.deadLetters(), then);
-  }
-
-  private Acknowledgements newAcknowledgements(RecentErrors errors, DeadLetterFiling deadLetters) {
-    return new Acknowledgements(
-        commit,
-        directory,
-        cursors,
-        reader,
-        leases,
-        ended,
-        history,
-        errors,
-        deadLetters,
-        shares.responses,
-        targetOutcomes);
+  private Cursors newCursors(
+      SpanLeases spanLeases,
+      MessageTimeouts timeouts,
+      RecentErrors errors,
+      DeadLetterFiling deadLetters) {
+    var span = new SpanDelivery(spanLeases, ended, reader, history, errors, deadLetters);
+    var jobs =
+        new JobDelivery(
+            commit,
+            reader,
+            budget,
+            leases,
+            timeouts,
+            shares.responses,
+            errors,
+            deadLetters,
+            targetOutcomes);
+    return new Cursors(commit, reader, span, jobs);
   }
 
   private GroupPops newGroupPops(Group group, Set<GroupPops> touched) {
@@ -305,7 +315,7 @@ public final class WriterParts {
 
   private TargetAdmin newTargetAdmin(EngineConfig config) {
     return new TargetAdmin(
-        commit, directory, growth, config.cipher(), cursors, parked, queueAdmin, dueTargets);
+        commit, directory, growth, config.cipher(), subscriptions, parked, queueAdmin, dueTargets);
   }
 
   private RetentionSchedule newRetention(int cleanupDays) {
@@ -314,7 +324,15 @@ public final class WriterParts {
 
   private GroupAdmin newGroupAdmin(RecentErrors errors, DeadLetterFiling deadLetters) {
     return new GroupAdmin(
-        commit, directory, growth, cursors, parked, errors, deadLetters, retention);
+        directory,
+        growth,
+        cursors,
+        subscriptions,
+        handover,
+        parked,
+        errors,
+        deadLetters,
+        retention);
   }
 
   private ColdReader newReader(
@@ -362,15 +380,15 @@ public final class WriterParts {
   }
 
   private PopArrival newArrival() {
-    var byName = new PopsByName(commit, directory, growth, appends.quota(), disk, cursors);
-    return new PopArrival(directory, growth, cursors, byName, parked);
+    var byName = new PopsByName(commit, directory, growth, appends.quota(), disk, subscriptions);
+    return new PopArrival(directory, growth, subscriptions, byName, parked);
   }
 
-  private PopMatch newMatch(Set<GroupPops> touched, MessageTimeouts timeouts, int holdMs) {
-    var offers = new Offers(reader, leases, budget, timeouts);
+  private PopMatch newMatch(Set<GroupPops> touched, int holdMs) {
+
     var server =
         new PopServer(
-            commit, reader, offers, parked, shares.responses, history, counters, overload);
+            commit, reader, cursors, parked, shares.responses, history, counters, overload);
     return new PopMatch(
         touched, holdMs, clock, directory, cursors, arrival, discovery, parked, server);
   }
@@ -392,7 +410,15 @@ public final class WriterParts {
 
   private Pager newPager() {
     var pageOut = new PageOut(commit, paged, directory, retention, dedup.budget, cache);
-    var walks = new Walks(commit, reader, directory, cursors, retention, newPageIn());
+    var walks =
+        new Walks(
+            commit,
+            reader,
+            directory,
+            cursors,
+            retention,
+            budget::lacksStorageToDefer,
+            newPageIn());
     return new Pager(
         commit, paged, directory, tenants, retention, pageOut, lookups, walks, waiting::of);
   }
@@ -422,7 +448,7 @@ public final class WriterParts {
   /** Loads have their own readers, so they neither delay cold reads nor count as such. */
   private Residency newResidency(Supplier<ColdReader> newReader) {
     Function<TenantRows, TenantLoader> build =
-        rows -> new TenantLoader(directory, paged, cursors, retention, clock, rows);
+        rows -> new TenantLoader(directory, paged, cursors, subscriptions, retention, clock, rows);
     return new Residency(
         clock,
         commit,

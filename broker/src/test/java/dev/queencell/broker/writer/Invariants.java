@@ -5,8 +5,7 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.TenantSummary;
-import dev.queencell.broker.writer.jobs.MessageCursor;
-import dev.queencell.broker.writer.jobs.OpenMessage;
+import dev.queencell.broker.writer.jobs.JobInvariants;
 import dev.queencell.broker.writer.paging.Lap;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.PartitionsInStorage;
@@ -18,7 +17,6 @@ import dev.queencell.broker.writer.queue.RecountedCharge;
 import dev.queencell.broker.writer.targets.TargetGroup;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -291,9 +289,8 @@ final class Invariants {
       for (var partition : queue.partitions.values()) {
         var cursor = partition.cursor(group);
         fetching += cursor != null && cursor.fetching() ? 1 : 0;
-        open += cursor instanceof MessageCursor messages ? messages.open().size() : 0;
-        offloaded +=
-            cursor instanceof MessageCursor messages ? messages.offloaded().redeliveryCount() : 0;
+        open += JobInvariants.inMemory(cursor);
+        offloaded += JobInvariants.offloadedRedeliveries(cursor);
       }
       require(
           open + offloaded == group.openMessages(), "a group's open messages add up", group.name);
@@ -333,9 +330,8 @@ final class Invariants {
         partition);
     for (var cursor : partition.cursors()) {
       check(cursor, partition);
-      if (cursor instanceof MessageCursor messages) {
-        checkOpen(messages);
-      }
+      var rows = storedOpen.getOrDefault(List.of(partition.id, cursor.group.id), Map.of());
+      JobInvariants.check(cursor, rows, writer.leases, writer.commit.nowMicros());
     }
   }
 
@@ -367,58 +363,6 @@ final class Invariants {
           "a span has one lease, in memory and in the database",
           row);
     }
-  }
-
-  private void checkOpen(MessageCursor cursor) {
-    var partition = cursor.partition;
-    var stored = storedOpen.getOrDefault(List.of(partition.id, cursor.group.id), Map.of());
-    require(
-        stored.size() == cursor.openCount(),
-        "each open message has a row, and no other",
-        partition);
-    int due = 0;
-    for (var row : stored.values()) {
-      boolean isDeferred = cursor.offloaded().isDeferred(row.offset());
-      boolean isRedelivery = cursor.offloaded().isRedelivery(row.offset());
-      require(
-          (isDeferred ? 1 : 0) + (isRedelivery ? 1 : 0)
-              == (cursor.open().at(row.offset()) == null ? 1 : 0),
-          "an open message is in memory, deferred or shelved",
-          row);
-      require(
-          !isRedelivery
-              || (!row.leased() && (row.copyBytes() > 0 || row.offset() > cursor.committed())),
-          "a shelved message has no lease, and keeps its segment or has a copy",
-          row);
-      require(
-          !isDeferred || (row.deferred() && row.copyBytes() > 0 && row.offset() <= cursor.passed()),
-          "a deferred message was handed out, and has a copy",
-          row);
-      due += isDeferred && row.dueAtMicros() <= writer.commit.nowMicros() ? 1 : 0;
-    }
-    require(
-        cursor.offloaded().dueDeferredCount() <= due + 1,
-        "deferred messages count as due at their time",
-        partition);
-    int leased = 0;
-    for (var message : cursor.open().all()) {
-      var row = message.toRow(cursor);
-      require(
-          row.equals(stored.get(message.offset)),
-          "an open message has one lease, in memory and in the database",
-          row);
-      require(message.offset <= cursor.passed(), "an open message was handed out", row);
-      require(
-          message.copyBytes() > 0 || message.offset > cursor.committed(),
-          "an open message keeps its segment, or has a copy",
-          row);
-      if (message.state() == OpenMessage.State.LEASED) {
-        var holders = writer.leases.held(partition.queue.key.tenant(), message.leaseId());
-        require(Collections.frequency(holders, cursor) == 1, "a lease is found by its id", row);
-        leased++;
-      }
-    }
-    require(leased == cursor.processing(), "leased messages add up", partition);
   }
 
   private static boolean isReady(GroupCursor cursor) {

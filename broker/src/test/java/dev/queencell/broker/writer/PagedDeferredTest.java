@@ -268,7 +268,7 @@ class PagedDeferredTest extends PagingFixture {
         .tell(
             TENANT,
             writer ->
-                writer.cursors.register(
+                writer.subscriptions.register(
                     writer.directory.group(writer.directory.find(TENANT, "orders"), "successor"),
                     request));
     simulation.holdReads(false);
@@ -295,7 +295,7 @@ class PagedDeferredTest extends PagingFixture {
               var heir =
                   writer.directory.group(writer.directory.find(TENANT, "orders"), "successor");
               heir.poppedUnder(SimulatedQueue.ORDINARY.deferring(7 * 350));
-              writer.cursors.register(heir, request);
+              writer.subscriptions.register(heir, request);
             });
     simulation.pass(Duration.ofSeconds(1));
     groups().delete(TENANT, "billing", "orders", true);

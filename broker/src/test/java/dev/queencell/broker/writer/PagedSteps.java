@@ -28,7 +28,7 @@ record PagedSteps(Simulation simulation) {
               .groupAdmin
               .delete(key.tenant(), key.group(), key.queue(), withSubscription)
               .isEmpty()) {
-            writer.newRequeue(() -> {}).start(groups);
+            writer.handover.requeue(groups, () -> {});
           }
           return true;
         });

@@ -1,9 +1,8 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.inbox.Command;
-import dev.queencell.broker.writer.jobs.MessageCursor;
+import dev.queencell.broker.writer.jobs.JobInvariants;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.Seek;
 import java.util.Arrays;
@@ -52,12 +51,7 @@ public enum PlantedFault {
   RATE_FORGOTTEN {
     @Override
     void afterLoad(Term term, UUID tenant) {
-      for (var cursor : cursors(term.parts, tenant)) {
-        if (cursor instanceof MessageCursor messages) {
-          messages.load(new RateRow(cursor.partition.id, cursor.group.id, new byte[0]), 0);
-          messages.charge();
-        }
-      }
+      cursors(term.parts, tenant).forEach(JobInvariants::forgetRate);
     }
   },
 

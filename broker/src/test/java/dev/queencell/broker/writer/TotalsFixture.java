@@ -15,7 +15,7 @@ import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.PartitionLists;
 import dev.queencell.broker.writer.calls.QueueCalls;
-import dev.queencell.broker.writer.jobs.MessageCursor;
+import dev.queencell.broker.writer.jobs.JobInvariants;
 import dev.queencell.broker.writer.paging.PartitionsInStorage;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Seek;
@@ -229,7 +229,7 @@ abstract class TotalsFixture {
     return Stream.ofNullable(found.partitionsById.get(row.partitionId()))
         .flatMap(partition -> Stream.of(partition.cursors()))
         .filter(cursor -> cursor.group.id == row.groupId())
-        .allMatch(cursor -> ((MessageCursor) cursor).offloaded().isDeferred(row.offset()));
+        .allMatch(cursor -> JobInvariants.isDeferred(cursor, row.offset()));
   }
 
   void checkAgainstPartitions() {

@@ -8,7 +8,6 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules.AckVerdict;
 import dev.queencell.broker.writer.queue.GroupCursor;
-import dev.queencell.broker.writer.span.Lease;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -50,16 +49,16 @@ public final class AckBatch {
       return text == null || text.isEmpty() ? NONE : new LeaseRule(leaseId(text), Set.of(), false);
     }
 
-    /** Whether the rule refuses a span cursor's unexpired lease; null stands for none. */
-    public boolean refuses(Lease live) {
+    /** Whether the rule refuses the id of a span's unexpired lease; null stands for none. */
+    public boolean refuses(UUID live) {
       if (id != null) {
-        return live == null || !live.id.equals(id);
+        return live == null || !live.equals(id);
       }
-      return !accepted.isEmpty() && (live == null || !accepted.contains(live.id));
+      return !accepted.isEmpty() && (live == null || !accepted.contains(live));
     }
 
     /** Whether a message beyond the leased range is refused, rather than acknowledged. */
-    public boolean limits(Lease live) {
+    public boolean limits(UUID live) {
       return id != null || !accepted.isEmpty() || (holderCounts && live != null);
     }
   }
@@ -78,7 +77,7 @@ public final class AckBatch {
   public final FailedBatches failedBatches;
 
   /** Part of a transaction, so a span cursor also checks the items against {@code LateAcks}. */
-  public boolean inTransaction;
+  boolean inTransaction;
 
   /** Why the whole batch is {@link Step#REFUSED}. */
   String refusal;
@@ -99,7 +98,7 @@ public final class AckBatch {
   public final List<TransactionKey> missing = new ArrayList<>(0);
 
   /** What a search in the segments has found; null before. */
-  public AckLookup lookedUp;
+  AckLookup lookedUp;
 
   public AckBatch(
       PartitionId partitionId,
@@ -134,7 +133,8 @@ public final class AckBatch {
     return Step.REFUSED;
   }
 
-  public static AckOutcome outcome(AckVerdict verdict, boolean leaseReleased, boolean deadLettered) {
+  public static AckOutcome outcome(
+      AckVerdict verdict, boolean leaseReleased, boolean deadLettered) {
     return switch (verdict) {
       case DONE -> new AckOutcome(true, null, leaseReleased, deadLettered, false);
       case DONE_BEFORE, REPEATED -> new AckOutcome(true, null, leaseReleased, false, true);
@@ -174,5 +174,13 @@ public final class AckBatch {
 
   public GroupCursor cursor() {
     return cursor;
+  }
+
+  public boolean inTransaction() {
+    return inTransaction;
+  }
+
+  public AckLookup lookedUp() {
+    return lookedUp;
   }
 }

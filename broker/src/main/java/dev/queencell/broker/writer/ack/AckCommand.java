@@ -43,7 +43,7 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
     batch.partitionId = formerIds.present(tenant, batch.partitionId);
     var step = acks.prepare(batch, this);
     if (step != Step.READING) {
-      var outcomes = step == Step.READY ? acks.apply(batch) : refused(batch.refusal);
+      var outcomes = step == Step.READY ? batch.acks.apply() : refused(batch.refusal);
       acks.count(tenant, batch, outcomes);
       finish(outcomes);
     }

@@ -1,23 +1,13 @@
 package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.engine.AckOutcome;
-import dev.queencell.broker.rule.AckRules.AckVerdict;
-import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
-import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.DeadLetterFiling;
-import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.jobs.MessageAcks;
-import dev.queencell.broker.writer.jobs.MessageCursor;
 import dev.queencell.broker.writer.queue.ColdReader;
-import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.queue.QueueMinutes;
-import dev.queencell.broker.writer.span.EndedLeases;
-import dev.queencell.broker.writer.span.SpanAcks;
-import dev.queencell.broker.writer.span.SpanCursor;
-import dev.queencell.broker.writer.targets.TargetOutcomes;
 import java.util.UUID;
 
 /**
@@ -26,17 +16,15 @@ import java.util.UUID;
  * messages on another thread; the batch is then decided again, against the state at that time.
  */
 public record Acknowledgements(
-    OpenCommit commit,
-    QueueDirectory directory,
-    Cursors cursors,
-    ColdReader reader,
-    Leases leases,
-    EndedLeases ended,
-    QueueMinutes history,
-    RecentErrors errors,
-    DeadLetterFiling deadLetters,
-    TenantShares responses,
-    TargetOutcomes targets) {
+    QueueDirectory directory, Source source, ColdReader reader, QueueMinutes history) {
+  /** Where cursors and their rules come from. */
+  public interface Source {
+    /** The cursor of a group that reads a partition, which may be made for this; else null. */
+    GroupCursor need(Partition partition, String groupName);
+
+    Acks acks(GroupCursor cursor, AckBatch batch);
+  }
+
   /** Decides, and changes nothing that a client could see. */
   public Step prepare(AckBatch batch, WriterCommand<?> waiter) {
     var partition = directory.find(waiter.tenant, batch.partitionId);
@@ -44,25 +32,13 @@ public record Acknowledgements(
         || !batch.grants.mayConsume(partition.queue.key.name(), partition.name, batch.groupName)) {
       return batch.refused(AckOutcome.NOT_OWNED);
     }
-    var cursor = cursors.need(partition, batch.groupName);
+    var cursor = source.need(partition, batch.groupName);
     if (cursor == null) {
       return batch.refused(AckOutcome.CONSUMER_NOT_FOUND);
     }
     if (!cursor.equals(batch.cursor)) {
       batch.cursor = cursor;
-      batch.acks =
-          cursor instanceof MessageCursor messages
-              ? new MessageAcks(
-                  messages,
-                  batch,
-                  commit,
-                  reader,
-                  responses,
-                  errors,
-                  deadLetters,
-                  targets.backoff())
-              : new SpanAcks(
-                  (SpanCursor) cursor, batch, leases, ended, history, errors, deadLetters);
+      batch.acks = source.acks(cursor, batch);
       batch.lookedUp = null;
     } else if (batch.lookedUp != null && cursor.passed() < batch.lookedUp.committed) {
       // The cursor was moved back: what was below it may be above now.
@@ -92,22 +68,6 @@ public record Acknowledgements(
             search(batch, lookup, waiter);
           }
         });
-  }
-
-  /** Applies a batch that is ready, with the outcomes of a target's calls that it reports. */
-  AckOutcome[] apply(AckBatch batch) {
-    for (int i = 0; i < batch.items.size(); i++) {
-      var item = batch.items.get(i);
-      // A repeated request finds its messages settled, so each call counts once.
-      if (item.call() != null
-          && batch.acks.verdict(i) == AckVerdict.DONE
-          && batch.cursor instanceof MessageCursor cursor) {
-        var message = cursor.open().at(item.offset());
-        boolean isFirstAttempt = message == null || message.deliveries() == 1;
-        targets.called(cursor.partition.queue, item.call(), isFirstAttempt, item.error());
-      }
-    }
-    return batch.acks.apply();
   }
 
   /** Counts a batch's outcomes in the history of its queue, if the caller may use that. */

@@ -2,7 +2,6 @@ package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.writer.jobs.OpenMessage;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -50,8 +49,7 @@ public record FailedBatches(
   }
 
   /** Whether the call fails the whole batch, of several messages, in which a message came. */
-  public boolean contains(AckItem item, OpenMessage message) {
-    return message.leaseSize() != 1
-        && byLease.getOrDefault(item.leaseId(), 0) >= Math.max(2, message.leaseSize());
+  public boolean contains(AckItem item, int leaseSize) {
+    return leaseSize != 1 && byLease.getOrDefault(item.leaseId(), 0) >= Math.max(2, leaseSize);
   }
 }

@@ -1,7 +1,5 @@
 package dev.queencell.broker.writer.admin;
 
-import static dev.queencell.broker.writer.jobs.MessageCursor.MICROS;
-
 import dev.queencell.broker.engine.ExpiringMessages;
 import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.rule.RetentionPolicy;
@@ -11,10 +9,10 @@ import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.SegmentReader.Source;
-import dev.queencell.broker.writer.jobs.MessageCursor;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.PagedReads;
 import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
@@ -36,6 +34,7 @@ public final class ExpiryForecast {
   public static final List<String> OPTIONS =
       List.of("retentionEnabled", "retentionSeconds", "maxWaitTimeSeconds", "ttl");
 
+  private static final long MICROS = 1_000_000;
   private static final long COUNT_MICROS_MAX = 3 * MICROS;
   private static final int READ_ROWS_MAX = 1_000;
   private static final long READ_BYTES_MAX = 1024 * 1024;
@@ -127,12 +126,12 @@ public final class ExpiryForecast {
     }
     var planned = new Roaring64NavigableMap(false, false);
     for (var cursor : partition.cursors()) {
-      if (cursor instanceof MessageCursor messages && cursor.openCount() > 0) {
+      if (cursor.openCount() > 0) {
         var offsets = new Roaring64NavigableMap(false, false);
-        messages.addOpenOffsets(offsets);
+        cursor.status().addOpenOffsets(offsets);
         offsets.andNot(planned);
         planned.or(offsets);
-        reads.add(stored -> countRows(stored, messages, offsets.getLongIterator(), from));
+        reads.add(stored -> countRows(stored, cursor, offsets.getLongIterator(), from));
       }
     }
   }
@@ -177,7 +176,7 @@ public final class ExpiryForecast {
   }
 
   private void countRows(
-      Storage.Reader stored, MessageCursor cursor, LongIterator offsets, long below)
+      Storage.Reader stored, GroupCursor cursor, LongIterator offsets, long below)
       throws SQLException {
     var some = new ArrayList<Long>();
     while (some.size() < READ_ROWS_MAX && offsets.hasNext()) {

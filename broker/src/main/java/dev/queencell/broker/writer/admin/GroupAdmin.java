@@ -6,10 +6,9 @@ import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.delivery.Handover;
+import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.jobs.MessageCursor;
-import dev.queencell.broker.writer.jobs.MessageTimeouts;
-import dev.queencell.broker.writer.jobs.Requeue;
 import dev.queencell.broker.writer.paging.PagedChanges;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.PartitionWalk;
@@ -34,17 +33,18 @@ import java.util.UUID;
  * hits the next message or consumer, even if the request is repeated or late.
  */
 public record GroupAdmin(
-    OpenCommit commit,
     QueueDirectory directory,
     GrowthLimits growth,
     Cursors cursors,
+    Subscriptions subscriptions,
+    Handover handover,
     ParkedPops parked,
     RecentErrors errors,
     DeadLetterFiling deadLetters,
     RetentionSchedule retention) {
   /**
-   * Dead-letters a group's next message in a partition, or another that {@link
-   * GroupCursor#mayGiveUp} allows. If the message or the redrive's target must be read first, the
+   * Dead-letters a group's next message in a partition, or another that {@code
+   * CursorStatus.mayGiveUp} allows. If the message or the redrive's target must be read first, the
    * command is resumed afterwards and calls this again, with the same {@code lookup}.
    */
   public void deadLetter(
@@ -56,13 +56,12 @@ public record GroupAdmin(
     var cursor = find(key);
     if (cursor == null) {
       command.finish(Outcome.NO_CURSOR);
-    } else if (!cursor.mayGiveUp(offset) || offset >= cursor.partition.nextOffset()) {
+    } else if (!cursor.status().mayGiveUp(offset) || offset >= cursor.partition.nextOffset()) {
       command.finish(Outcome.NOT_FIRST);
     } else if (deadLetters.isOverQuota(cursor)) {
       command.finish(Outcome.OVER_QUOTA);
-    } else if (cursor instanceof MessageCursor messages && messages.offloaded().contains(offset)) {
-      messages.offloaded().loadAt(List.of(offset), command::resume);
-    } else if (!deadLetters.reads(lookup, cursor, offset, command::resume)
+    } else if (!cursors.modeOf(cursor).loads(cursor, offset, command::resume)
+        && !deadLetters.reads(lookup, cursor, offset, command::resume)
         && !deadLetters.looksUpTarget(cursor, command::resume)) {
       if (lookup.holds(offset)) {
         giveUp(cursor, lookup.segment(), offset, cause);
@@ -75,13 +74,8 @@ public record GroupAdmin(
     var failure = errors.of(cursor);
     var error =
         failure != null && failure.offset() == offset ? cause + ": " + failure.text() : cause;
-    deadLetters.file(cursor, segment, offset, error, cursor.failuresOf(offset));
-    if (cursor instanceof MessageCursor messages) {
-      messages.giveUp(offset);
-    } else {
-      // Moves just past the message: the constant only says that nothing before stays open.
-      cursors.move(cursor, offset, Seek.TO_THE_END);
-    }
+    deadLetters.file(cursor, segment, offset, error, cursor.status().failuresOf(offset));
+    cursors.modeOf(cursor).giveUp(cursor, offset);
   }
 
   public Outcome endLease(CursorKey key, UUID leaseId) {
@@ -89,7 +83,7 @@ public record GroupAdmin(
     if (cursor == null) {
       return Outcome.NO_CURSOR;
     }
-    return cursor.endLease(leaseId) ? Outcome.DONE : Outcome.NOT_LEASED;
+    return cursors.modeOf(cursor).endLease(cursor, leaseId) ? Outcome.DONE : Outcome.NOT_LEASED;
   }
 
   private GroupCursor find(CursorKey key) {
@@ -103,7 +97,7 @@ public record GroupAdmin(
   public int resubscribe(UUID tenant, String name, Instant from) {
     var subscribed =
         directory.groupsOf(tenant, name).filter(group -> group.isRegistered()).toList();
-    subscribed.forEach(group -> cursors.resubscribe(group, from));
+    subscribed.forEach(group -> subscriptions.resubscribe(group, from));
     return subscribed.size();
   }
 
@@ -119,12 +113,12 @@ public record GroupAdmin(
    * Deletes a group on a queue, or for null on all.
    *
    * @param deleteMetadata deletes its subscription too; else that decides where it starts anew
-   * @return how many partitions the group was reading; empty when a {@link Requeue} has to come
+   * @return how many partitions the group was reading; empty when a {@code Requeue} has to come
    *     first
    */
   public OptionalInt delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
     var groups = beginDeletion(tenant, name, queue, deleteMetadata);
-    return groups.stream().anyMatch(Requeue::isNeeded)
+    return groups.stream().anyMatch(handover::needsRequeue)
         ? OptionalInt.empty()
         : OptionalInt.of(groups.stream().mapToInt(group -> delete(group, deleteMetadata)).sum());
   }
@@ -136,9 +130,7 @@ public record GroupAdmin(
       // This comes before a requeue, so that the next group gets its messages also after a crash.
       groups.stream()
           .filter(group -> group.queue.groups.size() == 1 && !group.isInheriting())
-          .forEach(
-              last ->
-                  directory.orphan(last.queue, Requeue.orphanedAtMicros(last, commit.nowMicros())));
+          .forEach(last -> directory.orphan(last.queue, handover.orphanedAtMicros(last)));
     }
     return groups;
   }
@@ -148,7 +140,7 @@ public record GroupAdmin(
     named(key.tenant(), key.group(), key.queue()).stream()
         .findAny()
         .ifPresentOrElse(
-            group -> cursors.backfill(group, key.partition(), sinceMicros, then), then);
+            group -> handover.backfill(group, key.partition(), sinceMicros, then), then);
   }
 
   /**
@@ -209,7 +201,7 @@ public record GroupAdmin(
     int moved = 0;
     int taken = 0;
     for (int openMessages = 0;
-        taken < starts.size() && openMessages < MessageTimeouts.COMMIT_MESSAGES_MAX;
+        taken < starts.size() && openMessages < OpenCommit.OPEN_MESSAGES_MAX;
         taken++) {
       var start = starts.get(taken);
       var partition = queue == null ? null : queue.partitionsById.get(start.getKey());

@@ -7,9 +7,8 @@ import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.jobs.MessageCursor;
-import dev.queencell.broker.writer.jobs.MessageStatus;
 import dev.queencell.broker.writer.pop.DiscoveryPops;
+import dev.queencell.broker.writer.queue.CursorStatus;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
@@ -146,7 +145,7 @@ public record GroupStates(
 
   private GroupState.Cursor of(GroupCursor cursor) {
     var partition = cursor.partition;
-    var head = cursor.head();
+    var head = cursor.status().head();
     long completed = cursor.passed() + 1 - cursor.openCount();
     return new GroupState.Cursor(
         partition.name,
@@ -166,25 +165,24 @@ public record GroupStates(
         head.hold().leaseId() != null || cursor.hasPending()
             ? delivery(cursor, head)
             : GroupState.Delivery.NONE,
-        cursor instanceof MessageCursor messages ? oldest(messages, head) : null);
+        oldest(cursor, head));
   }
 
   private static boolean hasConsumed(GroupCursor cursor) {
-    return cursor.wasDelivered() && cursor.passed() + 1 > cursor.openCount();
+    return cursor.status().wasDelivered() && cursor.passed() + 1 > cursor.openCount();
   }
 
-  private GroupState.Oldest oldest(MessageCursor cursor, GroupCursor.Head head) {
-    var lag = new MessageStatus(cursor);
-    var message = lag.oldestBeside(head);
-    return message == null
+  private GroupState.Oldest oldest(GroupCursor cursor, CursorStatus.Head head) {
+    var oldest = cursor.status().oldestBeside(head);
+    return oldest == null
         ? null
         : new GroupState.Oldest(
-            message.offset,
-            instantOf(message.sinceMicros(false)),
-            delivery(cursor, lag.head(message)));
+            oldest.head().offset(),
+            instantOf(oldest.sinceMicros()),
+            delivery(cursor, oldest.head()));
   }
 
-  private Instant dueAt(GroupCursor cursor, GroupCursor.Head head) {
+  private Instant dueAt(GroupCursor cursor, CursorStatus.Head head) {
     if (head.dueMicros() != 0) {
       return instantOf(head.dueMicros());
     }
@@ -198,8 +196,9 @@ public record GroupStates(
   /** When the next message that no consumer has is due, if that is in memory. */
   private Instant nextDueAt(GroupCursor cursor) {
     var ofNew = cachedDueAt(cursor, cursor.nextWanted());
-    if (cursor instanceof MessageCursor messages && messages.offloaded().dueDeferredCount() > 0) {
-      var ofDeferred = instantOf(messages.deferred().first().dueAtMicros());
+    long deferredMicros = cursor.status().deferredDueMicros();
+    if (deferredMicros != Long.MAX_VALUE) {
+      var ofDeferred = instantOf(deferredMicros);
       return ofNew == null || ofDeferred.isBefore(ofNew) ? ofDeferred : ofNew;
     }
     return ofNew;
@@ -214,7 +213,7 @@ public record GroupStates(
         : instantOf(Visibility.dueMicros(cached, offset, partition.queue.options()));
   }
 
-  private GroupState.Delivery delivery(GroupCursor cursor, GroupCursor.Head head) {
+  private GroupState.Delivery delivery(GroupCursor cursor, CursorStatus.Head head) {
     var now = clock.instant();
     boolean tried = head.attempts() > 0 || head.failures() > 0;
     var failure = tried ? errors.of(cursor) : null;
@@ -227,7 +226,7 @@ public record GroupStates(
         head.failures(),
         head.retryInNanos() == 0 ? null : now.plusNanos(head.retryInNanos()),
         head.postponedUntilMicros() == 0 ? null : instantOf(head.postponedUntilMicros()),
-        cursor.isGathering(),
+        cursor.suspension().isGathering(),
         head.limited(),
         failure == null
             ? null
@@ -271,7 +270,7 @@ public record GroupStates(
 
   private static List<GroupCursor> judged(LaggingCursors.Found lagging) {
     return lagging.cursors().stream()
-        .sorted(Comparator.comparingInt(cursor -> -cursor.head().attempts()))
+        .sorted(Comparator.comparingInt(cursor -> -cursor.status().head().attempts()))
         .limit(CURSORS_JUDGED_MAX)
         .toList();
   }

@@ -10,10 +10,10 @@ import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.jobs.MessageTimeouts;
 import dev.queencell.broker.writer.pop.DiscoveryPops;
 import dev.queencell.broker.writer.queue.Encryption;
 import dev.queencell.broker.writer.queue.GrowthLimits;
+import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueCharge;
 import dev.queencell.broker.writer.queue.QueueDirectory;
@@ -115,7 +115,7 @@ public record QueueAdmin(
     for (var partition : queue.partitions.values()) {
       retention.watchAnew(partition);
       for (var cursor : partition.cursors()) {
-        if (cursor.awaitsRetry()) {
+        if (cursor.suspension().awaitsRetry()) {
           if (options.hasBackoffOf(before)) {
             continue;
           }
@@ -161,9 +161,7 @@ public record QueueAdmin(
     var queue = directory.find(tenant, queueName);
     long deleted = 0;
     int taken = 0;
-    for (int rows = 0;
-        taken < names.size() && rows < MessageTimeouts.COMMIT_MESSAGES_MAX;
-        taken++) {
+    for (int rows = 0; taken < names.size() && rows < OpenCommit.OPEN_MESSAGES_MAX; taken++) {
       var partition = queue == null ? null : queue.partitions.get(names.get(taken));
       if (partition == null) {
         continue;

@@ -14,8 +14,8 @@ import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.admin.GroupStates;
 import dev.queencell.broker.writer.admin.GroupStates.Detail;
-import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.queue.QueueTotals;
 import dev.queencell.broker.writer.targets.TargetGroup;
@@ -181,7 +181,7 @@ public record GroupCalls(WriterCalls calls) {
    * @return the number of partitions; 0 when the queue or the partition is missing
    */
   public int seek(CursorKey key, Instant from, int groupsMax) {
-    long since = from == null ? Long.MAX_VALUE : Cursors.micros(from, calls.timeline());
+    long since = from == null ? Long.MAX_VALUE : Subscriptions.micros(from, calls.timeline());
     return new SeekCalls(calls)
         .seek(
             key,
@@ -220,9 +220,9 @@ public record GroupCalls(WriterCalls calls) {
           calls.<Boolean>inSteps(
               tenant,
               (writer, command) ->
-                  writer
-                      .newRequeue(() -> command.finish(true))
-                      .start(writer.groupAdmin.beginDeletion(tenant, name, queue, deleteMetadata)));
+                  writer.handover.requeue(
+                      writer.groupAdmin.beginDeletion(tenant, name, queue, deleteMetadata),
+                      () -> command.finish(true)));
     }
   }
 

@@ -19,7 +19,6 @@ import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterParts;
-import dev.queencell.broker.writer.delivery.CursorJobs;
 import dev.queencell.broker.writer.paging.BuiltPartition;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.push.AppendWatch;
@@ -261,7 +260,12 @@ public record LogCalls(WriterCalls calls) {
         writer
             .cursors
             .views(partition)
-            .map(cursor -> new CursorJobs(cursor).at(job.offset(), undelivered, now));
+            .map(
+                cursor ->
+                    new JobState.OfGroup(
+                        cursor.group.id,
+                        cursor.group.name,
+                        cursor.status().stateAt(job.offset(), undelivered, now)));
     boolean hasSegment = job.offset() >= partition.firstOffset();
     return new JobState.Snapshot(now, hasSegment, undelivered, groups.toList());
   }
@@ -272,7 +276,7 @@ public record LogCalls(WriterCalls calls) {
   }
 
   private static Readers readersOf(WriterParts writer, Partition partition) {
-    var positions = writer.cursors.views(partition).map(cursor -> cursor.position());
+    var positions = writer.cursors.views(partition).map(cursor -> cursor.status().position());
     return new Readers(Readers.Mode.of(partition.queue.groups.keySet()), positions.toList());
   }
 

@@ -262,7 +262,7 @@ public record SeekCalls(WriterCalls calls) {
     boolean skipsAll =
         since == Long.MAX_VALUE || (one.open() == null && since > one.newestAtMicros());
     boolean readsAll = one.firstOffset() < one.sealedEnd() && since <= one.oldestAtMicros();
-    long passed = cursor == null ? -1 : cursor.passedByPops();
+    long passed = cursor == null ? -1 : cursor.status().passedByPops();
     long start = readsAll ? one.firstOffset() : one.nextOffset();
     return new Move(one.id, passed, start, !skipsAll && !readsAll);
   }

@@ -1,12 +1,8 @@
 package dev.queencell.broker.writer.delivery;
 
-import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.store.Timeline;
-import dev.queencell.broker.writer.jobs.Backfill;
-import dev.queencell.broker.writer.jobs.MessageCursor;
-import dev.queencell.broker.writer.jobs.MessageTimeouts;
-import dev.queencell.broker.writer.jobs.OpenBudget;
-import dev.queencell.broker.writer.paging.PartitionWalk;
+import dev.queencell.broker.writer.ack.AckBatch;
+import dev.queencell.broker.writer.ack.Acknowledgements;
+import dev.queencell.broker.writer.ack.Acks;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
@@ -14,42 +10,31 @@ import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.Seek;
-import dev.queencell.broker.writer.retention.Appointment;
-import dev.queencell.broker.writer.span.SpanCursor;
-import java.time.Instant;
-import java.util.ArrayList;
+import dev.queencell.broker.writer.queue.Suspension;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.Iterator;
-import java.util.List;
-import java.util.Map;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Creates and positions the cursors of consumer groups (one per group and partition): where a group
- * starts, and where a seek or a purge moves it.
- *
- * <p>A group's first queue-wide pop registers its subscription, and places a cursor on each
- * partition whose stored messages the group skips. The group reads all other partitions from their
- * beginning, and gets a cursor there when one is needed (see {@code FilledPartitions}). The stored
- * subscription wins over the parameters of later pops. The offsets for a start time are read from
- * PostgreSQL on another thread; until then the cursors stand, unwritten, at the end.
+ * Creates the cursors of consumer groups, each of its queue's {@link DeliveryMode}. A subscriber
+ * reads a partition from its beginning without a cursor (see {@code FilledPartitions}), and gets
+ * one when it is needed. {@link Subscriptions} places those that start elsewhere.
  */
-public record Cursors(
-    OpenCommit commit,
-    ColdReader reader,
-    OpenBudget budget,
-    Leases leases,
-    MessageTimeouts timeouts) {
-  private static final String NEW = "new";
-  private static final String TIMESTAMP = "timestamp";
+public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, DeliveryMode jobs)
+    implements Acknowledgements.Source {
+  /** A queue's mode can't change while it has a cursor. */
+  public DeliveryMode modeOf(GroupCursor cursor) {
+    return modeOf(cursor.partition.queue);
+  }
 
-  private static final int CURSORS_PER_COMMIT = 1_000;
+  private DeliveryMode modeOf(Queue queue) {
+    return queue.options().leasesSpans() ? span : jobs;
+  }
 
-  /** The end of the year 9999. */
-  private static final long SECONDS_MAX = 253_402_300_799L;
+  @Override
+  public Acks acks(GroupCursor cursor, AckBatch batch) {
+    return modeOf(cursor).acks(cursor, batch);
+  }
 
   /** Gives a group a cursor on a partition, of the queue's mode of delivery. */
   public GroupCursor add(Group group, Partition partition, long committed) {
@@ -59,18 +44,16 @@ public record Cursors(
   }
 
   private GroupCursor create(Group group, Partition partition, long committed) {
-    return partition.queue.options().leasesSpans()
-        ? new SpanCursor(leases, group, partition, committed)
-        : new MessageCursor(group, partition, committed, commit, reader, budget, leases, timeouts);
+    return modeOf(partition.queue).newCursor(group, partition, committed);
   }
 
-  /** The cursor of a group that reads a partition, which may be made for this; else null. */
+  @Override
   public GroupCursor need(Partition partition, String groupName) {
     var group = partition.queue.groups.get(groupName);
     var cursor = group == null ? null : partition.cursor(group);
     if (cursor == null && group != null && group.subscribes()) {
       cursor = add(group, partition, partition.firstOffset() - 1);
-      follow(cursor);
+      cursor.followHead();
     }
     return cursor;
   }
@@ -101,14 +84,10 @@ public record Cursors(
    * Whether a group needs its cursors before any pop: a {@code LookAhead} moves them, or they are
    * sorted for the receives of an SQS FIFO queue.
    */
-  private static boolean needsCursorsAtOnce(Group group) {
+  static boolean needsCursorsAtOnce(Group group) {
     return group.queue.isFifo()
         ? group.isQueueMode()
         : group.queue.defersJobs() && group.queue.charge.admitsSpareCursors();
-  }
-
-  public boolean lacksStorageToDefer(Queue queue) {
-    return budget.lacksStorageToDefer(queue);
   }
 
   /** Makes a cursor that a group needs at once, after a load or its subscription. */
@@ -136,325 +115,11 @@ public record Cursors(
     placeNew(partition.queue.awaitedPartitions.groupsAt(partition.name), partition, isFirst);
     for (var cursor : partition.cursors()) {
       cursor.group.rotation.pushed(cursor);
-      if (cursor.isGathering() && cursor.pending() >= SpanCursor.WINDOW_MESSAGES) {
+      if (cursor.suspension().isGathering() && cursor.pending() >= Suspension.WINDOW_MESSAGES) {
         cursor.endSuspension();
       }
-      follow(cursor);
+      cursor.followHead();
     }
-  }
-
-  /** Handles a cursor's new head, which may be ready or need the {@code LookAhead}. */
-  private static void follow(GroupCursor cursor) {
-    if (cursor instanceof MessageCursor messages && cursor.options().delaysMessages()) {
-      messages.settle();
-    } else {
-      cursor.markReady();
-    }
-  }
-
-  public void register(Group group, PopRequest request) {
-    register(group, () -> subscribe(group, request));
-  }
-
-  /** Subscribes the group as which a queue's target reads, unless it has subscribed. */
-  public void registerTarget(Group group, boolean skipsStored) {
-    register(
-        group,
-        skipsStored
-            ? () -> subscribeToNew(group, false)
-            : () -> group.register(Group.MODE_ALL, 0, false));
-  }
-
-  private void register(Group group, Runnable subscribe) {
-    if (group.isSeeding() || group.subscribes()) {
-      return;
-    }
-    boolean isNew = !group.isRegistered();
-    if (isNew) {
-      subscribe.run();
-    }
-    seed(group, isNew);
-  }
-
-  /** Places a registered group's cursors; {@code isNew} unless a seeding may have begun before. */
-  public void seed(Group group, boolean isNew) {
-    boolean skipsAll = isNew && group.mode().equals(NEW) && !group.inherits();
-    long sinceMicros = group.startMicros();
-    var toBackfill =
-        skipsAll ? null : Backfill.beforeSubscription(commit, timeouts, group, sinceMicros, isNew);
-    group.subscribe();
-    if (group.mode().equals(Group.MODE_ALL)) {
-      group.queue.partitions.values().forEach(partition -> addIfNeeded(group, partition));
-      if (toBackfill.isEmpty()) {
-        toBackfill.close();
-        place(group, List.of());
-      } else {
-        group.beginSeeding();
-        writeAndBackfill(group, List.of(), toBackfill);
-      }
-      group.consumers.touch(null);
-    } else if (skipsAll) {
-      place(group, addCursorsAtEnds(group));
-    } else {
-      placeSince(group, toBackfill);
-    }
-    group.queue.activity.storeAllIdleWithBacklog();
-  }
-
-  private void subscribe(Group group, PopRequest request) {
-    boolean conflates =
-        request.conflation() && !group.isQueueMode() && group.queue.options().leasesSpans();
-    boolean readsAll = group.isQueueMode() && !request.terms().isForTarget();
-    if (readsAll || (request.from() == null && !request.fromNew())) {
-      group.register(Group.MODE_ALL, 0, conflates);
-    } else if (request.from() == null) {
-      subscribeToNew(group, conflates);
-    } else {
-      group.register(TIMESTAMP, micros(request.from(), commit.timeline()), conflates);
-    }
-  }
-
-  private void subscribeToNew(Group group, boolean conflates) {
-    // A queue's only group takes over from the deleted one, whose waiting jobs nobody else holds.
-    boolean isOnly =
-        group.queue.groups.values().stream()
-            .allMatch(one -> one == group || (one.hasOrphaned() && !one.isDeletionAbandoned()));
-    long orphanedAt = isOnly ? group.queue.options().orphanedAtMicros() : 0;
-    group.register(NEW, orphanedAt == 0 ? commit.nowMicros() : orphanedAt, conflates);
-  }
-
-  /** Puts a cursor behind the kept messages wherever a group has none; returns the new ones. */
-  private List<GroupCursor> addCursorsAtEnds(Group group) {
-    var placed = new ArrayList<GroupCursor>();
-    for (var partition : group.queue.partitions.values()) {
-      if (partition.firstOffset() < partition.nextOffset() && partition.cursor(group) == null) {
-        placed.add(add(group, partition, partition.nextOffset() - 1));
-      }
-    }
-    return placed;
-  }
-
-  private void place(Group group, List<GroupCursor> placed) {
-    if (placed.size() <= CURSORS_PER_COMMIT) {
-      placed.forEach(Cursors::write);
-      sortReady(group);
-      commit.rows().groups.add(group.toRow());
-    } else {
-      group.beginSeeding();
-      writeWhile(group::isSeeding, placed.iterator(), () -> end(group));
-    }
-  }
-
-  private void sortReady(Group group) {
-    group.rotation.sort(Map.of());
-    group.rotation.restart();
-  }
-
-  /** A crash during the backfill leaves the group unseeded, so that its next pop resumes it. */
-  private void writeAndBackfill(Group group, List<GroupCursor> placed, PartitionWalk toBackfill) {
-    boolean isNeeded = group.isSeeding() && !toBackfill.isEmpty();
-    if (isNeeded) {
-      commit.rows().groups.add(group.toRow(false));
-    }
-    long sinceMicros = group.startMicros();
-    Runnable then =
-        () -> {
-          if (isNeeded && group.isSeeding()) {
-            // No look-ahead has run in the partitions that left memory during the backfill.
-            group.queue.reconsiderDelayed();
-          }
-          end(group);
-        };
-    writeWhile(
-        group::isSeeding,
-        placed.iterator(),
-        () -> {
-          group.beginBackfill();
-          backfill(toBackfill, sinceMicros, then);
-        });
-  }
-
-  /**
-   * Gives a group the messages since a time that only other groups hold.
-   *
-   * @param partition null for all
-   */
-  public void backfill(Group group, String partition, long sinceMicros, Runnable then) {
-    backfill(Backfill.afterSeek(timeouts, group, partition, sinceMicros), sinceMicros, then);
-  }
-
-  private void backfill(PartitionWalk walk, long sinceMicros, Runnable then) {
-    PartitionWalk.Turn turn =
-        (partition, skippedUntilMicros, done) -> {
-          Consumer<Boolean> end =
-              hadCapacity -> {
-                if (!hadCapacity || walk.group.isBeingDeleted()) {
-                  walk.cancel();
-                }
-                done.run();
-              };
-          if (need(partition, walk.group.name) instanceof MessageCursor target) {
-            new Backfill(
-                    commit, reader, budget, timeouts, target, sinceMicros, skippedUntilMicros, end)
-                .step();
-          } else {
-            done.run();
-          }
-        };
-    walk.run(turn, () -> {}, then);
-  }
-
-  /** Writes placed cursors, a bounded number with each commit. */
-  private void writeWhile(BooleanSupplier isWanted, Iterator<GroupCursor> cursors, Runnable then) {
-    boolean goesOn = isWanted.getAsBoolean();
-    for (int i = 0; i < CURSORS_PER_COMMIT && goesOn && cursors.hasNext(); i++) {
-      var cursor = cursors.next();
-      if (!cursor.gone()) {
-        write(cursor);
-      }
-    }
-    if (goesOn && cursors.hasNext()) {
-      commit.later(() -> writeWhile(isWanted, cursors, then));
-    } else {
-      then.run();
-    }
-  }
-
-  /** Ends a seeding. Only this stores the group as seeded. */
-  private void end(Group group) {
-    if (group.endSeeding()) {
-      group.queue.size.readersChanged();
-      commit.rows().groups.add(group.toRow());
-      group.cursors().forEach(Cursors::follow);
-      resumeRetention(group);
-      sortReady(group);
-      group.consumers.touchAll();
-    } else {
-      // The group's cursors were deleted meanwhile; a pop may still wait for the seeding to end.
-      group.consumers.touch(null);
-    }
-  }
-
-  /** Retention keeps all messages during a seeding, and looks again when a cursor changes. */
-  private void resumeRetention(Group group) {
-    group.queue.reconsiderCompleted();
-    var waiting =
-        group.cursors().stream()
-            .filter(cursor -> Appointment.waitsForGroup(cursor.partition))
-            .toList();
-    // Some of these partitions may leave memory between two commits, so retention looks once more.
-    writeWhile(group::exists, waiting.iterator(), () -> group.queue.reconsiderCompleted());
-  }
-
-  private static void write(GroupCursor placed) {
-    // Without a row, a subscriber starts at the beginning, and any other group is placed anew.
-    boolean needsRow =
-        placed.committed() >= placed.partition.firstOffset() || !placed.group.subscribes();
-    if (needsRow && !placed.gone()) {
-      if (placed.group.subscribes()) {
-        placed.partition.withoutUse(placed::markDirty);
-      } else {
-        placed.markDirty();
-      }
-    }
-    follow(placed);
-  }
-
-  /** Places the cursors by the subscription's instant, once that has been read. */
-  private void placeSince(Group group, PartitionWalk toBackfill) {
-    group.beginSeeding();
-    if (group.inherits() || !toBackfill.isEmpty() || !group.queue.hasStayedWhole()) {
-      // A lookup may write the group's cursors, and a crash must not leave them without a backfill.
-      commit.rows().groups.add(group.toRow(false));
-    }
-    var _ = addCursorsAtEnds(group);
-    long sinceMicros = group.subscribedFromMicros();
-    var ids = group.queue.partitionsById.keySet().stream().mapToLong(Long::longValue).toArray();
-    reader.read(
-        group.queue.key.tenant(),
-        reader -> reader.firstOffsetsSince(ids, sinceMicros),
-        starts -> {
-          var placed = new ArrayList<GroupCursor>();
-          for (var partition : group.queue.partitions.values()) {
-            var cursor = partition.cursor(group);
-            if (cursor != null && cursor.isUnplaced()) {
-              cursor.startBehind(
-                  Math.min(
-                      cursor.committed(), starts.getOrDefault(partition.id, Long.MAX_VALUE) - 1));
-              if (isNeedless(cursor)) {
-                cursor.discard();
-                partition.removeCursor(cursor);
-              } else {
-                placed.add(cursor);
-              }
-            }
-          }
-          if (group.isSeeding()) {
-            group.queue.filled.recount(group);
-          }
-          writeAndBackfill(group, placed, toBackfill);
-        });
-  }
-
-  /** Whether an unwritten cursor says no more than its absence would. */
-  private static boolean isNeedless(GroupCursor cursor) {
-    return cursor.committed() < cursor.partition.firstOffset()
-        && cursor.group.isSeeding()
-        && !(cursor.wasDelivered() || cursor.inReady() || cursor.fetching())
-        && cursor.suspension() == null
-        && !needsCursorsAtOnce(cursor.group);
-  }
-
-  /**
-   * Places a cursor for a pop on one partition, if the group has none there. All messages of a
-   * partition that is younger than the group are new: it may replace one that the cleanup has
-   * removed, together with the group's cursor.
-   */
-  public void seedByName(Group group, Partition partition, PopRequest request) {
-    if (partition.cursor(group) != null) {
-      return;
-    }
-    if (partition.nextOffset() == 0) {
-      // A start in the future leaves the place open, since the group skips what comes before.
-      if (request.from() == null
-          || micros(request.from(), commit.timeline()) <= commit.nowMicros()) {
-        write(add(group, partition, -1));
-      }
-      return;
-    }
-    Instant from = request.from();
-    long sinceMicros = 0;
-    if (group.isRegistered()) {
-      sinceMicros = group.subscribedFromMicros();
-    } else if (!group.isQueueMode() && from != null) {
-      sinceMicros = micros(from, commit.timeline());
-    } else if (!group.isQueueMode() && request.fromNew() && !group.predates(partition)) {
-      write(add(group, partition, partition.nextOffset() - 1));
-      return;
-    }
-    placeByName(group, partition, sinceMicros);
-  }
-
-  private void placeByName(Group group, Partition partition, long sinceMicros) {
-    group.queue.size.readersChanged();
-    if (sinceMicros <= 0 && !Backfill.isNeeded(group, partition)) {
-      write(add(group, partition, partition.firstOffset() - 1));
-      return;
-    }
-    var cursor = add(group, partition, partition.nextOffset() - 1);
-    cursor.beginFetch();
-    reader.startSince(
-        partition,
-        partition.firstOffset(),
-        sinceMicros,
-        start -> {
-          if (cursor.isUnplaced()) {
-            cursor.startBehind(start - 1);
-            group.queue.size.readersChanged();
-            cursor.markDirty();
-          }
-          backfill(group, partition.name, sinceMicros, cursor::endFetch);
-        });
   }
 
   /** Places some groups on a partition with new messages, where they lack a cursor. */
@@ -474,17 +139,5 @@ public record Cursors(
         group.consumers.touch(partition.name);
       }
     }
-  }
-
-  /** Changes the instant from which a group subscribes; moves no cursor. */
-  public void resubscribe(Group group, Instant from) {
-    group.resubscribe(TIMESTAMP, micros(from, commit.timeline()));
-    commit.rows().groups.add(group.toRow());
-  }
-
-  /** The first broker time at or after an instant, within what PostgreSQL and the wire can hold. */
-  public static long micros(Instant instant, Timeline timeline) {
-    long seconds = Math.clamp(instant.getEpochSecond(), 0, SECONDS_MAX);
-    return timeline.firstAt(seconds * 1_000_000L + (instant.getNano() + 999) / 1_000);
   }
 }

@@ -219,7 +219,7 @@ public record DeadLetterFiling(
 
   /** A message with its deliveries so far. */
   private Received received(GroupCursor cursor, Segment segment, long offset) {
-    var deliveries = cursor.deliveriesOf(segment, offset);
+    var deliveries = cursor.status().deliveriesOf(segment, offset);
     var frame = segment.frameAt(offset);
     return new Received(
         new Received.Handle(cursor.partition.uuid(), offset, deliveries.leaseId()),

@@ -3,42 +3,24 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.engine.ExtendOutcome;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.store.Caller;
-import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.GroupCursor;
-import dev.queencell.broker.writer.queue.GroupCursor.Suspension;
-import dev.queencell.broker.writer.queue.QueueMinutes;
-import dev.queencell.broker.writer.queue.StateInput;
-import dev.queencell.broker.writer.queue.StateOutput;
-import dev.queencell.broker.writer.span.EndedLeases;
-import dev.queencell.broker.writer.span.Lease;
-import dev.queencell.broker.writer.span.SpanCursor;
+import dev.queencell.broker.writer.queue.Suspension;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /**
- * Indexes the live leases by id, and renews and releases them. One id may cover many partitions. It
- * expires leases on message ranges (spans); {@code MessageTimeouts} expires the others.
- *
- * <p>With {@code leaseDurability} "relaxed", a span lease is stored only after 0.5 s. Most end
- * sooner, which saves a row and often a commit; a crash before then makes its messages deliverable
- * again.
+ * Indexes the live leases by id, and renews and gives them back. One id may cover many partitions.
+ * Each way of delivery expires its own leases.
  */
 public final class Leases {
   private static final int DEFAULT_RENEWAL_SECONDS_MIN = 60;
-
-  /** The age at which a relaxed lease is written. */
-  private static final long YOUNG_NANOS = 500_000_000L;
 
   /** The heap of an id with its entry in the index, without its caller. */
   private static final int ID_BYTES = 120;
@@ -46,9 +28,6 @@ public final class Leases {
   private final WriterClock clock;
   private final MemoryAccounting accounting;
   private final ColdReader reader;
-  private final QueueMinutes history;
-  private final DeadLetterFiling deadLetters;
-  private final EndedLeases ended;
   private final Map<UUID, Covered> byId = new HashMap<>();
 
   /**
@@ -57,180 +36,32 @@ public final class Leases {
    */
   private record Covered(List<GroupCursor> cursors, int bytes) {}
 
-  public Leases(
-      WriterClock clock,
-      MemoryAccounting accounting,
-      ColdReader reader,
-      QueueMinutes history,
-      DeadLetterFiling deadLetters,
-      EndedLeases ended) {
+  public Leases(WriterClock clock, MemoryAccounting accounting, ColdReader reader) {
     this.clock = clock;
     this.accounting = accounting;
     this.reader = reader;
-    this.history = history;
-    this.deadLetters = deadLetters;
-    this.ended = ended;
-  }
-
-  /** The monotonic time by which span leases end. */
-  public long nanoTime() {
-    return clock.nanoTime();
-  }
-
-  /** The broker time under which a lease's deadline is stored. */
-  public long microsAt(long deadlineNanos) {
-    return clock.time.microsAt(deadlineNanos);
-  }
-
-  /** The monotonic time of a stored deadline, which may have passed. */
-  public long nanosAt(long micros) {
-    return clock.time.nanosAt(micros);
-  }
-
-  /** The same for a lease, which lasts no longer than one may be given. */
-  public long deadlineNanos(long untilMicros) {
-    return nanosAt(Math.min(untilMicros, clock.now() + Limits.LEASE_SECONDS_MAX * 1_000_000L));
-  }
-
-  /** The wall time after so many nanoseconds. */
-  public Instant instantIn(long nanos) {
-    return clock.instant().plusNanos(nanos);
-  }
-
-  /** Indexes a span's new or loaded lease, and schedules its expiry. */
-  public void watch(SpanCursor cursor) {
-    var lease = cursor.lease;
-    add(lease.id, lease.holder, cursor);
-    cursor.chargeLease();
-    long first =
-        lease.unwritten
-            ? Math.min(lease.deadlineNanos, clock.nanoTime() + YOUNG_NANOS)
-            : lease.deadlineNanos;
-    lease.wakeup = clock.at(first, cursor.partition.id, () -> due(cursor, lease));
-  }
-
-  private void due(SpanCursor cursor, Lease lease) {
-    if (cursor.lease != lease) {
-      return;
-    }
-    if (lease.isLive(clock.nanoTime())) {
-      if (lease.unwritten) {
-        cursor.markDirty();
-      }
-      // The lease was extended meanwhile, or is relaxed and has just been written.
-      lease.wakeup = clock.at(lease.deadlineNanos, cursor.partition.id, () -> due(cursor, lease));
-      return;
-    }
-    expire(cursor);
-  }
-
-  /** Ends a cursor's lease whose deadline has passed. */
-  private void expire(SpanCursor cursor) {
-    var lease = cursor.lease;
-    boolean single = cursor.group.conflation() || lease.end <= cursor.nextWanted();
-    var options = cursor.options();
-    var decision = LeaseExpiry.decide(options, single, cursor.retries, cursor.unanswered);
-    history.leaseExpired(cursor.partition.queue);
-    if (decision.givesUp() && !(options.deadLetters() && deadLetters.isOverQuota(cursor))) {
-      if (lease.end + 1 < cursor.partition.nextOffset()) {
-        // The cursor joins the ready list now, whether or not the dead letter must be read first.
-        cursor.group.rotation.putLast(cursor);
-      }
-      giveUp(cursor, lease, new DeadLetterFiling.Lookup());
-      return;
-    }
-    release(cursor);
-    cursor.unanswered = decision.unanswered();
-    if (decision.oneByOne()) {
-      cursor.singlyUpTo = lease.end;
-    }
-    cursor.retries = decision.retries();
-    // A load treats a lease that is still in its row as one whose expiry was not counted.
-    cursor.markDirty();
-    cursor.markReady();
-  }
-
-  /**
-   * Completes a poison message, and files it if the queue keeps dead letters. The expired lease
-   * holds the partition while the message is read; a seek meanwhile cancels this.
-   */
-  private void giveUp(SpanCursor cursor, Lease lease, DeadLetterFiling.Lookup poison) {
-    boolean files = cursor.options().deadLetters();
-    Runnable again = () -> giveUp(cursor, lease, poison);
-    if (cursor.lease != lease || (files && deadLetters.reads(poison, cursor, lease.end, again))) {
-      return;
-    }
-    if (!files) {
-      cursor.pass(lease.end);
-    } else if (poison.holds(lease.end)) {
-      int leases = LeaseExpiry.countedLeases(cursor.options(), cursor.retries, cursor.unanswered);
-      var cause = LeaseExpiry.cause(cursor.options(), cursor.unanswered);
-      deadLetters.file(cursor, poison.segment, lease.end, cause, leases);
-      cursor.pass(lease.end);
-    }
-    release(cursor);
-    cursor.markDirty();
-    cursor.markReady();
   }
 
   /** Writes all relaxed leases that are in memory only, before a clean stop or a move. */
   public void writeAll() {
-    for (var covered : byId.values()) {
-      for (var cursor : covered.cursors) {
-        if (cursor instanceof SpanCursor span && span.lease.unwritten) {
-          cursor.markDirty();
-        }
-      }
-    }
-  }
-
-  /** Ends a span's lease, if any, in memory; the caller decides what is written and delivered. */
-  public void release(SpanCursor cursor) {
-    var lease = cursor.lease;
-    if (lease != null) {
-      cursor.lease = null;
-      lease.wakeup.cancel();
-      cursor.partition.queue.charge.hold(-lease.chargedBytes);
-      remove(lease.id, cursor);
-      ended.add(cursor, lease);
-    }
-  }
-
-  /** Forgets a cursor's ended leases: their messages come again, or the cursor is deleted. */
-  public void forgetEnded(SpanCursor cursor) {
-    ended.clear(cursor);
+    byId.values().forEach(covered -> covered.cursors.forEach(one -> one.stored().writeLease()));
   }
 
   /** Gives no lease on a partition before an instant. */
   public void suspend(GroupCursor cursor, Suspension.Why why, long untilNanos) {
     reader.drop(cursor);
-    cursor.suspend(why, clock.at(untilNanos, cursor.partition.id, cursor::resume));
+    Runnable resume =
+        () -> {
+          cursor.endSuspension();
+          cursor.markReady();
+        };
+    var wakeup = clock.at(untilNanos, cursor.partition.id, resume);
+    cursor.suspend(new Suspension(why, wakeup, clock.time.microsAt(untilNanos)));
   }
 
-  /** Reads the keys of a lease that was loaded without them; its messages fit one response. */
-  public void readKeys(SpanCursor cursor, Runnable then) {
-    var lease = cursor.lease;
-    var source = cursor.partition.source();
-    // A conflating lease was given for its last message alone.
-    long from = cursor.group.conflation() ? lease.end : cursor.committed() + 1;
-    reader.readInSteps(
-        cursor.tenant(),
-        stored -> stored.forward(source, from, lease.end + 1, Limits.BATCH_MAX, Long.MAX_VALUE),
-        segments -> {
-          if (!lease.hasKeys()) {
-            lease.index(segments.stream().map(segment -> run(segment, from, lease.end)).toList());
-          }
-          if (cursor.lease == lease) {
-            cursor.chargeLease();
-          }
-          then.run();
-        });
-  }
-
-  private static Run run(Segment segment, long from, long last) {
-    int skip = (int) Math.max(0, from - segment.base());
-    int count = (int) Math.min(segment.count(), last + 1 - segment.base()) - skip;
-    return Run.of(segment, skip, Math.max(0, count));
+  /** The same for a broker time. */
+  public void suspendUntil(GroupCursor cursor, Suspension.Why why, long micros) {
+    suspend(cursor, why, clock.time.nanosAt(micros));
   }
 
   /**
@@ -290,7 +121,7 @@ public final class Leases {
       renewed += renewal.count();
       earliest = Math.min(earliest, renewal.earliestNanos());
     }
-    return new ExtendOutcome(renewed, renewed == 0 ? null : instantIn(earliest));
+    return new ExtendOutcome(renewed, renewed == 0 ? null : clock.instant().plusNanos(earliest));
   }
 
   /** Releases what was leased to a pop whose response never reached its consumer. */
@@ -305,33 +136,5 @@ public final class Leases {
         cursor.giveBack(pop.leaseId(), 0);
       }
     }
-  }
-
-  /** Saves a span's live and ended leases. */
-  public void save(SpanCursor cursor, StateOutput out) {
-    Consumer<Lease> save =
-        lease ->
-            lease.save(out.id(lease.id).number(lease.end).number(microsAt(lease.deadlineNanos)));
-    out.optional(cursor.lease, save).each(ended.of(cursor), save);
-  }
-
-  public boolean hasEnded(SpanCursor cursor) {
-    return ended.keepsAnyOf(cursor);
-  }
-
-  public boolean endedNeedMemory(SpanCursor cursor) {
-    return ended.needsMemory(cursor);
-  }
-
-  /** Restores them; the live lease replaces the one of the cursor's row, which says less. */
-  public void restore(SpanCursor cursor, StateInput in) {
-    Supplier<Lease> read =
-        () -> new Lease(in.id(), in.number(), deadlineNanos(in.number())).restore(in);
-    if (in.flag()) {
-      release(cursor);
-      cursor.lease = read.get();
-      watch(cursor);
-    }
-    in.each(() -> ended.add(cursor, read.get()));
   }
 }

@@ -3,11 +3,7 @@ package dev.queencell.broker.writer.jobs;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.jobs.CopyWalk.Copy;
-import dev.queencell.broker.writer.paging.BuiltPartition;
-import dev.queencell.broker.writer.paging.PagedQueue;
-import dev.queencell.broker.writer.paging.PartitionWalk;
 import dev.queencell.broker.writer.queue.ColdReader;
-import dev.queencell.broker.writer.queue.DueTimes;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
@@ -15,7 +11,6 @@ import dev.queencell.broker.writer.queue.Partition;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
@@ -30,8 +25,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * <p>A group that {@linkplain Group#isInheriting takes over} from a deleted one also gets the
  * delayed messages in the range that it skips. For those, the backfill first scans the segments.
  *
- * <p>An instance runs as a chain of {@link #step}s, each of which starts one read or pause. The
- * static methods choose the partitions that need one.
+ * <p>An instance runs as a chain of {@link #step}s, each of which starts one read or pause. {@link
+ * JobHandover} chooses the partitions that need one.
  */
 public final class Backfill {
   private static final int SCAN_MESSAGES_MAX = 1_000;
@@ -90,69 +85,6 @@ public final class Backfill {
     return group.queue.hasCopies() && sources(group, partition).findAny().isPresent();
   }
 
-  /** The partitions to backfill after a cursor has moved: in one partition, or for null in all. */
-  public static PartitionWalk afterSeek(
-      MessageTimeouts timeouts, Group group, String partition, long sinceMicros) {
-    var queue = group.queue;
-    var moved =
-        partition == null
-            ? queue.partitions.values().stream()
-            : Stream.ofNullable(queue.partitions.get(partition));
-    Predicate<Partition> isWanted = one -> isNeededSince(group, one, sinceMicros);
-    var walk = new PartitionWalk(group, moved.filter(isWanted), isWanted);
-    if (partition == null && mayHavePagedSources(group, sinceMicros)) {
-      walk.addPagedOut(_ -> true);
-    }
-    return walk;
-  }
-
-  /**
-   * The partitions to backfill for a group that is about to be placed by its subscription.
-   *
-   * @param isFirstTry leaves out the cursors of earlier seeks and of pops on one partition, which
-   *     have had their own backfill
-   */
-  public static PartitionWalk beforeSubscription(
-      OpenCommit commit,
-      MessageTimeouts timeouts,
-      Group group,
-      long sinceMicros,
-      boolean isFirstTry) {
-    var queue = group.queue;
-    var unplaced =
-        queue.partitions.values().stream().filter(one -> !isFirstTry || one.cursor(group) == null);
-    var walk =
-        new PartitionWalk(
-            group,
-            queue.options().leasesSpans() ? Stream.empty() : unplaced,
-            one -> isNeeded(group, one) || inherits(one.cursor(group)));
-    if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && queue.defersJobs())) {
-      long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group);
-      Predicate<Partition> wasPlaced =
-          one ->
-              BuiltPartition.rowOf(one).epoch() < placedEpoch
-                  || (one.cursor(group) != null && one.cursor(group).revision() > 0);
-      walk.addPagedOut(
-          one ->
-              !(isFirstTry && wasPlaced.test(one))
-                  && (isNeededSince(group, one, sinceMicros)
-                      || new DueTimes(one).hasOrphanedJobs(commit.timeline())));
-    }
-    return walk;
-  }
-
-  private static boolean isNeededSince(Group group, Partition partition, long sinceMicros) {
-    return partition.newestAtMicros() >= sinceMicros && isNeeded(group, partition);
-  }
-
-  private static boolean mayHavePagedSources(Group group, long sinceMicros) {
-    var paged = group.queue.pagedOut();
-    return paged.totals().outliving() > 0
-        && sinceMicros <= paged.newestMicros()
-        && group.queue.groups.values().stream()
-            .anyMatch(other -> other != group && paged.hasDeferred(other));
-  }
-
   /** The cursors of other groups that hold messages whose segments are gone. */
   private static Stream<MessageCursor> sources(Group group, Partition partition) {
     return Stream.of(partition.cursors())
@@ -162,7 +94,7 @@ public final class Backfill {
   }
 
   /** Whether a cursor, which may be null, skips segments with jobs that its group inherits. */
-  private static boolean inherits(GroupCursor cursor) {
+  static boolean inherits(GroupCursor cursor) {
     return cursor instanceof MessageCursor messages
         && messages.defers()
         && cursor.group.isInheriting()

@@ -1,6 +1,10 @@
 package dev.queencell.broker.writer.jobs;
 
+import dev.queencell.broker.writer.jobs.OpenMessage.State;
 import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.CursorTimes;
+import dev.queencell.broker.writer.queue.DueTimes;
+import dev.queencell.broker.writer.queue.GroupCursor;
 
 /**
  * Computes when the one wakeup of a {@link MessageCursor} fires next, and runs what is then due:
@@ -8,7 +12,7 @@ import dev.queencell.broker.writer.queue.ColdReader;
  * (counts the due ones, and expires old ones), and defers delayed new ones ({@link LookAhead}). It
  * has no state and is created on demand, so it costs no lasting heap.
  */
-record CursorSchedule(MessageCursor cursor) {
+record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   /**
    * Returns the earliest time at which something changes by itself; {@link Long#MAX_VALUE} for
    * never. Also drops the cursor's empty sets of offloaded messages, and starts its look-ahead.
@@ -57,18 +61,18 @@ record CursorSchedule(MessageCursor cursor) {
         : Math.min(cursor.offloadsAtMicros, cursor.redeliveries.dueMicros());
   }
 
-  /** When the cursor next needs its tenant in memory, given the time of its wakeup. */
-  long wakeMicros(long wakeupMicros) {
+  @Override
+  public long wakeMicros() {
     if (cursor.isAtOpenLimit()) {
       return 0;
     }
-    if (cursor.isDeferralRefused() && cursor.openCount() == cursor.offloaded().deferredCount()) {
+    if (isDeferralRefused() && cursor.openCount() == cursor.offloaded().deferredCount()) {
       // The look-ahead's retries are no reason to keep the tenant in memory.
       return Math.min(
           cursor.lookAhead.refusedDueMicros(),
           cursor.deferred == null ? Long.MAX_VALUE : cursor.deferred.dueMicros(cursor.nowMicros()));
     }
-    return wakeupMicros;
+    return cursor.wakeupMicros();
   }
 
   /** Does all that is due; the caller settles the cursor. */
@@ -87,5 +91,78 @@ record CursorSchedule(MessageCursor cursor) {
     if (cursor.lookAhead != null) {
       cursor.lookAhead.look(reader);
     }
+  }
+
+  @Override
+  public long blockedUntilMicros() {
+    var first = cursor.keepsOrder() ? cursor.open.after(-1) : null;
+    boolean waits =
+        first != null
+            && first.state() == State.WAITING
+            && first.offset < cursor.offloaded().redeliveryFrom(0);
+    return Math.max(cursor.suspension().untilMicros(), waits ? first.dueMicros : 0);
+  }
+
+  @Override
+  public long delayedUntilMicros() {
+    long blocked = blockedUntilMicros();
+    if (blocked > cursor.nowMicros()) {
+      return blocked;
+    }
+    return cursor.lookAhead == null ? cursor.headDueMicros : cursor.lookAhead.delayedUntilMicros();
+  }
+
+  @Override
+  public boolean isDeferralRefused() {
+    return cursor.lookAhead != null && cursor.lookAhead.isRefused();
+  }
+
+  @Override
+  public long nextWaitingDueMicros() {
+    return Math.min(
+        cursor.open.waiting.isEmpty() ? Long.MAX_VALUE : cursor.open.waiting.first().dueMicros,
+        cursor.deferred == null ? Long.MAX_VALUE : cursor.deferred.upcomingMicros());
+  }
+
+  @Override
+  public long nextDueOrExpiryMicros() {
+    return Math.min(
+        nextWaitingDueMicros(),
+        cursor.deferred == null ? Long.MAX_VALUE : cursor.deferred.expiryMicros());
+  }
+
+  /** Whether the look-ahead has yet to decide on the first new message, which may be delayed. */
+  private boolean isAboutToDefer() {
+    return cursor.lookAhead != null
+        && cursor.lookAhead.isPending()
+        && !cursor.group.isBeingDeleted()
+        && new DueTimes(cursor.partition).isRunningAt(cursor.nowMicros(), cursor.timeline());
+  }
+
+  @Override
+  public boolean hasDue() {
+    return !isDelayed() && !cursor.isWaiting() && !isAboutToDefer();
+  }
+
+  @Override
+  public boolean needsMemory() {
+    return isAboutToDefer() || (cursor.openCount() > 0 && !fitsInRows());
+  }
+
+  /**
+   * Open messages without a lease need no memory until the next one falls due or expires. Failed
+   * ones stay like a backoff. Out of memory, only the storage quota bounds their rows.
+   */
+  private boolean fitsInRows() {
+    return cursor.offloaded().isAllInRows()
+        && nextDueOrExpiryMicros() > cursor.nowMicros() + GroupCursor.DUE_LEAD_MICROS
+        && (cursor.offloaded().startsWithJob() || cursor.partition.queue.activity.isCrowded())
+        && (cursor.offloaded().deferredCount() >= cursor.openCount()
+            || !cursor.lacksStorageToDefer());
+  }
+
+  @Override
+  public boolean isDelayed() {
+    return delayedUntilMicros() > cursor.nowMicros();
   }
 }

@@ -63,17 +63,14 @@ public final class DeferredMessages {
   /** Counts calls of {@link #add}, to compress the bitmap now and then. */
   private int additions;
 
-  /** The {@link #bytes} charged to queue and budget; 0 while the partition is paged out. */
+  /** The {@link #bytes} charged to queue and budget; 0 while the partition is detached. */
   private long chargedBytes;
 
-  /** Null unless the partition was built from its paged-out rows, and is not paged in yet. */
-  private PagedOutRows pagedOut;
+  /** Null unless the cursor was built detached, and is not attached yet. */
+  private DetachedRows detached;
 
-  /**
-   * The open messages' rows of a cursor in a paged-out partition: those {@code kept}, and those
-   * that a seek or a purge has {@code ended} but not yet deleted.
-   */
-  public record PagedOutRows(List<OpenRow> kept, List<OpenRow> ended) {}
+  /** The rows of a detached cursor; see {@code StoredCursor.loadDetached}. */
+  private record DetachedRows(List<OpenRow> kept, List<OpenRow> ended) {}
 
   /** Loading goes on after this key: no row up to it is still deferred. */
   private DueKey loaded = DueKey.START;
@@ -120,24 +117,6 @@ public final class DeferredMessages {
     /** Whether a row that was read is the present state of a deferred message. */
     boolean isCurrent(OpenRow row) {
       return contains(row.offset()) && !added.contains(row.offset());
-    }
-  }
-
-  /**
-   * A summary (offsets, bytes, first due row) of a cursor's deferred rows, which may be millions.
-   * Built outside the writer thread while a tenant loads.
-   */
-  public static final class Stored {
-    private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
-    private long bytes;
-    private long oldestMicros = Long.MAX_VALUE;
-    private OpenRow first;
-
-    public void add(OpenRow row) {
-      offsets.addLong(row.offset());
-      bytes += row.copyBytes() + ROW_OVERHEAD_BYTES;
-      oldestMicros = Math.min(oldestMicros, row.createdAtMicros());
-      first = earlier(first, row);
     }
   }
 
@@ -206,7 +185,7 @@ public final class DeferredMessages {
   }
 
   /** Takes the rows of a cursor that is being loaded. */
-  public void restore(Stored stored) {
+  public void restore(DeferredSummary stored) {
     offsets.or(stored.offsets);
     offsets.runOptimize();
     count = offsets.getIntCardinality();
@@ -215,12 +194,12 @@ public final class DeferredMessages {
     upcoming = stored.first;
   }
 
-  /** Takes the rows of a paged-out cursor; those that fall due before a time count as due. */
-  public void restore(PagedOutRows rows, long waitingFromMicros) {
-    var stored = new Stored();
-    rows.kept.forEach(stored::add);
+  /** Takes the rows of a detached cursor; those that fall due before a time count as due. */
+  public void restoreDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {
+    var stored = new DeferredSummary();
+    kept.forEach(stored::add);
     restore(stored);
-    pagedOut = rows;
+    detached = new DetachedRows(kept, ended);
     countDueBefore(waitingFromMicros);
   }
 
@@ -242,16 +221,16 @@ public final class DeferredMessages {
     outdated = in.flag();
   }
 
-  /** Charges the kept rows of a cursor that has been paged in, and deletes the ended ones. */
-  void pagedIn() {
-    charge(0); // No new bytes, but those that were free while paged out now count.
+  /** Charges the kept rows of a cursor that has been attached, and deletes the ended ones. */
+  void attach() {
+    charge(0); // No new bytes, but those that were free while detached now count.
     countDueBefore(cursor.nowMicros() + 1);
-    pagedOut.ended.forEach(row -> cursor.deleteRow(row.offset()));
-    pagedOut = null;
+    detached.ended.forEach(row -> cursor.deleteRow(row.offset()));
+    detached = null;
   }
 
   private void countDueBefore(long micros) {
-    var rows = pagedOut.kept.stream().sorted(Comparator.comparing(DueKey::of)).toList();
+    var rows = detached.kept.stream().sorted(Comparator.comparing(DueKey::of)).toList();
     dueCount = (int) rows.stream().takeWhile(row -> row.dueAtMicros() < micros).count();
     firstDue = dueCount == 0 ? null : rows.getFirst();
     counted = dueCount == 0 ? DueKey.START : DueKey.of(rows.get(dueCount - 1));
@@ -278,7 +257,7 @@ public final class DeferredMessages {
     out.optional(firstDue, out::row).optional(upcoming, out::row).flag(outdated);
   }
 
-  private static OpenRow earlier(OpenRow one, OpenRow other) {
+  static OpenRow earlier(OpenRow one, OpenRow other) {
     return one == null || (other != null && DueKey.of(other).compareTo(DueKey.of(one)) < 0)
         ? other
         : one;

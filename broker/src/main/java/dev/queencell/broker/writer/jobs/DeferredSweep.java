@@ -6,6 +6,7 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
@@ -119,7 +120,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     long place = Math.max(subject.committed, partition.firstOffset() - 1);
     long end = deferred.countBelow(below);
     long first = seek.back() ? Math.min(end, deferred.countBelow(place + 1)) : 0;
-    long from = Math.max(first, end - MessageTimeouts.COMMIT_MESSAGES_MAX);
+    long from = Math.max(first, end - OpenCommit.OPEN_MESSAGES_MAX);
     var offsets = deferred.offsetsAt(from, end);
     if (seek.back() || deferred.countBelow(place + 1) < end) {
       cursor.group.pauseDeferralsUntil(cursor.nowMicros() + REST_MICROS);

@@ -10,6 +10,7 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
+import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.queue.QueueMinutes;
@@ -48,7 +49,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
     var outcomes = new HandleOutcome[handles.size()];
     for (int i = 0; i < outcomes.length; i++) {
       var cursor = queue == null ? null : cursor(directory, queue, handles.get(i));
-      var message = cursor == null ? null : cursor.open().at(handles.get(i).offset());
+      var message = cursor == null ? null : cursor.open.at(handles.get(i).offset());
       outcomes[i] = queue == null ? HandleOutcome.NO_QUEUE : act(history, i, cursor, message);
       if (message != null) {
         cursor.group.acknowledged();
@@ -82,12 +83,12 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
 
   /** Whether the handle is of the message's last delivery. */
   final boolean isLast(int index, OpenMessage message) {
-    return handles.get(index).leaseId().equals(message.leaseId());
+    return handles.get(index).leaseId().equals(message.leaseId);
   }
 
   /** Whether a message's lease has expired. A lease of 0 s never counts as expired. */
   static boolean hasEnded(OpenMessage message, long nowMicros) {
-    return !message.isHeld(nowMicros) && message.dueMicros() != message.leasedAtMicros();
+    return !message.isHeld(nowMicros) && message.dueMicros != message.leasedAtMicros;
   }
 
   /** Deletes SQS messages by their receipt handles. A message that is gone counts as deleted. */
@@ -127,7 +128,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
     @Override
     HandleOutcome act(QueueMinutes history, int index, MessageCursor cursor, OpenMessage message) {
       if (message == null
-          || message.leaseId() == null
+          || message.leaseId == null
           || message.state() == State.SPENT
           || (cursor.keepsOrder() && !isLast(index, message))) {
         return HandleOutcome.NOT_HELD;
@@ -138,7 +139,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
       if (cursor.keepsOrder() && hasEnded(message, now)) {
         return HandleOutcome.EXPIRED;
       }
-      if (due - message.leasedAtMicros() >= sinceDeliveryMicrosMax + MessageCursor.MICROS) {
+      if (due - message.leasedAtMicros >= sinceDeliveryMicrosMax + MessageCursor.MICROS) {
         return HandleOutcome.TOO_LONG;
       }
       if (seconds > 0
@@ -148,8 +149,18 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
       }
       message.leftItsBatch();
       var state = seconds == 0 ? State.VISIBLE : State.LEASED;
-      cursor.place(message, state, message.leaseId(), due);
+      cursor.place(message, state, message.leaseId, due);
       return HandleOutcome.DONE;
     }
+  }
+
+  /** Whether a cursor, which may be null, has a delivered message in memory. */
+  public static boolean holds(GroupCursor cursor, long offset) {
+    return cursor instanceof MessageCursor messages && messages.open.at(offset) != null;
+  }
+
+  /** Completes a message that a cursor {@link #holds}. */
+  public static void complete(GroupCursor cursor, long offset) {
+    ((MessageCursor) cursor).complete(offset);
   }
 }

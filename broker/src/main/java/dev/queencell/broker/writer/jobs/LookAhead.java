@@ -68,7 +68,7 @@ final class LookAhead {
     return refusedDueMicros() > cursor.nowMicros() && cursor.headDueMicros != 0;
   }
 
-  /** See {@link MessageCursor#delayedUntilMicros}. */
+  /** See {@link CursorSchedule#delayedUntilMicros}. */
   long delayedUntilMicros() {
     return Math.max(cursor.headDueMicros, isRefused() ? refusedDueMicros : headDueMicros());
   }

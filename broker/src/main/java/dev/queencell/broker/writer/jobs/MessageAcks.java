@@ -8,7 +8,6 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules;
 import dev.queencell.broker.rule.AckRules.AckVerdict;
-import dev.queencell.broker.rule.TargetBackoff;
 import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Segment;
@@ -22,6 +21,7 @@ import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.targets.TargetOutcomes;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -50,7 +50,7 @@ public final class MessageAcks implements Acks {
   private final TenantShares responses;
   private final RecentErrors errors;
   private final DeadLetterFiling deadLetters;
-  private final TargetBackoff targetBackoff;
+  private final TargetOutcomes targets;
   private final UUID[] leaseIds;
 
   /** For each acknowledgement its open message, or null. */
@@ -93,14 +93,14 @@ public final class MessageAcks implements Acks {
       TenantShares responses,
       RecentErrors errors,
       DeadLetterFiling deadLetters,
-      TargetBackoff targetBackoff) {
+      TargetOutcomes targets) {
     this.cursor = cursor;
     this.commit = commit;
     this.reader = reader;
     this.responses = responses;
     this.errors = errors;
     this.deadLetters = deadLetters;
-    this.targetBackoff = targetBackoff;
+    this.targets = targets;
     this.batch = batch;
     this.leaseIds = new UUID[batch.items.size()];
     this.messages = new OpenMessage[batch.items.size()];
@@ -115,10 +115,10 @@ public final class MessageAcks implements Acks {
   @Override
   public Step prepare(WriterCommand<?> waiter) {
     long now = commit.nowMicros();
-    var lookup = batch.lookedUp;
+    var lookup = batch.lookedUp();
     var named = new HashMap<Name, OpenMessage>();
     deciding.clear();
-    if (cursor.openCount() > cursor.open().size() && loadsFromRows(waiter, now)) {
+    if (cursor.openCount() > cursor.open.size() && loadsFromRows(waiter, now)) {
       return Step.READING;
     }
     for (int i = 0; i < messages.length; i++) {
@@ -142,7 +142,7 @@ public final class MessageAcks implements Acks {
     hasUnblamed = false;
     deciding.forEach(
         (message, index) -> {
-          hasUnblamed |= message.failures() == 0;
+          hasUnblamed |= message.failures == 0;
           if (cursor.keepsOrder() && status(index).isUnfinished()) {
             firstUnfinished = Math.min(firstUnfinished, message.offset);
           }
@@ -190,12 +190,12 @@ public final class MessageAcks implements Acks {
   }
 
   private boolean isNotInMemory(int index) {
-    return cursor.open().withKey(batch.keys[index], -1) == null;
+    return cursor.open.withKey(batch.keys[index], -1) == null;
   }
 
   /** Whether a lease holds no message here any more; false for none. */
   private boolean isOver(UUID leaseId, long now) {
-    var ofLease = leaseId == null ? null : cursor.open().anyOf(leaseId);
+    var ofLease = leaseId == null ? null : cursor.open.anyOf(leaseId);
     return leaseId != null && (ofLease == null || !ofLease.isHeld(now));
   }
 
@@ -216,7 +216,7 @@ public final class MessageAcks implements Acks {
     var key = batch.keys[index];
     var leaseId = leaseIds[index];
     if (batch.items.get(index).offset() >= 0) {
-      var message = cursor.open().at(batch.items.get(index).offset());
+      var message = cursor.open.at(batch.items.get(index).offset());
       return message != null && message.hasKey(key) && mayActOn(message, leaseId, now)
           ? message
           : null;
@@ -236,8 +236,8 @@ public final class MessageAcks implements Acks {
 
   private OpenMessage following(Name name, long offset) {
     return name.leaseId() == null
-        ? cursor.open().withKey(name.key(), offset)
-        : cursor.open().withKey(name.leaseId(), name.key(), offset);
+        ? cursor.open.withKey(name.key(), offset)
+        : cursor.open.withKey(name.leaseId(), name.key(), offset);
   }
 
   private boolean mayActOn(OpenMessage message, UUID leaseId, long now) {
@@ -246,16 +246,14 @@ public final class MessageAcks implements Acks {
       return message.wasDelivered();
     }
     return message.isHeld(now)
-        && (leaseId == null
-            ? accepted.contains(message.leaseId())
-            : leaseId.equals(message.leaseId()));
+        && (leaseId == null ? accepted.contains(message.leaseId) : leaseId.equals(message.leaseId));
   }
 
   /** Why an ack matches no open message; null when only a search in the segments can decide. */
   private AckVerdict whyNot(int index, AckLookup lookup, long now) {
     var key = batch.keys[index];
     long offset = batch.items.get(index).offset();
-    var atOffset = offset < 0 ? cursor.open().withKey(key, -1) : cursor.open().at(offset);
+    var atOffset = offset < 0 ? cursor.open.withKey(key, -1) : cursor.open.at(offset);
     if (atOffset != null) {
       boolean unseen = leaseIds[index] == null && !atOffset.wasDelivered();
       return atOffset.hasKey(key) && !unseen ? AckVerdict.NOT_HELD : AckVerdict.UNKNOWN;
@@ -282,13 +280,13 @@ public final class MessageAcks implements Acks {
     boolean usesNoRetry =
         failsWithItsBatch(message)
             || (fate(message) == AckStatus.FAILED
-                && TargetRules.usesNoRetry(options.target(), targetBackoff, call));
+                && TargetRules.usesNoRetry(options.target(), targets.backoff(), call));
     var before =
         new AckRules.Before(
             message.offset - 1,
             true,
             message.offset,
-            message.failures(),
+            message.failures,
             options.retryLimit(),
             options.deadLetters(),
             options.countsDeliveries() && !usesNoRetry);
@@ -316,7 +314,7 @@ public final class MessageAcks implements Acks {
         && (cursor.options().retryLimit() > 0 || fate(message) != AckStatus.FAILED)
         && countsAsFailure(message)
         && cursor.singlesOut()
-        && batch.failedBatches.contains(batch.items.get(deciding.get(message)), message);
+        && batch.failedBatches.contains(batch.items.get(deciding.get(message)), message.leaseSize);
   }
 
   private boolean countsAsFailure(OpenMessage message) {
@@ -421,13 +419,14 @@ public final class MessageAcks implements Acks {
 
   @Override
   public AckOutcome[] apply() {
+    reportCalls();
 
     var filed = new boolean[messages.length];
     var heldBy = new UUID[messages.length];
     for (int i = 0; i < messages.length; i++) {
       filed[i] = verdicts[i] == AckVerdict.DONE && becomesLetter(messages[i]);
       heldBy[i] =
-          messages[i] != null && messages[i].state() == State.LEASED ? messages[i].leaseId() : null;
+          messages[i] != null && messages[i].state() == State.LEASED ? messages[i].leaseId : null;
     }
     deciding.forEach(
         (message, index) -> {
@@ -445,10 +444,23 @@ public final class MessageAcks implements Acks {
     cursor.settle();
     var outcomes = new AckOutcome[messages.length];
     for (int i = 0; i < outcomes.length; i++) {
-      boolean released = heldBy[i] != null && cursor.open().anyOf(heldBy[i]) == null;
+      boolean released = heldBy[i] != null && cursor.open.anyOf(heldBy[i]) == null;
       outcomes[i] = AckBatch.outcome(verdicts[i], released, filed[i]);
     }
     return outcomes;
+  }
+
+  /** Applies the outcomes of a target's calls, which the deliverer sends with their messages. */
+  private void reportCalls() {
+    for (int i = 0; i < messages.length && !batch.inTransaction(); i++) {
+      var item = batch.items.get(i);
+      // A repeated request finds its messages settled, so each call counts once.
+      if (item.call() != null && verdicts[i] == AckVerdict.DONE) {
+        var message = cursor.open.at(item.offset());
+        boolean isFirstAttempt = message == null || message.deliveries == 1;
+        targets.called(cursor.partition.queue, item.call(), isFirstAttempt, item.error());
+      }
+    }
   }
 
   private void giveBack(OpenMessage message, AckItem item) {
@@ -465,8 +477,8 @@ public final class MessageAcks implements Acks {
         outcome == TargetCall.Outcome.BUSY
             ? TargetRules.yieldUntilMicros(
                 cursor.options(),
-                targetBackoff,
-                message.openedAtMicros(),
+                targets.backoff(),
+                message.openedAtMicros,
                 holdsUpOthers,
                 commit.nowMicros())
             : 0;
@@ -484,7 +496,7 @@ public final class MessageAcks implements Acks {
     errors.failed(cursor, offset, decision.committed() == offset ? null : error);
     if (decision.deadLetter() >= 0) {
       var cause = Objects.requireNonNullElse(error, AckBatch.RETRIES_EXHAUSTED);
-      deadLetters.file(cursor, letters.get(offset), offset, cause, message.failures());
+      deadLetters.file(cursor, letters.get(offset), offset, cause, message.failures);
     }
     if (decision.committed() == offset) {
       cursor.close(message);
@@ -512,8 +524,8 @@ public final class MessageAcks implements Acks {
 
   private long backoffMs(OpenMessage message, AckItem item) {
     return item.call() == null
-        ? cursor.options().retryDelayMs(message.deliveries())
+        ? cursor.options().retryDelayMs(message.deliveries)
         : TargetRules.backoffMs(
-            cursor.options(), message.deliveries(), commit.nowMicros() + message.offset);
+            cursor.options(), message.deliveries, commit.nowMicros() + message.offset);
   }
 }

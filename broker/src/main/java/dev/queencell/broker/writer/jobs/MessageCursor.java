@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.jobs;
 
-import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.rule.Visibility;
@@ -9,7 +8,6 @@ import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.MessageState;
 import dev.queencell.broker.store.Rows.OpenKey;
-import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.Turns;
 import dev.queencell.broker.store.Segment;
@@ -18,14 +16,15 @@ import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
 import dev.queencell.broker.writer.queue.ColdReader;
-import dev.queencell.broker.writer.queue.DueTimes;
+import dev.queencell.broker.writer.queue.CursorStatus;
+import dev.queencell.broker.writer.queue.CursorTimes;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Seek;
-import dev.queencell.broker.writer.queue.StateInput;
-import dev.queencell.broker.writer.queue.StateOutput;
+import dev.queencell.broker.writer.queue.StoredCursor;
+import dev.queencell.broker.writer.queue.Suspension;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -59,6 +58,9 @@ public final class MessageCursor extends GroupCursor {
   /** {@link MessageTimeouts} handles passed deadlines in a later commit, without a wakeup. */
   boolean overdue;
 
+  /** New messages wait for capacity in the {@link OpenBudget}. */
+  private boolean isAtOpenLimit;
+
   /** No waiting message is deferred before this time, after a refusal or a load. */
   long defersFromMicros;
 
@@ -81,12 +83,12 @@ public final class MessageCursor extends GroupCursor {
   Turns turns = Turns.START;
 
   /** The highest offset that was delivered or set aside, see {@link #passed}. */
-  private long handedOut = -1;
+  long handedOut = -1;
 
   /** The messages whose rows the open commit inserts, updates or deletes. */
   private List<OpenMessage> unwritten = List.of();
 
-  private PartitionRate rate = PartitionRate.UNUSED;
+  PartitionRate rate = PartitionRate.UNUSED;
   private Wakeups.Wakeup<Runnable> wakeup;
   private long wakeupMicros;
 
@@ -118,9 +120,37 @@ public final class MessageCursor extends GroupCursor {
     this.timeouts = timeouts;
   }
 
+  @Override
+  public CursorStatus status() {
+    return new MessageStatus(this);
+  }
+
+  @Override
+  public CursorTimes times() {
+    return new CursorSchedule(this);
+  }
+
+  @Override
+  public StoredCursor stored() {
+    return new StoredMessageCursor(this);
+  }
+
+  @Override
+  public void followHead() {
+    if (options().delaysMessages()) {
+      settle();
+    } else {
+      markReady();
+    }
+  }
+
   /** The time of the open commit, by which open messages fall due. */
   public long nowMicros() {
     return commit.nowMicros();
+  }
+
+  Timeline timeline() {
+    return commit.timeline();
   }
 
   /** The time from which the age of a message counts; see {@link Timeline#ageFrom}. */
@@ -154,13 +184,18 @@ public final class MessageCursor extends GroupCursor {
     return ordered;
   }
 
+  /** Whether the messages of a failed batch come again one by one; SQS has no such rule. */
+  boolean singlesOut() {
+    return options().sqs() == null;
+  }
+
   @Override
   public long passed() {
     return Math.max(handedOut, committed());
   }
 
   @Override
-  public void pass(long last) {
+  protected void pass(long last) {
     handedOut = last;
     beforeLookAhead = Long.MAX_VALUE;
     advance();
@@ -215,79 +250,6 @@ public final class MessageCursor extends GroupCursor {
     return lookAhead == null ? 0 : lookAhead.headDueMicros();
   }
 
-  @Override
-  public long blockedUntilMicros() {
-    var first = ordered ? open.after(-1) : null;
-    boolean waits =
-        first != null
-            && first.state() == State.WAITING
-            && first.offset < offloaded().redeliveryFrom(0);
-    return Math.max(super.blockedUntilMicros(), waits ? first.dueMicros : 0);
-  }
-
-  @Override
-  public long delayedUntilMicros() {
-    long blocked = blockedUntilMicros();
-    if (blocked > nowMicros()) {
-      return blocked;
-    }
-    return lookAhead == null ? headDueMicros : lookAhead.delayedUntilMicros();
-  }
-
-  @Override
-  public boolean isDeferralRefused() {
-    return lookAhead != null && lookAhead.isRefused();
-  }
-
-  @Override
-  public long nextWaitingDueMicros() {
-    return Math.min(
-        open.waiting.isEmpty() ? Long.MAX_VALUE : open.waiting.first().dueMicros,
-        deferred == null ? Long.MAX_VALUE : deferred.upcomingMicros());
-  }
-
-  @Override
-  public long nextDueOrExpiryMicros() {
-    return Math.min(
-        nextWaitingDueMicros(), deferred == null ? Long.MAX_VALUE : deferred.expiryMicros());
-  }
-
-  @Override
-  public long deferredBytes() {
-    long others = (long) openCount() - offloaded().deferredCount();
-    return others * DeferredMessages.ROW_OVERHEAD_BYTES + (deferred == null ? 0 : deferred.bytes);
-  }
-
-  /** Whether the look-ahead has yet to decide on the first new message, which may be delayed. */
-  private boolean isAboutToDefer() {
-    return lookAhead != null
-        && lookAhead.isPending()
-        && !group.isBeingDeleted()
-        && new DueTimes(partition).isRunningAt(nowMicros(), commit.timeline());
-  }
-
-  @Override
-  public boolean hasDue() {
-    return super.hasDue() && !isAboutToDefer();
-  }
-
-  @Override
-  public boolean needsMemory() {
-    return super.needsMemory() || isAboutToDefer() || (openCount() > 0 && !mayPageOutOpen());
-  }
-
-  /**
-   * Open messages without a lease need no memory until the next one falls due or expires. Failed
-   * ones stay like a backoff. Once paged out, only the storage quota bounds their rows.
-   */
-  private boolean mayPageOutOpen() {
-    return offloaded().isAllInRows()
-        && nextDueOrExpiryMicros() > nowMicros() + DUE_LEAD_MICROS
-        && (offloaded().startsWithJob() || partition.queue.activity.isCrowded())
-        && (offloaded().deferredCount() >= openCount()
-            || !budget.lacksStorageToDefer(partition.queue));
-  }
-
   public DeferredMessages deferred() {
     if (deferred == null) {
       deferred = new DeferredMessages(this, reader);
@@ -296,13 +258,8 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  public void addCopiedOffsets(Roaring64NavigableMap offsets) {
+  protected void addCopiedOffsets(Roaring64NavigableMap offsets) {
     open.below(partition.firstOffset()).forEach(offsets::addLong);
-    offloaded().addOffsetsTo(offsets);
-  }
-
-  public void addOpenOffsets(Roaring64NavigableMap offsets) {
-    open.below(Long.MAX_VALUE).forEach(offsets::addLong);
     offloaded().addOffsetsTo(offsets);
   }
 
@@ -342,20 +299,19 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  public boolean needs(Segment segment) {
+  protected boolean needs(Segment segment) {
     var first = open.after(segment.base() - 1);
     return super.needs(segment)
         || (first != null && first.offset < segment.end())
         || offloaded().redeliveryFrom(segment.base()) < segment.end();
   }
 
-  @Override
-  public boolean wasDelivered() {
+  boolean wasDelivered() {
     return revision() > 0 || dirty();
   }
 
   @Override
-  public boolean isIdle(long nowMicros) {
+  protected boolean isIdle(long nowMicros) {
     return openCount() == 0 && rate.isIdle(options(), nowMicros);
   }
 
@@ -372,8 +328,8 @@ public final class MessageCursor extends GroupCursor {
     return Math.min(messages, concurrencyLeft());
   }
 
-  @Override
-  public long deliverableAfterRead() {
+  /** The most messages that a pop can get once the cursor's read has returned. */
+  long deliverableAfterRead() {
     // New messages may follow once the offloaded redeliveries are in memory.
     return Math.min(
         deliverable() + (offloaded().anyBeforeNew() ? undelivered() : 0), concurrencyLeft());
@@ -423,15 +379,10 @@ public final class MessageCursor extends GroupCursor {
 
   /** Moves behind the first new message, which the look-ahead has deferred. */
   void passWithoutPop(long offset) {
-    long before = passedByPops();
+    long before = Math.min(beforeLookAhead, passed());
     headDueMicros = 0;
     pass(offset);
     beforeLookAhead = before;
-  }
-
-  @Override
-  public long passedByPops() {
-    return Math.min(beforeLookAhead, passed());
   }
 
   /** Whether a message of some bytes may be deferred; see {@link OpenBudget#defers}. */
@@ -471,6 +422,25 @@ public final class MessageCursor extends GroupCursor {
   /** Ends the wait for capacity in the {@link OpenBudget}. */
   void retryAtOpenLimit() {
     budget.endWaitAtLimit(this);
+  }
+
+  @Override
+  protected boolean isAtOpenLimit() {
+    return isAtOpenLimit;
+  }
+
+  void setAtOpenLimit(boolean waits) {
+    group.atOpenLimit(Boolean.compare(waits, isAtOpenLimit));
+    isAtOpenLimit = waits;
+  }
+
+  /** Whether the budget has room for an offloaded message. */
+  boolean mayLoad() {
+    return budget.capacityToLoad(group) > 0;
+  }
+
+  boolean lacksStorageToDefer() {
+    return budget.lacksStorageToDefer(partition.queue);
   }
 
   /** Takes a message into memory, without a change of its row. */
@@ -619,7 +589,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  public long heldBytes() {
+  protected long heldBytes() {
     return open.heapBytes() + rate.heapBytes() + offloaded().heapBytes();
   }
 
@@ -634,9 +604,9 @@ public final class MessageCursor extends GroupCursor {
     return message.dueMicros > nowMicros + DeferredMessages.WAIT_MICROS_MIN;
   }
 
-  @Override
-  public long wakeMicros() {
-    return new CursorSchedule(this).wakeMicros(wakeup == null ? Long.MAX_VALUE : wakeupMicros);
+  /** The time of the one wakeup; the largest number without one. */
+  long wakeupMicros() {
+    return wakeup == null ? Long.MAX_VALUE : wakeupMicros;
   }
 
   private void cancelWakeup() {
@@ -699,34 +669,12 @@ public final class MessageCursor extends GroupCursor {
     place(message, State.WAITING, null, nowMicros() + waitMs * 1_000L);
   }
 
-  @Override
-  public boolean endLease(UUID leaseId) {
+  /** Makes the messages of a lease, or of all for null, visible; false without any. */
+  boolean endLease(UUID leaseId) {
     var leased = open.of(leaseId);
     leased.forEach(message -> place(message, State.VISIBLE, null, 0));
     settle();
     return !leased.isEmpty();
-  }
-
-  @Override
-  public boolean mayGiveUp(long offset) {
-    return offset == nextWanted() || isOpen(offset);
-  }
-
-  @Override
-  public Deliveries deliveriesOf(Segment segment, long offset) {
-    var message = open.at(offset);
-    return message == null
-        ? super.deliveriesOf(segment, offset)
-        : new Deliveries(
-            message.deliveries,
-            message.firstDeliveredMicros,
-            message.leaseId,
-            message.createdAtMicros);
-  }
-
-  @Override
-  public int failuresOf(long offset) {
-    return open.at(offset) == null ? 0 : open.at(offset).failures;
   }
 
   /** Notes that a pop has found the next new message not to be due before a time. */
@@ -812,11 +760,6 @@ public final class MessageCursor extends GroupCursor {
     lookAnew();
   }
 
-  @Override
-  public Head head() {
-    return new MessageStatus(this).head();
-  }
-
   /** Whether a limit of the partition, or the bound of open messages, holds messages back. */
   boolean isLimited() {
     boolean usedUp = rate.permits(options(), nowMicros()) == 0;
@@ -833,14 +776,6 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  public ReadPosition position() {
-    var inRowsAlone = new Roaring64NavigableMap(false, false);
-    offloaded().addOffsetsTo(inRowsAlone);
-    return open.position(
-        group.name, passed(), inRowsAlone::contains, nowMicros(), commit.timeline());
-  }
-
-  @Override
   public CursorRow toRow() {
     long deferredAhead = beforeLookAhead == Long.MAX_VALUE ? -1 : beforeLookAhead + 1;
     var state = new MessageState(passed(), deferredAhead, turns);
@@ -848,7 +783,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  public void written(Commit rows) {
+  protected void written(Commit rows) {
     new StoredMessageCursor(this).write(unwritten, rows);
     unwritten = List.of();
     if (rate.isUnwritten()) {
@@ -858,67 +793,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  public void load(CursorRow row) {
-    var state = row.messageState();
-    handedOut = state.handedOut();
-    beforeLookAhead =
-        state.firstDeferredAhead() < 0 ? Long.MAX_VALUE : state.firstDeferredAhead() - 1;
-    turns = state.turns().equals(Turns.START) ? Turns.START : state.turns();
-  }
-
-  public void load(OpenRow row, long nowMicros) {
-    new StoredMessageCursor(this).load(row, nowMicros);
-  }
-
-  /** Restores the recent deliveries; the next {@link #settle} charges their memory. */
-  public void load(RateRow row, long nowMicros) {
-    rate = PartitionRate.load(row.log(), nowMicros);
-  }
-
-  /** Takes the rows of a paged-out cursor; those that fall due before a time count as due. */
-  public void load(DeferredMessages.PagedOutRows rows, long waitingFromMicros) {
-    new StoredMessageCursor(this).loadPagedOut(rows, waitingFromMicros);
-  }
-
-  @Override
-  public void pagedIn() {
-    new StoredMessageCursor(this).pagedIn(budget);
-  }
-
-  @Override
-  public boolean hasStateToSave() {
-    return super.hasStateToSave() || new StoredMessageCursor(this).hasStateToSave();
-  }
-
-  @Override
-  public void save(StateOutput out) {
-    super.save(out);
-    new StoredMessageCursor(this).save(out);
-  }
-
-  @Override
-  public void restore(StateInput in) {
-    super.restore(in);
-    new StoredMessageCursor(this).restore(in);
-    // One step of a load sets the wakeups of all cursors, so that they fire in their usual order.
-    settle();
-  }
-
-  @Override
-  protected long suspendedUntilMicros() {
-    return leases.microsAt(suspension().wakeup().at);
-  }
-
-  @Override
   protected void suspendUntil(Suspension.Why why, long micros) {
-    leases.suspend(this, why, leases.nanosAt(micros));
-  }
-
-  public OpenMessages open() {
-    return open;
-  }
-
-  public long headDueMicros() {
-    return headDueMicros;
+    leases.suspendUntil(this, why, micros);
   }
 }

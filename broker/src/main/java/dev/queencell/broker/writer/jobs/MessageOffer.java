@@ -6,9 +6,10 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.Basket;
+import dev.queencell.broker.writer.delivery.ExpiredMessages;
 import dev.queencell.broker.writer.delivery.LeaseExpiry;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
-import dev.queencell.broker.writer.pop.PopClaims;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ import java.util.stream.LongStream;
  * of open messages ({@link OpenBudget}). If it needs a message that is not in memory, it starts a
  * read, and the pop makes a new offer afterwards. Nothing is leased before {@link #take}.
  */
-public final class MessageOffer implements PopClaims.Offer {
+public final class MessageOffer implements Basket.Offer {
   /** A cold read fetches at least this many messages, because the next pops will want them. */
   private static final int READ_AHEAD_MESSAGES = 1_024;
 
@@ -52,7 +53,7 @@ public final class MessageOffer implements PopClaims.Offer {
 
   private final MessageCursor cursor;
   private final DueMessages due;
-  private final PopClaims claims;
+  private final Basket basket;
   private final ColdReader reader;
   private final OpenBudget budget;
   private final MessageTimeouts timeouts;
@@ -122,32 +123,32 @@ public final class MessageOffer implements PopClaims.Offer {
 
   public MessageOffer(
       MessageCursor cursor,
-      PopClaims claims,
+      Basket basket,
       ColdReader reader,
       OpenBudget budget,
       MessageTimeouts timeouts) {
     this.cursor = cursor;
     this.due = cursor.due();
-    this.claims = claims;
+    this.basket = basket;
     this.reader = reader;
     this.budget = budget;
     this.timeouts = timeouts;
-    this.visible = claims.visibility(cursor);
-    this.autoAck = claims.pop.request.autoAck();
+    this.visible = basket.visibility(cursor);
+    this.autoAck = basket.request.autoAck();
     this.next = cursor.nextWanted();
   }
 
-  /** Selects messages, and adds the offer to the claims unless it is empty or needs a read. */
+  /** Selects messages, and adds the offer to the basket unless it is empty or needs a read. */
   public void offerNext() {
     if (cursor.concurrencyLeft() == 0 || !cursor.hasPending()) {
       return;
     }
-    left = Math.min(claims.wanted(), Math.min(cursor.concurrencyLeft(), cursor.rateLeft()));
-    if (cursor.keepsOrder() && claims.pop.request.terms().isForTarget()) {
+    left = Math.min(basket.wanted(), Math.min(cursor.concurrencyLeft(), cursor.rateLeft()));
+    if (cursor.keepsOrder() && basket.request.terms().isForTarget()) {
       // The deliverer makes a pop's calls at the same time.
       left = Math.min(left, 1);
     }
-    if (left == 0 || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
+    if (left == 0 || timeouts.redrives(cursor, basket.request.terms().redrive(), left)) {
       return;
     }
     if (cursor.offloaded().dueDeferredCount() == 1
@@ -165,7 +166,7 @@ public final class MessageOffer implements PopClaims.Offer {
     boolean isTurnOfReturned = due.isTurnOfReturned();
     var end = End.COMPLETE;
     // The first kind takes up to half, the second up to all the rest, the first what is then left.
-    for (int turn = 0; turn < 3 && end != End.READING && !claims.closed; turn++) {
+    for (int turn = 0; turn < 3 && end != End.READING && !basket.isClosed(); turn++) {
       reserved = turn == 0 ? left / 2 : 0;
       if (wantsMore()) {
         end = isTurnOfReturned ? addReturned() : addOthers();
@@ -216,7 +217,7 @@ public final class MessageOffer implements PopClaims.Offer {
     var end = End.EXHAUSTED;
     while (end == End.EXHAUSTED && offsets.hasNext()) {
       long offset = offsets.nextLong();
-      var message = cursor.open().at(offset);
+      var message = cursor.open.at(offset);
       end = message == null ? loadOffloaded(offset, offsets) : addAgain(message, walk);
     }
     dropUndeliverable();
@@ -246,7 +247,7 @@ public final class MessageOffer implements PopClaims.Offer {
 
   /** Loads an offloaded message, and the offloaded ones that follow in its line. */
   private End loadOffloaded(long first, PrimitiveIterator.OfLong following) {
-    int available = budget.capacityToLoad(cursor.group) - claims.opening;
+    int available = budget.capacityToLoad(cursor.group) - basket.opening();
     cannotLoad = available <= 0 && !autoAck;
     if (cannotLoad || !wantsMore() || !readsMore()) {
       return End.COMPLETE;
@@ -274,7 +275,7 @@ public final class MessageOffer implements PopClaims.Offer {
    * ever.
    */
   private boolean mayTakeNew() {
-    return cursor.admitsNew() && !cursor.isAtOpenLimit() && cursor.headDueMicros() == 0;
+    return cursor.admitsNew() && !cursor.isAtOpenLimit() && cursor.headDueMicros == 0;
   }
 
   private void finish(End end) {
@@ -292,12 +293,12 @@ public final class MessageOffer implements PopClaims.Offer {
     } else {
       // The offer may never be taken, and then nothing settles the cursor.
       cursor.charge();
-      claims.offer(this);
+      basket.offer(this);
     }
   }
 
   private boolean wantsMore() {
-    return left > reserved && claims.hasCapacity();
+    return left > reserved && basket.hasCapacity();
   }
 
   /** Adds an open message; {@code EXHAUSTED} when the search may go on with the next one. */
@@ -306,11 +307,11 @@ public final class MessageOffer implements PopClaims.Offer {
       return End.COMPLETE;
     }
     boolean alone = comesAlone(message);
-    if (alone && pieces.isEmpty() && claims.hasOthers()) {
+    if (alone && pieces.isEmpty() && basket.hasOthers()) {
       // The next pop begins here, so that busy partitions can't keep the message waiting.
       keepTurn();
     }
-    if (alone && (!pieces.isEmpty() || claims.hasOthers())) {
+    if (alone && (!pieces.isEmpty() || basket.hasOthers())) {
       return End.COMPLETE;
     }
     var segment = segmentAt(message.offset);
@@ -324,17 +325,21 @@ public final class MessageOffer implements PopClaims.Offer {
       return End.EXHAUSTED;
     }
     if (visible.ageFrom(segment) > segment.createdAtMicros()
-        && message.deliveries() == 0
+        && message.deliveries == 0
         && visible.delayEndMicros(segment, frame) > visible.nowMicros()) {
       tooEarly.put(message, visible.delayEndMicros(segment, frame));
       return End.EXHAUSTED;
     }
-    claims.count(frame.sizeBytes());
-    claims.redelivering += autoAck ? 0 : 1;
+    basket.count(frame.sizeBytes());
+    if (!autoAck) {
+      basket.countLease(false);
+    }
     // The response would scan the segment from its start for each redelivered message.
     boolean near = message.offset - segment.base() < WALK_FRAMES_MAX;
     add(new Piece(message, near ? segment : walk.only(segment, message.offset), false));
-    claims.closed |= alone;
+    if (alone) {
+      basket.close();
+    }
     return alone ? End.COMPLETE : End.EXHAUSTED;
   }
 
@@ -346,21 +351,21 @@ public final class MessageOffer implements PopClaims.Offer {
   private boolean comesAlone(OpenMessage message) {
     var options = cursor.options();
     return !autoAck
-        && (message.alone()
-            || (message.failures() > 0 && cursor.keepsOrder() && options.countsDeliveries()));
+        && (message.alone
+            || (message.failures > 0 && cursor.keepsOrder() && options.countsDeliveries()));
   }
 
   /** While a pop waits for the read of a message that comes alone, it tries no other partition. */
   private void closeIfAlone(OpenMessage message) {
-    if (comesAlone(message) && claims.waitsForReads()) {
-      claims.closed = true;
+    if (comesAlone(message) && basket.waitsForReads()) {
+      basket.close();
     }
   }
 
   /** Ends the pop's search here, and leaves the partition at the front of the ready list. */
   private void keepTurn() {
     cursor.group.rotation.putFirst(cursor);
-    claims.closed = true;
+    basket.close();
   }
 
   private void add(Piece piece) {
@@ -380,7 +385,7 @@ public final class MessageOffer implements PopClaims.Offer {
   }
 
   private boolean readsMore() {
-    return pieces.isEmpty() || claims.waitsForReads();
+    return pieces.isEmpty() || basket.waitsForReads();
   }
 
   private End readVisible(OpenMessage first) {
@@ -390,16 +395,16 @@ public final class MessageOffer implements PopClaims.Offer {
       if (message.state() == State.VISIBLE && cursor.partition.cachedAt(message.offset) == null) {
         offsets.add(message.offset);
       }
-      message = cursor.open().after(message.offset);
+      message = cursor.open.after(message.offset);
     }
-    reader.fetchAt(claims.pop::isOver, cursor, seen, offsets, cursor::complete);
+    reader.fetchAt(basket.pop::isOver, cursor, seen, offsets, cursor::complete);
     return End.READING;
   }
 
   /** How many more messages the limit of open messages lets this pop open. */
   private int available() {
-    return budget.available(cursor.group, claims.pop.request.terms(), claims.redelivering)
-        - claims.opening;
+    return budget.available(cursor.group, basket.request.terms(), basket.redelivering())
+        - basket.opening();
   }
 
   /** Loads due deferred messages, which the pop then finds among those in order. */
@@ -431,13 +436,13 @@ public final class MessageOffer implements PopClaims.Offer {
 
   private End addNew() {
     openingsLeft = available();
-    if (!autoAck && claims.coming > 0 && openingsLeft <= claims.coming) {
+    if (!autoAck && basket.coming() > 0 && openingsLeft <= basket.coming()) {
       // Only the results of the pop's other reads can show whether any capacity is left.
       keepTurn();
       return End.COMPLETE;
     }
     if (wantsMore() && mayOpen() && next == cursor.nextWanted()) {
-      claims.skipExpired(cursor);
+      new ExpiredMessages(cursor, basket, reader).skip();
       if (cursor.fetching()) {
         return End.READING;
       }
@@ -472,7 +477,7 @@ public final class MessageOffer implements PopClaims.Offer {
     if (pieces.isEmpty()) {
       seen.clear();
     }
-    reader.fetch(claims.pop::isOver, cursor, seen, next, Math.max(left, READ_AHEAD_MESSAGES));
+    reader.fetch(basket.pop::isOver, cursor, seen, next, Math.max(left, READ_AHEAD_MESSAGES));
     if (pieces.isEmpty()) {
       // Advances the cursor, so that the delayed messages that were set aside are not read again.
       // The read holds the cursor by now, so it keeps its turn.
@@ -492,7 +497,7 @@ public final class MessageOffer implements PopClaims.Offer {
     for (; wantsMore() && frame.next(); next++) {
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
       message.delayUntil(visible.delayEndMicros(segment, frame));
-      if (message.dueMicros() > visible.nowMicros()) {
+      if (message.dueMicros > visible.nowMicros()) {
         if (!setsAside(message, segment, frame)) {
           return;
         }
@@ -503,9 +508,9 @@ public final class MessageOffer implements PopClaims.Offer {
         }
         if (!autoAck) {
           openingsLeft--;
-          claims.opening++;
+          basket.countLease(true);
         }
-        claims.count(frame.sizeBytes());
+        basket.count(frame.sizeBytes());
         add(new Piece(message, segment, true));
       }
     }
@@ -517,13 +522,13 @@ public final class MessageOffer implements PopClaims.Offer {
    */
   private boolean setsAside(OpenMessage delayed, Segment segment, Frames.Reader frame) {
     long now = visible.nowMicros();
-    if (cursor.keepsOrder() || !claims.pop.request.terms().passesDelayed()) {
-      headDueMicros = delayed.dueMicros();
+    if (cursor.keepsOrder() || !basket.request.terms().passesDelayed()) {
+      headDueMicros = delayed.dueMicros;
       return false;
     }
     boolean fitsMemory =
         setAside.size() < Limits.BATCH_MAX
-            && openingsLeft - 1 > budget.held(cursor.group) + claims.opening + setAside.size();
+            && openingsLeft - 1 > budget.held(cursor.group) + basket.opening() + setAside.size();
     var deferral =
         !cursor.defers() || (fitsMemory && !MessageCursor.waitsLong(delayed, now))
             ? OpenBudget.Deferral.NO
@@ -532,11 +537,11 @@ public final class MessageOffer implements PopClaims.Offer {
       var alone = new Segment(delayed.offset, 1, segment.createdAtMicros(), frame.alone());
       toDefer.add(new Piece(delayed, alone, true));
     } else if (deferral == OpenBudget.Deferral.LATER) {
-      headDueMicros = Math.min(delayed.dueMicros(), now + deferral.pauseMicros);
+      headDueMicros = Math.min(delayed.dueMicros, now + deferral.pauseMicros);
     } else if (fitsMemory && mayHoldPartition(delayed)) {
       setAside.add(delayed);
     } else {
-      headDueMicros = Math.min(delayed.dueMicros(), now + NO_CAPACITY_MICROS);
+      headDueMicros = Math.min(delayed.dueMicros, now + NO_CAPACITY_MICROS);
     }
     return headDueMicros == 0;
   }
@@ -549,7 +554,7 @@ public final class MessageOffer implements PopClaims.Offer {
 
   /** Moves the cursor over the new messages that were offered, set aside or found expired. */
   private void pass() {
-    setAside.forEach(message -> cursor.add(message, State.WAITING, null, message.dueMicros()));
+    setAside.forEach(message -> cursor.add(message, State.WAITING, null, message.dueMicros));
     setAside.clear();
     toDefer.forEach(piece -> cursor.offloaded().addDeferred(piece.message(), piece.segment()));
     toDefer.clear();
@@ -561,7 +566,7 @@ public final class MessageOffer implements PopClaims.Offer {
     }
     if (isAtOpenLimit) {
       budget.waitAtLimit(cursor);
-      claims.pop.limited = true;
+      basket.pop.markLimited();
     }
     cursor.settle();
   }
@@ -592,8 +597,8 @@ public final class MessageOffer implements PopClaims.Offer {
         cursor.close(message);
       }
       boolean suspect =
-          message.alone()
-              && LeaseExpiry.isSuspect(cursor.options(), message.failures(), message.unanswered());
+          message.alone
+              && LeaseExpiry.isSuspect(cursor.options(), message.failures, message.unanswered);
       extend(runs, message, piece.segment(), suspect);
     }
     cursor.delivered(pieces.size(), now);
@@ -603,12 +608,12 @@ public final class MessageOffer implements PopClaims.Offer {
   }
 
   private void lease(OpenMessage message, boolean isNew, long now) {
-    long until = now + claims.leaseSeconds(cursor) * MessageCursor.MICROS;
-    message.takenBy(claims.pop.request.caller(), claims.pop.number, claims.messages, now);
+    long until = now + basket.leaseSeconds(cursor) * MessageCursor.MICROS;
+    message.takenBy(basket.request.caller(), basket.pop.number(), basket.messages(), now);
     if (isNew) {
-      cursor.add(message, State.LEASED, claims.leaseId, until);
+      cursor.add(message, State.LEASED, basket.leaseId, until);
     } else {
-      cursor.place(message, State.LEASED, claims.leaseId, until);
+      cursor.place(message, State.LEASED, basket.leaseId, until);
     }
   }
 
@@ -620,12 +625,12 @@ public final class MessageOffer implements PopClaims.Offer {
         last != null
                 && last.firstOffset() + last.count() == message.offset
                 && last.skip() + last.count() == skip
-                && last.deliveries() == message.deliveries()
-                && last.firstDeliveredMicros() == message.firstDeliveredMicros()
+                && last.deliveries() == message.deliveries
+                && last.firstDeliveredMicros() == message.firstDeliveredMicros
             ? runs.removeLast().count()
             : 0;
     runs.add(
         Run.of(segment, skip - before, before + 1)
-            .delivered(message.deliveries(), message.firstDeliveredMicros(), suspect));
+            .delivered(message.deliveries, message.firstDeliveredMicros, suspect));
   }
 }

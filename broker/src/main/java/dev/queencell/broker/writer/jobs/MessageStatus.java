@@ -1,15 +1,19 @@
 package dev.queencell.broker.writer.jobs;
 
+import dev.queencell.broker.engine.JobState;
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
-import dev.queencell.broker.writer.queue.GroupCursor.Head;
-import dev.queencell.broker.writer.queue.GroupCursor.Hold;
+import dev.queencell.broker.writer.queue.CursorStatus;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Chooses the message whose age is reported as a consumer group's lag in one partition ({@link
- * MessageCursor}), and describes that message's delivery state. Changes nothing.
+ * What a {@link MessageCursor} shows: the message whose age is reported as its group's lag in the
+ * partition, and the delivery state of single messages. Changes nothing.
  */
-public record MessageStatus(MessageCursor cursor) {
-  Head head() {
+public record MessageStatus(MessageCursor cursor) implements CursorStatus {
+  @Override
+  public Head head() {
     return head(first());
   }
 
@@ -56,13 +60,16 @@ public record MessageStatus(MessageCursor cursor) {
    * null. It is left out if it is that head, unless it waits for a retry in an unordered queue. The
    * deferred message that falls due first stands for all deferred ones.
    */
-  public OpenMessage oldestBeside(Head head) {
+  @Override
+  public Oldest oldestBeside(Head head) {
     var oldest =
         earlier(
             earlier(cursor.open.after(-1), cursor.offloaded().firstRedelivery()),
             cursor.offloaded().firstDeferred());
     boolean retries = oldest != null && !cursor.keepsOrder() && awaitsRetry(oldest);
-    return oldest == null || (oldest.offset == head.offset() && !retries) ? null : oldest;
+    return oldest == null || (oldest.offset == head.offset() && !retries)
+        ? null
+        : new Oldest(oldest.sinceMicros(false), head(oldest));
   }
 
   private static boolean awaitsRetry(OpenMessage message) {
@@ -70,7 +77,7 @@ public record MessageStatus(MessageCursor cursor) {
   }
 
   /** The delivery of an open message, or for null of the first new one. */
-  public Head head(OpenMessage message) {
+  private Head head(OpenMessage message) {
     if (message == null) {
       return Head.undelivered(cursor.nextWanted(), cursor.isLimited());
     }
@@ -91,5 +98,77 @@ public record MessageStatus(MessageCursor cursor) {
         // Only a postponement leaves a message that was delivered without an attempt.
         message.deliveries == 0 && message.wasDelivered() ? message.dueMicros : 0,
         cursor.isLimited());
+  }
+
+  @Override
+  public void addOpenOffsets(Roaring64NavigableMap offsets) {
+    cursor.open.below(Long.MAX_VALUE).forEach(offsets::addLong);
+    cursor.offloaded().addOffsetsTo(offsets);
+  }
+
+  @Override
+  public long passedByPops() {
+    return Math.min(cursor.beforeLookAhead, cursor.passed());
+  }
+
+  @Override
+  public boolean mayGiveUp(long offset) {
+    return offset == cursor.nextWanted() || cursor.isOpen(offset);
+  }
+
+  @Override
+  public Deliveries deliveriesOf(Segment segment, long offset) {
+    var message = cursor.open.at(offset);
+    return message == null
+        ? CursorStatus.super.deliveriesOf(segment, offset)
+        : new Deliveries(
+            message.deliveries,
+            message.firstDeliveredMicros,
+            message.leaseId,
+            message.createdAtMicros);
+  }
+
+  @Override
+  public int failuresOf(long offset) {
+    return cursor.open.at(offset) == null ? 0 : cursor.open.at(offset).failures;
+  }
+
+  @Override
+  public ReadPosition position() {
+    var inRowsAlone = new Roaring64NavigableMap(false, false);
+    cursor.offloaded().addOffsetsTo(inRowsAlone);
+    return cursor.open.position(
+        cursor.group.name,
+        cursor.passed(),
+        inRowsAlone::contains,
+        cursor.nowMicros(),
+        cursor.timeline());
+  }
+
+  @Override
+  public boolean wasDelivered() {
+    return cursor.wasDelivered();
+  }
+
+  @Override
+  public long deferredDueMicros() {
+    return cursor.offloaded().dueDeferredCount() > 0
+        ? cursor.deferred.first().dueAtMicros()
+        : Long.MAX_VALUE;
+  }
+
+  @Override
+  public JobState stateAt(long offset, JobState undelivered, long nowMicros) {
+    if (!cursor.isOpen(offset)) {
+      return cursor.hasCompleted(offset) ? JobState.FINISHED : undelivered;
+    }
+    var message = cursor.open.at(offset);
+    if (message == null) {
+      return null;
+    }
+    // A spent message is about to become a dead letter, and no retry follows.
+    boolean leased = message.state() == State.LEASED || message.state() == State.SPENT;
+    return JobState.open(
+        leased, message.wasDelivered(), message.deliveries, message.dueMicros, nowMicros);
   }
 }

@@ -33,12 +33,6 @@ import java.util.function.Consumer;
 public final class MessageTimeouts {
   static final long STRAGGLER_MICROS = 300 * MessageCursor.MICROS;
 
-  /**
-   * Open messages that one commit expires, or ends for a seek or a purge; a purge counts the
-   * cursors that it moves too. Each is a row, and all tenants wait for that commit.
-   */
-  public static final int COMMIT_MESSAGES_MAX = 2_000;
-
   private final WriterClock clock;
   private final OpenCommit commit;
   private final ColdReader reader;
@@ -128,7 +122,7 @@ public final class MessageTimeouts {
       deadlinesMicros = now;
       deadlines = 0;
     }
-    return deadlines < COMMIT_MESSAGES_MAX;
+    return deadlines < OpenCommit.OPEN_MESSAGES_MAX;
   }
 
   private void leaveOverdue(MessageCursor cursor) {

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.jobs;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
+import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.QueueCharge;
 import dev.queencell.broker.writer.queue.Seek;
 import java.util.List;
@@ -22,8 +23,11 @@ public record OffloadedMessages(MessageCursor cursor) {
    */
   private static final int UNSWEPT_MAX = 100;
 
-  /** A page-in takes the waiting messages of a cursor into memory, whatever the budget says. */
-  private static final int WAITING_PAGED_MAX = 16;
+  /**
+   * A cursor that is built from its rows takes so many waiting messages into memory, whatever the
+   * budget says.
+   */
+  private static final int WAITING_REBUILT_MAX = 16;
 
   /** The wait between two steps of offloading, and for the end of a read. */
   private static final long OFFLOAD_PAUSE_MICROS = 20_000;
@@ -63,7 +67,7 @@ public record OffloadedMessages(MessageCursor cursor) {
     return cursor.processing() == 0
         && !cursor.awaitsRead
         && !cursor.overdue
-        && cursor.open.waiting.size() <= WAITING_PAGED_MAX
+        && cursor.open.waiting.size() <= WAITING_REBUILT_MAX
         && cursor.open.all().stream()
             .allMatch(message -> message.copyBytes == 0 && message.state() != State.SPENT)
         && (cursor.redeliveries == null
@@ -161,7 +165,7 @@ public record OffloadedMessages(MessageCursor cursor) {
       return;
     }
     var durable = cursor.open.visible.stream().filter(message -> !message.dirty);
-    for (var message : durable.limit(MessageTimeouts.COMMIT_MESSAGES_MAX).toList()) {
+    for (var message : durable.limit(OpenCommit.OPEN_MESSAGES_MAX).toList()) {
       cursor.redeliveries.add(message.toRow(cursor));
       cursor.release(message);
     }

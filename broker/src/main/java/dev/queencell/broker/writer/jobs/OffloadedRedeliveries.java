@@ -228,7 +228,7 @@ public final class OffloadedRedeliveries {
     var copies =
         offsetsFrom(from)
             .takeWhile(offset -> offset < cursor.partition.firstOffset())
-            .limit(MessageTimeouts.COMMIT_MESSAGES_MAX)
+            .limit(OpenCommit.OPEN_MESSAGES_MAX)
             .boxed()
             .toList();
     if (copies.isEmpty()) {

@@ -303,14 +303,14 @@ public final class OpenBudget {
 
   public void waitAtLimit(MessageCursor cursor) {
     var account = account(cursor);
-    cursor.beginWaitAtOpenLimit();
+    cursor.setAtOpenLimit(true);
     account.atLimit.computeIfAbsent(cursor.group, _ -> new LinkedHashSet<>()).add(cursor);
     retrySoon(account);
   }
 
   void endWaitAtLimit(MessageCursor cursor) {
     if (cursor.isAtOpenLimit()) {
-      cursor.endWaitAtOpenLimit();
+      cursor.setAtOpenLimit(false);
       var account = account(cursor);
       var ofGroup = account.atLimit.get(cursor.group);
       if (ofGroup.remove(cursor) && ofGroup.isEmpty()) {

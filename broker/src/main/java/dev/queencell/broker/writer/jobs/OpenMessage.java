@@ -115,10 +115,6 @@ public final class OpenMessage {
     stored = true;
   }
 
-  public long openedAtMicros() {
-    return openedAtMicros;
-  }
-
   public State state() {
     return state;
   }
@@ -276,47 +272,5 @@ public final class OpenMessage {
         unanswered,
         leaseSize,
         alone);
-  }
-
-  // What other packages read.
-
-  public long dueMicros() {
-    return dueMicros;
-  }
-
-  public UUID leaseId() {
-    return leaseId;
-  }
-
-  public long leasedAtMicros() {
-    return leasedAtMicros;
-  }
-
-  public long firstDeliveredMicros() {
-    return firstDeliveredMicros;
-  }
-
-  public int deliveries() {
-    return deliveries;
-  }
-
-  public int failures() {
-    return failures;
-  }
-
-  public int copyBytes() {
-    return copyBytes;
-  }
-
-  public int unanswered() {
-    return unanswered;
-  }
-
-  public boolean alone() {
-    return alone;
-  }
-
-  public int leaseSize() {
-    return leaseSize;
   }
 }

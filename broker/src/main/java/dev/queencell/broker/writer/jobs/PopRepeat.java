@@ -10,9 +10,9 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.Basket;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.pop.PopClaims;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import java.util.ArrayList;
@@ -59,7 +59,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
       if (holder instanceof MessageCursor cursor
           && cursor.group.name.equals(PopRequest.QUEUE_MODE)
           && cursor.group.queue.key.name().equals(queueName)) {
-        var messages = cursor.open().of(leaseId);
+        var messages = cursor.open.of(leaseId);
         messages.sort(Comparator.comparingLong(message -> message.offset));
         held.put(cursor, messages);
       }
@@ -82,8 +82,8 @@ public final class PopRepeat extends WriterCommand<Repeated> {
   }
 
   private boolean isIntact(OpenMessage message, int stillLeased, long now) {
-    return (message.leaseSize() == 0 || message.leaseSize() == stillLeased)
-        && now - message.leasedAtMicros() <= withinSeconds * MessageCursor.MICROS
+    return (message.leaseSize == 0 || message.leaseSize == stillLeased)
+        && now - message.leasedAtMicros <= withinSeconds * MessageCursor.MICROS
         && (!read.containsKey(message) || read.get(message).count() > 0);
   }
 
@@ -121,7 +121,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
             MessageOffer.extend(runs, message, read.get(message), false);
           }
           cursor.settle();
-          claims.add(PopClaims.claimOf(cursor, runs));
+          claims.add(Basket.claimOf(cursor, runs));
         });
     long bytes = held.values().stream().flatMap(List::stream).mapToLong(this::responseBytes).sum();
     return new PopResult(leaseId, claims, PopResult.Policy.PLAIN, 0, bytes);

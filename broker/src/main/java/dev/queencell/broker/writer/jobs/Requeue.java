@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.jobs;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.jobs.CopyWalk.Copy;
-import dev.queencell.broker.writer.paging.PartitionWalk;
 import dev.queencell.broker.writer.push.Appends;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.Group;
@@ -15,7 +14,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
@@ -37,7 +35,6 @@ public final class Requeue {
 
   private final OpenCommit commit;
   private final ColdReader reader;
-  private final MessageTimeouts timeouts;
   private final Appends appends;
   private final DeadLetterFiling deadLetters;
   private final Group.Deletion deletion = new Group.Deletion();
@@ -51,61 +48,21 @@ public final class Requeue {
   public Requeue(
       OpenCommit commit,
       ColdReader reader,
-      MessageTimeouts timeouts,
       Appends appends,
       DeadLetterFiling deadLetters,
       Runnable then) {
     this.commit = commit;
     this.reader = reader;
-    this.timeouts = timeouts;
+
     this.appends = appends;
     this.deadLetters = deadLetters;
     this.then = then;
   }
 
-  /** Whether a group's deletion has to wait for a requeue. */
-  public static boolean isNeeded(Group group) {
-    return !(group.isBeingDeleted() && group.deletion().requeued())
-        && (withCopies(group).findAny().isPresent() || mayHavePagedCopies(group));
-  }
-
-  private static Stream<Partition> withCopies(Group group) {
-    return group.queue.copyBytes() == 0
-        ? Stream.empty()
-        : group.queue.partitions.values().stream().filter(one -> hasCopies(group, one));
-  }
-
-  private static boolean hasCopies(Group group, Partition partition) {
+  static boolean hasCopies(Group group, Partition partition) {
     return partition.cursor(group) instanceof MessageCursor cursor
         && (cursor.outlivesSegments()
             || (cursor.offloaded().deferredCount() > 0 && group.queue.groups.size() > 1));
-  }
-
-  private static boolean mayHavePagedCopies(Group group) {
-    var paged = group.queue.pagedOut();
-    return paged.hasDeferred(group)
-        && (paged.totals().outliving() > 0 || group.queue.groups.size() > 1);
-  }
-
-  /**
-   * The {@code orphanedAtMicros} of a queue whose last group is deleted now. It lies before all
-   * requeued messages.
-   */
-  public static long orphanedAtMicros(Group last, long nowMicros) {
-    if (last.isBeingDeleted()) {
-      return firstTryMicros(last, last.deletion().startedAtMicros());
-    }
-    boolean hasBacklog =
-        last.unread() > 0
-            || !last.queue.pagedOut().backlogAfter(last).isEnd()
-            || last.cursors().stream().anyMatch(cursor -> cursor.pending() > 0);
-    boolean mayHaveJobs = last.queue.defersJobs() && last.queue.options().sqs() == null;
-    return hasBacklog ? firstTryMicros(last, mayHaveJobs || isNeeded(last) ? nowMicros : 0) : 0;
-  }
-
-  /** When an unfinished deletion of a queue's last group began; without one, the given time. */
-  private static long firstTryMicros(Group last, long otherwiseMicros) {
-    return last.hasOrphaned() ? last.queue.options().orphanedAtMicros() : otherwiseMicros;
   }
 
   /** Begins to requeue the messages of some groups, or only waits for a requeue under way. */
@@ -135,13 +92,13 @@ public final class Requeue {
   private void nextGroup() {
     while (!groupsLeft.isEmpty()) {
       var group = groupsLeft.remove();
-      if (isNeeded(group)) {
-        partitionsOf(group)
-            .run(
-                (partition, _, done) ->
-                    step(new CopyWalk((MessageCursor) partition.cursor(group)), done),
-                this::keepAlive,
-                this::nextGroup);
+      if (JobHandover.holdsCopies(group)) {
+        JobHandover.visitCopies(
+            group,
+            one -> mayLoseAny((MessageCursor) one.cursor(group)),
+            (partition, done) -> step(new CopyWalk((MessageCursor) partition.cursor(group)), done),
+            this::keepAlive,
+            this::nextGroup);
         return;
       }
     }
@@ -161,15 +118,7 @@ public final class Requeue {
     }
   }
 
-  private PartitionWalk partitionsOf(Group group) {
-    var found = new PartitionWalk(group, withCopies(group), one -> hasCopies(group, one));
-    if (mayHavePagedCopies(group)) {
-      found.addPagedOut(one -> mayLoseAny(one.cursor(group)));
-    }
-    return found;
-  }
-
-  private boolean mayLoseAny(GroupCursor cursor) {
+  private boolean mayLoseAny(MessageCursor cursor) {
     var others = otherReaders(cursor);
     var copied = new Roaring64NavigableMap(false, false);
     cursor.addCopiedOffsets(copied);

@@ -3,11 +3,15 @@ package dev.queencell.broker.writer.jobs;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.Turns;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
 import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;
+import dev.queencell.broker.writer.queue.StoredCursor;
 import java.util.HashMap;
 import java.util.List;
 
@@ -16,7 +20,45 @@ import java.util.List;
  * survive a crash, and the saved state of an unloaded queue. The order of the values in {@link
  * #save} is a stored format.
  */
-record StoredMessageCursor(MessageCursor cursor) {
+final class StoredMessageCursor extends StoredCursor {
+  private final MessageCursor cursor;
+
+  StoredMessageCursor(MessageCursor cursor) {
+    super(cursor);
+    this.cursor = cursor;
+  }
+
+  @Override
+  public void load(CursorRow row) {
+    var state = row.messageState();
+    cursor.handedOut = state.handedOut();
+    cursor.beforeLookAhead =
+        state.firstDeferredAhead() < 0 ? Long.MAX_VALUE : state.firstDeferredAhead() - 1;
+    cursor.turns = state.turns().equals(Turns.START) ? Turns.START : state.turns();
+  }
+
+  @Override
+  public long deferredBytes() {
+    long others = (long) cursor.openCount() - cursor.offloaded().deferredCount();
+    return others * DeferredMessages.ROW_OVERHEAD_BYTES
+        + (cursor.deferred == null ? 0 : cursor.deferred.bytes);
+  }
+
+  /** The next {@code settle} charges their memory. */
+  @Override
+  public void load(RateRow row, long nowMicros) {
+    cursor.rate = PartitionRate.load(row.log(), nowMicros);
+  }
+
+  @Override
+  public void loaded(boolean wasSaved) {
+    if (wasSaved) {
+      cursor.settle();
+    } else {
+      cursor.reconsider();
+    }
+  }
+
   /** Has a commit insert, update or delete the rows of messages that have changed. */
   void write(List<OpenMessage> unwritten, Commit rows) {
     for (var message : unwritten) {
@@ -31,7 +73,8 @@ record StoredMessageCursor(MessageCursor cursor) {
   }
 
   /** Loads a row with its tenant. Deferred and visible messages stay outside memory. */
-  void load(OpenRow row, long nowMicros) {
+  @Override
+  public void load(OpenRow row, long nowMicros) {
     if (row.deferred()) {
       cursor.deferred().add(row);
     } else if (isVisible(row, nowMicros)) {
@@ -47,15 +90,13 @@ record StoredMessageCursor(MessageCursor cursor) {
     return !row.leased() && (row.dueAtMicros() <= nowMicros || hasLease);
   }
 
-  /** Takes the rows of a paged-out cursor, which may be only looked at, and so charges nothing. */
-  void loadPagedOut(DeferredMessages.PagedOutRows rows, long waitingFromMicros) {
-    var deferred = rows.kept().stream().filter(OpenRow::deferred).toList();
-    if (!deferred.isEmpty() || !rows.ended().isEmpty()) {
-      cursor
-          .deferred()
-          .restore(new DeferredMessages.PagedOutRows(deferred, rows.ended()), waitingFromMicros);
+  @Override
+  public void loadDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {
+    var deferred = kept.stream().filter(OpenRow::deferred).toList();
+    if (!deferred.isEmpty() || !ended.isEmpty()) {
+      cursor.deferred().restoreDetached(deferred, ended, waitingFromMicros);
     }
-    for (var row : rows.kept()) {
+    for (var row : kept) {
       if (!row.deferred()) {
         var message = new OpenMessage(row);
         if (row.dueAtMicros() < waitingFromMicros) {
@@ -68,15 +109,16 @@ record StoredMessageCursor(MessageCursor cursor) {
     }
   }
 
-  /** Charges the messages of a cursor that has been paged in. */
-  void pagedIn(OpenBudget budget) {
+  @Override
+  public void attach() {
+    super.attach();
     if (cursor.deferred != null) {
-      cursor.deferred.pagedIn();
+      cursor.deferred.attach();
     }
     var uncharged = cursor.open;
     cursor.open = OpenMessages.NONE;
     for (var message : uncharged.all()) {
-      if (budget.capacityToLoad(cursor.group) > 0) {
+      if (cursor.mayLoad()) {
         keep(message.toRow(cursor), cursor.nowMicros());
       } else {
         load(message.toRow(cursor), cursor.nowMicros());
@@ -100,14 +142,18 @@ record StoredMessageCursor(MessageCursor cursor) {
     return message;
   }
 
-  boolean hasStateToSave() {
-    return cursor.openCount() > 0
+  @Override
+  public boolean hasStateToSave() {
+    return super.hasStateToSave()
+        || cursor.openCount() > 0
         || cursor.headDueMicros != 0
         || (cursor.lookAhead != null && cursor.wasDelivered())
         || cursor.firstNewDueMicros() != 0;
   }
 
-  void save(StateOutput out) {
+  @Override
+  public void save(StateOutput out) {
+    super.save(out);
     out.each(
         cursor.open.all(),
         message ->
@@ -123,7 +169,9 @@ record StoredMessageCursor(MessageCursor cursor) {
         .number(cursor.offloadsAtMicros);
   }
 
-  void restore(StateInput in) {
+  @Override
+  public void restore(StateInput in) {
+    super.restore(in);
     var holders = new HashMap<Caller, Caller>();
     in.each(
         () -> {
@@ -146,5 +194,7 @@ record StoredMessageCursor(MessageCursor cursor) {
     cursor.headDueMicros = in.number();
     cursor.defersFromMicros = in.number();
     cursor.offloadsAtMicros = in.number();
+    // One step of a load sets the wakeups of all cursors, so that they fire in their usual order.
+    cursor.settle();
   }
 }

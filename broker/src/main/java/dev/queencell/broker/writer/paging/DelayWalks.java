@@ -2,7 +2,6 @@ package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
@@ -30,7 +29,8 @@ import java.util.stream.Stream;
  * <p>Each of those methods starts the read of one page if that is due, and returns whether it did.
  * {@link Walks} has the other scans.
  */
-record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn pageIn) {
+record DelayWalks(
+    OpenCommit commit, ColdReader reader, Predicate<Queue> lacksStorageToDefer, PageIn pageIn) {
 
   private static final long READER_CHECK_MICROS = 100_000;
   private static final long CAPACITY_CHECK_MICROS = 1_000_000;
@@ -105,7 +105,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   private boolean hasCapacityForPage(Queue queue) {
     return !queue.activity.isOverfull()
         && queue.groups.values().stream().noneMatch(group -> group.isSeeding())
-        && !cursors.lacksStorageToDefer(queue);
+        && !lacksStorageToDefer.test(queue);
   }
 
   /**
@@ -127,7 +127,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
     var row = BuiltPartition.rowOf(partition);
     return partition.openCount() != row.deferred().rows()
         || Stream.of(partition.cursors())
-            .anyMatch(cursor -> cursor.nextDueOrExpiryMicros() < row.wakeMicros());
+            .anyMatch(cursor -> cursor.times().nextDueOrExpiryMicros() < row.wakeMicros());
   }
 
   /** Pages in the wanted partitions of one page, in the order of last due times. */
@@ -175,7 +175,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   }
 
   private static long dueMicrosOf(GroupCursor cursor) {
-    return cursor == null ? Long.MAX_VALUE : cursor.nextWaitingDueMicros();
+    return cursor == null ? Long.MAX_VALUE : cursor.times().nextWaitingDueMicros();
   }
 
   private void takeNextDue(Group group, PagedGroup own, PagedReads.Page page) {
@@ -184,7 +184,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
         page.partitions().stream()
             .map(one -> one.cursor(group))
             .filter(cursor -> cursor != null && cursor.waitingCount() > 0)
-            .min(Comparator.comparingLong(GroupCursor::nextWaitingDueMicros))
+            .min(Comparator.comparingLong(cursor -> cursor.times().nextWaitingDueMicros()))
             .orElse(null);
     if (dueMicrosOf(first) < dueMicrosOf(Lap.of(group).samples.nextDue())) {
       Lap.of(group).samples.setNextDue(first);

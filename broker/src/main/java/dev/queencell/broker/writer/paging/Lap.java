@@ -357,9 +357,10 @@ public final class Lap extends Rotation {
       return false;
     }
     long now = group.nowMicros();
-    if (cursor.isDelayed()
-        && (cursor.openCount() == cursor.waitingCount() || cursor.blockedUntilMicros() > now)) {
-      return cursor.delayedUntilMicros() <= now + GroupCursor.DUE_LEAD_MICROS;
+    if (cursor.times().isDelayed()
+        && (cursor.openCount() == cursor.waitingCount()
+            || cursor.times().blockedUntilMicros() > now)) {
+      return cursor.times().delayedUntilMicros() <= now + GroupCursor.DUE_LEAD_MICROS;
     }
     return isTurnNear(cursor);
   }

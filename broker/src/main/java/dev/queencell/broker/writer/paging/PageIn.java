@@ -172,8 +172,7 @@ public record PageIn(
       commit.contentsChanged(partition);
     }
     for (var cursor : partition.cursors()) {
-      cursor.writeIfOutdated();
-      cursor.pagedIn();
+      cursor.stored().attach();
       cursor.reconsider();
     }
 

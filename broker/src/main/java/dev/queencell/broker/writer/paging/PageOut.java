@@ -10,6 +10,7 @@ import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.Suspension;
 import dev.queencell.broker.writer.queue.TailCache;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import java.util.Comparator;
@@ -144,13 +145,28 @@ public record PageOut(
   private boolean mayLeave(Partition partition) {
     return !partition.hasUnwrittenChanges()
         && !PartitionKeys.areInUse(partition)
-        && Stream.of(partition.cursors()).noneMatch(GroupCursor::needsMemory)
+        && Stream.of(partition.cursors()).noneMatch(PageOut::needsMemory)
         && partition.openCount() <= PartitionRead.DEFERRED_ROWS_MAX
         && !IdlePartitions.of(partition.queue).isHeld(partition)
         && !hasDelayedSqsMessages(partition)
         && retention.wakeMicros(partition) > commit.nowMicros() + Walks.EXPIRY_LEAD_MICROS
         && partition.queue.awaitedPartitions.groupsAt(partition.name).isEmpty()
         && Stream.of(partition.cursors()).noneMatch(cursor -> Lap.of(cursor.group).needs(cursor));
+  }
+
+  /** A backoff or a rate limit stays unless the queue is crowded, so that the status shows it. */
+  private static boolean needsMemory(GroupCursor cursor) {
+    var suspension = cursor.suspension();
+    boolean mayEndSuspension =
+        !suspension.isOn()
+            || (cursor.times().isDelayed()
+                && (suspension.why() == Suspension.Why.DELAY
+                    || cursor.group.queue.activity.isCrowded()));
+    return cursor.dirty()
+        || cursor.fetching()
+        || !cursor.fetched().isEmpty()
+        || !mayEndSuspension
+        || cursor.times().needsMemory();
   }
 
   /** SQS counts its delayed messages in memory, also those that a native group has skipped. */

@@ -452,7 +452,7 @@ public final class PagedQueue implements PagedOut {
 
   void noteConsumed(Partition partition) {
     for (var cursor : partition.cursors()) {
-      of(cursor.group).hasConsumed |= cursor.wasDelivered() && cursor.passed() >= 0;
+      of(cursor.group).hasConsumed |= cursor.status().wasDelivered() && cursor.passed() >= 0;
     }
   }
 
@@ -484,18 +484,19 @@ public final class PagedQueue implements PagedOut {
     var own = of(cursor.group);
     boolean isReady = false;
     if (cursor.undelivered() > 0) {
-      isReady |= own.addBacklog(cursor.partition, cursor.isDelayed());
+      isReady |= own.addBacklog(cursor.partition, cursor.times().isDelayed());
     }
-    if (cursor.isDeferralRefused()) {
+    if (cursor.times().isDeferralRefused()) {
       undeferredAfter = undeferredAfter.rewoundTo(cursor.partition.lastDueMicros());
     }
     if (cursor.openCount() > cursor.waitingCount()) {
-      isReady |= own.addBacklog(cursor.partition, cursor.blockedUntilMicros() > nowMicros());
+      isReady |=
+          own.addBacklog(cursor.partition, cursor.times().blockedUntilMicros() > nowMicros());
     }
     if (cursor.waitingCount() > 0) {
       own.addBacklog(cursor.partition, true);
       own.waitingAfter = own.waitingAfter.rewoundTo(partitionDueMicros);
-      Lap.of(cursor.group).samples.pagedOutUntil(cursor.nextWaitingDueMicros());
+      Lap.of(cursor.group).samples.pagedOutUntil(cursor.times().nextWaitingDueMicros());
     }
     return isReady;
   }

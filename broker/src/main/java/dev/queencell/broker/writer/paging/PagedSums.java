@@ -142,7 +142,7 @@ final class PagedSums implements PagedOut.Totals {
                   cursor.pending(),
                   cursor.openCount(),
                   cursor.waitingCount(),
-                  cursor.deferredBytes());
+                  cursor.stored().deferredBytes());
       readByGroup.put(group, readBy(group).plus(own, sign));
       backlogByGroup.put(group, backlogOf(group).plus(ofGroup, sign));
       if (copies.messages > 0) {

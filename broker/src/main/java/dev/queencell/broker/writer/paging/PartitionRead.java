@@ -12,17 +12,14 @@ import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.store.SlotRange;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.jobs.DeferredMessages;
-import dev.queencell.broker.writer.jobs.MessageCursor;
-import dev.queencell.broker.writer.jobs.MessageTimeouts;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.Seek;
-import dev.queencell.broker.writer.span.SpanCursor;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -55,7 +52,7 @@ final class PartitionRead {
   /**
    * The most rows of open messages that one read brings. A partition with more is not paged out.
    */
-  static final int DEFERRED_ROWS_MAX = MessageTimeouts.COMMIT_MESSAGES_MAX;
+  static final int DEFERRED_ROWS_MAX = OpenCommit.OPEN_MESSAGES_MAX;
 
   final Queue queue;
 
@@ -370,13 +367,12 @@ final class PartitionRead {
     var cursor =
         cursors.add(group, partition, row == null ? next - 1 : Math.min(row.committed(), next - 1));
     if (row != null) {
-      cursor.builtFrom(row);
-      cursor.load(row);
+      cursor.stored().builtFrom(row);
+      cursor.stored().load(row);
     }
     loadDeliveryState(cursor, isMoved, isEnded);
     if (isMoved) {
-      cursor.pass(next - 1);
-      cursor.outdateRow();
+      cursor.stored().moveDetached(next - 1);
     }
   }
 
@@ -389,26 +385,23 @@ final class PartitionRead {
   private void loadDeliveryState(GroupCursor cursor, boolean isMoved, Predicate<OpenRow> isEnded) {
     var partition = cursor.partition;
     var id = new CursorId(partition.id, cursor.group.id);
-    if (cursor instanceof SpanCursor span && retries.containsKey(id)) {
-      span.load(retries.get(id));
-      if (isMoved) {
-        span.endSingleDeliveries();
-      }
-      if (span.awaitsRetry()
+    var stored = cursor.stored();
+    if (retries.containsKey(id)) {
+      stored.load(retries.get(id));
+      if (cursor.suspension().awaitsRetry()
           && (isMoved || BuiltPartition.rowOf(partition).epoch() < paged.resumedEpoch)) {
-        span.endSuspension();
-        span.outdateRow();
+        cursor.endSuspension();
+        stored.outdate();
       }
     }
-    if (cursor instanceof MessageCursor messages && rates.containsKey(id)) {
-      messages.load(rates.get(id), messages.nowMicros());
+    if (rates.containsKey(id)) {
+      stored.load(rates.get(id), cursor.group.nowMicros());
     }
-    if (cursor instanceof MessageCursor messages && openRows.containsKey(id)) {
+    if (openRows.containsKey(id)) {
       var byEnd = openRows.get(id).stream().collect(Collectors.partitioningBy(isEnded));
       // The queue's sums count a message as waiting if it was not due at the page-out.
-      messages.load(
-          new DeferredMessages.PagedOutRows(byEnd.get(false), byEnd.get(true)),
-          BuiltPartition.rowOf(partition).wakeMicros());
+      stored.loadDetached(
+          byEnd.get(false), byEnd.get(true), BuiltPartition.rowOf(partition).wakeMicros());
     }
   }
 

@@ -10,16 +10,16 @@ record PartitionSummary(Partition partition) {
   /** Whether a group has pending messages here that are not known to be delayed. */
   boolean hasDueFor(Group group) {
     var cursor = partition.cursor(group);
-    return cursor == null ? partition.pendingFor(group) > 0 : cursor.hasDue();
+    return cursor == null ? partition.pendingFor(group) > 0 : cursor.times().hasDue();
   }
 
   /** When a delayed message is next due, or a deferred one expires; 0 for never. */
   long dueMicros(long nowMicros) {
     long first = Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
-      long due = cursor.delayedUntilMicros();
+      long due = cursor.times().delayedUntilMicros();
       first = due > nowMicros ? Math.min(first, due) : first;
-      first = Math.min(first, cursor.nextDueOrExpiryMicros());
+      first = Math.min(first, cursor.times().nextDueOrExpiryMicros());
     }
     return first == Long.MAX_VALUE ? 0 : first;
   }

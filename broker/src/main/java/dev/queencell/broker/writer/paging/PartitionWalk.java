@@ -2,7 +2,6 @@ package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.writer.jobs.MessageCursor;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
@@ -13,17 +12,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
  * Visits those partitions of a queue that may have waiting jobs, in memory or paged out, and runs
  * an asynchronous action (a {@link Turn}) on a few at a time. The action gives a consumer group old
- * messages ({@code Backfill}), or saves a deleted group's ({@code Requeue}).
+ * messages, or saves those of a group that is deleted.
  *
  * <p>Partitions in memory come first, then, page by page, the paged-out ones with delayed messages.
- * The walk is a <em>holder</em> of its queue: it hears of every page-in, whichever request causes
- * it, and keeps the partition in memory until its turn is over. So none is missed. It also hears of
- * seeks, so that a backfill leaves out what the group has skipped meanwhile.
+ * The walk hears of every page-in, whichever request causes it, and keeps the partition in memory
+ * until its turn is over. So none is missed. It also hears of seeks, so that a backfill leaves out
+ * what the group has skipped meanwhile.
  */
 public final class PartitionWalk {
   /** How many idle partitions the walk may add once the queue admits no further page-ins. */
@@ -50,6 +50,7 @@ public final class PartitionWalk {
   private final Queue queue;
 
   private final Predicate<Partition> isWanted;
+  private final ToLongFunction<Partition> work;
 
   /** The partitions that wait for their turn, each with its {@code skippedUntilMicros}. */
   private final SequencedMap<Partition, Long> waiting = new LinkedHashMap<>();
@@ -83,13 +84,19 @@ public final class PartitionWalk {
    * {@linkplain #close closed}.
    *
    * @param isWanted tested at a partition's turn
+   * @param work estimates a turn, in messages and KiB
    */
-  public PartitionWalk(Group group, Stream<Partition> inMemory, Predicate<Partition> isWanted) {
+  public PartitionWalk(
+      Group group,
+      Stream<Partition> inMemory,
+      Predicate<Partition> isWanted,
+      ToLongFunction<Partition> work) {
 
     this.group = group;
     this.queue = group.queue;
 
     this.isWanted = isWanted;
+    this.work = work;
     inMemory.forEach(one -> waiting.put(one, 0L));
     IdlePartitions.of(queue).walks.add(this);
   }
@@ -138,6 +145,10 @@ public final class PartitionWalk {
     return currentWeight + weight(partition) <= WEIGHT_MAX && !current.containsKey(partition);
   }
 
+  private long weight(Partition partition) {
+    return Math.clamp(work.applyAsLong(partition), WEIGHT_MAX / TURNS_MAX, WEIGHT_MAX);
+  }
+
   private void beginNext(Turn turn, Runnable goOn) {
     var next = waiting.pollFirstEntry();
     var partition = next.getKey();
@@ -154,21 +165,6 @@ public final class PartitionWalk {
             goOn.run();
           });
     }
-  }
-
-  /**
-   * Estimates the work in a partition, in messages and KiB of copies. Only the copies of deferred
-   * messages have a known size, so any other open message makes the weight the largest.
-   */
-  private static long weight(Partition partition) {
-    long weight =
-        partition.nextOffset() - partition.firstOffset() + partition.deferredBytes() / 1_024;
-    for (var cursor : partition.cursors()) {
-      int deferred =
-          cursor instanceof MessageCursor messages ? messages.offloaded().deferredCount() : 0;
-      weight += deferred < cursor.openCount() ? WEIGHT_MAX : deferred;
-    }
-    return Math.clamp(weight, WEIGHT_MAX / TURNS_MAX, WEIGHT_MAX);
   }
 
   /** Tries to page in further partitions, and then runs a task; false at the walk's end. */

@@ -25,14 +25,16 @@ final class Samples {
 
   /** Null if that cursor is not known, or has changed. */
   GroupCursor nextDue() {
-    return nextDue == null || nextDue.gone() || nextDue.nextWaitingDueMicros() != nextDueMicros
+    return nextDue == null
+            || nextDue.gone()
+            || nextDue.times().nextWaitingDueMicros() != nextDueMicros
         ? null
         : nextDue;
   }
 
   void setNextDue(GroupCursor cursor) {
     nextDue = cursor;
-    nextDueMicros = cursor.nextWaitingDueMicros();
+    nextDueMicros = cursor.times().nextWaitingDueMicros();
   }
 
   /** Notes that a deferred message with a due time is paged out. */

@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Scans a queue's partitions that are only in the database (paged out): to list them, deliver from
@@ -29,6 +30,7 @@ public record Walks(
     QueueDirectory directory,
     Cursors cursors,
     RetentionSchedule retention,
+    Predicate<Queue> lacksStorageToDefer,
     PageIn pageIn) {
   /** Partitions are paged in this long before they expire, so that they share reads and commits. */
   static final long EXPIRY_LEAD_MICROS = 10_000_000;
@@ -158,7 +160,7 @@ public record Walks(
   }
 
   DelayWalks delays() {
-    return new DelayWalks(commit, reader, cursors, pageIn);
+    return new DelayWalks(commit, reader, lacksStorageToDefer, pageIn);
   }
 
   boolean recount(Queue queue) {

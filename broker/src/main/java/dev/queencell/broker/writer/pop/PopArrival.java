@@ -6,7 +6,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
-import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.Queue;
@@ -27,7 +27,7 @@ import java.util.function.Predicate;
 public record PopArrival(
     QueueDirectory directory,
     GrowthLimits growth,
-    Cursors cursors,
+    Subscriptions subscriptions,
     PopsByName byName,
     ParkedPops parked) {
   /** Subscribes the group of a new pop, and parks the pop for the next match. */
@@ -65,7 +65,7 @@ public record PopArrival(
     var group = directory.group(queue, request.group());
     forgetAbandonedDeletion(group);
     if (request.subscribes()) {
-      cursors.register(group, request);
+      subscriptions.register(group, request);
     } else {
       byName.record(group, request);
     }
@@ -147,7 +147,7 @@ public record PopArrival(
   Group subscribe(Queue queue, PopRequest request) {
     var group = directory.group(queue, request.group());
     forgetAbandonedDeletion(group);
-    cursors.register(group, request);
+    subscriptions.register(group, request);
     return group;
   }
 }

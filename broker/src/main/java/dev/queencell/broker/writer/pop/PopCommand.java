@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.writer.clock.Wakeups;
+import dev.queencell.broker.writer.delivery.Basket;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.queue.Group;
@@ -51,7 +52,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * <p>One response leaves before {@code DONE}: a long poll without auto-ack whose commit is in doubt
  * may end empty. It stays {@code SERVED}, so that its lease is released if the commit has happened.
  */
-public final class PopCommand extends Command implements PopTicket {
+public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   /** How long before the client's own deadline a long poll ends. */
   private static final long RESPONSE_EARLY_NANOS = 10_000_000;
 
@@ -195,6 +196,36 @@ public final class PopCommand extends Command implements PopTicket {
     asked.poppedUnder(request.terms());
   }
 
+  @Override
+  public PopRequest request() {
+    return request;
+  }
+
+  @Override
+  public long number() {
+    return number;
+  }
+
+  @Override
+  public boolean mayWaitForReads() {
+    return reads.mayGoOn();
+  }
+
+  @Override
+  public boolean hasRead() {
+    return reads.haveBegun();
+  }
+
+  @Override
+  public long firstTryMicros(long nowMicros) {
+    return reads.sinceMicros(nowMicros);
+  }
+
+  @Override
+  public void markLimited() {
+    limited = true;
+  }
+
   /** The response without messages. */
   PopResult nothing() {
     if (limited) {
@@ -211,6 +242,7 @@ public final class PopCommand extends Command implements PopTicket {
     return isBound ? Math.min(request.batch(), request.partitions()) : request.batch();
   }
 
+  @Override
   public boolean isOver() {
     var now = state.get();
     return now == State.SERVED || now == State.DONE;

@@ -3,6 +3,8 @@ package dev.queencell.broker.writer.pop;
 import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.writer.delivery.Basket;
+import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.push.Overload;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.EngineCounters;
@@ -17,7 +19,7 @@ import java.util.ArrayList;
 public record PopServer(
     OpenCommit commit,
     ColdReader reader,
-    Offers offers,
+    Cursors cursors,
     ParkedPops parked,
     TenantShares responses,
     QueueMinutes history,
@@ -27,13 +29,13 @@ public record PopServer(
   PopClaims claims(PopCommand pop, long nanoTime) {
     var chosen = pop.request.leaseId();
     var leaseId = pop.request.autoAck() ? null : chosen == null ? commit.mint() : chosen;
-    return new PopClaims(offers, pop, leaseId, responses, commit, nanoTime);
+    return new PopClaims(cursors, pop, leaseId, responses, commit, nanoTime);
   }
 
   /** Serves the pop with its offers. False when there are none, or the pop waits for its reads. */
   boolean serve(PopClaims claims) {
     var pop = claims.pop;
-    if (!claims.settle()) {
+    if (!claims.settle(commit.nowMicros())) {
       if (!pop.untake()) {
         parked.leave(pop);
       } else if (claims.awaitsCapacity()) {
@@ -45,8 +47,8 @@ public record PopServer(
       return false;
     }
     parked.leave(pop);
-    var taken = new ArrayList<Claim>(claims.offers.size());
-    for (var offer : claims.offers) {
+    var taken = new ArrayList<Claim>(claims.basket.offers.size());
+    for (var offer : claims.basket.offers) {
       taken.add(take(claims, offer));
     }
     var result = claims.result(taken);
@@ -55,16 +57,16 @@ public record PopServer(
       share.resize(result.sharedBytes());
       pop.share = share;
     }
-    pop.serve(result, claims.messages);
+    pop.serve(result, claims.basket.messages());
     if (claims.width > 0) {
       (claims.isShadow() ? counters.autopilotShadow : counters.autopilotOn).chose(claims.width);
     }
-    counters.popMessages.add(claims.messages);
+    counters.popMessages.add(claims.basket.messages());
     commit.respond(pop);
     return true;
   }
 
-  private Claim take(PopClaims claims, PopClaims.Offer offer) {
+  private Claim take(PopClaims claims, Basket.Offer offer) {
     var cursor = offer.cursor();
     int count = offer.count();
     if (!cursor.fetched().isEmpty()) {
@@ -83,10 +85,10 @@ public record PopServer(
     long lagMicros = commit.nowMicros() - due;
     history.popped(cursor.partition.queue, count, lagMicros);
     cursor.group.served(lagMicros);
-    overload.taken(cursor.group, count, claims.isFull(), lagMicros, claims.nanoTime);
-    GroupPops.of(cursor.group).polls.served(claims.nanoTime);
+    overload.taken(cursor.group, count, claims.basket.isFull(), lagMicros, claims.basket.nanoTime);
+    GroupPops.of(cursor.group).polls.served(claims.basket.nanoTime);
     GroupPops.of(cursor.group).served(claims.pop);
 
-    return PopClaims.claimOf(cursor, runs);
+    return Basket.claimOf(cursor, runs);
   }
 }

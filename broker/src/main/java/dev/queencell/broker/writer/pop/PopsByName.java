@@ -3,7 +3,7 @@ package dev.queencell.broker.writer.pop;
 import dev.queencell.broker.engine.NameShape;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.Disk;
-import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.OpenCommit;
@@ -24,7 +24,7 @@ public record PopsByName(
     GrowthLimits growth,
     StorageQuota quota,
     Disk disk,
-    Cursors cursors) {
+    Subscriptions subscriptions) {
   /** Pops add no rows that count as storage beyond this share of a quota; pushes need the rest. */
   private static final double QUOTA_SHARE_MAX = 0.75;
 
@@ -38,7 +38,7 @@ public record PopsByName(
     }
     if (partition != null) {
       partition.usedAt(commit.nowMicros());
-      cursors.seedByName(group, partition, request);
+      subscriptions.seedByName(group, partition, request);
     }
   }
 

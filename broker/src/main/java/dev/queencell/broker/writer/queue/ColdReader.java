@@ -9,7 +9,6 @@ import dev.queencell.broker.store.ScatteredRead;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.store.StoredSegments;
-import dev.queencell.broker.writer.span.NewestRead;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -193,21 +192,22 @@ public final class ColdReader {
         });
   }
 
-  /** Brings the segments of a {@link NewestRead}, and makes the cursor ready. */
-  public void newest(BooleanSupplier popIsOver, GroupCursor cursor, NewestRead wanted) {
+  /** Brings the segments that a reading finds, and makes the cursor ready. */
+  public void fetchBy(BooleanSupplier popIsOver, GroupCursor cursor, BoundedReading reading) {
     cursor.fetched = List.of();
     readFor(
         popIsOver,
         cursor,
         null,
-        wanted::segments,
+        reading,
         segments ->
             segments.stream()
                 .takeWhile(segment -> segment.count() > 0)
                 .forEach(segment -> cache.add(cursor.partition, segment)));
   }
 
-  private interface BoundedReading {
+  /** A search for segments, on the reader's thread. */
+  public interface BoundedReading {
     List<Segment> read(StoredSegments reader, long bytesMax) throws SQLException;
   }
 

@@ -416,6 +416,13 @@ public final class Group {
     openMessages = Counts.add(openMessages, messages, "a group's open messages");
   }
 
+  /**
+   * Counts cursors that begin to wait at the limit of open messages; fewer for a negative number.
+   */
+  public void atOpenLimit(int cursors) {
+    cursorsAtOpenLimit = Counts.add(cursorsAtOpenLimit, cursors, "starved cursors");
+  }
+
   /** Counts open messages that are leased; fewer for a negative number. */
   public void leased(int messages) {
     leasedMessages = Counts.add(leasedMessages, messages, "a group's leased messages");

@@ -1,30 +1,26 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.platform.Counts;
 import java.util.List;
 import java.util.UUID;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A consumer group's position in one partition, with the leases that its consumers hold there. One
- * subclass leases spans of consecutive messages, the other single messages; each has its own rules
- * for pops and acknowledgements.
+ * A consumer group's position in one partition, with the leases that its consumers hold there. Each
+ * way of delivery ({@code span}, {@code jobs}) has a subclass, which only its own package sees.
+ * What lists, timers and loads need of that is behind {@link #status}, {@link #times} and {@link
+ * #stored}.
  *
  * <p>Pops don't poll cursors. A push, an acknowledgement, an expired lease or a finished read
- * {@linkplain #markReady marks it as ready}, and the writer then matches it with the waiting pops.
+ * {@linkplain #markReady marks one as ready}, and the writer then matches it with the waiting pops.
  */
 public abstract class GroupCursor extends ReadyCursors.Entry {
-  /** A message that is due within this time is not deferred, and its partition is not paged out. */
+  /** A message that is due within this time is not deferred, and its partition stays in memory. */
   public static final long DUE_LEAD_MICROS = 5_000_000;
-
-  private static final List<Suspension.Why> REASONS = List.of(Suspension.Why.values());
 
   public final Group group;
   public final Partition partition;
@@ -36,9 +32,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
 
   /** Number of the last write of the stored row; 0: there is none yet. */
   int revision;
-
-  /** New messages wait at the limit of open messages ({@code OpenBudget}); never set for spans. */
-  private boolean isAtOpenLimit;
 
   /** A push has come since the cursor's last turn, so it may get the next one early. */
   public boolean isPushed;
@@ -52,8 +45,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   /** The cursor was deleted; a pending read or wakeup must not revive it. */
   public boolean gone;
 
-  /** The suspension of the partition's delivery; null for none. */
-  private Suspension suspension;
+  private Suspension suspension = Suspension.NONE;
 
   /** Segments that were read for the next delivery; kept here even if the cache evicts them. */
   public List<Segment> fetched = List.of();
@@ -66,67 +58,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
 
   /** Retention has deleted the offsets below this; 0 when no gap is known. */
   long skipTo;
-
-  /**
-   * A snapshot of the group's oldest uncompleted message in the partition, and of its delivery,
-   * from which lag and status are reported.
-   *
-   * @param offset the partition's end without such a message
-   * @param dueMicros when the message is due; 0 if that needs a read of its segment
-   * @param sinceMicros when an open message was written or is due; 0 if that needs such a read
-   * @param retryInNanos 0 outside of a {@code retryDelay}
-   * @param postponedUntilMicros the end of the postponement of an open message that has not failed,
-   *     until its next delivery; else 0
-   * @param limited a limit of the partition, or the bound of open messages, holds messages back
-   */
-  public record Head(
-      long offset,
-      long dueMicros,
-      long sinceMicros,
-      Hold hold,
-      int attempts,
-      int failures,
-      long retryInNanos,
-      long postponedUntilMicros,
-      boolean limited) {
-    /** A message that no consumer has had, and whose times only its segment can tell. */
-    public static Head undelivered(long offset, boolean limited) {
-      return new Head(offset, 0, 0, Hold.NONE, 0, 0, 0, 0, limited);
-    }
-  }
-
-  /**
-   * The lease on a {@link Head}.
-   *
-   * @param holder the consumer; null after a crash
-   * @param leasedAtMicros 0 for a span
-   */
-  public record Hold(UUID leaseId, Caller holder, long leasedAtMicros, long leftNanos) {
-    public static final Hold NONE = new Hold(null, null, 0, 0);
-  }
-
-  /**
-   * A pause in a partition's delivery to a group, until a deadline. After a crash the partition is
-   * tried at once, unless it awaits a retry, and is suspended again if the reason still holds.
-   *
-   * @param wakeup ends the pause
-   */
-  public record Suspension(Why why, Wakeups.Wakeup<Runnable> wakeup) {
-    /** Why the delivery of a partition is paused. */
-    public enum Why {
-      /** The partition's next message is not due yet. */
-      DELAY,
-      /** Messages gather for a fuller batch. */
-      WINDOW,
-      /** The partition's last delivery failed. */
-      RETRY,
-      /** The partition has had all deliveries that {@code partitionRate} allows. */
-      RATE
-    }
-  }
-
-  /** How often a message was delivered, and when first; {@code leaseId} is null if unleased. */
-  public record Deliveries(int count, long firstMicros, UUID leaseId, long createdAtMicros) {}
 
   /**
    * The result of a lease renewal: how many spans or messages were still leased, and the time until
@@ -148,21 +79,15 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     return partition.queue.key.tenant();
   }
 
+  public abstract CursorStatus status();
+
+  public abstract CursorTimes times();
+
+  public abstract StoredCursor stored();
+
   /** Marks the cursor for the open commit, which writes or logs its state when it closes. */
   public void markDirty() {
     group.changed(this);
-  }
-
-  /** Notes that new messages wait for capacity in the {@code OpenBudget}. */
-  public void beginWaitAtOpenLimit() {
-    group.cursorsAtOpenLimit += isAtOpenLimit ? 0 : 1;
-    isAtOpenLimit = true;
-  }
-
-  public void endWaitAtOpenLimit() {
-    group.cursorsAtOpenLimit =
-        Counts.add(group.cursorsAtOpenLimit, isAtOpenLimit ? -1 : 0, "starved cursors");
-    isAtOpenLimit = false;
   }
 
   /** Notes that the cursor is deleted or leaves memory. */
@@ -178,79 +103,26 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     }
   }
 
+  /** The same after the first new message may have changed. */
+  public void followHead() {
+    markReady();
+  }
+
   public boolean needsTurn() {
     return !isHeld() && (deliverable() > 0 || isBehindGap());
   }
 
-  /** No message can be delivered before this time; 0 if nothing is known. */
-  public long blockedUntilMicros() {
-    return suspension == null ? 0 : suspendedUntilMicros();
-  }
-
-  /** The same for new messages. */
-  public long delayedUntilMicros() {
-    return blockedUntilMicros();
-  }
-
-  /** Whether the next new message is known not to be due yet. */
-  public boolean isDelayed() {
-    return delayedUntilMicros() > group.nowMicros();
-  }
-
-  /** Whether some pending message is not known to be delayed. */
-  public boolean hasDue() {
-    return !isDelayed() && !isWaiting();
-  }
-
-  /**
-   * Whether the cursor keeps its partition from being paged out. A backoff or a rate limit does so
-   * unless the queue is crowded, so that the group's status shows it.
-   */
-  public boolean needsMemory() {
-    return dirty
-        || fetching
-        || !fetched.isEmpty()
-        || (suspension != null
-            && !(isDelayed()
-                && (suspension.why() == Suspension.Why.DELAY || group.queue.activity.isCrowded())));
-  }
-
-  /** When the next waiting message falls due; {@code Long.MAX_VALUE} if none waits. */
-  public long nextWaitingDueMicros() {
-    return Long.MAX_VALUE;
-  }
-
-  /** When an open message without a lease next falls due or expires, or {@code Long.MAX_VALUE}. */
-  public long nextDueOrExpiryMicros() {
-    return Long.MAX_VALUE;
-  }
-
-  /** What the open messages count towards the storage quota while the partition is paged out. */
-  public long deferredBytes() {
-    return 0;
-  }
-
-  /** Whether the next new message is a job that could not be deferred for lack of storage. */
-  public boolean isDeferralRefused() {
-    return false;
-  }
-
-  /** Suspends delivery until a wakeup, which calls {@link #resume}. */
-  public void suspend(Suspension.Why why, Wakeups.Wakeup<Runnable> wakeup) {
+  /** Suspends delivery; the suspension's wakeup must end it. */
+  public void suspend(Suspension next) {
     endSuspension();
-    suspension = new Suspension(why, wakeup);
-  }
-
-  public void resume() {
-    endSuspension();
-    markReady();
+    suspension = next;
   }
 
   /** Ends a suspension, whatever its reason; the caller marks the cursor ready. */
   public void endSuspension() {
-    if (suspension != null) {
+    if (suspension.isOn()) {
       suspension.wakeup().cancel();
-      suspension = null;
+      suspension = Suspension.NONE;
     }
   }
 
@@ -283,17 +155,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
 
   /** Whether pops must skip the cursor, even with messages pending. */
   public boolean isHeld() {
-    return fetching || suspension != null || gone || group.isSeeding() || options().paused().pops();
-  }
-
-  /** Whether the partition waits for the end of a {@code retryDelay}. */
-  public boolean awaitsRetry() {
-    return suspension != null && suspension.why() == Suspension.Why.RETRY;
-  }
-
-  /** Whether the partition waits for more messages, by {@code windowBuffer}. */
-  public boolean isGathering() {
-    return suspension != null && suspension.why() == Suspension.Why.WINDOW;
+    return fetching || suspension.isOn() || gone || group.isSeeding() || options().paused().pops();
   }
 
   /** The first message that has never been handed out, or that a span delivers next. */
@@ -332,13 +194,8 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
         && passed() + 1 < partition.nextOffset;
   }
 
-  /** Whether the open messages of a failed batch come again one by one; SQS has no such rule. */
-  public boolean singlesOut() {
-    return options().sqs() == null;
-  }
-
   /** Adds the offsets of open messages that may have copies; others may be among them. */
-  public void addCopiedOffsets(Roaring64NavigableMap offsets) {}
+  protected void addCopiedOffsets(Roaring64NavigableMap offsets) {}
 
   // Position and counts.
 
@@ -386,13 +243,8 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     return committed;
   }
 
-  /** The same without the delayed messages that no pop has come upon yet. */
-  public long passedByPops() {
-    return passed();
-  }
-
   /** Moves {@link #passed} on; the messages between that are not open count as completed. */
-  public abstract void pass(long last);
+  protected abstract void pass(long last);
 
   /** Completes every message below an offset that is not open, with the open commit. */
   public void completeBelow(long next) {
@@ -402,11 +254,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
 
   /** The most messages that a pop could get now, were the cursor not held. */
   public abstract long deliverable();
-
-  /** The most messages that a pop can get once the cursor's read has returned. */
-  public long deliverableAfterRead() {
-    return deliverable();
-  }
 
   /** The number of open messages; always 0 for a cursor that leases spans. */
   public int openCount() {
@@ -425,27 +272,24 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     return offset >= nextWanted();
   }
 
+  /**
+   * Whether the group is done with a message. While its start is being read, a cursor stands at the
+   * partition's end, and has completed nothing.
+   */
+  public boolean hasCompleted(long offset) {
+    return !isPending(offset) && !(isUnplaced() && (fetching || group.isSeeding()));
+  }
+
   /** Whether the group has yet to complete a message of a segment. */
-  public boolean needs(Segment segment) {
+  protected boolean needs(Segment segment) {
     return passed() < segment.end() - 1;
   }
 
-  /** Whether messages have been handed to the group here. */
-  public abstract boolean wasDelivered();
-
   /** Whether nothing would be lost with the cursor of an empty partition. */
-  public abstract boolean isIdle(long nowMicros);
-
-  /** When the cursor next changes by itself; {@code Long.MAX_VALUE} for never. */
-  public abstract long wakeMicros();
+  protected abstract boolean isIdle(long nowMicros);
 
   /** The heap of the cursor's span lease, open messages and rate log. */
-  public abstract long heldBytes();
-
-  public abstract Head head();
-
-  /** A snapshot from which browsing derives the status of each message. */
-  public abstract ReadPosition position();
+  protected abstract long heldBytes();
 
   // Consumers.
 
@@ -458,22 +302,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
    * @param popNumber the number of the pop, since pops may share a lease id; 0 for any pop
    */
   public abstract void giveBack(UUID leaseId, long popNumber);
-
-  // Interventions and retention.
-
-  /** Ends a lease, or any for null, without counting a failure; false when there is none. */
-  public abstract boolean endLease(UUID leaseId);
-
-  /** Whether a user may dead-letter a message by hand. */
-  public abstract boolean mayGiveUp(long offset);
-
-  /** The deliveries of a message in a segment. Only an open message has had any. */
-  public Deliveries deliveriesOf(Segment segment, long offset) {
-    return new Deliveries(0, 0, null, segment.createdAtMicros());
-  }
-
-  /** The failures of a message that count towards {@code retryLimit}. */
-  public abstract int failuresOf(long offset);
 
   /** Applies a seek or a purge; a read that has begun before is discarded. */
   public void move(long newCommitted, Seek seek) {
@@ -499,68 +327,19 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   public abstract CursorRow toRow();
 
   /** Notes that a commit has the cursor, and adds the rows of what else has changed with it. */
-  public abstract void written(Commit rows);
-
-  /** Notes the revision of the row from which the cursor was built. */
-  public void builtFrom(CursorRow row) {
-    revision = row.revision();
-  }
-
-  /**
-   * Notes that the cursor of a paged-out partition differs from its row, after a queue's change.
-   */
-  public void outdateRow() {
-    dirty = true;
-  }
-
-  /** Has the open commit write a paged-in cursor if it differs from its row. */
-  public void writeIfOutdated() {
-    if (dirty) {
-      dirty = false;
-      partition.withoutUse(this::markDirty);
-    }
-  }
-
-  /** Restores the lease and the counts of a stored row. */
-  public abstract void load(CursorRow row);
-
-  /**
-   * Sets the wakeups and takes the budgets that a cursor lacks while its partition is paged out.
-   */
-  public abstract void pagedIn();
-
-  // What the rows lack, see SavedQueue.
-
-  public boolean hasStateToSave() {
-    return suspension != null || skipTo > partition.firstOffset;
-  }
-
-  public void save(StateOutput out) {
-    out.number(skipTo)
-        .optional(
-            suspension,
-            _ -> out.number(REASONS.indexOf(suspension.why())).number(suspendedUntilMicros()));
-  }
-
-  public void restore(StateInput in) {
-    skipTo = in.number();
-    if (in.flag()) {
-      suspendUntil(REASONS.get(in.integer()), in.number());
-    }
-  }
-
-  protected abstract long suspendedUntilMicros();
+  protected abstract void written(Commit rows);
 
   protected abstract void suspendUntil(Suspension.Why why, long micros);
 
   // What other packages read.
 
-  public int revision() {
+  protected final int revision() {
     return revision;
   }
 
-  public boolean isAtOpenLimit() {
-    return isAtOpenLimit;
+  /** Whether new messages wait at the limit of open messages. */
+  protected boolean isAtOpenLimit() {
+    return false;
   }
 
   public boolean fetching() {

@@ -27,6 +27,12 @@ public final class OpenCommit {
   /** A commit that has copied this many bytes of stored messages takes no more from the cache. */
   public static final long COPIED_BYTES_MAX = 1024 * 1024;
 
+  /**
+   * Open messages that one commit expires, or ends for a seek or a purge; a purge counts the
+   * cursors that it moves too. Each is a row, and all tenants wait for that commit.
+   */
+  public static final int OPEN_MESSAGES_MAX = 2_000;
+
   /** About what a row takes beside its values, with its index. */
   private static final int ROW_BYTES = 128;
 

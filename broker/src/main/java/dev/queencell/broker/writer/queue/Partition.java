@@ -493,7 +493,7 @@ public class Partition extends FilledPartitions.Entry {
 
   /** What the deferred messages of all groups count towards the storage quota. */
   public long deferredBytes() {
-    return Stream.of(cursors).mapToLong(GroupCursor::deferredBytes).sum();
+    return Stream.of(cursors).mapToLong(cursor -> cursor.stored().deferredBytes()).sum();
   }
 
   /** The open messages of all groups. */

@@ -135,7 +135,7 @@ public abstract class Rotation {
   /** The time of a cursor's first open message; without one, of its next new message. */
   private static long oldestMicros(GroupCursor cursor, Map<Long, Long> nextMicros) {
     var partition = cursor.partition;
-    long since = cursor.head().sinceMicros();
+    long since = cursor.status().head().sinceMicros();
     return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
   }
 

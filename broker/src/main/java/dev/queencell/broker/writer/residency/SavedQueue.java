@@ -87,10 +87,10 @@ final class SavedQueue {
             .flag(Appointment.waitsForGroup(partition));
       }
       for (var cursor : partition.cursors()) {
-        if (cursor.revision() == 0 && !cursor.dirty()) {
+        if (!cursor.stored().hasRow() && !cursor.dirty()) {
           name(begin(out, Entry.UNWRITTEN_CURSOR), cursor).number(cursor.committed());
         }
-        if (cursor.hasStateToSave()) {
+        if (cursor.stored().hasStateToSave()) {
           detailed.add(cursor);
         }
       }
@@ -108,11 +108,11 @@ final class SavedQueue {
     }
     // Cursors are saved in wakeup order, so a load makes overdue ones ready in that order.
     detailed.sort(
-        Comparator.comparingLong(GroupCursor::wakeMicros)
+        Comparator.<GroupCursor>comparingLong(cursor -> cursor.times().wakeMicros())
             .thenComparingLong(cursor -> cursor.partition.id));
     begin(out, Entry.END)
         .number(queue.served())
-        .each(detailed, cursor -> cursor.save(name(out, cursor)));
+        .each(detailed, cursor -> cursor.stored().save(name(out, cursor)));
     rows.savedQueues.add(new SavedQueueRow(queue.id, out.toBytes()));
   }
 
@@ -171,7 +171,7 @@ final class SavedQueue {
 
   /** Restores leases, suspensions and open messages, once the cursors have loaded their rows. */
   void restoreCursors(Queue queue, Map<Long, Group> groups) {
-    in.each(() -> cursor(queue, groups).restore(in));
+    in.each(() -> cursor(queue, groups).stored().restore(in));
   }
 
   private Partition partition(Queue queue) {

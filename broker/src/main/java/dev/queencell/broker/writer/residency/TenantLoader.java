@@ -5,7 +5,7 @@ import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.jobs.MessageCursor;
+import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.paging.PagedQueues;
 import dev.queencell.broker.writer.queue.DueTimes;
 import dev.queencell.broker.writer.queue.Group;
@@ -14,7 +14,6 @@ import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
-import dev.queencell.broker.writer.span.SpanCursor;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
@@ -32,6 +31,7 @@ public final class TenantLoader {
   private final QueueDirectory directory;
   private final PagedQueues paged;
   private final Cursors cursors;
+  private final Subscriptions subscriptions;
   private final RetentionSchedule retention;
   private final WriterClock clock;
   private final TenantRows rows;
@@ -54,12 +54,14 @@ public final class TenantLoader {
       QueueDirectory directory,
       PagedQueues paged,
       Cursors cursors,
+      Subscriptions subscriptions,
       RetentionSchedule retention,
       WriterClock clock,
       TenantRows rows) {
     this.directory = directory;
     this.paged = paged;
     this.cursors = cursors;
+    this.subscriptions = subscriptions;
     this.retention = retention;
     this.clock = clock;
     this.rows = rows;
@@ -86,7 +88,7 @@ public final class TenantLoader {
     queues.values().forEach(queue -> queue.activity.loaded());
     groups.values().stream()
         .filter(Group::isSeedingInterrupted)
-        .forEach(group -> cursors.seed(group, false));
+        .forEach(group -> subscriptions.seed(group, false));
     groups.values().stream()
         .filter(group -> group.isQueueMode() && !rows.saved.containsKey(group.queue.id))
         .forEach(group -> group.rotation.sort(rows.nextMicros));
@@ -113,23 +115,20 @@ public final class TenantLoader {
   private void restore() {
 
     for (var row : leased) {
-      cursor(row.partitionId(), row.groupId()).load(row);
+      cursor(row.partitionId(), row.groupId()).stored().load(row);
     }
     while (!rows.openMessages.isEmpty()) {
       var row = rows.openMessages.remove();
-      withCursor(row.partitionId(), row.groupId(), cursor -> cursor.load(row, clock.now()));
+      withCursor(
+          row.partitionId(), row.groupId(), cursor -> cursor.stored().load(row, clock.now()));
     }
-    rows.deferred.forEach(
-        (id, stored) ->
-            withCursor(
-                id.partitionId(), id.groupId(), cursor -> cursor.deferred().restore(stored)));
+    rows.deferred.forEach((id, stored) -> stored.restoreTo(cursor(id.partitionId(), id.groupId())));
     for (var row : rows.retries) {
-      if (cursor(row.partitionId(), row.groupId()) instanceof SpanCursor span) {
-        span.load(row);
-      }
+      withCursor(row.partitionId(), row.groupId(), cursor -> cursor.stored().load(row));
     }
     for (var row : rows.rates) {
-      withCursor(row.partitionId(), row.groupId(), cursor -> cursor.load(row, clock.now()));
+      withCursor(
+          row.partitionId(), row.groupId(), cursor -> cursor.stored().load(row, clock.now()));
     }
     rows.saved.forEach((id, state) -> state.restoreCursors(queues.get(id), groups));
     rows.deadLetters.forEach(this::addDeadLetters);
@@ -183,11 +182,11 @@ public final class TenantLoader {
       return;
     }
     var cursor = cursors.add(group, partition, row.committed());
-    cursor.builtFrom(row);
+    cursor.stored().builtFrom(row);
     if (row.leaseUntilMicros() != 0) {
       leased.add(row);
     } else {
-      cursor.load(row);
+      cursor.stored().load(row);
     }
   }
 
@@ -198,8 +197,9 @@ public final class TenantLoader {
     return group == null || partition == null ? null : partition.cursor(group);
   }
 
-  private void withCursor(long partitionId, long groupId, Consumer<MessageCursor> action) {
-    if (cursor(partitionId, groupId) instanceof MessageCursor cursor) {
+  private void withCursor(long partitionId, long groupId, Consumer<GroupCursor> action) {
+    var cursor = cursor(partitionId, groupId);
+    if (cursor != null) {
       action.accept(cursor);
     }
   }
@@ -221,11 +221,7 @@ public final class TenantLoader {
         }
       }
       for (var cursor : partition.cursors()) {
-        if (isSaved && cursor instanceof MessageCursor messages) {
-          messages.settle();
-        } else {
-          cursor.reconsider();
-        }
+        cursor.stored().loaded(isSaved);
       }
     }
   }

@@ -19,7 +19,7 @@ import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
-import dev.queencell.broker.writer.jobs.DeferredMessages;
+import dev.queencell.broker.writer.jobs.DeferredSummary;
 import dev.queencell.broker.writer.queue.FormerIds;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
@@ -54,7 +54,7 @@ public final class TenantRows {
   final ArrayDeque<PagingRow> paging = new ArrayDeque<>();
   final List<RateRow> rates = new ArrayList<>();
   final List<RetryRow> retries = new ArrayList<>();
-  final Map<CursorId, DeferredMessages.Stored> deferred = new LinkedHashMap<>();
+  final Map<CursorId, DeferredSummary> deferred = new LinkedHashMap<>();
   final List<DeadLetterSum> deadLetters = new ArrayList<>();
 
   /** By partition of a FIFO queue, the time of the next new message where it is not the oldest. */
@@ -179,7 +179,7 @@ public final class TenantRows {
     }
     if (row.deferred()) {
       var cursor = new CursorId(row.partitionId(), row.groupId());
-      deferred.computeIfAbsent(cursor, _ -> new DeferredMessages.Stored()).add(row);
+      deferred.computeIfAbsent(cursor, _ -> new DeferredSummary()).add(row);
     } else {
       openMessages.add(counted(row, row.leased() ? OPEN_MESSAGE_BYTES : OPEN_ROW_BYTES));
     }

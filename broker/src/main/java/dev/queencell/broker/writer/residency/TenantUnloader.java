@@ -16,7 +16,6 @@ import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.queue.TailCache;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
-import dev.queencell.broker.writer.span.SpanCursor;
 import dev.queencell.broker.writer.targets.DueTargets;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.Collection;
@@ -79,11 +78,7 @@ public record TenantUnloader(
     for (var queue : queues) {
       for (var partition : queue.partitions.values()) {
         for (var cursor : partition.cursors()) {
-          if (cursor instanceof SpanCursor span
-              && span.lease() != null
-              && span.lease().unwritten()) {
-            cursor.markDirty();
-          }
+          cursor.stored().writeLease();
         }
       }
       SavedQueue.save(queue, commit.rows());
@@ -105,7 +100,7 @@ public record TenantUnloader(
       for (var partition : queue.partitions.values()) {
         micros = Math.min(micros, retention.wakeMicros(partition));
         for (var cursor : partition.cursors()) {
-          micros = Math.min(micros, cursor.wakeMicros());
+          micros = Math.min(micros, cursor.times().wakeMicros());
         }
       }
     }

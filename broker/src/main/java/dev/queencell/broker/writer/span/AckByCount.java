@@ -4,7 +4,6 @@ import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.StreamAck;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.writer.ack.AckBatch;
-import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.queue.QueueMinutes;
@@ -14,12 +13,12 @@ import java.util.UUID;
  * Validates and applies a stream processor's acknowledgement, which completes the next so many
  * leased messages of a partition instead of naming them.
  */
-public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes history) {
+public record AckByCount(QueueDirectory directory, SpanLeases leases, QueueMinutes history) {
 
   /** False when the lease's offsets must be read first, for which the command waits. */
   public boolean isReady(StreamAck ack, WriterCommand<?> waiter) {
     var cursor = held(waiter.tenant, ack);
-    if (cursor == null || cursor.lease().hasKeys()) {
+    if (cursor == null || cursor.lease.hasKeys()) {
       return true;
     }
     leases.readKeys(cursor, waiter::resume);
@@ -29,7 +28,7 @@ public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes h
   /** Why the acknowledgement can't be done; null when it can. */
   public String refusal(UUID tenant, StreamAck ack) {
     var cursor = held(tenant, ack);
-    if (cursor == null || !cursor.lease().isLive(leases.nanoTime())) {
+    if (cursor == null || !cursor.lease.isLive(leases.nanoTime())) {
       return AckOutcome.LEASE_INVALID;
     }
     return isRepeated(cursor, ack) ? AckOutcome.ALREADY_COMMITTED : null;
@@ -46,14 +45,14 @@ public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes h
     var key = TransactionKey.of(ack.transactionId());
     // A lease that was loaded has no record of its completed messages.
     return cursor.findLeased(key, cursor.committed()) < 0
-        && (cursor.lease().popNumber() == 0 || cursor.findLeased(key, -1) >= 0);
+        && (cursor.lease.popNumber == 0 || cursor.findLeased(key, -1) >= 0);
   }
 
   private SpanCursor held(UUID tenant, StreamAck ack) {
     var cursor = directory.find(tenant, ack.partition()).cursor(ack.group());
     return cursor instanceof SpanCursor span
-            && span.lease() != null
-            && span.lease().id.equals(AckBatch.leaseId(ack.leaseId()))
+            && span.lease != null
+            && span.lease.id.equals(AckBatch.leaseId(ack.leaseId()))
         ? span
         : null;
   }
@@ -61,11 +60,11 @@ public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes h
   /** Applies an acknowledgement that has no {@link #refusal}. */
   public StreamAck.Done apply(UUID tenant, StreamAck ack) {
     var cursor = held(tenant, ack);
-    var leased = cursor.lease().offsetsAbove(cursor.committed());
+    var leased = cursor.lease.offsetsAbove(cursor.committed());
     int done = ack.completed() ? Math.min(ack.count(), leased.length) : 0;
     boolean whole = ack.completed() && done == leased.length;
     if (whole) {
-      cursor.pass(cursor.lease().end);
+      cursor.pass(cursor.lease.end);
     } else if (done > 0) {
       cursor.acknowledge(leased[done - 1], 0);
     }

@@ -33,8 +33,8 @@ final class LateAcks {
     this.cursor = cursor;
     this.ended = ended;
     var leases = new ArrayList<>(ended.of(cursor));
-    leases.add(cursor.lease());
-    leases.removeIf(lease -> lease == null || !lease.hasKeys() || rule.refuses(lease));
+    leases.add(cursor.lease);
+    leases.removeIf(lease -> lease == null || !lease.hasKeys() || rule.refuses(lease.id));
     var wanted = new HashSet<>(Arrays.asList(keys));
     for (var lease : leases) {
       lease.offsetsOf(wanted).forEach((key, offsets) -> add(lease, key, offsets));
@@ -43,7 +43,7 @@ final class LateAcks {
 
   private void add(Lease lease, TransactionKey key, List<Long> offsets) {
     for (long offset : offsets) {
-      if (offset <= lease.completed()) {
+      if (offset <= lease.completed) {
         var messages = unclaimed.computeIfAbsent(key, _ -> new ArrayDeque<>(1));
         if (!lease.isTransacted(offset)) {
           messages.add(new Message(lease, offset));

@@ -55,7 +55,7 @@ public final class Lease {
   long popNumber;
 
   /** The highest offset that acknowledgements have completed during this lease; or -1. */
-  private long completed = -1;
+  long completed = -1;
 
   /** A message was completed only by the acknowledgement of a later one. */
   private boolean skips;
@@ -246,19 +246,5 @@ public final class Lease {
     offsets = in.optional(in::numbers);
     count = offsets == null ? 0 : offsets.length;
     return this;
-  }
-
-  // What other packages read.
-
-  public boolean unwritten() {
-    return unwritten;
-  }
-
-  public long popNumber() {
-    return popNumber;
-  }
-
-  public long completed() {
-    return completed;
   }
 }

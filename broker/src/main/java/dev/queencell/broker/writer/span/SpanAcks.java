@@ -12,10 +12,9 @@ import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.ack.Acks;
 import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
-import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.queue.GroupCursor.Suspension;
 import dev.queencell.broker.writer.queue.QueueMinutes;
+import dev.queencell.broker.writer.queue.Suspension;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -31,7 +30,7 @@ import java.util.Objects;
 public final class SpanAcks implements Acks {
   private final SpanCursor cursor;
   private final AckBatch batch;
-  private final Leases leases;
+  private final SpanLeases leases;
   private final EndedLeases ended;
   private final QueueMinutes history;
   private final RecentErrors errors;
@@ -58,7 +57,7 @@ public final class SpanAcks implements Acks {
   public SpanAcks(
       SpanCursor cursor,
       AckBatch batch,
-      Leases leases,
+      SpanLeases leases,
       EndedLeases ended,
       QueueMinutes history,
       RecentErrors errors,
@@ -92,8 +91,8 @@ public final class SpanAcks implements Acks {
 
   @Override
   public Step prepare(WriterCommand<?> waiter) {
-    var lease = cursor.lease();
-    var live = lease != null && lease.isLive(leases.nanoTime()) ? lease : null;
+    var lease = cursor.lease;
+    var live = lease != null && lease.isLive(leases.nanoTime()) ? lease.id : null;
     late = null;
     if (rule == null || rule.refuses(live)) {
       if (rule == null || !Arrays.stream(keys).allMatch(this::wasCompleted)) {
@@ -113,7 +112,7 @@ public final class SpanAcks implements Acks {
 
   /** Whether this is a transaction, and its lease has completed a message with the key. */
   private boolean wasCompleted(TransactionKey key) {
-    if (batch.inTransaction && late == null) {
+    if (batch.inTransaction() && late == null) {
       late = new LateAcks(cursor, ended, rule, keys);
     }
     return late != null && late.knows(key);
@@ -122,7 +121,7 @@ public final class SpanAcks implements Acks {
   /** Whether the retry count restarts, because this call completes the message that failed. */
   private boolean countsAnew() {
     boolean completes = false;
-    for (int i = 0; cursor.retries() > 0 && i < offsets.length; i++) {
+    for (int i = 0; cursor.retries > 0 && i < offsets.length; i++) {
       if (statuses[i] != AckStatus.COMPLETED) {
         return completes && batch.items.get(i).retriesPerMessage() && offsets[i] > offsets[0];
       }
@@ -133,7 +132,7 @@ public final class SpanAcks implements Acks {
 
   /** Finds the offsets of the items, or notes their keys as missing. */
   private void resolve() {
-    var lease = cursor.lease();
+    var lease = cursor.lease;
     if (lease != null && lease.findInOrder(keys, cursor.committed(), offsets)) {
       return;
     }
@@ -148,7 +147,7 @@ public final class SpanAcks implements Acks {
   }
 
   private long offsetOf(TransactionKey key) {
-    long open = cursor.lease() == null ? -1 : cursor.findLeased(key, cursor.committed());
+    long open = cursor.lease == null ? -1 : cursor.findLeased(key, cursor.committed());
     if (open >= 0) {
       return open;
     }
@@ -156,11 +155,11 @@ public final class SpanAcks implements Acks {
     if (wasCompleted(key) || (leased && cursor.findLeased(key, -1) >= 0)) {
       return AckRules.BELOW_CURSOR;
     }
-    if (batch.lookedUp == null) {
+    if (batch.lookedUp() == null) {
       batch.missing.add(key);
       return AckRules.UNKNOWN;
     }
-    return batch.lookedUp.resolve(key, cursor.committed(), leased);
+    return batch.lookedUp().resolve(key, cursor.committed(), leased);
   }
 
   /** Gives the n-th acknowledgement of an id the n-th message with that id. */
@@ -176,12 +175,12 @@ public final class SpanAcks implements Acks {
       return;
     }
     Map<TransactionKey, List<Long>> inLease =
-        cursor.lease() == null ? Map.of() : cursor.lease().offsetsOf(places.keySet());
+        cursor.lease == null ? Map.of() : cursor.lease.offsetsOf(places.keySet());
     places.forEach(
         (key, ofKey) -> {
           var messages = inLease.getOrDefault(key, List.of());
           if (!messages.contains(offsets[ofKey.getFirst()])) {
-            messages = batch.lookedUp.offsetsAbove(key);
+            messages = batch.lookedUp().offsetsAbove(key);
           }
           var paired = AckRules.pair(ofKey.size(), messages, cursor.committed());
           for (int i = 0; i < paired.length; i++) {
@@ -192,7 +191,7 @@ public final class SpanAcks implements Acks {
 
   private Step decide(WriterCommand<?> waiter) {
     var options = cursor.options();
-    var lease = cursor.lease();
+    var lease = cursor.lease;
     decision =
         AckRules.decide(
             new AckRules.Before(
@@ -205,8 +204,8 @@ public final class SpanAcks implements Acks {
                 options.countsDeliveries()),
             offsets,
             statuses);
-    lateVerdicts = batch.inTransaction ? new AckVerdict[keys.length] : null;
-    for (int i = 0; batch.inTransaction && i < keys.length; i++) {
+    lateVerdicts = batch.inTransaction() ? new AckVerdict[keys.length] : null;
+    for (int i = 0; batch.inTransaction() && i < keys.length; i++) {
       if (verdict(i) == AckVerdict.DONE_BEFORE && wasCompleted(keys[i])) {
         lateVerdicts[i] = late.claim(keys[i]);
       }
@@ -244,7 +243,7 @@ public final class SpanAcks implements Acks {
       // An error is kept only while its message comes again.
       errors.failed(cursor, failed, failed > decision.committed() ? error(failed) : null);
     }
-    boolean released = decision.release() && cursor.lease() != null;
+    boolean released = decision.release() && cursor.lease != null;
     long conflated = conflated();
     if (conflated > 0) {
       history.add(cursor.partition.queue, QueueCount.CONFLATED, conflated);
@@ -252,7 +251,7 @@ public final class SpanAcks implements Acks {
     countUnnamed();
     noteCompleted();
     long committed = decision.committed();
-    if (cursor.lease() == null && decision.retries() > 0) {
+    if (cursor.lease == null && decision.retries() > 0) {
       // Commits past the messages that retention deleted, or headFailures() would drop this
       // failure.
       committed = Math.max(committed, cursor.nextWanted() - 1);
@@ -287,7 +286,7 @@ public final class SpanAcks implements Acks {
 
   /** Suspends the partition after a postponement, or a failure to which a backoff applies. */
   private void backOff() {
-    long millis = cursor.options().retryDelayMs(cursor.attempts());
+    long millis = cursor.options().retryDelayMs(cursor.attempts);
     for (int i = 0; i < offsets.length; i++) {
       if (offsets[i] == decision.signalAt() && offsets[i] > decision.committed()) {
         millis = batch.items.get(i).backoffMs(millis);
@@ -304,7 +303,7 @@ public final class SpanAcks implements Acks {
     boolean isTakenBack =
         released
             && (signal == AckStatus.GIVE_BACK || signal == AckStatus.POSTPONE)
-            && decision.committed() < cursor.attemptBase();
+            && decision.committed() < cursor.attemptBase;
     if (isTakenBack) {
       cursor.uncountAttempt();
     }
@@ -316,14 +315,14 @@ public final class SpanAcks implements Acks {
   /** Counts the leased messages that are completed only by the acknowledgement of a later one. */
   private void countUnnamed() {
     long unnamed =
-        cursor.lease() == null
+        cursor.lease == null
             ? 0
-            : cursor.lease().countBetween(cursor.committed(), decision.committed());
+            : cursor.lease.countBetween(cursor.committed(), decision.committed());
     for (long offset : offsets) {
       unnamed -= offset > cursor.committed() && offset <= decision.committed() ? 1 : 0;
     }
     if (unnamed > 0) {
-      cursor.lease().skipped();
+      cursor.lease.skipped();
       history.completedUnnamed(cursor.partition.queue, unnamed);
     }
   }
@@ -333,10 +332,10 @@ public final class SpanAcks implements Acks {
     if (late != null) {
       late.apply();
     }
-    var lease = cursor.lease();
+    var lease = cursor.lease;
     if (lease != null) {
       lease.completedUpTo(Math.min(decision.committed(), decision.signalAt() - 1));
-      for (int i = 0; batch.inTransaction && i < offsets.length; i++) {
+      for (int i = 0; batch.inTransaction() && i < offsets.length; i++) {
         lease.transacted(offsets[i]);
       }
     }
@@ -361,7 +360,7 @@ public final class SpanAcks implements Acks {
 
   @Override
   public boolean isLeased(int index) {
-    var lease = cursor.lease();
+    var lease = cursor.lease;
     return lease != null
         && lease.isLive(leases.nanoTime())
         && offsets[index] > cursor.committed()

@@ -1,18 +1,18 @@
 package dev.queencell.broker.writer.span;
 
-import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.RetryRow;
 import dev.queencell.broker.store.Rows.SpanState;
-import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.queue.CursorStatus;
+import dev.queencell.broker.writer.queue.CursorTimes;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Seek;
-import dev.queencell.broker.writer.queue.StateInput;
-import dev.queencell.broker.writer.queue.StateOutput;
+import dev.queencell.broker.writer.queue.StoredCursor;
+import dev.queencell.broker.writer.queue.Suspension;
 import java.util.UUID;
 
 /**
@@ -21,16 +21,14 @@ import java.util.UUID;
  * messages up to its own.
  */
 public final class SpanCursor extends GroupCursor {
-  /** A partition with this many pending messages ignores its {@code windowBuffer}. */
-  public static final int WINDOW_MESSAGES = 100;
 
   /** The live lease, or null. */
   public Lease lease;
 
   /** Delivery attempts of the batch that began at {@link #attemptBase}. */
-  private int attempts;
+  int attempts;
 
-  private long attemptBase = -1;
+  long attemptBase = -1;
 
   /** The failures of the batch at the cursor that count towards {@code retryLimit}. */
   public int retries;
@@ -42,13 +40,28 @@ public final class SpanCursor extends GroupCursor {
   public long singlyUpTo = -1;
 
   /** The cursor's row has a {@link RetryRow} that is not empty. */
-  private boolean hasStoredRetry;
+  boolean hasStoredRetry;
 
-  private final Leases leases;
+  private final SpanLeases leases;
 
-  public SpanCursor(Leases leases, Group group, Partition partition, long committed) {
+  public SpanCursor(SpanLeases leases, Group group, Partition partition, long committed) {
     super(group, partition, committed);
     this.leases = leases;
+  }
+
+  @Override
+  public CursorStatus status() {
+    return new SpanStatus(this, leases);
+  }
+
+  @Override
+  public CursorTimes times() {
+    return new SpanStatus(this, leases);
+  }
+
+  @Override
+  public StoredCursor stored() {
+    return new StoredSpan(this, leases);
   }
 
   @Override
@@ -57,12 +70,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public boolean needsMemory() {
-    return super.needsMemory() || lease != null || leases.endedNeedMemory(this);
-  }
-
-  @Override
-  public void pass(long last) {
+  protected void pass(long last) {
     completeUpTo(last);
     attempts = 0;
     retries = 0;
@@ -124,11 +132,6 @@ public final class SpanCursor extends GroupCursor {
     attempts = 0;
   }
 
-  /** Lets leases cover several messages again. */
-  public void endSingleDeliveries() {
-    singlyUpTo = -1;
-  }
-
   @Override
   public long deliverable() {
     // Of a conflated partition only the newest message is delivered.
@@ -136,44 +139,8 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public boolean wasDelivered() {
-    return attemptBase >= 0;
-  }
-
-  @Override
-  public boolean isIdle(long nowMicros) {
+  protected boolean isIdle(long nowMicros) {
     return lease == null;
-  }
-
-  @Override
-  public long wakeMicros() {
-    return lease == null ? Long.MAX_VALUE : leases.microsAt(lease.deadlineNanos);
-  }
-
-  @Override
-  public Head head() {
-    long nanoTime = leases.nanoTime();
-
-    return new Head(
-        nextWanted(),
-        0,
-        0,
-        lease == null
-            ? Hold.NONE
-            : new Hold(lease.id, lease.holder, 0, lease.deadlineNanos - nanoTime),
-        lease != null || attemptBase == nextWanted() ? attempts : 0,
-        headFailures(),
-        awaitsRetry() ? Math.max(0, suspension().wakeup().at - nanoTime) : 0,
-        0,
-        false);
-  }
-
-  @Override
-  public ReadPosition position() {
-    long leftNanos = lease == null ? 0 : lease.deadlineNanos - leases.nanoTime();
-    var expiresAt = leases.instantIn(leftNanos);
-    return new ReadPosition.Span(
-        group.name, committed(), leftNanos > 0 ? lease.end : -1, expiresAt);
   }
 
   @Override
@@ -198,8 +165,8 @@ public final class SpanCursor extends GroupCursor {
     }
   }
 
-  @Override
-  public boolean endLease(UUID leaseId) {
+  /** Ends the lease, if it has this id or the id is null. */
+  boolean endLease(UUID leaseId) {
     if (lease == null || (leaseId != null && !leaseId.equals(lease.id))) {
       return false;
     }
@@ -207,16 +174,6 @@ public final class SpanCursor extends GroupCursor {
     markDirty();
     markReady();
     return true;
-  }
-
-  @Override
-  public boolean mayGiveUp(long offset) {
-    return group.conflation() ? offset >= nextWanted() : offset == nextWanted();
-  }
-
-  @Override
-  public int failuresOf(long offset) {
-    return headFailures();
   }
 
   /**
@@ -236,7 +193,7 @@ public final class SpanCursor extends GroupCursor {
     }
     seekTo(newCommitted);
     pass(newCommitted);
-    endSingleDeliveries();
+    singlyUpTo = -1;
     markReady();
   }
 
@@ -255,7 +212,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public long heldBytes() {
+  protected long heldBytes() {
     return lease == null ? 0 : lease.heapBytes();
   }
 
@@ -284,11 +241,11 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public void written(Commit rows) {
+  protected void written(Commit rows) {
     if (lease != null) {
       lease.unwritten = false;
     }
-    long retryAtMicros = awaitsRetry() ? suspendedUntilMicros() : 0;
+    long retryAtMicros = suspension().awaitsRetry() ? suspension().untilMicros() : 0;
     long singly = singlyUpTo > committed() ? singlyUpTo : -1;
     boolean hasRetry = unanswered > 0 || singly >= 0 || retryAtMicros != 0;
     if (hasRetry || hasStoredRetry) {
@@ -313,88 +270,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public void load(CursorRow row) {
-    var state = row.spanState();
-    attempts = state.attempts();
-    attemptBase = state.attemptBase();
-    retries = state.retries();
-    if (state.leaseId() != null) {
-      long deadlineNanos = leases.deadlineNanos(state.leaseUntilMicros());
-      lease = new Lease(state.leaseId(), state.leaseEnd(), deadlineNanos);
-      leases.watch(this);
-    }
-  }
-
-  /** Restores what failed deliveries have left. */
-  public void load(RetryRow row) {
-    unanswered = row.unanswered();
-    singlyUpTo = row.singlyUpTo();
-    hasStoredRetry = true;
-    if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) {
-      suspendUntil(Suspension.Why.RETRY, row.retryAtMicros());
-      if (partition.isDetached()) {
-        suspension().wakeup().cancel();
-      }
-    }
-  }
-
-  @Override
-  public void pagedIn() {
-    if (suspension() != null) {
-      suspendUntil(suspension().why(), suspendedUntilMicros());
-    }
-  }
-
-  @Override
-  public boolean hasStateToSave() {
-    return super.hasStateToSave() || lease != null || leases.hasEnded(this);
-  }
-
-  @Override
-  public void save(StateOutput out) {
-    super.save(out);
-    leases.save(this, out);
-  }
-
-  @Override
-  public void restore(StateInput in) {
-    super.restore(in);
-    leases.restore(this, in);
-  }
-
-  @Override
-  protected long suspendedUntilMicros() {
-    return leases.microsAt(suspension().wakeup().at);
-  }
-
-  @Override
-  public void suspendUntil(Suspension.Why why, long micros) {
-    leases.suspend(this, why, leases.nanosAt(micros));
-  }
-
-  // What other packages read.
-
-  public Lease lease() {
-    return lease;
-  }
-
-  public int attempts() {
-    return attempts;
-  }
-
-  public long attemptBase() {
-    return attemptBase;
-  }
-
-  public int retries() {
-    return retries;
-  }
-
-  public int unanswered() {
-    return unanswered;
-  }
-
-  public long singlyUpTo() {
-    return singlyUpTo;
+  protected void suspendUntil(Suspension.Why why, long micros) {
+    leases.suspendUntil(this, why, micros);
   }
 }

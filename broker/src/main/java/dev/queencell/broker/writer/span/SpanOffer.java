@@ -3,12 +3,11 @@ package dev.queencell.broker.writer.span;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.Basket;
 import dev.queencell.broker.writer.delivery.LeaseExpiry;
-import dev.queencell.broker.writer.pop.PopClaims;
-import dev.queencell.broker.writer.pop.PopCommand;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.GroupCursor;
-import dev.queencell.broker.writer.queue.GroupCursor.Suspension;
+import dev.queencell.broker.writer.queue.Suspension;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,7 +16,7 @@ import java.util.List;
  * consecutive messages from the group's position on, or only the newest if the group asks for that
  * (conflation). Nothing is leased before {@link #take}.
  */
-public final class SpanOffer implements PopClaims.Offer {
+public final class SpanOffer implements Basket.Offer {
   /** The delayed segments that a conflating pop skips one by one, in memory or in a read. */
   private static final int NEWEST_SKIPS_MAX = 64;
 
@@ -30,45 +29,42 @@ public final class SpanOffer implements PopClaims.Offer {
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
   private final SpanCursor cursor;
-  private final PopClaims claims;
+  private final Basket basket;
   private final ColdReader reader;
-
-  private final PopCommand pop;
   private final Visibility visible;
   private List<Run> runs;
   private int count;
   private long last;
 
-  public SpanOffer(SpanCursor cursor, PopClaims claims, ColdReader reader) {
+  public SpanOffer(SpanCursor cursor, Basket basket, ColdReader reader) {
     this.cursor = cursor;
-    this.claims = claims;
+    this.basket = basket;
     this.reader = reader;
 
-    this.pop = claims.pop;
-    this.visible = claims.visibility(cursor);
+    this.visible = basket.visibility(cursor);
   }
 
   public void offerNext() {
     if (cursor.group.conflation()) {
-      claimNewest();
+      offerNewest();
     } else {
-      claimSpan();
+      offerSpan();
     }
   }
 
-  private void claimSpan() {
+  private void offerSpan() {
     var partition = cursor.partition;
     var found = new ArrayList<Run>(1);
     long start = cursor.nextWanted();
     long offset = start;
-    boolean singly = start <= cursor.singlyUpTo() && !pop.request.autoAck();
-    int left = singly ? 1 : claims.wanted();
+    boolean singly = start <= cursor.singlyUpTo && !basket.request.autoAck();
+    int left = singly ? 1 : basket.wanted();
 
     var seen = new ArrayList<Segment>(1);
 
     boolean missing = false;
     boolean hidden = false;
-    while (!hidden && left > 0 && claims.hasCapacity() && offset < partition.nextOffset()) {
+    while (!hidden && left > 0 && basket.hasCapacity() && offset < partition.nextOffset()) {
       var segment = cursor.segmentAt(offset);
       if (segment == null) {
         missing = true;
@@ -84,16 +80,20 @@ public final class SpanOffer implements PopClaims.Offer {
           visible.untilVisibleMicros(segment) > 0 ? 0 : visible.dueCount(segment, skip, there);
       hidden = due < there;
       if (due > 0) {
-        int taken = claims.fit(segment, skip, due);
+        int taken = basket.fit(segment, skip, due);
         found.add(Run.of(segment, skip, taken));
         left -= taken;
         offset += taken;
       }
     }
-    if (missing && (found.isEmpty() || claims.waitsForReads())) {
-      boolean readsAhead = visible.ttlMicros() > 0 && pop.reads.haveBegun();
+    if (missing && (found.isEmpty() || basket.waitsForReads())) {
+      boolean readsAhead = visible.ttlMicros() > 0 && basket.pop.hasRead();
       reader.fetch(
-          pop::isOver, cursor, seen, offset, readsAhead ? left + EXPIRY_READ_AHEAD_MESSAGES : left);
+          basket.pop::isOver,
+          cursor,
+          seen,
+          offset,
+          readsAhead ? left + EXPIRY_READ_AHEAD_MESSAGES : left);
       return;
     }
 
@@ -111,7 +111,7 @@ public final class SpanOffer implements PopClaims.Offer {
 
   private boolean gathers(Segment head) {
     long gathering = visible.untilGatheredMicros(head);
-    if (gathering > 0 && cursor.pending() < SpanCursor.WINDOW_MESSAGES) {
+    if (gathering > 0 && cursor.pending() < Suspension.WINDOW_MESSAGES) {
       suspend(Suspension.Why.WINDOW, gathering);
       return true;
     }
@@ -124,7 +124,7 @@ public final class SpanOffer implements PopClaims.Offer {
   }
 
   /** Offers the newest due message; its acknowledgement completes all older ones. */
-  private void claimNewest() {
+  private void offerNewest() {
     long start = cursor.nextWanted();
     if (needsHead() && waitsForHead(start)) {
       return;
@@ -151,7 +151,7 @@ public final class SpanOffer implements PopClaims.Offer {
         break;
       }
       if (at >= 0) {
-        claims.fit(segment, at, 1);
+        basket.fit(segment, at, 1);
         offer(List.of(Run.of(segment, at, 1)), 1, segment.base() + at);
         return;
       }
@@ -183,7 +183,7 @@ public final class SpanOffer implements PopClaims.Offer {
    * with that message, and it is the first to expire.
    */
   private boolean needsHead() {
-    return (visible.windowMicros() > 0 && cursor.pending() < SpanCursor.WINDOW_MESSAGES)
+    return (visible.windowMicros() > 0 && cursor.pending() < Suspension.WINDOW_MESSAGES)
         || visible.ttlMicros() > 0;
   }
 
@@ -205,14 +205,14 @@ public final class SpanOffer implements PopClaims.Offer {
     var wanted =
         new NewestRead(
             cursor.partition.source(), cursor.nextWanted(), before, visible, skipsMax, needsHead());
-    reader.newest(pop::isOver, cursor, wanted);
+    reader.fetchBy(basket.pop::isOver, cursor, wanted::segments);
   }
 
   private void offer(List<Run> found, int messages, long lastOffset) {
     runs = found;
     count = messages;
     last = lastOffset;
-    claims.offer(this);
+    basket.offer(this);
   }
 
   @Override
@@ -229,15 +229,15 @@ public final class SpanOffer implements PopClaims.Offer {
   public List<Run> take() {
     long start = cursor.nextWanted();
     int attempt = 1;
-    if (pop.request.autoAck()) {
+    if (basket.request.autoAck()) {
       cursor.deliverCompleted(last);
     } else {
       long deadlineNanos =
-          claims.nanoTime + Math.max(1, claims.leaseSeconds(cursor)) * NANOS_PER_SECOND;
-      var lease = new Lease(claims.leaseId, last, deadlineNanos);
-      attempt = cursor.deliver(lease.takenBy(pop.request.caller(), pop.number, runs));
+          basket.nanoTime + Math.max(1, basket.leaseSeconds(cursor)) * NANOS_PER_SECOND;
+      var lease = new Lease(basket.leaseId, last, deadlineNanos);
+      attempt = cursor.deliver(lease.takenBy(basket.request.caller(), basket.pop.number(), runs));
     }
-    if (pop.request.autoAck() || !cursor.options().relaxesLeases()) {
+    if (basket.request.autoAck() || !cursor.options().relaxesLeases()) {
       cursor.markDirty();
     }
     // After an auto-ack the partition may be ready again; a leased partition is not.
@@ -257,9 +257,9 @@ public final class SpanOffer implements PopClaims.Offer {
    */
   private boolean isSuspect(long start) {
     var options = cursor.options();
-    boolean singly = start <= cursor.singlyUpTo();
-    int expiries = Math.max(cursor.unanswered(), singly ? 1 : 0);
+    boolean singly = start <= cursor.singlyUpTo;
+    int expiries = Math.max(cursor.unanswered, singly ? 1 : 0);
     return (singly && !options.countsDeliveries())
-        || LeaseExpiry.isSuspect(options, cursor.retries(), expiries);
+        || LeaseExpiry.isSuspect(options, cursor.retries, expiries);
   }
 }

@@ -11,7 +11,7 @@ import dev.queencell.broker.store.SqsOptions.MoveStatus;
 import dev.queencell.broker.store.SqsOptions.MoveTask;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.jobs.MessageCursor;
+import dev.queencell.broker.writer.jobs.HandleCommand;
 import dev.queencell.broker.writer.push.Appends;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.Queue;
@@ -73,10 +73,8 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
       Move move) {
     var partition = directory.find(tenant, PartitionId.of(move.handle().partitionId()));
     var group = source.groups.get(PopRequest.QUEUE_MODE);
-    if (partition == null
-        || group == null
-        || !(partition.cursor(group) instanceof MessageCursor cursor)
-        || cursor.open().at(move.handle().offset()) == null) {
+    var cursor = partition == null || group == null ? null : partition.cursor(group);
+    if (!HandleCommand.holds(cursor, move.handle().offset())) {
       return task;
     }
     var item = move.item();
@@ -106,7 +104,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
       return failed(task, "The plan allows no more partitions (max_partitions_per_queue).");
     }
     appends.move(source, destination, null, item);
-    cursor.complete(move.handle().offset());
+    HandleCommand.complete(cursor, move.handle().offset());
     long moved = task.moved() + 1;
     return task.with(
         moved < task.toMove() ? MoveStatus.RUNNING : MoveStatus.COMPLETED, moved, null);

@@ -13,7 +13,7 @@ import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Target;
 import dev.queencell.broker.writer.admin.QueueAdmin;
-import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.OpenCommit;
@@ -34,7 +34,7 @@ public record TargetAdmin(
     QueueDirectory directory,
     GrowthLimits growth,
     PayloadCipher cipher,
-    Cursors cursors,
+    Subscriptions subscriptions,
     ParkedPops parked,
     QueueAdmin queues,
     DueTargets due) {
@@ -74,7 +74,7 @@ public record TargetAdmin(
               + queue.charge.ofRegistering(PopRequest.QUEUE_MODE));
       change(queue, options);
     }
-    cursors.registerTarget(
+    subscriptions.register(
         directory.group(queue, PopRequest.QUEUE_MODE),
         sent.from() == From.NEW && queue.namedGroups() > 0);
     due.advanced(queue);

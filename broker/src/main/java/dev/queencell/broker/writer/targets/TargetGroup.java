@@ -77,9 +77,9 @@ public final class TargetGroup {
     }
     long micros = group.rotation.deferredDueMicros();
     for (var cursor : group.cursors()) {
-      micros = Math.min(micros, cursor.wakeMicros());
-      if (cursor.suspension() != null) {
-        micros = Math.min(micros, cursor.blockedUntilMicros());
+      micros = Math.min(micros, cursor.times().wakeMicros());
+      if (cursor.suspension().isOn()) {
+        micros = Math.min(micros, cursor.times().blockedUntilMicros());
       }
     }
     return Math.max(micros, TargetRules.restUntilMicros(queue.options()));

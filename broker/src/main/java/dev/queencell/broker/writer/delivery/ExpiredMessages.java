@@ -1,47 +1,21 @@
-package dev.queencell.broker.writer.pop;
+package dev.queencell.broker.writer.delivery;
 
-import dev.queencell.broker.writer.delivery.Leases;
-import dev.queencell.broker.writer.jobs.MessageCursor;
-import dev.queencell.broker.writer.jobs.MessageOffer;
-import dev.queencell.broker.writer.jobs.MessageTimeouts;
-import dev.queencell.broker.writer.jobs.OpenBudget;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.GroupCursor;
-import dev.queencell.broker.writer.span.SpanCursor;
-import dev.queencell.broker.writer.span.SpanOffer;
 
 /**
- * Collects the messages that a pop could take from one partition (an <em>offer</em>), under either
- * range or per-message leases.
- *
- * <p>Messages that have been due for longer than their queue's {@code ttl} are skipped when a pop
+ * Skips the messages that have been due for longer than their queue's {@code ttl}, when a pop
  * reaches them. They count as completed for the group, durably, so that raising the option later
  * brings none of them back.
  */
-public record Offers(
-    ColdReader reader, Leases leases, OpenBudget budget, MessageTimeouts timeouts) {
-
-  void collect(GroupCursor cursor, PopClaims claims) {
-    if (cursor.isBehindGap()) {
-      // The messages that the cursor still wanted are gone for good; its row says so from here on.
-      cursor.completeBelow(cursor.partition.nextOffset());
-    }
-    if (cursor instanceof MessageCursor perMessage) {
-      new MessageOffer(perMessage, claims, reader, budget, timeouts).offerNext();
-      return;
-    }
-    skipExpired(cursor, claims);
-    if (!cursor.fetching() && cursor.hasPending()) {
-      new SpanOffer((SpanCursor) cursor, claims, reader).offerNext();
-    }
-  }
+public record ExpiredMessages(GroupCursor cursor, Basket basket, ColdReader reader) {
 
   /**
    * Completes the expired messages at a cursor's head; may start a read. Call this only if the
    * offer goes on to read the cursor's next new message, so that the result does not depend on the
    * cache.
    */
-  void skipExpired(GroupCursor cursor, PopClaims claims) {
+  public void skip() {
     if (cursor.options().ttl() <= 0) {
       return;
     }
@@ -49,8 +23,8 @@ public record Offers(
     // read.
     var visible =
         cursor.group.conflation()
-            ? claims.visibilityBeforeReads(cursor)
-            : claims.visibility(cursor);
+            ? basket.visibilityBeforeReads(cursor)
+            : basket.visibility(cursor);
     long start = cursor.nextWanted();
     long offset = start;
     boolean cold = false;
@@ -70,12 +44,12 @@ public record Offers(
       cursor.completeBelow(offset);
       // Only its segment records a message's own delay, so with delays each segment is read.
       if (cold && !cursor.options().delaysMessages()) {
-        lookFor(cursor, offset, visible.aliveFromMicros());
+        lookFor(offset, visible.aliveFromMicros());
       }
     }
   }
 
-  private void lookFor(GroupCursor cursor, long from, long aliveFromMicros) {
+  private void lookFor(long from, long aliveFromMicros) {
     reader.drop(cursor);
     int moves = cursor.beginFetch();
     reader.startSince(

@@ -1,0 +1,268 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.MessageLimits;
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.PopResult.Claim;
+import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.ReadBatch;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Collects the messages for one try of a pop, within its batch size and its response's byte limit.
+ * Each partition's {@link DeliveryMode} adds an {@link Offer}, or starts a read. Messages are only
+ * offered at first, so a pop that has to wait for a read leaves them to other pops.
+ */
+public final class Basket {
+  /** The cold reads that one try may start, beside one batch of short ones. */
+  private static final int READS_MAX = 8;
+
+  public final Pop pop;
+  public final PopRequest request;
+  public final long nanoTime;
+
+  /** Null for a pop with auto-ack. */
+  public final UUID leaseId;
+
+  public final List<Offer> offers = new ArrayList<>(1);
+
+  /** The cursors for which this try has started a read. */
+  public final Set<GroupCursor> reading = new LinkedHashSet<>(0);
+
+  /** The pop may still wait for reads; otherwise it takes what is in memory. */
+  public final boolean mayWaitForReads;
+
+  private final long nowMicros;
+  private final Timeline timeline;
+
+  /** The bytes that the tenant's heap budget allows this response; 0 when it is used up. */
+  private final long allowance;
+
+  /** The allowance, or more for segments that were read for the pop and are charged already. */
+  private long bytesMax;
+
+  private long bytes;
+  private int messages;
+
+  /** The messages that the pop's batch lacks after the offers so far. */
+  private int wanted;
+
+  /** The wanted messages that the reads under way will bring. */
+  private int coming;
+
+  /** The reads that can't be combined with those of other partitions. */
+  private int longReads;
+
+  // The messages that the offers so far would open, and the open ones that they would lease again.
+  private int opening;
+  private int redelivering;
+
+  private boolean isClosed;
+
+  /** What a basket knows of its pop beyond the request. */
+  public interface Pop {
+    PopRequest request();
+
+    /** Distinguishes pops that name the same lease. */
+    long number();
+
+    boolean isOver();
+
+    boolean mayWaitForReads();
+
+    /** Whether an earlier try has started reads. */
+    boolean hasRead();
+
+    /** When the pop would have been served without its reads. */
+    long firstTryMicros(long nowMicros);
+
+    /** Notes that the limit of open messages has kept messages from the pop. */
+    void markLimited();
+  }
+
+  /** Messages of one partition that the pop may take, and that are not leased yet. */
+  public interface Offer {
+    GroupCursor cursor();
+
+    int count();
+
+    /** Leases the messages, or with auto-ack completes them, in the open commit. */
+    List<Run> take();
+  }
+
+  public Basket(
+      Pop pop, UUID leaseId, int wanted, long allowance, OpenCommit commit, long nanoTime) {
+    this.pop = pop;
+    this.request = pop.request();
+    this.leaseId = leaseId;
+    this.wanted = wanted;
+    this.allowance = allowance;
+    this.bytesMax = allowance;
+    this.nowMicros = commit.nowMicros();
+    this.timeline = commit.timeline();
+    this.nanoTime = nanoTime;
+    this.mayWaitForReads = pop.mayWaitForReads();
+  }
+
+  /** The visibility at the time when the pop began its reads. */
+  public Visibility visibilityBeforeReads(GroupCursor cursor) {
+    return Visibility.of(cursor.options(), timeline, pop.firstTryMicros(nowMicros));
+  }
+
+  public Visibility visibility(GroupCursor cursor) {
+    return Visibility.of(cursor.options(), timeline, nowMicros);
+  }
+
+  /** The messages that the pop still wants, beside those that its reads will bring. */
+  public int wanted() {
+    return wanted - coming;
+  }
+
+  /** Whether other partitions have offered messages, or are being read for the pop. */
+  public boolean hasOthers() {
+    return messages + coming > 0;
+  }
+
+  /** Whether the response takes one more message. */
+  public boolean hasCapacity() {
+    return bytes < bytesMax;
+  }
+
+  /** Whether the pop waits for a cold read instead of taking fewer messages. */
+  public boolean waitsForReads() {
+    return mayWaitForReads && bytes < allowance;
+  }
+
+  public void count(int frameBytes) {
+    bytes += frameBytes + PopResult.MESSAGE_OVERHEAD_BYTES;
+  }
+
+  /** Adds a segment's messages to the response until it is full; returns how many, at least 1. */
+  public int fit(Segment segment, int skip, int count) {
+    var frames = new Frames.Reader(segment.frames());
+    frames.skip(skip);
+    int taken = 0;
+    do {
+      count(frames.skipOne());
+      taken++;
+    } while (taken < count && bytes < bytesMax);
+    return taken;
+  }
+
+  public void offer(Offer offer) {
+    offers.add(offer);
+    messages += offer.count();
+    wanted -= offer.count();
+  }
+
+  public boolean isFull() {
+    return wanted <= 0 || !hasCapacity();
+  }
+
+  public static Claim claimOf(GroupCursor cursor, List<Run> runs) {
+    var partition = cursor.partition;
+    var queue = partition.queue;
+    var options = queue.options();
+    return new Claim(
+        queue.key.name(),
+        partition.name,
+        partition.uuid(),
+        options.leasesSpans() ? null : options.delivery(),
+        runs);
+  }
+
+  public long leaseSeconds(GroupCursor cursor) {
+    int exact = request.terms().leaseSeconds();
+    if (exact != MessageLimits.QUEUE_LEASE) {
+      return Math.min(exact, Limits.LEASE_SECONDS_MAX);
+    }
+    int wished = request.leaseSeconds();
+    int own = cursor.options().leaseTime();
+    return Math.clamp(wished > 0 ? wished : own, 1, Limits.LEASE_SECONDS_MAX);
+  }
+
+  public boolean wantsMore(int partitionsMax) {
+    return !isClosed
+        && wanted - coming > 0
+        && (bytes == 0 || bytes < bytesMax)
+        && offers.size() + (mayWaitForReads ? reading.size() : 0) < partitionsMax
+        && longReads < READS_MAX
+        && reading.size() < (mayWaitForReads ? ReadBatch.READS_MAX : READS_MAX);
+  }
+
+  /**
+   * Notes the read that an offer has started.
+   *
+   * @param messagesMax the most that the pop can get once it has returned
+   * @param mayBeShort it reads only the next segments
+   */
+  public void awaitRead(GroupCursor cursor, long messagesMax, boolean mayBeShort) {
+    reading.add(cursor);
+    longReads +=
+        mayBeShort
+                && !cursor.group.conflation()
+                && ColdReader.isShort(cursor.partition, cursor.pending())
+            ? 0
+            : 1;
+    if (mayWaitForReads) {
+      coming += (int) Math.min(wanted(), Math.max(1, messagesMax));
+    }
+  }
+
+  /** Makes room, up to a ceiling, for segments that were read for the pop. */
+  public void allow(long fetchedBytes, long ceiling) {
+    bytesMax = Math.max(bytesMax, Math.clamp(bytes + fetchedBytes, 1, ceiling));
+  }
+
+  /** Whether the tenant has no memory for any message. */
+  public boolean hasNoAllowance() {
+    return bytesMax == 0;
+  }
+
+  /** Ends the search: no further partition is tried. */
+  public void close() {
+    isClosed = true;
+  }
+
+  public boolean isClosed() {
+    return isClosed;
+  }
+
+  /** Counts an offered message that will be leased, for the first time or again. */
+  public void countLease(boolean isNew) {
+    opening += isNew ? 1 : 0;
+    redelivering += isNew ? 0 : 1;
+  }
+
+  public int opening() {
+    return opening;
+  }
+
+  public int redelivering() {
+    return redelivering;
+  }
+
+  public int coming() {
+    return coming;
+  }
+
+  public int messages() {
+    return messages;
+  }
+
+  public long bytes() {
+    return bytes;
+  }
+}

@@ -1,0 +1,74 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.writer.ack.AckBatch;
+import dev.queencell.broker.writer.ack.Acks;
+import dev.queencell.broker.writer.ack.RecentErrors;
+import dev.queencell.broker.writer.delivery.Basket;
+import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.delivery.DeliveryMode;
+import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Partition;
+import dev.queencell.broker.writer.targets.TargetOutcomes;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The way of delivery with a lease for each message: the modes {@code shared} and {@code ordered}.
+ */
+public record JobDelivery(
+    OpenCommit commit,
+    ColdReader reader,
+    OpenBudget budget,
+    Leases leases,
+    MessageTimeouts timeouts,
+    TenantShares responses,
+    RecentErrors errors,
+    DeadLetterFiling deadLetters,
+    TargetOutcomes targets)
+    implements DeliveryMode {
+  @Override
+  public GroupCursor newCursor(Group group, Partition partition, long committed) {
+    return new MessageCursor(group, partition, committed, commit, reader, budget, leases, timeouts);
+  }
+
+  @Override
+  public void offer(GroupCursor any, Basket basket) {
+    var cursor = (MessageCursor) any;
+    new MessageOffer(cursor, basket, reader, budget, timeouts).offerNext();
+    if (cursor.fetching()) {
+      int inRows = cursor.offloaded().redeliveryCount() + cursor.offloaded().dueDeferredCount();
+      basket.awaitRead(cursor, cursor.deliverableAfterRead(), inRows == 0);
+    }
+  }
+
+  @Override
+  public Acks acks(GroupCursor cursor, AckBatch batch) {
+    return new MessageAcks(
+        (MessageCursor) cursor, batch, commit, reader, responses, errors, deadLetters, targets);
+  }
+
+  @Override
+  public boolean endLease(GroupCursor cursor, UUID leaseId) {
+    return ((MessageCursor) cursor).endLease(leaseId);
+  }
+
+  @Override
+  public boolean loads(GroupCursor cursor, long offset, Runnable then) {
+    var offloaded = ((MessageCursor) cursor).offloaded();
+    boolean isInRow = offloaded.contains(offset);
+    if (isInRow) {
+      offloaded.loadAt(List.of(offset), then);
+    }
+    return isInRow;
+  }
+
+  @Override
+  public void giveUp(GroupCursor cursor, long offset) {
+    ((MessageCursor) cursor).giveUp(offset);
+  }
+}

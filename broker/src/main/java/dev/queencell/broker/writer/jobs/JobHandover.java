@@ -1,0 +1,214 @@
+package dev.queencell.broker.writer.jobs;
+
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.DeadLetterFiling;
+import dev.queencell.broker.writer.delivery.Handover;
+import dev.queencell.broker.writer.paging.BuiltPartition;
+import dev.queencell.broker.writer.paging.PagedQueue;
+import dev.queencell.broker.writer.paging.PartitionWalk;
+import dev.queencell.broker.writer.push.Appends;
+import dev.queencell.broker.writer.queue.ColdReader;
+import dev.queencell.broker.writer.queue.DueTimes;
+import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.GroupCursor;
+import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.Partition;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Chooses the partitions that need a {@link Backfill} or a {@link Requeue}, in memory or paged out,
+ * and has a {@code PartitionWalk} give each its turn.
+ */
+public record JobHandover(
+    OpenCommit commit,
+    ColdReader reader,
+    OpenBudget budget,
+    MessageTimeouts timeouts,
+    Cursors cursors,
+    Appends appends,
+    DeadLetterFiling deadLetters)
+    implements Handover {
+  @Override
+  public Plan planBackfill(Group group, boolean isFirstTry) {
+    var queue = group.queue;
+    long sinceMicros = group.startMicros();
+    var unplaced =
+        queue.partitions.values().stream().filter(one -> !isFirstTry || one.cursor(group) == null);
+    var walk =
+        walk(
+            group,
+            queue.options().leasesSpans() ? Stream.empty() : unplaced,
+            one -> needsBackfill(group, one) || Backfill.inherits(one.cursor(group)));
+    if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && queue.defersJobs())) {
+      long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group);
+      Predicate<Partition> wasPlaced =
+          one ->
+              BuiltPartition.rowOf(one).epoch() < placedEpoch
+                  || (one.cursor(group) != null && one.cursor(group).stored().hasRow());
+      walk.addPagedOut(
+          one ->
+              !(isFirstTry && wasPlaced.test(one))
+                  && (needsBackfillSince(group, one, sinceMicros)
+                      || new DueTimes(one).hasOrphanedJobs(commit.timeline())));
+    }
+    return new Plan() {
+      @Override
+      public boolean isEmpty() {
+        return walk.isEmpty();
+      }
+
+      @Override
+      public void run(long fromMicros, Runnable then) {
+        backfill(walk, fromMicros, then);
+      }
+
+      @Override
+      public void close() {
+        walk.close();
+      }
+    };
+  }
+
+  @Override
+  public boolean needsBackfill(Group group, Partition partition) {
+    return Backfill.isNeeded(group, partition);
+  }
+
+  private boolean needsBackfillSince(Group group, Partition partition, long sinceMicros) {
+    return partition.newestAtMicros() >= sinceMicros && needsBackfill(group, partition);
+  }
+
+  private static boolean mayHavePagedSources(Group group, long sinceMicros) {
+    var paged = group.queue.pagedOut();
+    return paged.totals().outliving() > 0
+        && sinceMicros <= paged.newestMicros()
+        && group.queue.groups.values().stream()
+            .anyMatch(other -> other != group && paged.hasDeferred(other));
+  }
+
+  @Override
+  public void backfill(Group group, String partition, long sinceMicros, Runnable then) {
+    var queue = group.queue;
+    var moved =
+        partition == null
+            ? queue.partitions.values().stream()
+            : Stream.ofNullable(queue.partitions.get(partition));
+    Predicate<Partition> isWanted = one -> needsBackfillSince(group, one, sinceMicros);
+    var walk = walk(group, moved.filter(isWanted), isWanted);
+    if (partition == null && mayHavePagedSources(group, sinceMicros)) {
+      walk.addPagedOut(_ -> true);
+    }
+    backfill(walk, sinceMicros, then);
+  }
+
+  private void backfill(PartitionWalk walk, long sinceMicros, Runnable then) {
+    PartitionWalk.Turn turn =
+        (partition, skippedUntilMicros, done) -> {
+          Consumer<Boolean> end =
+              hadCapacity -> {
+                if (!hadCapacity || walk.group.isBeingDeleted()) {
+                  walk.cancel();
+                }
+                done.run();
+              };
+          if (cursors.need(partition, walk.group.name) instanceof MessageCursor target) {
+            new Backfill(
+                    commit, reader, budget, timeouts, target, sinceMicros, skippedUntilMicros, end)
+                .step();
+          } else {
+            done.run();
+          }
+        };
+    walk.run(turn, () -> {}, then);
+  }
+
+  @Override
+  public boolean needsRequeue(Group group) {
+    return holdsCopies(group);
+  }
+
+  /** Whether a group may have copies that no requeue has seen yet. */
+  static boolean holdsCopies(Group group) {
+    return !(group.isBeingDeleted() && group.deletion().requeued())
+        && (withCopies(group).findAny().isPresent() || mayHavePagedCopies(group));
+  }
+
+  private static Stream<Partition> withCopies(Group group) {
+    return group.queue.copyBytes() == 0
+        ? Stream.empty()
+        : group.queue.partitions.values().stream().filter(one -> Requeue.hasCopies(group, one));
+  }
+
+  private static boolean mayHavePagedCopies(Group group) {
+    var paged = group.queue.pagedOut();
+    return paged.hasDeferred(group)
+        && (paged.totals().outliving() > 0 || group.queue.groups.size() > 1);
+  }
+
+  @Override
+  public void requeue(List<Group> groups, Runnable then) {
+    new Requeue(commit, reader, appends, deadLetters, then).start(groups);
+  }
+
+  /**
+   * Gives each partition with copies of a group a turn, which runs its second argument at its end.
+   *
+   * @param isWorthReading selects among those that are not in memory
+   */
+  static void visitCopies(
+      Group group,
+      Predicate<Partition> isWorthReading,
+      BiConsumer<Partition, Runnable> turn,
+      Runnable onProgress,
+      Runnable then) {
+    var walk = walk(group, withCopies(group), one -> Requeue.hasCopies(group, one));
+    if (mayHavePagedCopies(group)) {
+      walk.addPagedOut(isWorthReading);
+    }
+    walk.run((partition, _, done) -> turn.accept(partition, done), onProgress, then);
+  }
+
+  @Override
+  public long orphanedAtMicros(Group last) {
+    if (last.isBeingDeleted()) {
+      return firstTryMicros(last, last.deletion().startedAtMicros());
+    }
+    boolean hasBacklog =
+        last.unread() > 0
+            || !last.queue.pagedOut().backlogAfter(last).isEnd()
+            || last.cursors().stream().anyMatch(GroupCursor::hasPending);
+    boolean mayHaveJobs = last.queue.defersJobs() && last.queue.options().sqs() == null;
+    return hasBacklog
+        ? firstTryMicros(last, mayHaveJobs || holdsCopies(last) ? commit.nowMicros() : 0)
+        : 0;
+  }
+
+  /** When an unfinished deletion of a queue's last group began; without one, the given time. */
+  private static long firstTryMicros(Group last, long otherwiseMicros) {
+    return last.hasOrphaned() ? last.queue.options().orphanedAtMicros() : otherwiseMicros;
+  }
+
+  private static PartitionWalk walk(
+      Group group, Stream<Partition> inMemory, Predicate<Partition> isWanted) {
+    return new PartitionWalk(group, inMemory, isWanted, JobHandover::work);
+  }
+
+  /**
+   * Only the copies of deferred messages have a known size, so any other open message counts as the
+   * most work.
+   */
+  private static long work(Partition partition) {
+    long work =
+        partition.nextOffset() - partition.firstOffset() + partition.deferredBytes() / 1_024;
+    for (var cursor : partition.cursors()) {
+      int deferred =
+          cursor instanceof MessageCursor messages ? messages.offloaded().deferredCount() : 0;
+      work += deferred < cursor.openCount() ? Integer.MAX_VALUE : deferred;
+    }
+    return work;
+  }
+}

@@ -1,0 +1,97 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.engine.JobState;
+import dev.queencell.broker.engine.ReadPosition;
+import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.store.Segment;
+import java.util.UUID;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
+
+/** What a consumer group's cursor shows to lists, lookups and dead letters. Changes nothing. */
+public interface CursorStatus {
+
+  /**
+   * A snapshot of the group's oldest uncompleted message in the partition, and of its delivery,
+   * from which lag and status are reported.
+   *
+   * @param offset the partition's end without such a message
+   * @param dueMicros when the message is due; 0 if that needs a read of its segment
+   * @param sinceMicros when an open message was written or is due; 0 if that needs such a read
+   * @param retryInNanos 0 outside of a {@code retryDelay}
+   * @param postponedUntilMicros the end of the postponement of an open message that has not failed,
+   *     until its next delivery; else 0
+   * @param limited a limit of the partition, or the bound of open messages, holds messages back
+   */
+  record Head(
+      long offset,
+      long dueMicros,
+      long sinceMicros,
+      Hold hold,
+      int attempts,
+      int failures,
+      long retryInNanos,
+      long postponedUntilMicros,
+      boolean limited) {
+    /** A message that no consumer has had, and whose times only its segment can tell. */
+    public static Head undelivered(long offset, boolean limited) {
+      return new Head(offset, 0, 0, Hold.NONE, 0, 0, 0, 0, limited);
+    }
+  }
+
+  /**
+   * The lease on a {@link Head}.
+   *
+   * @param holder the consumer; null after a crash
+   * @param leasedAtMicros 0 for a span
+   */
+  record Hold(UUID leaseId, Caller holder, long leasedAtMicros, long leftNanos) {
+    public static final Hold NONE = new Hold(null, null, 0, 0);
+  }
+
+  /** How often a message was delivered, and when first; {@code leaseId} is null if unleased. */
+  record Deliveries(int count, long firstMicros, UUID leaseId, long createdAtMicros) {}
+
+  /** An open message with the time since which it waits for a consumer. */
+  record Oldest(long sinceMicros, Head head) {}
+
+  Head head();
+
+  /** The oldest open message, if it must be reported beside the head; else null. */
+  default Oldest oldestBeside(Head head) {
+    return null;
+  }
+
+  /** When the first deferred message fell due; {@code Long.MAX_VALUE} while none is due. */
+  default long deferredDueMicros() {
+    return Long.MAX_VALUE;
+  }
+
+  /** A snapshot from which browsing derives the status of each message. */
+  ReadPosition position();
+
+  /**
+   * The state of the job at an offset; null if only its row can tell. A dead letter is finished.
+   *
+   * @param undelivered the job's state if the group has not reached it
+   */
+  JobState stateAt(long offset, JobState undelivered, long nowMicros);
+
+  /** Whether messages have been handed to the group here. */
+  boolean wasDelivered();
+
+  /** The cursor's {@code passed}, without the delayed messages that no pop has come upon yet. */
+  long passedByPops();
+
+  default void addOpenOffsets(Roaring64NavigableMap offsets) {}
+
+  /** Whether a user may dead-letter a message by hand. */
+  boolean mayGiveUp(long offset);
+
+  /** The deliveries of a message in a segment. Only an open message has had any. */
+  default Deliveries deliveriesOf(Segment segment, long offset) {
+    return new Deliveries(0, 0, null, segment.createdAtMicros());
+  }
+
+  /** The failures of a message that count towards {@code retryLimit}. */
+  int failuresOf(long offset);
+}

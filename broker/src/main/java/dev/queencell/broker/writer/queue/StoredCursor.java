@@ -1,0 +1,104 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.store.Rows.RateRow;
+import dev.queencell.broker.store.Rows.RetryRow;
+import java.util.List;
+
+/**
+ * Builds a consumer group's cursor from its rows, and saves what they lack when its queue is
+ * unloaded. Each way of delivery takes the kinds of rows that it writes, and ignores the others.
+ * The order of the values in {@link #save} is a stored format.
+ *
+ * <p>The cursor of a {@linkplain Partition#isDetached detached} partition may only be looked at, so
+ * it sets no wakeup and takes no budget before {@link #attach}.
+ */
+public abstract class StoredCursor {
+  private static final List<Suspension.Why> REASONS = List.of(Suspension.Why.values());
+
+  private final GroupCursor cursor;
+
+  protected StoredCursor(GroupCursor cursor) {
+    this.cursor = cursor;
+  }
+
+  public final boolean hasRow() {
+    return cursor.revision > 0;
+  }
+
+  /** Notes the revision of the row from which the cursor was built. */
+  public final void builtFrom(CursorRow row) {
+    cursor.revision = row.revision();
+  }
+
+  /** Restores the lease and the counts of the cursor's own row. */
+  public abstract void load(CursorRow row);
+
+  /** Restores what failed deliveries have left. */
+  public void load(RetryRow row) {}
+
+  /** Restores the recent deliveries under a {@code partitionRate}. */
+  public void load(RateRow row, long nowMicros) {}
+
+  public void load(OpenRow row, long nowMicros) {}
+
+  /** Computes readiness and wakeups once a tenant's rows, or its saved state, are in memory. */
+  public void loaded(boolean wasSaved) {
+    cursor.reconsider();
+  }
+
+  /**
+   * Takes the open messages of a detached cursor.
+   *
+   * @param ended those that a seek or a purge has ended, and whose rows are still there
+   * @param waitingFromMicros those that fall due before count as due
+   */
+  public void loadDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {}
+
+  /** Applies a seek or a purge that the row of a detached cursor does not show yet. */
+  public void moveDetached(long passed) {
+    cursor.pass(passed);
+    outdate();
+  }
+
+  /** Notes that a detached cursor differs from its row. */
+  public final void outdate() {
+    cursor.dirty = true;
+  }
+
+  /** Sets the wakeups and takes the budgets of a cursor whose partition has joined its queue. */
+  public void attach() {
+    if (cursor.dirty) {
+      cursor.dirty = false;
+      cursor.partition.withoutUse(cursor::markDirty);
+    }
+  }
+
+  /** What the rows of the open messages count towards the storage quota while detached. */
+  public long deferredBytes() {
+    return 0;
+  }
+
+  /** Has the open commit write a lease that is only in memory so far. */
+  public void writeLease() {}
+
+  public boolean hasStateToSave() {
+    return cursor.suspension().isOn() || cursor.skipTo > cursor.partition.firstOffset;
+  }
+
+  public void save(StateOutput out) {
+    var suspension = cursor.suspension();
+    out.number(cursor.skipTo).flag(suspension.isOn());
+    if (suspension.isOn()) {
+      out.number(REASONS.indexOf(suspension.why())).number(suspension.untilMicros());
+    }
+  }
+
+  public void restore(StateInput in) {
+    cursor.skipTo = in.number();
+    if (in.flag()) {
+      cursor.suspendUntil(REASONS.get(in.integer()), in.number());
+    }
+  }
+}

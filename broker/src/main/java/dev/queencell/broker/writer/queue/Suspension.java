@@ -1,0 +1,42 @@
+package dev.queencell.broker.writer.queue;
+
+import dev.queencell.broker.writer.clock.Wakeups;
+
+/**
+ * A pause in a partition's delivery to a group, until a deadline. After a crash the partition is
+ * tried at once, unless it awaits a retry, and is suspended again if the reason still holds.
+ *
+ * @param wakeup ends the pause
+ */
+public record Suspension(Why why, Wakeups.Wakeup<Runnable> wakeup, long untilMicros) {
+  /** A partition with this many pending messages ignores its {@code windowBuffer}. */
+  public static final int WINDOW_MESSAGES = 100;
+
+  static final Suspension NONE = new Suspension(null, null, 0);
+
+  /** Why the delivery of a partition is paused. */
+  public enum Why {
+    /** The partition's next message is not due yet. */
+    DELAY,
+    /** Messages gather for a fuller batch. */
+    WINDOW,
+    /** The partition's last delivery failed. */
+    RETRY,
+    /** The partition has had all deliveries that {@code partitionRate} allows. */
+    RATE
+  }
+
+  public boolean isOn() {
+    return why != null;
+  }
+
+  /** Whether the partition waits for the end of a {@code retryDelay}. */
+  public boolean awaitsRetry() {
+    return why == Why.RETRY;
+  }
+
+  /** Whether the partition waits for more messages, by {@code windowBuffer}. */
+  public boolean isGathering() {
+    return why == Why.WINDOW;
+  }
+}

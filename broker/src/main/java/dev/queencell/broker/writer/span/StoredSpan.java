@@ -1,0 +1,84 @@
+package dev.queencell.broker.writer.span;
+
+import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.RetryRow;
+import dev.queencell.broker.writer.queue.StateInput;
+import dev.queencell.broker.writer.queue.StateOutput;
+import dev.queencell.broker.writer.queue.StoredCursor;
+import dev.queencell.broker.writer.queue.Suspension;
+
+/** Builds a {@link SpanCursor} from its rows, and saves its live and ended leases. */
+final class StoredSpan extends StoredCursor {
+  private final SpanCursor cursor;
+  private final SpanLeases leases;
+
+  StoredSpan(SpanCursor cursor, SpanLeases leases) {
+    super(cursor);
+    this.cursor = cursor;
+    this.leases = leases;
+  }
+
+  @Override
+  public void load(CursorRow row) {
+    var state = row.spanState();
+    cursor.attempts = state.attempts();
+    cursor.attemptBase = state.attemptBase();
+    cursor.retries = state.retries();
+    if (state.leaseId() != null) {
+      long deadlineNanos = leases.deadlineNanos(state.leaseUntilMicros());
+      cursor.lease = new Lease(state.leaseId(), state.leaseEnd(), deadlineNanos);
+      leases.watch(cursor);
+    }
+  }
+
+  @Override
+  public void load(RetryRow row) {
+    cursor.unanswered = row.unanswered();
+    cursor.singlyUpTo = row.singlyUpTo();
+    cursor.hasStoredRetry = true;
+    if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) {
+      cursor.suspendUntil(Suspension.Why.RETRY, row.retryAtMicros());
+      if (cursor.partition.isDetached()) {
+        cursor.suspension().wakeup().cancel();
+      }
+    }
+  }
+
+  @Override
+  public void attach() {
+    super.attach();
+    if (cursor.suspension().isOn()) {
+      cursor.suspendUntil(cursor.suspension().why(), cursor.suspension().untilMicros());
+    }
+  }
+
+  @Override
+  public boolean hasStateToSave() {
+    return super.hasStateToSave() || cursor.lease != null || leases.hasEnded(cursor);
+  }
+
+  @Override
+  public void save(StateOutput out) {
+    super.save(out);
+    leases.save(cursor, out);
+  }
+
+  @Override
+  public void restore(StateInput in) {
+    super.restore(in);
+    leases.restore(cursor, in);
+  }
+
+  @Override
+  public void moveDetached(long passed) {
+    cursor.singlyUpTo = -1;
+    super.moveDetached(passed);
+  }
+
+  @Override
+  public void writeLease() {
+    if (cursor.lease != null && cursor.lease.unwritten) {
+      cursor.markDirty();
+    }
+  }
+}
