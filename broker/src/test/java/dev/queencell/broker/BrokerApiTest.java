@@ -99,7 +99,8 @@ class BrokerApiTest {
   })
   void onlyAModeForNewMessagesSkipsWhatIsThere(String word, boolean fromNew) throws Exception {
     var mode = word == null ? "" : "&subscriptionMode=" + word;
-    assertEquals(fromNew, popped("/api/v1/pop/queue/q?consumerGroup=g" + mode).fromNew());
+    assertEquals(
+        fromNew, popped("/api/v1/pop/queue/q?consumerGroup=g" + mode).subscriber().fromNew());
   }
 
   @Test
@@ -135,25 +136,12 @@ class BrokerApiTest {
     assertEquals(
         new PopRequest(
             Tenancy.DEFAULT_TENANT,
-            "q",
-            null,
-            null,
-            null,
-            "__QUEUE_MODE__",
-            200,
-            1,
-            false,
+            PopRequest.Source.of("q"),
+            PopRequest.Subscriber.of("__QUEUE_MODE__"),
+            new PopRequest.Batch(200, 1, PopRequest.Width.DEFAULT),
+            new PopRequest.Lease(false, 0, null, plain.lease().holder()),
             0,
-            0,
-            false,
-            null,
-            PopRequest.Width.DEFAULT,
-            false,
-            true,
-            null,
-            PlanHeaders.NO_LIMIT,
-            plain.caller(),
-            MessageLimits.ordinary(PlanHeaders.NO_LIMIT)),
+            PopRequest.Allowed.anyGroup(MessageLimits.ordinary(PlanHeaders.NO_LIMIT))),
         plain);
     var full =
         popped(
@@ -162,25 +150,12 @@ class BrokerApiTest {
     assertEquals(
         new PopRequest(
             Tenancy.DEFAULT_TENANT,
-            "q",
-            "p/1",
-            null,
-            null,
-            "g",
-            7,
+            new PopRequest.Source("q", "p/1", null, null),
+            new PopRequest.Subscriber("g", false, Instant.parse("2026-01-02T03:04:05Z"), false),
+            new PopRequest.Batch(7, 0, PopRequest.Width.SENT),
+            new PopRequest.Lease(true, 9, null, plain.lease().holder()),
             0,
-            true,
-            0,
-            9,
-            false,
-            Instant.parse("2026-01-02T03:04:05Z"),
-            PopRequest.Width.SENT,
-            false,
-            true,
-            null,
-            PlanHeaders.NO_LIMIT,
-            plain.caller(),
-            MessageLimits.ordinary(PlanHeaders.NO_LIMIT)),
+            PopRequest.Allowed.anyGroup(MessageLimits.ordinary(PlanHeaders.NO_LIMIT))),
         full);
   }
 
@@ -190,31 +165,22 @@ class BrokerApiTest {
     assertEquals(
         new PopRequest(
             Tenancy.DEFAULT_TENANT,
-            null,
-            null,
-            "n",
-            "t",
-            "g",
-            10_000,
-            1,
-            false,
+            new PopRequest.Source(null, null, "n", "t"),
+            PopRequest.Subscriber.of("g"),
+            new PopRequest.Batch(10_000, 1, PopRequest.Width.DEFAULT),
+            new PopRequest.Lease(false, 0, null, discovery.lease().holder()),
             0,
-            0,
-            false,
-            null,
-            PopRequest.Width.DEFAULT,
-            false,
-            true,
-            null,
-            PlanHeaders.NO_LIMIT,
-            discovery.caller(),
-            MessageLimits.ordinary(PlanHeaders.NO_LIMIT)),
+            PopRequest.Allowed.anyGroup(MessageLimits.ordinary(PlanHeaders.NO_LIMIT))),
         discovery);
     assertTrue(
         popped("/api/v1/pop/queue/q?consumerGroup=g&subscriptionMode=all&subscriptionFrom=now")
+            .subscriber()
             .fromNew());
-    assertFalse(popped("/api/v1/pop/queue/q?subscriptionMode=new").fromNew());
-    assertNull(popped("/api/v1/pop/queue/q?consumerGroup=g&subscriptionFrom=yesterday").from());
+    assertFalse(popped("/api/v1/pop/queue/q?subscriptionMode=new").subscriber().fromNew());
+    assertNull(
+        popped("/api/v1/pop/queue/q?consumerGroup=g&subscriptionFrom=yesterday")
+            .subscriber()
+            .from());
     assertEquals(1, popped("/api/v1/pop/queue/q?batch=-5").batch());
     assertEquals(200, popped("/api/v1/pop/queue/q?batch=&wait=").batch());
   }
@@ -328,7 +294,7 @@ class BrokerApiTest {
       assertEquals(200, popped.status());
       assertEquals(1, popped.json().get("messages").size());
       // If this response is lost, the retry releases the messages that were leased for it.
-      assertNotNull(((PopRequest) engine.asked.take().details()).leaseId());
+      assertNotNull(((PopRequest) engine.asked.take().details()).lease().id());
       assertEquals(
           201, second.post(PUSH, "{\"items\":[{\"queue\":\"q\",\"payload\":2}]}").status());
       assertEquals(200, second.get("pop/queue/q?wait=true&timeout=0").status());

@@ -47,7 +47,7 @@ class ThreadlessGatesTest {
       engine.asked.clear();
       api.with("Authorization", token).get("pop/queue/q");
       var pop = (PopRequest) engine.asked.remove().details();
-      assertEquals("127.0.0.1 ann", pop.caller().origin());
+      assertEquals("127.0.0.1 ann", pop.lease().holder().origin());
       push(api, "Authorization", token);
       var pushed = engine.pushed.get(Tenancy.DEFAULT_TENANT + "q");
       assertEquals("ann", pushed.getFirst().producer().text());

@@ -8,57 +8,91 @@ import java.util.UUID;
 /**
  * A consumer's request for messages (a pop).
  *
- * @param queue null for a discovery pop, which reads all queues labelled with {@code namespace} and
- *     {@code task}
- * @param partition null: the broker picks
- * @param namespace discovery filter, null or empty for any
- * @param task discovery filter, null or empty for any
- * @param group never null; {@link #QUEUE_MODE} when the client named none
- * @param batch messages wanted in all, at least 1
- * @param partitions partitions to claim at most; 0 or less: no cap
  * @param waitMs how long to park when there is nothing; 0 responds at once
- * @param leaseSeconds 0 or less: the queue's own
- * @param fromNew whether a new group starts after the stored messages
- * @param from the instant a new group starts at, or null
- * @param width who chooses the number of partitions
- * @param conflation whether a group that is new here takes only the newest message of a partition
- * @param maySubscribe whether the caller may subscribe the group to all partitions of the queue
- * @param leaseId the id of the lease; null: the writer mints one. A pop that is repeated with the
- *     same id returns the messages of its lost response
- * @param groupsMax the pop makes no group beyond so many of its tenant
- * @param caller who will hold the lease
  */
 public record PopRequest(
     UUID tenant,
-    String queue,
-    String partition,
-    String namespace,
-    String task,
-    String group,
-    int batch,
-    int partitions,
-    boolean autoAck,
+    Source source,
+    Subscriber subscriber,
+    Batch batch,
+    Lease lease,
     long waitMs,
-    int leaseSeconds,
-    boolean fromNew,
-    Instant from,
-    Width width,
-    boolean conflation,
-    boolean maySubscribe,
-    UUID leaseId,
-    int groupsMax,
-    Caller caller,
-    MessageLimits terms) {
+    Allowed allowed) {
 
   /** The default consumer group. */
   public static final String QUEUE_MODE = "__QUEUE_MODE__";
 
   /**
-   * Whether the pop subscribes its group to all partitions. Conflation is stored with the
-   * subscription, so a pop of one partition subscribes if it asks for that.
+   * Where a pop reads.
+   *
+   * @param queue null for a discovery pop, which reads all queues labelled with {@code namespace}
+   *     and {@code task}
+   * @param partition null: the broker picks
+   * @param namespace null or empty for any
+   * @param task null or empty for any
    */
-  public boolean subscribes() {
-    return partition == null || conflation;
+  public record Source(String queue, String partition, String namespace, String task) {
+    public static Source of(String queue) {
+      return new Source(queue, null, null, null);
+    }
+  }
+
+  /**
+   * The consumer group that pops, and how it subscribes if it is new.
+   *
+   * @param group never null; {@link PopRequest#QUEUE_MODE} when the client named none
+   * @param fromNew whether it starts after the stored messages
+   * @param from the instant at which it starts, or null
+   * @param conflation whether it takes only the newest message of a partition
+   */
+  public record Subscriber(String group, boolean fromNew, Instant from, boolean conflation) {
+    /** A group that reads all stored messages. */
+    public static Subscriber of(String group) {
+      return new Subscriber(group, false, null, false);
+    }
+  }
+
+  /**
+   * How much a pop takes.
+   *
+   * @param messages at least 1
+   * @param partitions the most to take from; 0 or less: no cap
+   * @param width who chooses that number
+   */
+  public record Batch(int messages, int partitions, Width width) {}
+
+  /** How the maximum number of partitions that one pop takes messages from is chosen. */
+  public enum Width {
+    /** The caller. */
+    SENT,
+    /** The default; a conflating group takes as many as its batch holds. */
+    DEFAULT,
+    /** The engine, by how many partitions are ready and how many consumers wait for them. */
+    AUTOPILOT,
+    /** The default; what autopilot would have chosen is counted. */
+    SHADOW
+  }
+
+  /**
+   * How the consumer holds its messages.
+   *
+   * @param autoAck they are completed at once, without a lease
+   * @param seconds 0 or less: the queue's own
+   * @param id null: the writer mints one. A pop that is repeated with the same id returns the
+   *     messages of its lost response
+   */
+  public record Lease(boolean autoAck, int seconds, UUID id, Caller holder) {}
+
+  /**
+   * What the caller's key and plan allow.
+   *
+   * @param maySubscribe whether it may subscribe the group to all partitions of the queue
+   * @param groupsMax the pop makes no group beyond so many of its tenant
+   */
+  public record Allowed(boolean maySubscribe, int groupsMax, MessageLimits terms) {
+    public static Allowed anyGroup(MessageLimits terms) {
+      return new Allowed(true, PlanHeaders.NO_LIMIT, terms);
+    }
   }
 
   /** A pop in queue mode for some messages, from as many partitions as that takes. */
@@ -72,36 +106,39 @@ public record PopRequest(
       MessageLimits terms) {
     return new PopRequest(
         tenant,
-        queue,
-        null,
-        null,
-        null,
-        QUEUE_MODE,
-        batch,
-        0,
-        false,
+        Source.of(queue),
+        Subscriber.of(QUEUE_MODE),
+        new Batch(batch, 0, Width.SENT),
+        new Lease(false, 0, leaseId, caller),
         waitMs,
-        0,
-        false,
-        null,
-        Width.SENT,
-        false,
-        true,
-        leaseId,
-        PlanHeaders.NO_LIMIT,
-        caller,
-        terms);
+        Allowed.anyGroup(terms));
   }
 
-  /** How the maximum number of partitions that one pop takes messages from is chosen. */
-  public enum Width {
-    /** The caller. */
-    SENT,
-    /** The default; a conflating group takes as many as its batch holds. */
-    DEFAULT,
-    /** The engine, by how many partitions are ready and how many consumers wait for them. */
-    AUTOPILOT,
-    /** The default; what autopilot would have chosen is counted. */
-    SHADOW
+  /**
+   * Whether the pop subscribes its group to all partitions. Conflation is stored with the
+   * subscription, so a pop of one partition subscribes if it asks for that.
+   */
+  public boolean subscribes() {
+    return source.partition == null || subscriber.conflation;
+  }
+
+  public String queue() {
+    return source.queue;
+  }
+
+  public String partition() {
+    return source.partition;
+  }
+
+  public String group() {
+    return subscriber.group;
+  }
+
+  public boolean autoAck() {
+    return lease.autoAck;
+  }
+
+  public MessageLimits terms() {
+    return allowed.terms;
   }
 }

@@ -54,7 +54,7 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
     public static final Policy PLAIN = new Policy(false, false, false);
 
     public Policy and(boolean conflates, PopRequest request) {
-      boolean differs = conflates != request.conflation();
+      boolean differs = conflates != request.subscriber().conflation();
       return (!conflates || conflation) && (!differs || conflict)
           ? this
           : new Policy(conflation || conflates, conflict || differs, false);

@@ -89,25 +89,19 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
     var request =
         new PopRequest(
             access.tenant(),
-            queue,
-            partition,
-            queue == null ? namespace : null,
-            queue == null ? task : null,
-            groupName,
-            chosen.batch() > 0 ? chosen.batch() : batch,
-            partitions,
-            autoAck,
+            new PopRequest.Source(
+                queue, partition, queue == null ? namespace : null, queue == null ? task : null),
+            new PopRequest.Subscriber(groupName, fromNew, fromInstant, conflation),
+            new PopRequest.Batch(
+                chosen.batch() > 0 ? chosen.batch() : batch,
+                partitions,
+                query.text("partitions") == null ? width(mode) : PopRequest.Width.SENT),
+            new PopRequest.Lease(autoAck, leaseSeconds, exchange.leaseId(), exchange.caller()),
             longPoll ? engineWaitMs(timeoutMs) : 0,
-            leaseSeconds,
-            fromNew,
-            fromInstant,
-            query.text("partitions") == null ? width(mode) : PopRequest.Width.SENT,
-            conflation,
-            access.grants().mayConsume(queue, null, groupName),
-            exchange.leaseId(),
-            PlanHeaders.limit(header, PlanHeaders.GROUPS_MAX),
-            exchange.caller(),
-            terms(header));
+            new PopRequest.Allowed(
+                access.grants().mayConsume(queue, null, groupName),
+                PlanHeaders.limit(header, PlanHeaders.GROUPS_MAX),
+                terms(header)));
     return new PopQuery(request, longPoll, timeoutMs, chosen);
   }
 

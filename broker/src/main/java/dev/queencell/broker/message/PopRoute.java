@@ -30,7 +30,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
     var query = PopQuery.of(exchange, access, queue, partition, parameters, config);
     parameters.reportUnread(exchange.ignored);
     var request = query.request();
-    if (queue == null && request.namespace() == null && request.task() == null) {
+    if (queue == null && request.source().namespace() == null && request.source().task() == null) {
       refuseDiscovery(exchange);
     } else if (pops.arePaused()) {
       respondEmpty(exchange, query, PopResult.Policy.PLAIN);
@@ -39,7 +39,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
     } else {
       var pop = start(exchange, query);
       // A held pop would block a thread, or a slot of the proxy, whose pops carry a lease id.
-      if (!query.longPoll() && !exchange.hasThread() && request.leaseId() == null) {
+      if (!query.longPoll() && !exchange.hasThread() && request.lease().id() == null) {
         pop.allowHold();
       }
       pop.then(result -> respond(exchange, query, pop, result), exchange::fail);
@@ -99,7 +99,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
     exchange.nameIgnored();
     byte[] json = null;
     if (pops.arePaused()) {
-      json = query.request().conflation() ? PopResponse.paused() : null;
+      json = query.request().subscriber().conflation() ? PopResponse.paused() : null;
     } else if (policy.limited()) {
       exchange.responseHeader(PlanHeaders.LIMITED, PlanLimit.MAX_OPEN_MESSAGES.column());
     } else if (policy.conflation() || policy.conflict()) {

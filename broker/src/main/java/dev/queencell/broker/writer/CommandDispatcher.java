@@ -19,7 +19,15 @@ import java.util.function.Consumer;
  * Takes each command from its {@link CommandAdmission} to its handler, and resumes it after it has
  * waited for a database read or for free memory. Used by the writer thread.
  */
-final class CommandDispatcher implements WriterCommand.Processor {
+record CommandDispatcher(
+    OpenCommit commit,
+    Tenants tenants,
+    CommandAdmission admission,
+    WaitingCommands waiting,
+    Prefetch prefetch,
+    DedupWindows dedup,
+    Handler handler)
+    implements WriterCommand.Processor {
   /** Decides a command, with the parts of the writer that its kind uses. */
   interface Handler {
     void handle(Command command) throws SQLException;
@@ -29,31 +37,6 @@ final class CommandDispatcher implements WriterCommand.Processor {
   interface Prefetch {
     /** Whether the command must wait for that; it is then resumed. */
     boolean holds(Command command, Consumer<Command> resume);
-  }
-
-  private final OpenCommit commit;
-  private final Tenants tenants;
-  private final CommandAdmission admission;
-  private final WaitingCommands waiting;
-  private final Prefetch prefetch;
-  private final DedupWindows dedup;
-  private final Handler handler;
-
-  CommandDispatcher(
-      OpenCommit commit,
-      Tenants tenants,
-      CommandAdmission admission,
-      WaitingCommands waiting,
-      Prefetch prefetch,
-      DedupWindows dedup,
-      Handler handler) {
-    this.commit = commit;
-    this.tenants = tenants;
-    this.admission = admission;
-    this.waiting = waiting;
-    this.prefetch = prefetch;
-    this.dedup = dedup;
-    this.handler = handler;
   }
 
   void process(Command command) throws SQLException {

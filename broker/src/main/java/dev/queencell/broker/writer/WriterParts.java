@@ -63,6 +63,7 @@ import dev.queencell.broker.writer.pop.GroupPops;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.pop.PopArrival;
 import dev.queencell.broker.writer.pop.PopCommand;
+import dev.queencell.broker.writer.pop.PopHooks;
 import dev.queencell.broker.writer.pop.PopMatch;
 import dev.queencell.broker.writer.pop.PopServer;
 import dev.queencell.broker.writer.pop.PopsByName;
@@ -78,7 +79,6 @@ import dev.queencell.broker.writer.queue.CursorWrites;
 import dev.queencell.broker.writer.queue.Encryption;
 import dev.queencell.broker.writer.queue.EngineCounters;
 import dev.queencell.broker.writer.queue.FormerIds;
-import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.QueueDirectory;
@@ -105,6 +105,7 @@ import dev.queencell.broker.writer.sqs.SqsSendCommand;
 import dev.queencell.broker.writer.targets.DueTargets;
 import dev.queencell.broker.writer.targets.TargetAdmin;
 import dev.queencell.broker.writer.targets.TargetOutcomes;
+import dev.queencell.broker.writer.targets.TargetPops;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.broker.writer.transaction.ParticipantContext;
@@ -187,7 +188,9 @@ public final class WriterParts {
   final DedupWindows dedup;
   public final Appends appends;
   final Overload overload;
-  final DiscoveryPops discovery = new DiscoveryPops();
+  final DiscoveryPops discovery;
+  private final PopHooks popHooks;
+  private final Set<GroupPops> touched = new LinkedHashSet<>();
   private final PopArrival arrival;
   final PopMatch match;
   final Acknowledgements acks;
@@ -219,8 +222,7 @@ public final class WriterParts {
     paged = new PagedQueues(host.pagingSizes());
     encryption = new Encryption(config.cipher());
     history = new QueueMinutes(clock, commit, counters, term.sampler);
-    var touched = new LinkedHashSet<GroupPops>();
-    directory = newDirectory(ids, group -> newGroupPops(group, touched));
+    directory = newDirectory(ids);
     dueTargets = new DueTargets(clock, tenants, directory, this::beginTurn);
     targetOutcomes = new TargetOutcomes(commit, directory, dueTargets, config.targetBackoff());
     growth = new GrowthLimits(directory, tenants, accounting);
@@ -242,9 +244,11 @@ public final class WriterParts {
     cursors = newCursors(spanLeases, timeouts, errors, deadLetters);
     handover = new JobHandover(commit, reader, budget, timeouts, cursors, appends, deadLetters);
     subscriptions = new Subscriptions(commit, reader, cursors, handover);
+    discovery = new DiscoveryPops(clock, directory, growth, subscriptions);
+    popHooks = new TargetPops(commit, directory, dueTargets);
     parked = newParkedPops();
     arrival = newArrival();
-    match = newMatch(touched, config.pace().pollHoldMs());
+    match = newMatch(config.pace().pollHoldMs());
     acks = new Acknowledgements(directory, cursors, reader, history);
     streamAcks = new AckByCount(directory, spanLeases, history);
 
@@ -309,10 +313,6 @@ public final class WriterParts {
     return new Cursors(commit, reader, span, jobs);
   }
 
-  private GroupPops newGroupPops(Group group, Set<GroupPops> touched) {
-    return new GroupPops(group, touched, discovery, dueTargets);
-  }
-
   private TargetAdmin newTargetAdmin(EngineConfig config) {
     return new TargetAdmin(
         commit, directory, growth, config.cipher(), subscriptions, parked, queueAdmin, dueTargets);
@@ -345,7 +345,7 @@ public final class WriterParts {
     return new ColdReader(opener, executor, term::readFailed, term::later, cache, counted, shares);
   }
 
-  private QueueDirectory newDirectory(HighestIds ids, Function<Group, Group.Consumers> consumers) {
+  private QueueDirectory newDirectory(HighestIds ids) {
     var former = new FormerIds(clock, accounting);
     return new QueueDirectory(
         queues,
@@ -360,7 +360,7 @@ public final class WriterParts {
             queue -> new IdlePartitions(queue, commit, clock, paged),
             PagedQueue.NONE,
             group -> new Lap(group, cursors, directory),
-            consumers));
+            group -> new GroupPops(group, touched, discovery, popHooks)));
   }
 
   private Entries newEntries(long epoch, StoredTime time, EngineConfig config) {
@@ -381,16 +381,23 @@ public final class WriterParts {
 
   private PopArrival newArrival() {
     var byName = new PopsByName(commit, directory, growth, appends.quota(), disk, subscriptions);
-    return new PopArrival(directory, growth, subscriptions, byName, parked);
+    return new PopArrival(directory, growth, subscriptions, byName, discovery, parked, popHooks);
   }
 
-  private PopMatch newMatch(Set<GroupPops> touched, int holdMs) {
+  private PopMatch newMatch(int holdMs) {
 
     var server =
         new PopServer(
-            commit, reader, cursors, parked, shares.responses, history, counters, overload);
-    return new PopMatch(
-        touched, holdMs, clock, directory, cursors, arrival, discovery, parked, server);
+            commit,
+            reader,
+            cursors,
+            parked,
+            shares.responses,
+            history,
+            counters,
+            overload,
+            popHooks);
+    return new PopMatch(touched, holdMs * 1_000_000L, clock, cursors, discovery, parked, server);
   }
 
   private OpenCommit newCommit(Term term, Host host) {
@@ -516,7 +523,7 @@ public final class WriterParts {
     switch (command) {
       case PushCommand push -> push.process(capCheck, appends, directory, growth, reader);
       case PopCommand pop -> {
-        if (pop.request.leaseId() != null) {
+        if (pop.request.lease().id() != null) {
           leases.releaseRepeated(pop.request);
         }
         arrival.arrive(pop);

@@ -181,28 +181,21 @@ final class ComparedClient {
     }
     boolean isLimited = choices.oneIn("limited", 10) && waitMs == 0;
     var terms = MessageLimits.ordinary(isLimited ? 3 : PlanHeaders.NO_LIMIT);
+    int messages = upTo("batch", 4);
+    int partitions = choices.below("partitions", 3);
+    boolean fromNew = choices.either("fromNew");
+    var width = choices.pick("width", List.of(PopRequest.Width.values()));
+
     start(
         new PopRequest(
             TENANT,
-            queue,
-            partition,
-            "app",
-            null,
-            group,
-            upTo("batch", 4),
-            choices.below("partitions", 3),
-            autoAck,
+            new PopRequest.Source(queue, partition, "app", null),
+            new PopRequest.Subscriber(
+                group, fromNew, from, group.equals("h") && choices.either("conflates")),
+            new PopRequest.Batch(messages, partitions, width),
+            new PopRequest.Lease(autoAck, 0, null, CALLER),
             waitMs,
-            0,
-            choices.either("fromNew"),
-            from,
-            choices.pick("width", List.of(PopRequest.Width.values())),
-            group.equals("h") && choices.either("conflates"),
-            true,
-            null,
-            PlanHeaders.NO_LIMIT,
-            CALLER,
-            terms));
+            PopRequest.Allowed.anyGroup(terms)));
     if (isLimited) {
       // A cursor that has met the limit pauses for a moment, and a restart would end that pause.
       simulation.pass(Duration.ofMillis(102));
@@ -223,25 +216,12 @@ final class ComparedClient {
     var pop =
         new PopRequest(
             TENANT,
-            queue,
-            null,
-            "app",
-            null,
-            group,
-            batch,
-            1,
-            autoAck,
+            new PopRequest.Source(queue, null, "app", null),
+            new PopRequest.Subscriber(group, fromNew, from, false),
+            new PopRequest.Batch(batch, 1, PopRequest.Width.SENT),
+            new PopRequest.Lease(autoAck, 0, null, CALLER),
             0,
-            0,
-            fromNew,
-            from,
-            PopRequest.Width.SENT,
-            false,
-            true,
-            null,
-            PlanHeaders.NO_LIMIT,
-            CALLER,
-            MessageLimits.ordinary(PlanHeaders.NO_LIMIT));
+            PopRequest.Allowed.anyGroup(MessageLimits.ordinary(PlanHeaders.NO_LIMIT)));
     var results =
         Stream.generate(() -> engine().pop(pop).result().getNow(null))
             .takeWhile(result -> !result.claims().isEmpty())
@@ -350,9 +330,9 @@ final class ComparedClient {
                 pop.queue(),
                 pop.partition(),
                 pop.group(),
-                pop.batch(),
-                pop.partitions(),
-                pop.width(),
+                pop.batch().messages(),
+                pop.batch().partitions(),
+                pop.batch().width(),
                 pop.autoAck(),
                 pop.waitMs(),
                 pop.terms().openMax());

@@ -60,25 +60,12 @@ class EnginePopIT {
   private static PopRequest conflating(String queue, long waitMs) {
     return new PopRequest(
         TENANT,
-        queue,
-        null,
-        null,
-        null,
-        "g",
-        64,
-        1,
-        false,
+        PopRequest.Source.of(queue),
+        new PopRequest.Subscriber("g", false, null, true),
+        new PopRequest.Batch(64, 1, Width.DEFAULT),
+        new PopRequest.Lease(false, 0, null, Caller.UNKNOWN),
         waitMs,
-        0,
-        false,
-        null,
-        Width.DEFAULT,
-        true,
-        true,
-        null,
-        PlanHeaders.NO_LIMIT,
-        Caller.UNKNOWN,
-        MessageLimits.ordinary(PlanHeaders.NO_LIMIT));
+        PopRequest.Allowed.anyGroup(MessageLimits.ordinary(PlanHeaders.NO_LIMIT)));
   }
 
   private List<Got> pop(long waitMs) throws Exception {

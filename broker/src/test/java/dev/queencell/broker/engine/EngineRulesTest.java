@@ -101,7 +101,7 @@ class EngineRulesTest {
     var request = PopRequests.namingItsLease(TENANT, "lost", PopRequest.QUEUE_MODE, 0);
     cell.engine.pop(request).result().get(10, TimeUnit.SECONDS);
     var again = cell.engine.pop(request).result().get(10, TimeUnit.SECONDS);
-    assertEquals(request.leaseId(), again.leaseId());
+    assertEquals(request.lease().id(), again.leaseId());
     var got = EngineFixture.got(again);
     assertEquals(List.of("a"), texts(got));
     assertEquals(1, got.getFirst().attempt());
@@ -122,7 +122,7 @@ class EngineRulesTest {
     assertEquals(List.of("b"), texts(got));
     assertEquals(
         1,
-        EngineResults.await(cell.engine.startExtend(TENANT, request.leaseId().toString(), 60))
+        EngineResults.await(cell.engine.startExtend(TENANT, request.lease().id().toString(), 60))
             .renewed());
   }
 

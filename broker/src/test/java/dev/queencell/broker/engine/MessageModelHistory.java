@@ -195,8 +195,8 @@ final class MessageModelHistory {
   }
 
   private void pop(PopRequest request) {
-    int batch = request.batch();
-    int seconds = request.leaseSeconds();
+    int batch = request.batch().messages();
+    int seconds = request.lease().seconds();
     boolean autoAck = request.autoAck();
     var tickets = new ArrayList<PopTicket>();
     var got =
@@ -217,7 +217,7 @@ final class MessageModelHistory {
       steps.add("give back");
       tickets.getLast().cancel();
       model.giveBack(lease);
-    } else if (lease != null && request.leaseId() != null && random.nextInt(6) == 0) {
+    } else if (lease != null && request.lease().id() != null && random.nextInt(6) == 0) {
       steps.add("the response is lost, and the pop is repeated");
       model.giveBack(lease);
       pop(request);

@@ -27,30 +27,17 @@ public final class PopRequests {
       Instant from) {
     return new PopRequest(
         tenant,
-        queue,
-        partition,
-        namespace,
-        task,
-        group,
-        batch,
-        partitions,
-        autoAck,
+        new PopRequest.Source(queue, partition, namespace, task),
+        new PopRequest.Subscriber(group, fromNew, from, false),
+        new PopRequest.Batch(batch, partitions, PopRequest.Width.SENT),
+        new PopRequest.Lease(autoAck, leaseSeconds, null, Caller.UNKNOWN),
         waitMs,
-        leaseSeconds,
-        fromNew,
-        from,
-        PopRequest.Width.SENT,
-        false,
-        true,
-        null,
-        PlanHeaders.NO_LIMIT,
-        Caller.UNKNOWN,
-        MessageLimits.ordinary(PlanHeaders.NO_LIMIT));
+        PopRequest.Allowed.anyGroup(MessageLimits.ordinary(PlanHeaders.NO_LIMIT)));
   }
 
   /** The same pop of a tenant whose plan bounds its open messages. */
   public static PopRequest withOpenMax(PopRequest pop, int openMax) {
-    return copy(pop, pop.leaseId(), MessageLimits.ordinary(openMax));
+    return copy(pop, pop.lease().id(), MessageLimits.ordinary(openMax));
   }
 
   /** The same pop, in half of the cases with a new lease id, as the proxy adds one to each pop. */
@@ -61,51 +48,27 @@ public final class PopRequests {
   }
 
   private static PopRequest copy(PopRequest pop, UUID leaseId, MessageLimits limits) {
+    var lease = pop.lease();
+    var allowed = pop.allowed();
     return new PopRequest(
         pop.tenant(),
-        pop.queue(),
-        pop.partition(),
-        pop.namespace(),
-        pop.task(),
-        pop.group(),
+        pop.source(),
+        pop.subscriber(),
         pop.batch(),
-        pop.partitions(),
-        pop.autoAck(),
+        new PopRequest.Lease(lease.autoAck(), lease.seconds(), leaseId, lease.holder()),
         pop.waitMs(),
-        pop.leaseSeconds(),
-        pop.fromNew(),
-        pop.from(),
-        pop.width(),
-        pop.conflation(),
-        pop.maySubscribe(),
-        leaseId,
-        pop.groupsMax(),
-        pop.caller(),
-        limits);
+        new PopRequest.Allowed(allowed.maySubscribe(), allowed.groupsMax(), limits));
   }
 
   /** A pop for one message that brings a new lease id. */
   static PopRequest namingItsLease(UUID tenant, String queue, String group, long waitMs) {
     return new PopRequest(
         tenant,
-        queue,
-        null,
-        null,
-        null,
-        group,
-        1,
-        1,
-        false,
+        PopRequest.Source.of(queue),
+        PopRequest.Subscriber.of(group),
+        new PopRequest.Batch(1, 1, PopRequest.Width.SENT),
+        new PopRequest.Lease(false, 0, UUID.randomUUID(), Caller.UNKNOWN),
         waitMs,
-        0,
-        false,
-        null,
-        PopRequest.Width.SENT,
-        false,
-        true,
-        UUID.randomUUID(),
-        PlanHeaders.NO_LIMIT,
-        Caller.UNKNOWN,
-        MessageLimits.ordinary(PlanHeaders.NO_LIMIT));
+        PopRequest.Allowed.anyGroup(MessageLimits.ordinary(PlanHeaders.NO_LIMIT)));
   }
 }

@@ -120,9 +120,8 @@ class PagedDeferredTest extends PagingFixture {
             TENANT,
             writer -> {
               var _ = writer.groupAdmin.delete(TENANT, "billing", "orders", true);
-              writer
-                  .newRequeue(requeued)
-                  .start(writer.groupAdmin.named(TENANT, "billing", "orders"));
+              writer.handover.requeue(
+                  writer.groupAdmin.named(TENANT, "billing", "orders"), requeued);
             });
   }
 

@@ -217,7 +217,7 @@ class PagedSeeksTest {
                   writer.subscriptions.register(
                       writer.directory.group(writer.directory.find(TENANT, QUEUE), group),
                       request));
-      return "subscribe %s from %d, new %b".formatted(group, time, request.fromNew());
+      return "subscribe %s from %d, new %b".formatted(group, time, request.subscriber().fromNew());
     }
 
     String pop(String group) {

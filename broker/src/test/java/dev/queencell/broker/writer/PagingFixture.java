@@ -66,25 +66,12 @@ abstract class PagingFixture {
       boolean fromNew) {
     return new PopRequest(
         TENANT,
-        "orders",
-        null,
-        null,
-        null,
-        group,
-        batch,
-        width == PopRequest.Width.SENT ? batch : 1,
-        autoAck,
+        PopRequest.Source.of("orders"),
+        new PopRequest.Subscriber(group, fromNew, null, false),
+        new PopRequest.Batch(batch, width == PopRequest.Width.SENT ? batch : 1, width),
+        new PopRequest.Lease(autoAck, 0, null, Caller.UNKNOWN),
         waitMs,
-        0,
-        fromNew,
-        null,
-        width,
-        false,
-        true,
-        null,
-        PlanHeaders.NO_LIMIT,
-        Caller.UNKNOWN,
-        SimulatedQueue.ORDINARY);
+        PopRequest.Allowed.anyGroup(SimulatedQueue.ORDINARY));
   }
 
   List<String> pop(String group, boolean fromNew) {

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.groups.TenantBacklogs;
@@ -45,25 +44,12 @@ class UnloadedTenantTest {
     var request =
         new PopRequest(
             queue.tenant(),
-            name,
-            null,
-            "app",
-            null,
-            "g",
-            1,
-            1,
-            true,
+            new PopRequest.Source(name, null, "app", null),
+            new PopRequest.Subscriber("g", false, null, conflates),
+            new PopRequest.Batch(1, 1, PopRequest.Width.SENT),
+            new PopRequest.Lease(true, 0, null, Caller.UNKNOWN),
             waitMs,
-            0,
-            false,
-            null,
-            PopRequest.Width.SENT,
-            conflates,
-            true,
-            null,
-            PlanHeaders.NO_LIMIT,
-            Caller.UNKNOWN,
-            SimulatedQueue.ORDINARY);
+            PopRequest.Allowed.anyGroup(SimulatedQueue.ORDINARY));
     return simulation
         .engine()
         .pop(request)

@@ -181,24 +181,12 @@ final class Group {
   private PopRequest popRequest(String group) {
     return new PopRequest(
         Topic.TENANT,
-        source.name,
-        /* partition= */ null,
-        /* namespace= */ null,
-        /* task= */ null,
-        group,
-        workload.pops.batch(),
-        workload.pops.partitions(),
-        /* autoAck= */ workload == Workload.AUTO,
+        PopRequest.Source.of(source.name),
+        PopRequest.Subscriber.of(group),
+        new PopRequest.Batch(
+            workload.pops.batch(), workload.pops.partitions(), PopRequest.Width.SENT),
+        new PopRequest.Lease(workload == Workload.AUTO, Topic.LEASE_SECONDS, null, Caller.UNKNOWN),
         POLL_MS,
-        Topic.LEASE_SECONDS,
-        /* fromNew= */ false,
-        /* from= */ null,
-        PopRequest.Width.SENT,
-        /* conflation= */ false,
-        /* maySubscribe= */ true,
-        /* leaseId= */ null,
-        PlanHeaders.NO_LIMIT,
-        Caller.UNKNOWN,
-        MessageLimits.ordinary(PlanHeaders.NO_LIMIT));
+        PopRequest.Allowed.anyGroup(MessageLimits.ordinary(PlanHeaders.NO_LIMIT)));
   }
 }

@@ -72,7 +72,8 @@ public record TransactionCalls(WriterCalls calls) {
   /** As {@link TransactionCommand#earlierOutcome}, for a request whose messages have tags. */
   public Outcome earlierOutcome(Request request) {
     return new TransactionCommand(request, List.of(), calls.terms.repeatedPushes)
-        .earlierOutcome(calls);
+        .earlierOutcome(
+            pushes -> calls.terms.repeatedPushes.findStored(calls, request.tenant(), pushes));
   }
 
   /** Returns the command's own future, by which the writer notices a timeout. */

@@ -13,37 +13,16 @@ import dev.queencell.broker.writer.queue.QueueIndex;
  * The work between two commits: trims caches, and starts the reads that commands wait for. Effects
  * that other threads could act on wait until the commit is durable. Used by the writer thread.
  */
-public final class BetweenCommits {
-  private final WriterClock clock;
-  private final OpenCommit commit;
-  private final JournalStage stage;
-  private final MemoryGauges gauges;
-  private final DedupBudget dedupBudget;
-  private final Entries entries;
-  private final ColdReader reader;
-  private final QueueIndex queues;
-  private final Inbox inbox;
-
-  public BetweenCommits(
-      WriterClock clock,
-      OpenCommit commit,
-      JournalStage stage,
-      MemoryGauges gauges,
-      DedupBudget dedupBudget,
-      Entries entries,
-      ColdReader reader,
-      QueueIndex queues,
-      Inbox inbox) {
-    this.clock = clock;
-    this.commit = commit;
-    this.stage = stage;
-    this.gauges = gauges;
-    this.dedupBudget = dedupBudget;
-    this.entries = entries;
-    this.reader = reader;
-    this.queues = queues;
-    this.inbox = inbox;
-  }
+public record BetweenCommits(
+    WriterClock clock,
+    OpenCommit commit,
+    JournalStage stage,
+    MemoryGauges gauges,
+    DedupBudget dedupBudget,
+    Entries entries,
+    ColdReader reader,
+    QueueIndex queues,
+    Inbox inbox) {
 
   /** Follows the commit of these rows, which may still be in flight. */
   void run(Commit rows) {

@@ -13,33 +13,14 @@ import java.util.function.Consumer;
  * Checkpoints}, sends the commit to PostgreSQL, and responds to its requests once it is durable.
  * Used by the writer thread.
  */
-public final class Committer {
-  private final WriterClock clock;
-  private final OpenCommit commit;
-
-  private final SegmentSealer sealer;
-  private final Checkpoints checkpoints;
-  private final JournalStage stage;
-  private final BetweenCommits between;
-  private final Consumer<Runnable> responding;
-
-  public Committer(
-      WriterClock clock,
-      OpenCommit commit,
-      SegmentSealer sealer,
-      Checkpoints checkpoints,
-      JournalStage stage,
-      BetweenCommits between,
-      Consumer<Runnable> responding) {
-    this.clock = clock;
-    this.commit = commit;
-
-    this.sealer = sealer;
-    this.checkpoints = checkpoints;
-    this.stage = stage;
-    this.between = between;
-    this.responding = responding;
-  }
+public record Committer(
+    WriterClock clock,
+    OpenCommit commit,
+    SegmentSealer sealer,
+    Checkpoints checkpoints,
+    JournalStage stage,
+    BetweenCommits between,
+    Consumer<Runnable> responding) {
 
   public void writeRolledForward() throws SQLException {
     long now = clock.nanoTime();

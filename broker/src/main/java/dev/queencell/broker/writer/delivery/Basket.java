@@ -188,7 +188,7 @@ public final class Basket {
     if (exact != MessageLimits.QUEUE_LEASE) {
       return Math.min(exact, Limits.LEASE_SECONDS_MAX);
     }
-    int wished = request.leaseSeconds();
+    int wished = request.lease().seconds();
     int own = cursor.options().leaseTime();
     return Math.clamp(wished > 0 ? wished : own, 1, Limits.LEASE_SECONDS_MAX);
   }

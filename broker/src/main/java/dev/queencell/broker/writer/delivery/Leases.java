@@ -131,9 +131,9 @@ public final class Leases {
 
   /** Releases the leases of an id that a pop repeats: the first response was lost. */
   public void releaseRepeated(PopRequest pop) {
-    for (var cursor : held(pop.tenant(), pop.leaseId())) {
+    for (var cursor : held(pop.tenant(), pop.lease().id())) {
       if (cursor.group.name.equals(pop.group())) {
-        cursor.giveBack(pop.leaseId(), 0);
+        cursor.giveBack(pop.lease().id(), 0);
       }
     }
   }

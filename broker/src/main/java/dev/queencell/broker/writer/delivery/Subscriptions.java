@@ -85,14 +85,16 @@ public record Subscriptions(
 
   private void subscribe(Group group, PopRequest request) {
     boolean conflates =
-        request.conflation() && !group.isQueueMode() && group.queue.options().leasesSpans();
+        request.subscriber().conflation()
+            && !group.isQueueMode()
+            && group.queue.options().leasesSpans();
     boolean readsAll = group.isQueueMode() && !request.terms().isForTarget();
-    if (readsAll || (request.from() == null && !request.fromNew())) {
+    if (readsAll || (request.subscriber().from() == null && !request.subscriber().fromNew())) {
       group.register(Group.MODE_ALL, 0, conflates);
-    } else if (request.from() == null) {
+    } else if (request.subscriber().from() == null) {
       subscribeToNew(group, conflates);
     } else {
-      group.register(TIMESTAMP, micros(request.from(), commit.timeline()), conflates);
+      group.register(TIMESTAMP, micros(request.subscriber().from(), commit.timeline()), conflates);
     }
   }
 
@@ -268,19 +270,21 @@ public record Subscriptions(
     }
     if (partition.nextOffset() == 0) {
       // A start in the future leaves the place open, since the group skips what comes before.
-      if (request.from() == null
-          || micros(request.from(), commit.timeline()) <= commit.nowMicros()) {
+      if (request.subscriber().from() == null
+          || micros(request.subscriber().from(), commit.timeline()) <= commit.nowMicros()) {
         write(cursors.add(group, partition, -1));
       }
       return;
     }
-    Instant from = request.from();
+    Instant from = request.subscriber().from();
     long sinceMicros = 0;
     if (group.isRegistered()) {
       sinceMicros = group.subscribedFromMicros();
     } else if (!group.isQueueMode() && from != null) {
       sinceMicros = micros(from, commit.timeline());
-    } else if (!group.isQueueMode() && request.fromNew() && !group.predates(partition)) {
+    } else if (!group.isQueueMode()
+        && request.subscriber().fromNew()
+        && !group.predates(partition)) {
       write(cursors.add(group, partition, partition.nextOffset() - 1));
       return;
     }

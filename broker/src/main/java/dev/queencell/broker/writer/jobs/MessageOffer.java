@@ -609,7 +609,7 @@ public final class MessageOffer implements Basket.Offer {
 
   private void lease(OpenMessage message, boolean isNew, long now) {
     long until = now + basket.leaseSeconds(cursor) * MessageCursor.MICROS;
-    message.takenBy(basket.request.caller(), basket.pop.number(), basket.messages(), now);
+    message.takenBy(basket.request.lease().holder(), basket.pop.number(), basket.messages(), now);
     if (isNew) {
       cursor.add(message, State.LEASED, basket.leaseId, until);
     } else {

@@ -29,12 +29,12 @@ final class BatchLinger {
   /** Whether the pop is held, and so not served in this pass. Begins or ends the hold as needed. */
   boolean holds(WriterClock clock, Group group, PopCommand pop, long nanoTime) {
     long holdMs = group.queue.options().minPopWaitTime();
-    if (holdMs == 0 || !pop.waits || pop.request.batch() == 1 || awaitsRead) {
+    if (holdMs == 0 || !pop.waits || pop.request.batch().messages() == 1 || awaitsRead) {
       return false;
     }
 
     long there = available(group, pop);
-    if (there == 0 || there >= pop.request.batch()) {
+    if (there == 0 || there >= pop.request.batch().messages()) {
       end();
       return false;
     }
@@ -77,7 +77,9 @@ final class BatchLinger {
     int partitionsLeft = pop.widthMax();
     long messages = 0;
     var counted = new ArrayList<GroupCursor>();
-    while (group.rotation.size() > 0 && partitionsLeft > 0 && messages < pop.request.batch()) {
+    while (group.rotation.size() > 0
+        && partitionsLeft > 0
+        && messages < pop.request.batch().messages()) {
       var cursor = group.rotation.first();
       counted.add(group.rotation.borrow());
       if (cursor.isReady()) {

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.writer.queue.Group;
-import dev.queencell.broker.writer.targets.DueTargets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -13,7 +12,7 @@ import java.util.Set;
 /**
  * The parked pops of one consumer group: those on its whole queue, and those by name on one
  * partition. It is also where every change that may give them messages arrives: {@link #touch}
- * marks the group for the next {@link PopMatch}, for discovery pops, and for its queue's target.
+ * marks the group for the next {@link PopMatch}, for discovery pops, and for the {@link PopHooks}.
  */
 public final class GroupPops implements Group.Consumers {
   final Group group;
@@ -42,11 +41,10 @@ public final class GroupPops implements Group.Consumers {
 
   private final DiscoveryPops discovery;
 
-  private final DueTargets targets;
+  private final PopHooks hooks;
 
-  public GroupPops(
-      Group group, Set<GroupPops> touched, DiscoveryPops discovery, DueTargets targets) {
-    this.targets = targets;
+  public GroupPops(Group group, Set<GroupPops> touched, DiscoveryPops discovery, PopHooks hooks) {
+    this.hooks = hooks;
     this.group = group;
     this.touched = touched;
     this.discovery = discovery;
@@ -68,16 +66,7 @@ public final class GroupPops implements Group.Consumers {
     }
     touched.add(this);
     discovery.mark(group);
-    targets.mark(group);
-  }
-
-  /**
-   * Notes that a pop has leased messages, which is progress for a target if the pop was its own.
-   */
-  void served(PopCommand pop) {
-    if (pop.request.terms().isForTarget()) {
-      targets.advanced(group.queue);
-    }
+    hooks.changed(group);
   }
 
   @Override
@@ -98,9 +87,7 @@ public final class GroupPops implements Group.Consumers {
   }
 
   void park(PopCommand pop) {
-    if (pop.request.terms().isForTarget()) {
-      targets.popped(group.queue);
-    }
+    hooks.parked(pop.request, group);
     touched.add(this);
     if (pop.request.partition() == null) {
       parked.add(pop);
@@ -131,7 +118,7 @@ public final class GroupPops implements Group.Consumers {
 
   /** Removes a pop; true when the pop was waiting here. */
   boolean unpark(PopCommand pop) {
-    targets.mark(group);
+    hooks.changed(group);
     var partition = pop.request.partition();
     if (partition == null) {
       shortPolls.remove(pop);

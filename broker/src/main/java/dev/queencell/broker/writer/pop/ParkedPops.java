@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.pop;
 
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.clock.WriterClock;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -29,6 +32,9 @@ import java.util.stream.Stream;
 public final class ParkedPops {
   /** The grace in which a timed-out pop takes what is there, after waiting for reads or a batch. */
   private static final long LAST_CALL_NANOS = 2_000_000;
+
+  /** How long a short poll may search for a due message; less than the proxy's deadline. */
+  private static final long SEARCH_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
 
   private static final long CAPACITY_CHECK_NANOS = 5_000_000;
   private static final long CAPACITY_WAIT_NANOS_MAX = 10_000_000_000L;
@@ -93,6 +99,16 @@ public final class ParkedPops {
       pop.wakeup.cancel();
     }
     pop.wakeup = clock.at(nanoTime, () -> timedOut(pop));
+  }
+
+  /** Has a group's rotation line up partitions for a pop; true if the pop must wait for that. */
+  boolean waitsForRotation(PopCommand pop, Group group) {
+    return pop.reads.awaitRotation(group, group.rotation.prepare(pop.widthMax(), pop.reads), clock);
+  }
+
+  /** The same for a rotation that has just begun a search. */
+  boolean waitsForSearch(PopCommand pop, Group group) {
+    return pop.reads.awaitRotation(group, group.rotation.waitEndMicros(pop.widthMax()), clock);
   }
 
   private void timedOut(PopCommand pop) {
@@ -183,10 +199,9 @@ public final class ParkedPops {
     group.consumers.touch(null);
   }
 
-  /** Ends the pops of the deliverer, and leaves those of consumers. */
-  public void endOfTarget(Group group) {
-    var waiting = GroupPops.of(group).waiting().stream();
-    endEmpty(waiting.filter(pop -> pop.request.terms().isForTarget()).toList());
+  /** Ends some of a group's pops, and leaves the others. */
+  public void endEmpty(Group group, Predicate<PopRequest> ends) {
+    endEmpty(GroupPops.of(group).waiting().stream().filter(pop -> ends.test(pop.request)).toList());
   }
 
   /** The discovery pops of all tenants, and the pops that are parked in some groups. */
@@ -215,6 +230,19 @@ public final class ParkedPops {
   private void refuse(PopCommand pop) {
     leave(pop);
     pop.reject(responses.noCapacity());
+  }
+
+  /**
+   * Whether a short poll is to be refused, so that its client retries. The search for a due message
+   * may have to read any number of partitions whose messages are all delayed, and an empty response
+   * would wrongly say that none is due. A long poll has its own timeout.
+   */
+  boolean hasSearchedTooLong(PopCommand pop, Group group, long nanoTime) {
+    return !pop.waits
+        && !awaitsCapacity(pop)
+        && !pop.isOver()
+        && nanoTime - pop.cameNanos > SEARCH_NANOS_MAX
+        && group.rotation.maySearchLong();
   }
 
   /** Has a client retry a pop, because an empty response would claim that no message is due. */

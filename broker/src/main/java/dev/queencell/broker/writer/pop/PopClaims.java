@@ -12,7 +12,6 @@ import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
-import dev.queencell.broker.writer.targets.TargetGroup;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,19 +44,17 @@ public final class PopClaims {
       Cursors cursors,
       PopCommand pop,
       UUID leaseId,
+      int batchMax,
       TenantShares responses,
       OpenCommit commit,
       long nanoTime) {
     this.cursors = cursors;
     this.pop = pop;
     this.pressure = responses.pressure(pop.tenant);
-    int batch = pressure == Pressure.OVERDRAWN ? 1 : pop.request.batch();
-    int wanted =
-        pop.request.terms().isForTarget()
-            ? Math.min(batch, TargetGroup.slots(pop.group.queue, commit.nowMicros()))
-            : batch;
+    int batch = pressure == Pressure.OVERDRAWN ? 1 : pop.request.batch().messages();
+
     long allowance = Math.min(RESPONSE_BYTES_MAX, responses.popAllowance(pop.tenant));
-    this.basket = new Basket(pop, leaseId, wanted, allowance, commit, nanoTime);
+    this.basket = new Basket(pop, leaseId, Math.min(batch, batchMax), allowance, commit, nanoTime);
   }
 
   /** Collects offers from a group's ready partitions; true when they added messages. */
@@ -82,28 +79,28 @@ public final class PopClaims {
 
   /** Whether autopilot's width is only counted, and the pop keeps the width that it has sent. */
   boolean isShadow() {
-    return pop.request.width() == Width.SHADOW;
+    return pop.request.batch().width() == Width.SHADOW;
   }
 
   /** The partitions that the pop may claim in all, when it reads this group. */
   private int partitionsMax(Group group) {
     var request = pop.request;
-    int sent = request.partitions() <= 0 ? Integer.MAX_VALUE : request.partitions();
+    int sent = request.batch().partitions() <= 0 ? Integer.MAX_VALUE : request.batch().partitions();
     if (group.conflation()) {
       // A batch of one message per partition.
-      int wide = request.width() == Width.SENT ? sent : request.batch();
+      int wide = request.batch().width() == Width.SENT ? sent : request.batch().messages();
       return Math.min(wide, Limits.CONFLATED_PARTITIONS_MAX);
     }
-    if (request.width() != Width.AUTOPILOT && request.width() != Width.SHADOW) {
+    if (request.batch().width() != Width.AUTOPILOT && request.batch().width() != Width.SHADOW) {
       return sent;
     }
     // The line may be only a small part of the partitions that need a turn.
     int share =
         group.rotation.hasMore()
-            ? request.batch()
+            ? request.batch().messages()
             : Math.ceilDiv(group.rotation.size(), Math.max(1, GroupPops.of(group).parked.size()));
     // An earlier round may have taken partitions without due messages out of the ready list.
-    width = Math.clamp(Math.max(share, pop.reads.width(group)), 1, request.batch());
+    width = Math.clamp(Math.max(share, pop.reads.width(group)), 1, request.batch().messages());
     widths.put(group, width);
     return isShadow() ? sent : width;
   }
@@ -117,10 +114,7 @@ public final class PopClaims {
       basket.allow(
           Segment.bytesOf(cursor.fetched()), Math.min(RESPONSE_BYTES_MAX, pressure.popBytesMax()));
     }
-    if (cursor.isBehindGap()) {
-      // The messages that the cursor still wanted are gone for good; its row says so from here on.
-      cursor.completeBelow(cursor.partition.nextOffset());
-    }
+    cursor.skipGap();
     cursors.modeOf(cursor).offer(cursor, basket);
   }
 

@@ -238,8 +238,11 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
 
   /** The most partitions that the pop can take. */
   int widthMax() {
-    boolean isBound = request.width() != PopRequest.Width.AUTOPILOT && request.partitions() > 0;
-    return isBound ? Math.min(request.batch(), request.partitions()) : request.batch();
+    boolean isBound =
+        request.batch().width() != PopRequest.Width.AUTOPILOT && request.batch().partitions() > 0;
+    return isBound
+        ? Math.min(request.batch().messages(), request.batch().partitions())
+        : request.batch().messages();
   }
 
   @Override

@@ -24,12 +24,14 @@ public record PopServer(
     TenantShares responses,
     QueueMinutes history,
     EngineCounters counters,
-    Overload overload) {
+    Overload overload,
+    PopHooks hooks) {
   /** Begins the claims of a pop that the writer has {@linkplain PopCommand#take taken}. */
   PopClaims claims(PopCommand pop, long nanoTime) {
-    var chosen = pop.request.leaseId();
+    var chosen = pop.request.lease().id();
     var leaseId = pop.request.autoAck() ? null : chosen == null ? commit.mint() : chosen;
-    return new PopClaims(cursors, pop, leaseId, responses, commit, nanoTime);
+    return new PopClaims(
+        cursors, pop, leaseId, hooks.batchMax(pop.request, pop.group), responses, commit, nanoTime);
   }
 
   /** Serves the pop with its offers. False when there are none, or the pop waits for its reads. */
@@ -87,7 +89,7 @@ public record PopServer(
     cursor.group.served(lagMicros);
     overload.taken(cursor.group, count, claims.basket.isFull(), lagMicros, claims.basket.nanoTime);
     GroupPops.of(cursor.group).polls.served(claims.basket.nanoTime);
-    GroupPops.of(cursor.group).served(claims.pop);
+    hooks.served(claims.pop.request, cursor.group);
 
     return Basket.claimOf(cursor, runs);
   }

@@ -188,10 +188,17 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   }
 
   /** Whether retention has emptied the partition ahead of the cursor. */
-  public boolean isBehindGap() {
+  private boolean isBehindGap() {
     return !gone
         && partition.firstOffset == partition.nextOffset
         && passed() + 1 < partition.nextOffset;
+  }
+
+  /** Moves such a cursor to the end: its messages are gone for good, and its row says so then. */
+  public void skipGap() {
+    if (isBehindGap()) {
+      completeBelow(partition.nextOffset);
+    }
   }
 
   /** Adds the offsets of open messages that may have copies; others may be among them. */

@@ -73,6 +73,11 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
         || tenants.sums(tenant).groups() < groupsMax;
   }
 
+  /** The same for a pop's group. */
+  public boolean admitsGroup(Queue queue, PopRequest pop) {
+    return admitsGroup(pop.tenant(), queue, pop.group(), pop.allowed().groupsMax());
+  }
+
   /** Whether this partition exists, or its tenant's FIFO queues may have one more. */
   public boolean admitsMessageGroup(Queue queue, String partition, long groupsMax) {
     if (!queue.isFifo()

@@ -194,7 +194,8 @@ public final class Queue {
   }
 
   public boolean matches(PopRequest discovery) {
-    return matches(discovery.namespace(), namespace) && matches(discovery.task(), task);
+    return matches(discovery.source().namespace(), namespace)
+        && matches(discovery.source().task(), task);
   }
 
   private static boolean matches(String wanted, String actual) {

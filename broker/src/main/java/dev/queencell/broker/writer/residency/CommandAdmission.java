@@ -10,21 +10,8 @@ import dev.queencell.broker.writer.tenant.Tenants;
  * Decides whether a command is refused because its tenant moves or is not loaded, or because the
  * disk or the memory is full. Used by the writer thread.
  */
-public final class CommandAdmission {
-  private final Tenants tenants;
-  private final Residency residency;
-  private final Eviction eviction;
-  private final Disk disk;
-  private final EngineCounters counters;
-
-  public CommandAdmission(
-      Tenants tenants, Residency residency, Eviction eviction, Disk disk, EngineCounters counters) {
-    this.tenants = tenants;
-    this.residency = residency;
-    this.eviction = eviction;
-    this.disk = disk;
-    this.counters = counters;
-  }
+public record CommandAdmission(
+    Tenants tenants, Residency residency, Eviction eviction, Disk disk, EngineCounters counters) {
 
   /** Why a command is refused before its handler sees it; null when it is not. */
   public EngineUnavailableException refusal(Command command) {

@@ -22,45 +22,19 @@ import java.util.UUID;
  * Removes a queue or a tenant from the writer's memory, because it is deleted or moves to another
  * broker. A removal also commits all earlier decisions. Used by the writer thread.
  */
-public final class Removals {
+public record Removals(
+    OpenCommit commit,
+    Committer committer,
+    QueueDirectory directory,
+    QueueIndex queues,
+    Tenants tenants,
+    Residency residency,
+    TenantUnloader unloader,
+    Leases leases,
+    ParkedPops parked,
+    QueueMinutes history,
+    AppendWatch appendWatch) {
   private static final Statements SQL = Statements.beside(Removals.class);
-
-  private final OpenCommit commit;
-  private final Committer committer;
-  private final QueueDirectory directory;
-  private final QueueIndex queues;
-  private final Tenants tenants;
-  private final Residency residency;
-  private final TenantUnloader unloader;
-  private final Leases leases;
-  private final ParkedPops parked;
-  private final QueueMinutes history;
-  private final AppendWatch appendWatch;
-
-  public Removals(
-      OpenCommit commit,
-      Committer committer,
-      QueueDirectory directory,
-      QueueIndex queues,
-      Tenants tenants,
-      Residency residency,
-      TenantUnloader unloader,
-      Leases leases,
-      ParkedPops parked,
-      QueueMinutes history,
-      AppendWatch appendWatch) {
-    this.commit = commit;
-    this.committer = committer;
-    this.directory = directory;
-    this.queues = queues;
-    this.tenants = tenants;
-    this.residency = residency;
-    this.unloader = unloader;
-    this.leases = leases;
-    this.parked = parked;
-    this.history = history;
-    this.appendWatch = appendWatch;
-  }
 
   /** Deletes a queue, also from every cache, schedule and index; false if it is missing. */
   public boolean deleteQueue(UUID tenant, String name) throws SQLException {

@@ -22,31 +22,16 @@ import java.util.function.Supplier;
  * <p>With {@code leaseDurability} "relaxed", a lease is stored only after 0.5 s. Most end sooner,
  * which saves a row and often a commit; a crash before then makes its messages deliverable again.
  */
-public final class SpanLeases {
-  private final WriterClock clock;
-  private final Leases index;
-  private final ColdReader reader;
-  private final QueueMinutes history;
-  private final DeadLetterFiling deadLetters;
-  private final EndedLeases ended;
+public record SpanLeases(
+    WriterClock clock,
+    Leases index,
+    ColdReader reader,
+    QueueMinutes history,
+    DeadLetterFiling deadLetters,
+    EndedLeases ended) {
 
   /** The age at which a relaxed lease is written. */
   private static final long YOUNG_NANOS = 500_000_000L;
-
-  public SpanLeases(
-      WriterClock clock,
-      Leases index,
-      ColdReader reader,
-      QueueMinutes history,
-      DeadLetterFiling deadLetters,
-      EndedLeases ended) {
-    this.clock = clock;
-    this.index = index;
-    this.reader = reader;
-    this.history = history;
-    this.deadLetters = deadLetters;
-    this.ended = ended;
-  }
 
   /** The monotonic time by which span leases end. */
   public long nanoTime() {

@@ -235,7 +235,8 @@ public final class SpanOffer implements Basket.Offer {
       long deadlineNanos =
           basket.nanoTime + Math.max(1, basket.leaseSeconds(cursor)) * NANOS_PER_SECOND;
       var lease = new Lease(basket.leaseId, last, deadlineNanos);
-      attempt = cursor.deliver(lease.takenBy(basket.request.caller(), basket.pop.number(), runs));
+      attempt =
+          cursor.deliver(lease.takenBy(basket.request.lease().holder(), basket.pop.number(), runs));
     }
     if (basket.request.autoAck() || !cursor.options().relaxesLeases()) {
       cursor.markDirty();

@@ -191,7 +191,7 @@ public record TargetAdmin(
   private void change(Queue queue, QueueOptions options) {
     var group = queue.groups.get(PopRequest.QUEUE_MODE);
     if (group != null) {
-      parked.endOfTarget(group);
+      parked.endEmpty(group, pop -> pop.terms().isForTarget());
     }
     queues.change(queue, queue.namespace(), queue.task(), options);
   }

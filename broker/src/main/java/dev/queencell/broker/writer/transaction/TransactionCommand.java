@@ -25,8 +25,6 @@ import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.broker.writer.RepeatedPushes;
-import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.ack.AckBatch;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.ack.Acknowledgements;
@@ -51,6 +49,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -71,7 +71,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   public final Map<AckBatch, List<Integer>> batches = new LinkedHashMap<>();
 
   /** Null for the broker's own transactions, which have no tags. */
-  private final RepeatedPushes repeats;
+  private final Attempts repeats;
 
   private final List<Operation> operations;
 
@@ -101,7 +101,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private record OwnKey(String queue, String partition, TransactionKey key) {}
 
   public TransactionCommand(
-      Request request, List<TransactionParticipant> participants, RepeatedPushes repeats) {
+      Request request, List<TransactionParticipant> participants, Attempts repeats) {
     super(request.tenant(), request.operations().isEmpty() ? CommandKind.MAINT : CommandKind.PUSH);
     this.repeats = repeats;
     this.participants = participants;
@@ -242,12 +242,12 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
    *
    * @throws HttpProblem without messages, or when a part of the outcome can't be reconstructed
    */
-  public Outcome earlierOutcome(WriterCalls calls) {
+  public Outcome earlierOutcome(Function<List<PushItem>, Map<Long, UUID>> findStored) {
     var pushes = pushes().toList();
     if (pushes.isEmpty()) {
       throw PushTag.inDoubt();
     }
-    var stored = repeats.findStored(calls, tenant, pushes);
+    var stored = findStored.apply(pushes);
     if (pushes.stream().noneMatch(item -> stored.containsKey(item.tag().value()))) {
       return null;
     }
