@@ -133,49 +133,52 @@ class BrokerArchitectureTest {
               Map.entry("auth", List.of())));
 
   /**
-   * Each subpackage of the writer with those that it may use, beside "tenant". None uses the
-   * writer's own package.
+   * Each subpackage of the writer with those that it may use, beside "tenant" and "clock". It
+   * stands below all of them, and none uses the writer's own package.
    */
   private static final Map<String, List<String>> SUBPACKAGE_MAY_USE =
       Map.ofEntries(
+          Map.entry("clock", List.of()),
           Map.entry("inbox", List.of()),
           Map.entry("tenant", List.of()),
-          Map.entry("state", List.of("inbox")),
-          Map.entry(
-              "residency",
-              List.of(
-                  "admin",
-                  "retention",
-                  "paging",
-                  "pop",
-                  "targets",
-                  "delivery",
-                  "dedup",
-                  "state",
-                  "inbox")),
-          Map.entry("paging", List.of("retention", "delivery", "dedup", "state", "inbox")),
-          Map.entry("dedup", List.of("state", "inbox")),
-          Map.entry("entries", List.of("state", "inbox")),
-          Map.entry("intake", List.of("dedup", "entries", "state", "inbox")),
-          Map.entry("delivery", List.of("intake", "state")),
-          Map.entry("targets", List.of("paging", "state")),
-          Map.entry("pop", List.of("targets", "paging", "delivery", "intake", "state", "inbox")),
-          Map.entry("ack", List.of("targets", "delivery", "state", "inbox")),
-          Map.entry("retention", List.of("dedup", "state")),
+          Map.entry("queue", List.of("inbox")),
+          Map.entry("ack", List.of("queue", "inbox")),
+          Map.entry("dedup", List.of("queue", "inbox")),
+          Map.entry("entries", List.of("queue", "inbox")),
+          Map.entry("push", List.of("entries", "dedup", "queue", "inbox")),
+          Map.entry("retention", List.of("dedup", "queue")),
+          Map.entry("delivery", List.of("retention", "push", "ack", "queue")),
+          Map.entry("paging", List.of("delivery", "retention", "dedup", "queue", "inbox")),
+          Map.entry("pop", List.of("delivery", "push", "queue", "inbox")),
+          Map.entry("span", List.of("delivery", "ack", "queue", "inbox")),
           Map.entry(
               "admin",
               List.of(
-                  "paging",
-                  "retention",
-                  "ack",
-                  "pop",
-                  "targets",
-                  "delivery",
-                  "entries",
-                  "state",
-                  "inbox")),
+                  "pop", "paging", "delivery", "retention", "entries", "ack", "queue", "inbox")),
           Map.entry(
-              "sqs", List.of("admin", "pop", "delivery", "intake", "entries", "state", "inbox")));
+              "commit",
+              List.of(
+                  "pop", "delivery", "retention", "push", "entries", "dedup", "queue", "inbox")),
+          Map.entry("transaction", List.of("span", "push", "entries", "ack", "queue", "inbox")),
+          Map.entry("targets", List.of("admin", "pop", "delivery", "queue")),
+          Map.entry(
+              "jobs", List.of("targets", "paging", "delivery", "push", "ack", "queue", "inbox")),
+          Map.entry(
+              "residency",
+              List.of(
+                  "jobs",
+                  "targets",
+                  "commit",
+                  "admin",
+                  "pop",
+                  "paging",
+                  "delivery",
+                  "retention",
+                  "push",
+                  "dedup",
+                  "queue",
+                  "inbox")),
+          Map.entry("sqs", List.of("jobs", "admin", "push", "entries", "queue", "inbox")));
 
   /** The ways to the system's time. */
   private static final Pattern SYSTEM_TIME =
@@ -215,7 +218,7 @@ class BrokerArchitectureTest {
       var own = subpackageOf(type);
       used(type).stream()
           .filter(BrokerArchitectureTest::isInWriter)
-          .filter(used -> !subpackageOf(used).equals("tenant"))
+          .filter(used -> !subpackageOf(used).matches("tenant|clock"))
           .filter(
               used ->
                   !subpackageOf(used).equals(own)
@@ -223,6 +226,20 @@ class BrokerArchitectureTest {
           .forEach(used -> against.add(own + ": " + type.getName() + " uses " + used.getName()));
     }
     assertEquals("", String.join("\n", against));
+  }
+
+  /** Others use a cursor as a {@code GroupCursor}, and its rules as a {@code DeliveryMode}. */
+  @Test
+  void onlyItsOwnPackageKnowsTheClassOfACursor() {
+    var classes = CLASSES.get(ROOT + ".writer.queue.GroupCursor").getAllSubclasses();
+    assertEquals(2, classes.size());
+    var others =
+        classes.stream()
+            .flatMap(cursor -> cursor.getDirectDependenciesToSelf().stream())
+            .filter(
+                use -> !use.getOriginClass().getPackage().equals(use.getTargetClass().getPackage()))
+            .map(Object::toString);
+    assertEquals(List.of(), others.toList());
   }
 
   /** State changes by methods that are named for their events, and keep related fields in step. */
@@ -375,7 +392,7 @@ class BrokerArchitectureTest {
 
   private static boolean isHidden(JavaClass type) {
     return isInWriter(type)
-        && (isInSubpackage(type)
+        && ((isInSubpackage(type) && !subpackageOf(type).equals("transaction"))
             || !isPublic(type)
             || !type.getSimpleName().matches(WRITER_ENTRANCES));
   }

@@ -2,8 +2,7 @@
  * Applies management requests to queues and consumer groups, and builds snapshots of their state
  * for other threads.
  *
- * <p>The notes of the package {@code state} explain cursors, subscriptions, open messages and
- * paged-out partitions. A <em>seek</em> moves a group's cursors. A <em>lap</em> is one round of a
- * group through the paged-out partitions in which it has a backlog.
+ * <p>The note of the package {@code queue} explains cursors, subscriptions and open messages. A
+ * <em>seek</em> moves a group's cursors, and a <em>purge</em> empties partitions.
  */
 package dev.queencell.broker.writer.admin;

@@ -1,69 +1,16 @@
 /**
- * Tracks which consumer holds which message: the cursors of the delivery modes, leases and their
- * expiry, uncompleted and delayed messages, and dead letters. Does not depend on the packages for
- * pops and acknowledgements. Everything here runs on the writer thread; a database read runs on
- * another, and its callback must expect that the cursor has changed meanwhile.
- *
- * <h2>Cursors</h2>
+ * What all ways of delivery have in common, and the interface that hides them; begin with {@code
+ * DeliveryMode}. The packages {@code span} and {@code jobs} implement it.
  *
  * <p>A partition is a log of messages with consecutive offsets, stored in batches
  * (<em>segments</em>), of which retention deletes the oldest. A <em>cursor</em> is one consumer
- * group's position in one partition. {@code Cursors} creates it and <em>places</em> it at its
- * start; doing so for a new subscription is <em>seeding</em>. There are two kinds:
+ * group's position in one partition. {@code Cursors} creates it, and {@code Subscriptions}
+ * <em>places</em> it at its start. A <em>pop</em> collects an <em>offer</em> from each of some
+ * cursors in a {@code Basket}; taking an offer <em>leases</em> its messages until a deadline. A
+ * message is <em>open</em> while it is tracked by itself, leased or waiting. One that a group gives
+ * up on becomes a <em>dead letter</em>, or is <em>redriven</em> to another queue of SQS.
  *
- * <ul>
- *   <li>A {@code SpanCursor} (the mode {@code span}) has one offset, and at most one {@code Lease}
- *       on the range of messages after it.
- *   <li>A {@code MessageCursor} (the modes {@code shared} and {@code ordered}) leases each message
- *       by itself, so they may be completed in any order. It has two offsets. Up to
- *       <em>passed</em>, every message is completed or <em>open</em>; those beyond are
- *       <em>new</em>. Up to <em>committed</em>, the group needs no segment, so retention need not
- *       wait for it.
- * </ul>
- *
- * <h2>An open message's states</h2>
- *
- * <p>An {@code OpenMessage} has a database row of its own, from the commit that opens it to the one
- * that closes it. The usual changes are:
- *
- * <pre>
- * NEW      to LEASED   a pop takes it
- * NEW      to WAITING  a pop or the LookAhead sets it aside, since its delay is not over
- * LEASED   to WAITING  it has failed and backs off, or its consumer has postponed it
- * LEASED   to VISIBLE  its lease has expired, or was given back
- * LEASED   to SPENT    its last allowed lease has expired; it is read to become a dead letter
- * WAITING  to VISIBLE  it falls due
- * VISIBLE  to LEASED   a pop takes it
- * any open to CLOSED   it is completed, becomes a dead letter, expires, or a seek ends it
- * </pre>
- *
- * <p>A message with a delay of its own is a <em>job</em>. A visible message goes before new ones,
- * unless it has <em>returned</em> from a lease in a {@code shared} queue: those take turns with the
- * others ({@code DueMessages}). After a change, {@code MessageCursor.settle} recomputes the
- * committed offset, the cursor's readiness for pops, and its one <em>wakeup</em> (an in-memory
- * deadline).
- *
- * <h2>Where an open message is</h2>
- *
- * <p>{@code OpenBudget} bounds the open messages in memory, so one without a lease may be
- * <em>offloaded</em>: memory keeps its offset, and the rest is only in its row. A pop or an
- * acknowledgement <em>loads</em> it again.
- *
- * <ul>
- *   <li>In a {@code shared} queue, a message that has long to wait is <em>deferred</em> ({@code
- *       DeferredMessages}), and is found again by its due time.
- *   <li>A visible message that no pop takes joins the {@code OffloadedRedeliveries}, and is found
- *       again by its offset.
- * </ul>
- *
- * <h2>Copies</h2>
- *
- * <p>One open message would keep all later segments from retention. So the row of a deferred
- * message, or of one that has been open for minutes (a <em>straggler</em>), gets a <em>copy</em> of
- * the message, and the committed offset passes it. Code handles a copy as a segment of one message,
- * often named {@code alone}. Once the original is deleted, only that group has the message. {@code
- * Backfill} gives such messages to a group that starts or seeks in the past, and {@code Requeue}
- * saves them before a group is deleted. If the deleted group was the queue's last, its jobs are
- * <em>orphaned</em>, and the next group <em>inherits</em> them.
+ * <p>Everything here runs on the writer thread. A database read runs on another, and its callback
+ * must expect that the cursor has changed meanwhile.
  */
 package dev.queencell.broker.writer.delivery;

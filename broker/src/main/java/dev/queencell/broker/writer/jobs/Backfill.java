@@ -28,7 +28,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * <p>An instance runs as a chain of {@link #step}s, each of which starts one read or pause. {@link
  * JobHandover} chooses the partitions that need one.
  */
-public final class Backfill {
+final class Backfill {
   private static final int SCAN_MESSAGES_MAX = 1_000;
 
   private final OpenCommit commit;
@@ -57,7 +57,7 @@ public final class Backfill {
    * @param skippedUntilMicros messages that are due earlier are left out
    * @param then runs at the end, also when the cursor is gone; gets false at a full quota or disk
    */
-  public Backfill(
+  Backfill(
       OpenCommit commit,
       ColdReader reader,
       OpenBudget budget,
@@ -81,7 +81,7 @@ public final class Backfill {
   }
 
   /** Whether other groups hold messages of a partition whose segments are gone. */
-  public static boolean isNeeded(Group group, Partition partition) {
+  static boolean isNeeded(Group group, Partition partition) {
     return group.queue.hasCopies() && sources(group, partition).findAny().isPresent();
   }
 
@@ -102,7 +102,7 @@ public final class Backfill {
   }
 
   /** Starts the next read, or waits for the throttle or for storage, or ends the backfill. */
-  public void step() {
+  void step() {
     while (!(isScanning() || (walk != null && walk.hasNext())) || isCancelled()) {
       if (sources.isEmpty()) {
         then.accept(true);

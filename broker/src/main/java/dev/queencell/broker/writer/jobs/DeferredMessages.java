@@ -38,10 +38,10 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * message is deferred only until a later time, so none appears before these positions; adding old
  * messages ({@link Backfill}) may rewind them.
  */
-public final class DeferredMessages {
+final class DeferredMessages {
 
   /** A shorter wait is spent in memory, which spares it a copy and two reads. */
-  public static final long WAIT_MICROS_MIN = GroupCursor.DUE_LEAD_MICROS;
+  static final long WAIT_MICROS_MIN = GroupCursor.DUE_LEAD_MICROS;
 
   /** What PostgreSQL takes for a row and its three index entries, beside the copy. */
   static final int ROW_OVERHEAD_BYTES = 320;
@@ -150,7 +150,7 @@ public final class DeferredMessages {
   }
 
   /** The row that falls due first; null without messages. */
-  public OpenRow first() {
+  OpenRow first() {
     return dueCount > 0 ? firstDue : upcoming;
   }
 
@@ -159,12 +159,12 @@ public final class DeferredMessages {
   }
 
   /** The number of messages below an offset. */
-  public long countBelow(long offset) {
+  long countBelow(long offset) {
     return offset <= 0 ? 0 : offsets.rankLong(offset - 1);
   }
 
   /** The offsets of the messages from one rank to before another, ascending. */
-  public List<Long> offsetsAt(long fromRank, long toRank) {
+  List<Long> offsetsAt(long fromRank, long toRank) {
     return LongStream.range(fromRank, toRank).map(offsets::select).boxed().toList();
   }
 
@@ -185,7 +185,7 @@ public final class DeferredMessages {
   }
 
   /** Takes the rows of a cursor that is being loaded. */
-  public void restore(DeferredSummary stored) {
+  void restore(DeferredSummary stored) {
     offsets.or(stored.offsets);
     offsets.runOptimize();
     count = offsets.getIntCardinality();
@@ -195,7 +195,7 @@ public final class DeferredMessages {
   }
 
   /** Takes the rows of a detached cursor; those that fall due before a time count as due. */
-  public void restoreDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {
+  void restoreDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {
     var stored = new DeferredSummary();
     kept.forEach(stored::add);
     restore(stored);
@@ -300,7 +300,7 @@ public final class DeferredMessages {
   }
 
   /** Completes the message of a current row. */
-  public void close(OpenRow row) {
+  void close(OpenRow row) {
     remove(row);
     cursor.deleteRow(row.offset());
   }
@@ -347,13 +347,13 @@ public final class DeferredMessages {
   }
 
   /** Loads the first due messages into the cursor's memory. */
-  public void loadDue(int messagesMax, Runnable then) {
+  void loadDue(int messagesMax, Runnable then) {
     // The extra row becomes firstDue.
     readByTime(loaded, messagesMax + 1, messagesMax, then);
   }
 
   /** Loads the due message without a read, if it is the only one: memory has its row. */
-  public void loadIfOnlyDue() {
+  void loadIfOnlyDue() {
     if (dueCount == 1 && isSettled() && !cursor.dirty() && contains(firstDue.offset())) {
       loaded = counted;
       load(firstDue);
@@ -400,7 +400,7 @@ public final class DeferredMessages {
   }
 
   /** Reads the rows of those offsets that are still deferred when the read ends. */
-  public void readAt(List<Long> wanted, Consumer<List<OpenRow>> then) {
+  void readAt(List<Long> wanted, Consumer<List<OpenRow>> then) {
     readCurrent(rows -> rows.byOffsets(wanted), then);
   }
 

@@ -28,15 +28,15 @@ import java.util.stream.Stream;
  *
  * <p>Created on demand, to save heap; the state is the cursor's {@link Turns}.
  */
-public record DueMessages(MessageCursor cursor) {
+record DueMessages(MessageCursor cursor) {
   private static final long NONE = Long.MAX_VALUE;
 
-  public boolean anyInOrder() {
+  boolean anyInOrder() {
     return inOrderFrom(0) != NONE;
   }
 
   /** The offsets of the messages that go before new ones, and are not deferred. */
-  public LongStream inOrder() {
+  LongStream inOrder() {
     return LongStream.iterate(inOrderFrom(0), at -> at != NONE, at -> inOrderFrom(at + 1));
   }
 
@@ -56,12 +56,12 @@ public record DueMessages(MessageCursor cursor) {
   }
 
   /** Whether a returned message is due, in memory or in its row. */
-  public boolean anyReturned() {
+  boolean anyReturned() {
     return !cursor.keepsOrder() && (firstFrom(0, true) != NONE || isFirstDeferredReturned());
   }
 
   /** The offsets of the returned messages that are not deferred, in the order of their turns. */
-  public LongStream returned() {
+  LongStream returned() {
     long next = cursor.turns.next();
     long roundEnd = cursor.turns.roundEnd();
     var nextRound = LongStream.concat(returnedIn(0, next), returnedIn(roundEnd, NONE));
@@ -96,25 +96,25 @@ public record DueMessages(MessageCursor cursor) {
   }
 
   /** Whether the deferred message that is loaded next is a returned one, and due. */
-  public boolean isFirstDeferredReturned() {
+  boolean isFirstDeferredReturned() {
     var first = cursor.offloaded().dueDeferredCount() > 0 ? cursor.deferred.first() : null;
     return first != null && first.wasLeased();
   }
 
   /** Whether to {@link #loadDeferred} even though other returned messages could fill the pop. */
-  public boolean isTimeToLoad() {
+  boolean isTimeToLoad() {
     return cursor.turns.untilLoad() == 0;
   }
 
   /** Loads the first deferred messages, which then take their turns in the round. */
-  public void loadDeferred(int messagesMax, Runnable then) {
+  void loadDeferred(int messagesMax, Runnable then) {
     var turns = cursor.turns;
     cursor.turns = new Turns(turns.next(), turns.roundEnd(), 2 * messagesMax, turns.othersFirst());
     cursor.deferred.loadDue(messagesMax, then);
   }
 
   /** Whether returned messages get the first half of the next pop. */
-  public boolean isTurnOfReturned() {
+  boolean isTurnOfReturned() {
     return !cursor.turns.othersFirst();
   }
 
@@ -123,7 +123,7 @@ public record DueMessages(MessageCursor cursor) {
    *
    * @param last the offset of the last message that it took from {@link #returned}, if any
    */
-  public void served(int returned, int others, long last) {
+  void served(int returned, int others, long last) {
     var turns = cursor.turns;
     boolean othersFirst = returned == others ? turns.othersFirst() : returned > others;
     int untilLoad = Math.max(0, turns.untilLoad() - returned);

@@ -36,7 +36,7 @@ import java.util.UUID;
  * Decides and applies acknowledgements on a queue with a lease for each message ({@link
  * MessageCursor}). Each affects only its own message, to which {@link AckRules} is applied alone.
  */
-public final class MessageAcks implements Acks {
+final class MessageAcks implements Acks {
   /** Bounds the dead letters of one call and lease; acks that would add more are refused. */
   private static final long DEAD_LETTER_BYTES_MAX = 32L * 1024 * 1024;
 
@@ -85,7 +85,7 @@ public final class MessageAcks implements Acks {
    */
   private record Name(UUID leaseId, TransactionKey key) {}
 
-  public MessageAcks(
+  MessageAcks(
       MessageCursor cursor,
       AckBatch batch,
       OpenCommit commit,

@@ -44,10 +44,10 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * one wakeup, {@link CursorSeek} decides seeks, and {@link StoredMessageCursor} stores the open
  * messages.
  */
-public final class MessageCursor extends GroupCursor {
-  public static final long MICROS = 1_000_000;
+final class MessageCursor extends GroupCursor {
+  static final long MICROS = 1_000_000;
 
-  public OpenMessages open = OpenMessages.NONE;
+  OpenMessages open = OpenMessages.NONE;
 
   /** No new message is due before this time; 0 when nothing is known. */
   long headDueMicros;
@@ -102,7 +102,7 @@ public final class MessageCursor extends GroupCursor {
   private final Leases leases;
   private final MessageTimeouts timeouts;
 
-  public MessageCursor(
+  MessageCursor(
       Group group,
       Partition partition,
       long committed,
@@ -145,7 +145,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** The time of the open commit, by which open messages fall due. */
-  public long nowMicros() {
+  long nowMicros() {
     return commit.nowMicros();
   }
 
@@ -170,17 +170,17 @@ public final class MessageCursor extends GroupCursor {
         ageFrom(alone.createdAtMicros()), alone.frames(), 0, Visibility.delayMicros(options()));
   }
 
-  public DueMessages due() {
+  DueMessages due() {
     return new DueMessages(this);
   }
 
   /** Whether new messages may follow, once those {@link DueMessages#inOrder} are taken. */
-  public boolean admitsNew() {
+  boolean admitsNew() {
     return !offloaded().anyBeforeNew() && (!ordered || open.visible.size() == open.size());
   }
 
   /** Whether no message may overtake another, and no lease act after its deadline. */
-  public boolean keepsOrder() {
+  boolean keepsOrder() {
     return ordered;
   }
 
@@ -222,15 +222,15 @@ public final class MessageCursor extends GroupCursor {
    * Whether messages that wait long are deferred: only in a {@code shared} queue that is no SQS
    * queue. An {@code ordered} partition has few open messages.
    */
-  public boolean defers() {
+  boolean defers() {
     return !keepsOrder() && options().sqs() == null;
   }
 
-  public OffloadedMessages offloaded() {
+  OffloadedMessages offloaded() {
     return new OffloadedMessages(this);
   }
 
-  public OffloadedRedeliveries redeliveries() {
+  OffloadedRedeliveries redeliveries() {
     if (redeliveries == null) {
       redeliveries = new OffloadedRedeliveries(this, commit, reader);
     }
@@ -241,7 +241,7 @@ public final class MessageCursor extends GroupCursor {
    * Whether a call may lease a message again, or make it wait. Calls load offloaded redeliveries
    * whatever the budget says, and only a visible message leaves memory again.
    */
-  public boolean mayHide(OpenMessage message) {
+  boolean mayHide(OpenMessage message) {
     return message.state() != State.VISIBLE || !budget.isOverdrawn(group);
   }
 
@@ -250,7 +250,7 @@ public final class MessageCursor extends GroupCursor {
     return lookAhead == null ? 0 : lookAhead.headDueMicros();
   }
 
-  public DeferredMessages deferred() {
+  DeferredMessages deferred() {
     if (deferred == null) {
       deferred = new DeferredMessages(this, reader);
     }
@@ -294,7 +294,7 @@ public final class MessageCursor extends GroupCursor {
     return !ordered && partition.queue.retention().completedSeconds() > 0;
   }
 
-  public boolean isOpen(long offset) {
+  boolean isOpen(long offset) {
     return open.at(offset) != null || offloaded().contains(offset);
   }
 
@@ -336,7 +336,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** How many more messages {@code partitionConcurrency} lets be leased. */
-  public int concurrencyLeft() {
+  int concurrencyLeft() {
     int limit = options().partitionConcurrency();
     return limit == 0
         ? Integer.MAX_VALUE
@@ -344,7 +344,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** How many deliveries {@code partitionRate} allows now; at 0 the partition is suspended. */
-  public int rateLeft() {
+  int rateLeft() {
     int permits = rate.permits(options(), nowMicros());
     if (permits == 0) {
       suspendUntil(Suspension.Why.RATE, rate.nextPermitMicros(options()));
@@ -353,7 +353,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** Counts deliveries towards {@code partitionRate}. */
-  public void delivered(int messages, long nowMicros) {
+  void delivered(int messages, long nowMicros) {
     if (options().partitionRate() > 0) {
       rate = rate.plus(options(), messages, nowMicros);
       charge();
@@ -361,7 +361,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** Opens a new message, as leased or waiting. */
-  public void add(OpenMessage message, State state, UUID leaseId, long dueMicros) {
+  void add(OpenMessage message, State state, UUID leaseId, long dueMicros) {
     message.become(state);
     message.leaseId = leaseId;
     message.dueMicros = dueMicros;
@@ -455,7 +455,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** Gives an open message another state, lease or due time. */
-  public void place(OpenMessage message, State state, UUID leaseId, long dueMicros) {
+  void place(OpenMessage message, State state, UUID leaseId, long dueMicros) {
     if (message.state() == State.LEASED && state != State.LEASED) {
       budget.capacityFreed(this);
     }
@@ -474,7 +474,7 @@ public final class MessageCursor extends GroupCursor {
    * call's time limit, so the lease ends then, and that expiry costs no retry. {@link
    * TargetRules#slotsLeft} decides whether the message keeps its slot meanwhile.
    */
-  public void cut(OpenMessage message, long timeLeftMs) {
+  void cut(OpenMessage message, long timeLeftMs) {
     unlist(message);
     message.cut(Math.min(message.dueMicros, nowMicros() + timeLeftMs * 1_000));
     list(message);
@@ -496,13 +496,13 @@ public final class MessageCursor extends GroupCursor {
     }
   }
 
-  public void close(OpenMessage message) {
+  void close(OpenMessage message) {
     forget(message);
     changed(message);
   }
 
   /** Completes the message at an offset and settles; false when that message is not open. */
-  public boolean complete(long offset) {
+  boolean complete(long offset) {
     var message = open.at(offset);
     if (message != null) {
       close(message);
@@ -562,7 +562,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** After open messages have changed: sets committed offset, charge, wakeup and readiness. */
-  public void settle() {
+  void settle() {
     if (gone()) {
       return;
     }
@@ -594,13 +594,13 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** Brings the memory accounting up to date with the open messages. */
-  public void charge() {
+  void charge() {
     int bytes = (int) heldBytes();
     partition.queue.charge.hold(bytes - chargedBytes);
     chargedBytes = bytes;
   }
 
-  public static boolean waitsLong(OpenMessage message, long nowMicros) {
+  static boolean waitsLong(OpenMessage message, long nowMicros) {
     return message.dueMicros > nowMicros + DeferredMessages.WAIT_MICROS_MIN;
   }
 
@@ -651,7 +651,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** Takes back the delivery of a leased message, also from {@code partitionRate}. */
-  public void giveBack(OpenMessage message) {
+  void giveBack(OpenMessage message) {
     if (message.state() != State.LEASED) {
       return;
     }
@@ -664,7 +664,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** Makes a message wait, and takes back its delivery from all but {@code partitionRate}. */
-  public void postpone(OpenMessage message, int waitMs) {
+  void postpone(OpenMessage message, int waitMs) {
     message.uncountAttempt();
     place(message, State.WAITING, null, nowMicros() + waitMs * 1_000L);
   }
@@ -678,12 +678,12 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /** Notes that a pop has found the next new message not to be due before a time. */
-  public void blockNewUntil(long micros) {
+  void blockNewUntil(long micros) {
     headDueMicros = micros;
   }
 
   /** Completes a message that a user has made a dead letter. */
-  public void giveUp(long offset) {
+  void giveUp(long offset) {
     if (!complete(offset)) {
       headDueMicros = 0;
       pass(offset);

@@ -38,7 +38,7 @@ import java.util.stream.LongStream;
  * of open messages ({@link OpenBudget}). If it needs a message that is not in memory, it starts a
  * read, and the pop makes a new offer afterwards. Nothing is leased before {@link #take}.
  */
-public final class MessageOffer implements Basket.Offer {
+final class MessageOffer implements Basket.Offer {
   /** A cold read fetches at least this many messages, because the next pops will want them. */
   private static final int READ_AHEAD_MESSAGES = 1_024;
 
@@ -121,7 +121,7 @@ public final class MessageOffer implements Basket.Offer {
     READING
   }
 
-  public MessageOffer(
+  MessageOffer(
       MessageCursor cursor,
       Basket basket,
       ColdReader reader,
@@ -139,7 +139,7 @@ public final class MessageOffer implements Basket.Offer {
   }
 
   /** Selects messages, and adds the offer to the basket unless it is empty or needs a read. */
-  public void offerNext() {
+  void offerNext() {
     if (cursor.concurrencyLeft() == 0 || !cursor.hasPending()) {
       return;
     }
@@ -618,7 +618,7 @@ public final class MessageOffer implements Basket.Offer {
   }
 
   /** Adds a message to the last run if it continues that run, else as a run of its own. */
-  public static void extend(List<Run> runs, OpenMessage message, Segment segment, boolean suspect) {
+  static void extend(List<Run> runs, OpenMessage message, Segment segment, boolean suspect) {
     var last = runs.isEmpty() ? null : runs.getLast();
     int skip = (int) (message.offset - segment.base());
     int before =

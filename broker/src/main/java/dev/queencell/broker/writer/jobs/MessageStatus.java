@@ -11,7 +11,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * What a {@link MessageCursor} shows: the message whose age is reported as its group's lag in the
  * partition, and the delivery state of single messages. Changes nothing.
  */
-public record MessageStatus(MessageCursor cursor) implements CursorStatus {
+record MessageStatus(MessageCursor cursor) implements CursorStatus {
   @Override
   public Head head() {
     return head(first());

@@ -69,7 +69,7 @@ public final class MessageTimeouts {
   }
 
   /** Runs a task after a pause, in no particular order among other wakeups. */
-  public void wakeupIn(long micros, Runnable task) {
+  void wakeupIn(long micros, Runnable task) {
     var _ = clock.atMicros(commit.nowMicros() + micros, task);
   }
 
@@ -303,7 +303,7 @@ public final class MessageTimeouts {
    *
    * @param redrive null for none
    */
-  public boolean redrives(MessageCursor cursor, Redrive redrive, int messagesMax) {
+  boolean redrives(MessageCursor cursor, Redrive redrive, int messagesMax) {
     if (redrive == null || cursor.open.visible.isEmpty()) {
       return false;
     }

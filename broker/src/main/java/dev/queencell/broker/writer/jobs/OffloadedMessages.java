@@ -16,7 +16,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * queue that wait long for a delay or retry are {@link DeferredMessages}. Those due again that no
  * pop takes are {@link OffloadedRedeliveries}. Created on demand, to save heap.
  */
-public record OffloadedMessages(MessageCursor cursor) {
+record OffloadedMessages(MessageCursor cursor) {
   /**
    * In a partition with up to so many open messages, a cursor's move ends them all by itself. The
    * bound covers all groups, so that a purge counts no copy twice.
@@ -32,16 +32,16 @@ public record OffloadedMessages(MessageCursor cursor) {
   /** The wait between two steps of offloading, and for the end of a read. */
   private static final long OFFLOAD_PAUSE_MICROS = 20_000;
 
-  public int deferredCount() {
+  int deferredCount() {
     return cursor.deferred == null ? 0 : cursor.deferred.count;
   }
 
   /** The deferred messages that are known to be due. */
-  public int dueDeferredCount() {
+  int dueDeferredCount() {
     return cursor.deferred == null ? 0 : cursor.deferred.dueCount();
   }
 
-  public boolean isDeferred(long offset) {
+  boolean isDeferred(long offset) {
     return cursor.deferred != null && cursor.deferred.contains(offset);
   }
 
@@ -52,7 +52,7 @@ public record OffloadedMessages(MessageCursor cursor) {
   }
 
   /** Whether all open messages are deferred, and the first waits for a delay, not a retry. */
-  public boolean startsWithJob() {
+  boolean startsWithJob() {
     return deferredCount() > 0
         && deferredCount() == cursor.openCount()
         && cursor.deferred.first() != null
@@ -63,7 +63,7 @@ public record OffloadedMessages(MessageCursor cursor) {
    * Whether the open messages can be rebuilt from their rows alone. A copy that is not deferred
    * needs the cursor's wakeup to expire.
    */
-  public boolean isAllInRows() {
+  boolean isAllInRows() {
     return cursor.processing() == 0
         && !cursor.awaitsRead
         && !cursor.overdue
@@ -75,12 +75,12 @@ public record OffloadedMessages(MessageCursor cursor) {
         && (cursor.deferred == null || cursor.deferred.isSettled());
   }
 
-  public int redeliveryCount() {
+  int redeliveryCount() {
     return cursor.redeliveries == null ? 0 : cursor.redeliveries.count;
   }
 
   /** The first offloaded redelivery from an offset on; {@link Long#MAX_VALUE} for none. */
-  public long redeliveryFrom(long offset) {
+  long redeliveryFrom(long offset) {
     return cursor.redeliveries == null ? Long.MAX_VALUE : cursor.redeliveries.firstFrom(offset);
   }
 
@@ -96,17 +96,17 @@ public record OffloadedMessages(MessageCursor cursor) {
     return (cursor.keepsOrder() ? redeliveryFrom(0) : redeliveryFrom(0, false)) != Long.MAX_VALUE;
   }
 
-  public boolean isRedelivery(long offset) {
+  boolean isRedelivery(long offset) {
     return cursor.redeliveries != null && cursor.redeliveries.contains(offset);
   }
 
   /** The first offloaded redelivery, as a copy; null without one. */
-  public OpenMessage firstRedelivery() {
+  OpenMessage firstRedelivery() {
     return cursor.redeliveries == null ? null : cursor.redeliveries.first();
   }
 
   /** Whether an open message is only in its row, and must be loaded before it can change. */
-  public boolean contains(long offset) {
+  boolean contains(long offset) {
     return isDeferred(offset) || isRedelivery(offset);
   }
 
@@ -120,7 +120,7 @@ public record OffloadedMessages(MessageCursor cursor) {
   }
 
   /** Loads some of the messages: the redeliveries, else the deferred ones. */
-  public void loadAt(List<Long> offsets, Runnable then) {
+  void loadAt(List<Long> offsets, Runnable then) {
     if (offsets.stream().anyMatch(this::isRedelivery)) {
       cursor.redeliveries.loadAt(offsets, then);
     } else {
@@ -129,7 +129,7 @@ public record OffloadedMessages(MessageCursor cursor) {
   }
 
   /** Loads the offloaded messages that have some transaction keys. */
-  public void loadByKeys(List<TransactionKey> keys, Runnable then) {
+  void loadByKeys(List<TransactionKey> keys, Runnable then) {
     Runnable ofRedeliveries = () -> cursor.redeliveries().loadByKeys(keys, then);
     if (deferredCount() == 0) {
       ofRedeliveries.run();
@@ -139,7 +139,7 @@ public record OffloadedMessages(MessageCursor cursor) {
   }
 
   /** Opens a new message whose due time is set, and defers it. */
-  public void addDeferred(OpenMessage message, Segment alone) {
+  void addDeferred(OpenMessage message, Segment alone) {
     message.become(State.WAITING);
     message.openedAtMicros = cursor.nowMicros();
     cursor.writeCopy(message, alone);
@@ -174,7 +174,7 @@ public record OffloadedMessages(MessageCursor cursor) {
   }
 
   /** Whether a seek must read the deferred rows, because {@link #close} would not be exact. */
-  public boolean needsSweep(long newCommitted, Seek seek) {
+  boolean needsSweep(long newCommitted, Seek seek) {
     int count = deferredCount();
     if (count == 0) {
       return false;

@@ -28,7 +28,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * <p>Rows are read on another thread. No message is offloaded and no row changes during a read, so
  * a row that was read is current if its message is still offloaded.
  */
-public final class OffloadedRedeliveries {
+final class OffloadedRedeliveries {
   private static final int EXPIRY_ROWS_MAX = 500;
 
   // Estimates of the heap: this object with its first row, and each run.
@@ -224,7 +224,7 @@ public final class OffloadedRedeliveries {
    * Applies a seek by time to the messages from an offset on whose segments are gone, some with
    * each commit. Only their rows say whether they were written since that time.
    */
-  public void seekCopies(Seek seek, long from, Runnable then) {
+  void seekCopies(Seek seek, long from, Runnable then) {
     var copies =
         offsetsFrom(from)
             .takeWhile(offset -> offset < cursor.partition.firstOffset())

@@ -160,7 +160,7 @@ public final class OpenBudget {
   }
 
   /** How many offloaded redeliveries a group may load. */
-  public int capacityToLoad(Group group) {
+  int capacityToLoad(Group group) {
     var tenant = group.queue.key.tenant();
     var account = accounts.get(tenant);
     long available = heapLeft(open, tenant) - (account == null ? 0 : account.loading);
@@ -178,7 +178,7 @@ public final class OpenBudget {
   }
 
   /** Whether a group may defer a message of some bytes; {@code NOW} charges the pace. */
-  public Deferral defers(Group group, int bytes) {
+  Deferral defers(Group group, int bytes) {
     var deferral = mayDefer(group);
     if (deferral == Deferral.NOW) {
       chargeDeferral(group, bytes);
@@ -237,7 +237,7 @@ public final class OpenBudget {
   }
 
   /** Reserves capacity for messages that are being read; a negative number releases it. */
-  public void loading(MessageCursor cursor, int more) {
+  void loading(MessageCursor cursor, int more) {
     var account = account(cursor);
     account.loading = Counts.add(account.loading, more, "messages being loaded");
     forgetIfEmpty(cursor, account);
@@ -301,7 +301,7 @@ public final class OpenBudget {
     }
   }
 
-  public void waitAtLimit(MessageCursor cursor) {
+  void waitAtLimit(MessageCursor cursor) {
     var account = account(cursor);
     cursor.setAtOpenLimit(true);
     account.atLimit.computeIfAbsent(cursor.group, _ -> new LinkedHashSet<>()).add(cursor);

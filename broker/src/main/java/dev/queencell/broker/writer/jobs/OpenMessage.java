@@ -12,8 +12,8 @@ import java.util.UUID;
  * lease and due time place the message in its {@link OpenMessages}, and once there change only
  * through {@link MessageCursor}.
  */
-public final class OpenMessage {
-  public enum State {
+final class OpenMessage {
+  enum State {
     /** The message is not open yet. */
     NEW,
     /** A consumer holds the message until it is due. */
@@ -30,7 +30,7 @@ public final class OpenMessage {
   /** The {@link #leaseSize} of a message whose call was cut. */
   private static final int CUT = -2;
 
-  public final long offset;
+  final long offset;
   final long keyHigh;
   final long keyLow;
 
@@ -39,7 +39,7 @@ public final class OpenMessage {
 
   long openedAtMicros;
   private State state = State.NEW;
-  public long dueMicros;
+  long dueMicros;
 
   /** The last lease, also after its expiry; null when its consumer has given the message up. */
   UUID leaseId;
@@ -51,7 +51,7 @@ public final class OpenMessage {
   long firstDeliveredMicros;
 
   /** The attempts: all deliveries but those that were given back or postponed. */
-  public int deliveries;
+  int deliveries;
 
   /** The failures that count towards {@code retryLimit}. */
   int failures;
@@ -88,7 +88,7 @@ public final class OpenMessage {
   /** The open commit writes or deletes the row. */
   boolean dirty;
 
-  public OpenMessage(long offset, TransactionKey key, long createdAtMicros) {
+  OpenMessage(long offset, TransactionKey key, long createdAtMicros) {
     this.offset = offset;
     this.keyHigh = key.high();
     this.keyLow = key.low();
@@ -115,7 +115,7 @@ public final class OpenMessage {
     stored = true;
   }
 
-  public State state() {
+  State state() {
     return state;
   }
 
@@ -143,7 +143,7 @@ public final class OpenMessage {
     state = next;
   }
 
-  public boolean hasKey(TransactionKey key) {
+  boolean hasKey(TransactionKey key) {
     return keyHigh == key.high() && keyLow == key.low();
   }
 
@@ -159,7 +159,7 @@ public final class OpenMessage {
    *
    * @param mayBeDelayed its queue has had messages with a delay of their own
    */
-  public long sinceMicros(boolean mayBeDelayed) {
+  long sinceMicros(boolean mayBeDelayed) {
     if (deliveries == 0) {
       return Math.max(createdAtMicros, dueMicros);
     }
@@ -167,18 +167,18 @@ public final class OpenMessage {
   }
 
   /** Gives a message that is not open yet the end of its own delay. */
-  public void delayUntil(long micros) {
+  void delayUntil(long micros) {
     dueMicros = micros;
   }
 
   /** Counts a delivery. */
-  public void delivered(long nowMicros) {
+  void delivered(long nowMicros) {
     firstDeliveredMicros = deliveries == 0 ? nowMicros : firstDeliveredMicros;
     deliveries = Math.max(deliveries, deliveries + 1);
   }
 
   /** Whether a consumer has had the message, even if it has only postponed it. */
-  public boolean wasDelivered() {
+  boolean wasDelivered() {
     return deliveries > 0 || firstDeliveredMicros != 0;
   }
 
@@ -195,7 +195,7 @@ public final class OpenMessage {
   }
 
   /** Notes the pop that leases the message, and how many messages that takes. */
-  public void takenBy(Caller consumer, long numberOfPop, int messages, long nowMicros) {
+  void takenBy(Caller consumer, long numberOfPop, int messages, long nowMicros) {
     leasedAtMicros = nowMicros;
     holder = consumer;
     popNumber = numberOfPop;
@@ -203,12 +203,12 @@ public final class OpenMessage {
   }
 
   /** Notes that a repeated pop has returned the message again, among so many. */
-  public void repeatedAmong(int messages) {
+  void repeatedAmong(int messages) {
     leaseSize = messages;
   }
 
   /** Notes that the message has a deadline of its own now, apart from its lease's others. */
-  public void leftItsBatch() {
+  void leftItsBatch() {
     leaseSize = -1;
   }
 
@@ -229,7 +229,7 @@ public final class OpenMessage {
    * @param counted all failures that count towards {@code retryLimit} now
    * @param comesAlone the message is delivered alone from now on
    */
-  public void failed(int counted, boolean comesAlone) {
+  void failed(int counted, boolean comesAlone) {
     failures = counted;
     unanswered = 0;
     alone |= comesAlone;
@@ -245,12 +245,12 @@ public final class OpenMessage {
   }
 
   /** Whether the message's lease is live. It ends at its deadline, even before the wakeup fires. */
-  public boolean isHeld(long nowMicros) {
+  boolean isHeld(long nowMicros) {
     return state == State.LEASED && dueMicros > nowMicros;
   }
 
   /** A spent message is stored as leased, so the next term sees the same expiry. */
-  public OpenRow toRow(GroupCursor cursor) {
+  OpenRow toRow(GroupCursor cursor) {
     return new OpenRow(
         cursor.partition.id,
         cursor.group.id,

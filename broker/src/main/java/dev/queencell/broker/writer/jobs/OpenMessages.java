@@ -19,7 +19,7 @@ import java.util.function.LongPredicate;
  * logarithm of their number, however far apart they are, and even if all have the same transaction
  * id.
  */
-public final class OpenMessages {
+final class OpenMessages {
   /** Shared by all cursors without open messages; nothing is ever added to it. */
   static final OpenMessages NONE = new OpenMessages();
 
@@ -110,7 +110,7 @@ public final class OpenMessages {
     };
   }
 
-  public int size() {
+  int size() {
     return byOffset.size();
   }
 
@@ -124,7 +124,7 @@ public final class OpenMessages {
   }
 
   /** All messages by offset; a view. */
-  public Collection<OpenMessage> all() {
+  Collection<OpenMessage> all() {
     return byOffset.values();
   }
 
@@ -143,12 +143,12 @@ public final class OpenMessages {
   }
 
   /** The message at an offset, or null. */
-  public OpenMessage at(long offset) {
+  OpenMessage at(long offset) {
     return byOffset.get(offset);
   }
 
   /** The first message above an offset, or null. */
-  public OpenMessage after(long offset) {
+  OpenMessage after(long offset) {
     var entry = byOffset.higherEntry(offset);
     return entry == null ? null : entry.getValue();
   }
@@ -172,24 +172,24 @@ public final class OpenMessages {
   }
 
   /** The first message above an offset that has a transaction key, or null. */
-  public OpenMessage withKey(TransactionKey key, long above) {
+  OpenMessage withKey(TransactionKey key, long above) {
     var found = byKey.higher(new OpenMessage(above, key, 0));
     return found != null && found.hasKey(key) ? found : null;
   }
 
   /** The first message of a lease above an offset that has a transaction key, or null. */
-  public OpenMessage withKey(UUID leaseId, TransactionKey key, long above) {
+  OpenMessage withKey(UUID leaseId, TransactionKey key, long above) {
     var found = leasedAfter(leaseId, key, above);
     return found != null && found.hasKey(key) ? found : null;
   }
 
   /** Some message of a lease, or null. */
-  public OpenMessage anyOf(UUID leaseId) {
+  OpenMessage anyOf(UUID leaseId) {
     return leasedAfter(leaseId, LOWEST_KEY, -1);
   }
 
   /** The messages of a lease, or of all leases for null; a copy. */
-  public List<OpenMessage> of(UUID leaseId) {
+  List<OpenMessage> of(UUID leaseId) {
     if (leaseId == null) {
       return List.copyOf(leased);
     }

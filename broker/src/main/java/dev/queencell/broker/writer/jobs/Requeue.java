@@ -27,7 +27,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  *
  * <p>If two groups that both hold a message are deleted concurrently, the later deletion saves it.
  */
-public final class Requeue {
+final class Requeue {
   private static final String CAUSE = "its consumer group was deleted before the message was run";
 
   /** How long after a step the groups still count as being deleted. */
@@ -45,7 +45,7 @@ public final class Requeue {
 
   private final Runnable then;
 
-  public Requeue(
+  Requeue(
       OpenCommit commit,
       ColdReader reader,
       Appends appends,
@@ -66,7 +66,7 @@ public final class Requeue {
   }
 
   /** Begins to requeue the messages of some groups, or only waits for a requeue under way. */
-  public void start(List<Group> groups) {
+  void start(List<Group> groups) {
     var running =
         groups.stream().filter(one -> one.isBeingDeleted() && !one.deletion().requeued()).findAny();
     running.map(one -> one.deletion()).orElse(deletion).waiting.add(then);

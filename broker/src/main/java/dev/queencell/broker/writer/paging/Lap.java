@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  */
 public final class Lap extends Rotation {
   /** One pop reads the segments of at most this many partitions from PostgreSQL. */
-  public static final int PAGED_WIDTH_MAX = 512;
+  static final int PAGED_WIDTH_MAX = 512;
 
   /** The largest window that is filled from pages. */
   private static final int WINDOW_MAX = PAGED_WIDTH_MAX + PagingSizes.USUAL.windowStep();

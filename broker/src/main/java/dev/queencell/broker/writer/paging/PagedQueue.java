@@ -177,7 +177,7 @@ public final class PagedQueue implements PagedOut {
     return withWork;
   }
 
-  public boolean hasOutdatedRows() {
+  boolean hasOutdatedRows() {
     return !outdatedAfter.isEnd();
   }
 
@@ -317,7 +317,7 @@ public final class PagedQueue implements PagedOut {
   }
 
   /** Returns an epoch that is later than those of all partitions that are paged out now. */
-  public long beginEpoch() {
+  long beginEpoch() {
     discardRead();
     return ++epoch;
   }
@@ -526,7 +526,7 @@ public final class PagedQueue implements PagedOut {
   }
 
   /** Whether pages have been requested for a group's lap. */
-  public boolean pagesInFor(Group group) {
+  boolean pagesInFor(Group group) {
     return peek(group).wantedSize > 0;
   }
 

@@ -1,11 +1,15 @@
 package dev.queencell.broker.writer.paging;
 
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.DeferredTotals;
 import dev.queencell.broker.store.Rows.PagedRow;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.Partition;
 
-/** What paging derives from a partition's cursors: whether and when they have something due. */
+/**
+ * What paging derives from a partition: its place in the order of writes, and whether and when its
+ * cursors have something due.
+ */
 record PartitionSummary(Partition partition) {
   /** Whether a group has pending messages here that are not known to be delayed. */
   boolean hasDueFor(Group group) {
@@ -40,5 +44,14 @@ record PartitionSummary(Partition partition) {
         partition.lastDueMicros(),
         deferred,
         isReady);
+  }
+
+  /** Where the partition stands in the order of last writes. */
+  Position position() {
+    return new Position(partition.writtenMicros(), partition.name);
+  }
+
+  boolean isAfter(Position other) {
+    return partition.writtenMicros() >= other.micros() && position().compareTo(other) > 0;
   }
 }

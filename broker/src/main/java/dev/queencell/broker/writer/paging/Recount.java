@@ -82,7 +82,7 @@ final class Recount {
 
   /** Accounts for a partition that is paged out (1) or in (-1) during the recount. */
   void follow(Partition partition, int sign) {
-    if (!partition.isAfter(after)) {
+    if (!new PartitionSummary(partition).isAfter(after)) {
       counted.count(partition, sign);
     }
   }

@@ -136,7 +136,7 @@ public record Walks(
     var reached = Objects.requireNonNullElse(page.next(), Position.END);
     for (var partition : page.partitions()) {
       if (takeIfReady(group, partition)) {
-        reached = partition.position();
+        reached = new PartitionSummary(partition).position();
         break;
       }
     }

@@ -2,7 +2,9 @@
  * Evicts idle partitions from memory (<em>pages them out</em>), and reads them back from PostgreSQL
  * when a request, a consumer's backlog or retention needs them; begin with {@link
  * dev.queencell.broker.writer.paging.Pager}. It makes no decision about a message: the writer's
- * other packages work only on partitions in memory.
+ * other packages work only on partitions in memory. They reach this one through a queue's {@code
+ * Activity} ({@code IdlePartitions}) and {@code PagedOut} ({@code PagedQueue}), and a group's
+ * {@code Rotation} ({@code Lap}).
  *
  * <h2>A partition's states</h2>
  *
@@ -63,5 +65,17 @@
  * which then <em>outlives</em> the stored batch (<em>segment</em>) that retention deletes. Such
  * rows are <em>outdated</em> if a change of the whole queue has ended their messages, or has
  * changed when they expire.
+ *
+ * <h2>Columns of a paged-out partition</h2>
+ *
+ * <ul>
+ *   <li>{@code paged_ready}: some group had a due backlog, so laps read the row.
+ *   <li>{@code paged_due_micros}: when a blocked backlog or the next deferred message is due, or
+ *       one expires.
+ *   <li>{@code paged_last_due_micros}: when the last delayed job is due, if one is waiting, to be
+ *       inherited or deferred.
+ *   <li>{@code paged_deferred_rows}, {@code paged_deferred_bytes}, {@code paged_outliving}: the
+ *       deferred messages, their size, and how many have no segment.
+ * </ul>
  */
 package dev.queencell.broker.writer.paging;

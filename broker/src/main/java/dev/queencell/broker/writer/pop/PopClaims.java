@@ -21,11 +21,11 @@ import java.util.UUID;
  * Fills the {@link Basket} of one try of a pop: chooses how many of a group's partitions to try,
  * and asks each for an offer, while the tenant has memory for the response.
  */
-public final class PopClaims {
+final class PopClaims {
   /** A response ends with the message that exceeds this, or its tenant's allowance. */
   private static final long RESPONSE_BYTES_MAX = 32L * 1024 * 1024;
 
-  public final PopCommand pop;
+  final PopCommand pop;
 
   final Basket basket;
   private final Cursors cursors;

@@ -187,7 +187,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   }
 
   /** The bound of open messages has kept messages from the pop. */
-  public volatile boolean limited;
+  volatile boolean limited;
 
   /** Notes a group's conflation policy and whether it is at its limit, for the pop's response. */
   void asks(Group asked) {

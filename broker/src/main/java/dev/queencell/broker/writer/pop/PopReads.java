@@ -17,7 +17,7 @@ import java.util.Set;
  * nothing until a try finds all its messages in memory. After a bounded number of rounds, or at its
  * deadline, it takes what is there.
  */
-public final class PopReads implements Rotation.Reads {
+final class PopReads implements Rotation.Reads {
   private static final int ROUNDS_MAX = 64;
 
   /** The cursors of all rounds; null before the first. */

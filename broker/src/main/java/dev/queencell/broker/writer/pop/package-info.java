@@ -17,17 +17,15 @@
  *
  * <ol>
  *   <li>{@code PopArrival} checks the tenant's limits, subscribes the group, and <em>parks</em> the
- *       pop: it waits in its group's {@code GroupPops}, or in {@code DiscoveryPops}. Short polls are
- *       parked too, so there is one way to be served.
+ *       pop: it waits in its group's {@code GroupPops}, or in {@code DiscoveryPops}. Short polls
+ *       are parked too, so there is one way to be served.
  *   <li>Nothing polls. A new pop, a push, an acknowledgement, an expired lease or a finished read
  *       <em>marks</em> (touches) the group. Once per pass, {@code PopMatch} visits the marked
  *       groups.
  *   <li>A group has a <em>cursor</em>, its position, in each partition. A cursor that may have a
- *       message to deliver is <em>ready</em>, and stands in the group's <em>ready list</em>. {@code
- *       PopClaims} takes cursors from the front of that list, and asks each for an <em>offer</em>:
- *       the messages that the pop could take there. {@code SpanOffer} makes it where one lease
- *       covers a range of messages, {@code MessageOffer} where each message has its own. An offer
- *       leases nothing.
+ *       message to deliver is <em>ready</em>, and waits for its turn in the group's {@code
+ *       Rotation}. {@code PopClaims} takes cursors from that, and asks each for an <em>offer</em>:
+ *       the messages that the pop could take there. An offer leases nothing.
  *   <li>If a message is not in memory, the offer starts a database read on another thread, and the
  *       cursor is <em>fetching</em>. The pop then gives up all its offers, so that other pops can
  *       have those messages, and tries again when the reads have returned. Each such try is a
@@ -44,10 +42,7 @@
  * <ul>
  *   <li>The group is <em>seeding</em>: its subscription is new, and its start offsets are being
  *       read or written.
- *   <li>The backlog is <em>paged out</em>: its partitions exist only in the database. The group
- *       then goes through its partitions by id, in <em>laps</em>. The next few hundred are the
- *       lap's <em>window</em>, which is in the ready list; a <em>refill</em> tops it up, and may
- *       have to read a <em>page</em> of partitions.
+ *   <li>The group's rotation says "wait", because it has to read the next partitions.
  *   <li>The cursor is <em>at the open limit</em>: its group or tenant has as many <em>open</em>
  *       (delivered or set aside, and not completed) messages as it may have.
  *   <li>The tenant's memory for responses is used up, so the pop <em>awaits capacity</em>.

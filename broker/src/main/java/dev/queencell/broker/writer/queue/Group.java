@@ -62,12 +62,12 @@ public final class Group {
   /** The number of unread {@link FilledPartitions}, and the first of them or null. */
   int unread;
 
-  public Partition firstUnread;
+  Partition firstUnread;
 
   public final Rotation rotation;
 
   /** The cursors whose next segments are being read, plus 1 during a seeding. */
-  public int fetching;
+  int fetching;
 
   /** Open messages in memory and offloaded ones, in all partitions; see {@code OpenBudget}. */
   private int openMessages;
@@ -78,7 +78,7 @@ public final class Group {
   private int cutMessages;
 
   /** Cursors that wait for capacity in the {@code OpenBudget}. */
-  public int cursorsAtOpenLimit;
+  int cursorsAtOpenLimit;
 
   /** The limits of the group's last pop; null for unknown. */
   private MessageLimits terms;

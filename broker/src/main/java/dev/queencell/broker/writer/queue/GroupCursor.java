@@ -34,21 +34,21 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   int revision;
 
   /** A push has come since the cursor's last turn, so it may get the next one early. */
-  public boolean isPushed;
+  boolean isPushed;
 
   /** The cursor's place among those of its group. */
   int indexInGroup;
 
   /** The cursor's next segments are being read from PostgreSQL. */
-  public boolean fetching;
+  boolean fetching;
 
   /** The cursor was deleted; a pending read or wakeup must not revive it. */
-  public boolean gone;
+  boolean gone;
 
   private Suspension suspension = Suspension.NONE;
 
   /** Segments that were read for the next delivery; kept here even if the cache evicts them. */
-  public List<Segment> fetched = List.of();
+  List<Segment> fetched = List.of();
 
   /** The open commit will write or log the cursor. */
   boolean dirty;
@@ -108,7 +108,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     markReady();
   }
 
-  public boolean needsTurn() {
+  boolean needsTurn() {
     return !isHeld() && (deliverable() > 0 || isBehindGap());
   }
 

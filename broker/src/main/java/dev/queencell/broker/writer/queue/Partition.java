@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
@@ -39,7 +38,7 @@ public class Partition extends FilledPartitions.Entry {
   /** Oldest kept offset and next offset to give; the latter counts messages of the open commit. */
   long firstOffset;
 
-  public long nextOffset;
+  long nextOffset;
 
   /** Messages gathered for the commit that is being filled; null when there are none. */
   private OpenSegment open;
@@ -282,15 +281,6 @@ public class Partition extends FilledPartitions.Entry {
   /** The time of the last message, or else of the partition's creation. */
   public long writtenMicros() {
     return Math.max(createdAtMicros, newestAtMicros);
-  }
-
-  /** Where the partition stands in the order of last writes. */
-  public Position position() {
-    return new Position(writtenMicros(), name);
-  }
-
-  public boolean isAfter(Position other) {
-    return writtenMicros() >= other.micros() && position().compareTo(other) > 0;
   }
 
   /**

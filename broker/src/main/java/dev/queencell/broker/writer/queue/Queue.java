@@ -44,14 +44,14 @@ public final class Queue {
   long createdAtMicros;
   String namespace;
   String task;
-  public QueueOptions options;
+  QueueOptions options;
 
   public final FilledPartitions filled = new FilledPartitions();
   public final AwaitedPartitions<Group> awaitedPartitions = new AwaitedPartitions<>();
   public final QueueSize size = new QueueSize(this::pending);
   public final QueueCharge charge;
   public final Activity activity;
-  public PagedOut pagedOut;
+  PagedOut pagedOut;
 
   /** The value of {@link #isCrowded} when retention last scheduled the partitions. */
   private boolean wasCrowded;

@@ -68,7 +68,7 @@ public final class EndedLeases {
     return budget.use();
   }
 
-  public boolean keepsAnyOf(GroupCursor cursor) {
+  boolean keepsAnyOf(GroupCursor cursor) {
     return byCursor.containsKey(cursor);
   }
 

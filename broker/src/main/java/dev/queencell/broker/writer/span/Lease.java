@@ -39,17 +39,17 @@ public final class Lease {
 
   public final UUID id;
   public final long end;
-  public long deadlineNanos;
-  public Wakeups.Wakeup<Runnable> wakeup;
+  long deadlineNanos;
+  Wakeups.Wakeup<Runnable> wakeup;
 
   /** The {@link #heapBytes} that the memory accounting has been charged. */
-  public int chargedBytes;
+  int chargedBytes;
 
   /** Who popped; null after a crash. */
-  public Caller holder;
+  Caller holder;
 
   /** The lease is relaxed and not stored yet, see {@code Leases}. */
-  public boolean unwritten;
+  boolean unwritten;
 
   /** The number of the lease's pop, since pops may share a lease id; 0 after a crash. */
   long popNumber;
@@ -78,7 +78,7 @@ public final class Lease {
     return deadlineNanos - nanoTime > 0;
   }
 
-  public boolean hasKeys() {
+  boolean hasKeys() {
     return keys != null;
   }
 
@@ -91,12 +91,12 @@ public final class Lease {
   }
 
   /** Notes that acknowledgements have completed the leased messages up to an offset. */
-  public void completedUpTo(long offset) {
+  void completedUpTo(long offset) {
     completed = Math.min(end, offset);
   }
 
   /** Notes that a message was completed only by the acknowledgement of a later one. */
-  public void skipped() {
+  void skipped() {
     skips = true;
   }
 
@@ -122,14 +122,14 @@ public final class Lease {
   }
 
   /** Notes that a transaction has acknowledged a message; ignores one that is not leased here. */
-  public void transacted(long offset) {
+  void transacted(long offset) {
     if (count > 0 && offset >= offsets[0] && offset <= end) {
       transacted = transacted == null ? new BitSet() : transacted;
       transacted.set((int) (end - offset));
     }
   }
 
-  public boolean isTransacted(long offset) {
+  boolean isTransacted(long offset) {
     return transacted != null && transacted.get((int) (end - offset));
   }
 
@@ -138,7 +138,7 @@ public final class Lease {
   }
 
   /** Whether a consumer may still be working on a message that counts as completed. */
-  public boolean awaitsTransactions() {
+  boolean awaitsTransactions() {
     return skips
         && (transacted == null
             || transacted.nextClearBit((int) (end - completed)) <= end - offsets[0]);
@@ -156,12 +156,12 @@ public final class Lease {
   }
 
   /** The leased offsets above {@code committed}, in order. */
-  public long[] offsetsAbove(long committed) {
+  long[] offsetsAbove(long committed) {
     return Arrays.stream(offsets).filter(offset -> offset > committed).toArray();
   }
 
   /** How many leased messages lie above {@code from}, up to and with {@code to}. */
-  public int countBetween(long from, long to) {
+  int countBetween(long from, long to) {
     int between = 0;
     for (int i = 0; i < count; i++) {
       between += offsets[i] > from && offsets[i] <= to ? 1 : 0;
@@ -170,7 +170,7 @@ public final class Lease {
   }
 
   /** The leased offsets of each of these keys, in order; the completed ones too. */
-  public Map<TransactionKey, List<Long>> offsetsOf(Set<TransactionKey> wanted) {
+  Map<TransactionKey, List<Long>> offsetsOf(Set<TransactionKey> wanted) {
     var found = new HashMap<TransactionKey, List<Long>>();
     for (int i = 0; i < count; i++) {
       var key = new TransactionKey(keys[2 * i], keys[2 * i + 1]);

@@ -16,7 +16,7 @@ import java.util.List;
  * @param skipsMax how many segments the read may pass whose messages all have delays of their own
  * @param withHead the pop needs the segment of {@code head} too
  */
-public record NewestRead(
+record NewestRead(
     SegmentReader.Source source,
     long head,
     long before,
@@ -24,12 +24,12 @@ public record NewestRead(
     int skipsMax,
     boolean withHead) {
   /** An empty segment, which marks the end of the search for the newest due message. */
-  public static final Segment NONE = new Segment(0, 0, Long.MAX_VALUE, new byte[0]);
+  static final Segment NONE = new Segment(0, 0, Long.MAX_VALUE, new byte[0]);
 
   private static final int EXPIRED_SEGMENTS_MAX = 256;
 
   /** Returns the searched segments, newest first, then {@link #NONE}, then those at the head. */
-  public List<Segment> segments(StoredSegments reader, long bytesMax) throws SQLException {
+  List<Segment> segments(StoredSegments reader, long bytesMax) throws SQLException {
     var segments = new ArrayList<Segment>();
     long notAfterMicros = visible.nowMicros() - visible.delayMicros();
     boolean foundDue = false;

@@ -27,7 +27,7 @@ import java.util.Objects;
  * ({@link SpanCursor}); {@link AckRules} judges them together. Normally the lease in memory has the
  * offsets of its messages. After a restart it has only its range, and its keys are read back first.
  */
-public final class SpanAcks implements Acks {
+final class SpanAcks implements Acks {
   private final SpanCursor cursor;
   private final AckBatch batch;
   private final SpanLeases leases;
@@ -54,7 +54,7 @@ public final class SpanAcks implements Acks {
   /** In a transaction: the verdict of each item that {@link #late} has judged. */
   private AckVerdict[] lateVerdicts;
 
-  public SpanAcks(
+  SpanAcks(
       SpanCursor cursor,
       AckBatch batch,
       SpanLeases leases,

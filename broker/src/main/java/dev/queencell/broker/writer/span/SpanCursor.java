@@ -23,7 +23,7 @@ import java.util.UUID;
 public final class SpanCursor extends GroupCursor {
 
   /** The live lease, or null. */
-  public Lease lease;
+  Lease lease;
 
   /** Delivery attempts of the batch that began at {@link #attemptBase}. */
   int attempts;
@@ -31,13 +31,13 @@ public final class SpanCursor extends GroupCursor {
   long attemptBase = -1;
 
   /** The failures of the batch at the cursor that count towards {@code retryLimit}. */
-  public int retries;
+  int retries;
 
   /** Leases in a row that expired without an acknowledgement, see {@code LeaseExpiry}. */
-  public int unanswered;
+  int unanswered;
 
   /** Up to this offset each lease covers one message; -1 for no such offset. */
-  public long singlyUpTo = -1;
+  long singlyUpTo = -1;
 
   /** The cursor's row has a {@link RetryRow} that is not empty. */
   boolean hasStoredRetry;
@@ -78,7 +78,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   /** Completes the next messages up to an offset, as a pop with auto-ack delivers them. */
-  public void deliverCompleted(long last) {
+  void deliverCompleted(long last) {
     long start = nextWanted();
     pass(last);
     attemptBase = start;
@@ -116,7 +116,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   /** Notes that a consumer has responded, which ends a row of expired leases. */
-  public void answered() {
+  void answered() {
     if (unanswered > 0) {
       unanswered = 0;
       markDirty();
@@ -128,7 +128,7 @@ public final class SpanCursor extends GroupCursor {
     attempts = Math.max(0, attempts - 1);
   }
 
-  public void batchCompleted() {
+  void batchCompleted() {
     attempts = 0;
   }
 
@@ -180,7 +180,7 @@ public final class SpanCursor extends GroupCursor {
    * As {@link #retries}, but 0 if no lease is live and retention has deleted the first message of
    * the batch that failed.
    */
-  public int headFailures() {
+  int headFailures() {
     long head = nextWanted();
     return lease == null && head != attemptBase && head > committed() + 1 ? 0 : retries;
   }
@@ -216,13 +216,13 @@ public final class SpanCursor extends GroupCursor {
     return lease == null ? 0 : lease.heapBytes();
   }
 
-  public void chargeLease() {
+  void chargeLease() {
     partition.queue.charge.hold(heldBytes() - lease.chargedBytes);
     lease.chargedBytes = lease.heapBytes();
   }
 
   /** As {@link Lease#find} in the live lease, which may grow by that. */
-  public long findLeased(TransactionKey key, long above) {
+  long findLeased(TransactionKey key, long above) {
     long offset = lease.find(key, above);
     chargeLease();
     return offset;

@@ -50,7 +50,7 @@ public record SpanLeases(
   }
 
   /** The wall time after so many nanoseconds. */
-  public Instant instantIn(long nanos) {
+  Instant instantIn(long nanos) {
     return clock.instant().plusNanos(nanos);
   }
 
@@ -143,12 +143,12 @@ public record SpanLeases(
   }
 
   /** Forgets a cursor's ended leases: their messages come again, or the cursor is deleted. */
-  public void forgetEnded(SpanCursor cursor) {
+  void forgetEnded(SpanCursor cursor) {
     ended.clear(cursor);
   }
 
   /** Reads the keys of a lease that was loaded without them; its messages fit one response. */
-  public void readKeys(SpanCursor cursor, Runnable then) {
+  void readKeys(SpanCursor cursor, Runnable then) {
     var lease = cursor.lease;
     var source = cursor.partition.source();
     // A conflating lease was given for its last message alone.

@@ -16,7 +16,7 @@ import java.util.List;
  * consecutive messages from the group's position on, or only the newest if the group asks for that
  * (conflation). Nothing is leased before {@link #take}.
  */
-public final class SpanOffer implements Basket.Offer {
+final class SpanOffer implements Basket.Offer {
   /** The delayed segments that a conflating pop skips one by one, in memory or in a read. */
   private static final int NEWEST_SKIPS_MAX = 64;
 
@@ -36,7 +36,7 @@ public final class SpanOffer implements Basket.Offer {
   private int count;
   private long last;
 
-  public SpanOffer(SpanCursor cursor, Basket basket, ColdReader reader) {
+  SpanOffer(SpanCursor cursor, Basket basket, ColdReader reader) {
     this.cursor = cursor;
     this.basket = basket;
     this.reader = reader;
@@ -44,7 +44,7 @@ public final class SpanOffer implements Basket.Offer {
     this.visible = basket.visibility(cursor);
   }
 
-  public void offerNext() {
+  void offerNext() {
     if (cursor.group.conflation()) {
       offerNewest();
     } else {

@@ -99,8 +99,8 @@ public final class MemoryAccounting {
 
   /**
    * Whether a tenant may keep more idle partitions in memory than each queue is granted, as its
-   * consumers do when they work through a paged-out backlog. No cap counts those, so a tenant with
-   * a cap may hold only a small part of what is free.
+   * consumers do when they work through a backlog that memory does not hold. No cap counts those,
+   * so a tenant with a cap may hold only a small part of what is free.
    */
   public boolean admitsExtraPartitions(UUID tenant) {
     return budget.held(tenant) + potentialBytes(tenant)

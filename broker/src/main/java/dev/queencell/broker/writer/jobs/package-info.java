@@ -1,0 +1,59 @@
+/**
+ * The way of delivery of {@code shared} and {@code ordered} queues, in which each message has its
+ * own lease and is completed by itself. Begin with {@code JobDelivery}. Only this package knows in
+ * which form a message is kept.
+ *
+ * <p>A partition is a log of messages, stored in batches (<em>segments</em>), of which retention
+ * deletes the oldest. A {@code MessageCursor} is one consumer group's position there, and has two
+ * offsets. Up to <em>passed</em>, every message is completed or <em>open</em>; those beyond are
+ * <em>new</em>. Up to <em>committed</em>, the group needs no segment, so retention need not wait
+ * for it. {@code MessageOffer} chooses a pop's messages, {@code MessageAcks} decides
+ * acknowledgements, and {@code MessageTimeouts} expires leases. A database read runs on another
+ * thread, and its callback must expect that the cursor has changed meanwhile.
+ *
+ * <h2>An open message's states</h2>
+ *
+ * <p>An {@code OpenMessage} has a database row of its own, from the commit that opens it to the one
+ * that closes it. The usual changes are:
+ *
+ * <pre>
+ * NEW      to LEASED   a pop takes it
+ * NEW      to WAITING  a pop or the LookAhead sets it aside, since its delay is not over
+ * LEASED   to WAITING  it has failed and backs off, or its consumer has postponed it
+ * LEASED   to VISIBLE  its lease has expired, or was given back
+ * LEASED   to SPENT    its last allowed lease has expired; it is read to become a dead letter
+ * WAITING  to VISIBLE  it falls due
+ * VISIBLE  to LEASED   a pop takes it
+ * any open to CLOSED   it is completed, becomes a dead letter, expires, or a seek ends it
+ * </pre>
+ *
+ * <p>A message with a delay of its own is a <em>delayed job</em>, or just a job. A visible message
+ * goes before new ones, unless it has <em>returned</em> from a lease in a {@code shared} queue:
+ * those take turns with the others ({@code DueMessages}). After a change, {@code
+ * MessageCursor.settle} recomputes the committed offset, the cursor's readiness for pops, and its
+ * one <em>wakeup</em> (an in-memory deadline).
+ *
+ * <h2>Where an open message is</h2>
+ *
+ * <p>{@code OpenBudget} bounds the open messages in memory, so one without a lease may be
+ * <em>offloaded</em>: memory keeps its offset, and the rest is only in its row. A pop or an
+ * acknowledgement <em>loads</em> it again.
+ *
+ * <ul>
+ *   <li>In a {@code shared} queue, a message that has long to wait is <em>deferred</em> ({@code
+ *       DeferredMessages}), and is found again by its due time.
+ *   <li>A visible message that no pop takes joins the {@code OffloadedRedeliveries}, and is found
+ *       again by its offset.
+ * </ul>
+ *
+ * <h2>Copies</h2>
+ *
+ * <p>One open message would keep all later segments from retention. So the row of a deferred
+ * message, or of one that has been open for minutes (a <em>straggler</em>), gets a <em>copy</em> of
+ * the message, and the committed offset passes it. Code handles a copy as a segment of one message,
+ * often named {@code alone}. Once the original is deleted, only that group has the message. {@code
+ * Backfill} gives such messages to a group that starts or seeks in the past, and {@code Requeue}
+ * saves them before a group is deleted. If the deleted group was the queue's last, its jobs are
+ * <em>orphaned</em>, and the next group <em>inherits</em> them.
+ */
+package dev.queencell.broker.writer.jobs;
