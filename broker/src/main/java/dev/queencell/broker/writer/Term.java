@@ -58,7 +58,7 @@ public final class Term {
 
   final ProcessSampler sampler;
 
-  private final EngineConfig config;
+  final EngineConfig config;
   private final CountDownLatch ended = new CountDownLatch(1);
 
   /** An empty term on temporary tables. No owner has its epoch. */
@@ -89,7 +89,7 @@ public final class Term {
     this.disk = isScratch() ? config.database().scratchDisk() : config.database().disk();
     this.counters = counters;
 
-    this.parts = new WriterParts(this, storage, journal, ids, time, config);
+    this.parts = new WriterParts(this, storage, journal, ids, time);
     this.writer = new Writer(parts);
     this.queues = parts.queues;
   }

@@ -198,13 +198,8 @@ public final class WriterParts {
 
   final EngineCounters counters;
 
-  WriterParts(
-      Term term,
-      Storage storage,
-      Journal journal,
-      HighestIds ids,
-      StoredTime time,
-      EngineConfig config) {
+  WriterParts(Term term, Storage storage, Journal journal, HighestIds ids, StoredTime time) {
+    var config = term.config;
     this.journal = journal;
     shares = config.shares();
     var host = config.host();
