@@ -111,7 +111,7 @@ public final class DedupWindows {
   }
 
   private DedupWindow window(Partition partition) {
-    if (partition.dedupPart() == Partition.NOTHING_STORED) {
+    if (Partition.NOTHING_STORED.equals(partition.dedupPart())) {
 
       budget.admit(partition, new DedupWindow(Long.MIN_VALUE));
     }

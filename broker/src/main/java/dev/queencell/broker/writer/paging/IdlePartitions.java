@@ -332,8 +332,8 @@ public final class IdlePartitions implements Activity {
     }
     if (Mark.LISTED.isOn(partition)
         && recent.size() + recurring.size() > 2 * queue.partitions.size()) {
-      recent.removeIf(one -> queue.partitionsById.get(one.id) != one);
-      recurring.removeIf(one -> queue.partitionsById.get(one.id) != one);
+      recent.removeIf(one -> !one.isInQueue());
+      recurring.removeIf(one -> !one.isInQueue());
     }
   }
 
@@ -490,7 +490,7 @@ public final class IdlePartitions implements Activity {
     Mark.LISTED.set(partition, false);
     if (!Mark.FRESH.isOn(partition)
         && !Mark.RESIDENT.isOn(partition)
-        && queue.partitionsById.get(partition.id) == partition
+        && partition.isInQueue()
         && !evicts.test(partition)) {
       Mark.LISTED.set(partition, true);
       (Mark.RECURS.isOn(partition) ? recurring : recent).add(partition);

@@ -152,7 +152,7 @@ public final class PartitionWalk {
   private void beginNext(Turn turn, Runnable goOn) {
     var next = waiting.pollFirstEntry();
     var partition = next.getKey();
-    if (queue.partitionsById.get(partition.id) == partition && isWanted.test(partition)) {
+    if (partition.isInQueue() && isWanted.test(partition)) {
       long weight = weight(partition);
       current.put(partition, next.getValue());
       currentWeight += weight;

@@ -180,8 +180,7 @@ public record Walks(
       paged.expiring.clear();
       return false;
     }
-    paged.expiring.removeIf(
-        one -> queue.partitionsById.get(one.id) != one || retention.wakeMicros(one) > now);
+    paged.expiring.removeIf(one -> !one.isInQueue() || retention.wakeMicros(one) > now);
     if (paged.expiring.size() >= EXPIRING_MAX || IdlePartitions.of(queue).hasHeldBacklog()) {
       return false;
     }

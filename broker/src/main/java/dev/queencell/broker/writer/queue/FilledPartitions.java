@@ -113,7 +113,7 @@ public final class FilledPartitions {
   static void removeUnread(Group group, Partition partition) {
     if (--group.unread == 0) {
       group.firstUnread = null;
-    } else if (group.firstUnread == partition) {
+    } else if (partition.equals(group.firstUnread)) {
       do {
         group.firstUnread = group.firstUnread.filledAfter;
       } while (group.firstUnread.cursor(group) != null);

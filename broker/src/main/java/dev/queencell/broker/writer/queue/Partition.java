@@ -202,6 +202,11 @@ public class Partition extends FilledPartitions.Entry {
     return filledAs != 0;
   }
 
+  /** Whether the queue has this object: it is neither deleted nor detached. */
+  public boolean isInQueue() {
+    return equals(queue.partitionsById.get(id));
+  }
+
   /** Whether some subscriber stands at the partition's beginning without a cursor. */
   public boolean isUnread() {
     int without = queue.filled.subscribers().size();

@@ -151,8 +151,7 @@ public final class QueueDirectory {
 
   /** Whether a partition is in memory: neither deleted nor paged out. */
   public boolean isThere(Partition partition) {
-    return all.find(partition.queue.id) == partition.queue
-        && partition.queue.partitionsById.get(partition.id) == partition;
+    return all.find(partition.queue.id) == partition.queue && partition.isInQueue();
   }
 
   /** A queue, or null. */
