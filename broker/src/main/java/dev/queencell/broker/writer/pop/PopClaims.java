@@ -94,7 +94,7 @@ final class PopClaims {
     if (request.batch().width() != Width.AUTOPILOT && request.batch().width() != Width.SHADOW) {
       return sent;
     }
-    // The line may be only a small part of the partitions that need a turn.
+    // The ready list may have only a few of the partitions that need a turn.
     int share =
         group.rotation.hasMore()
             ? request.batch().messages()

@@ -84,6 +84,7 @@ public class Partition extends FilledPartitions.Entry {
   /** Cached segments by offset, with gaps. Most partitions have none, and share the empty list. */
   private List<Segment> cached = Collections.emptyList();
 
+  // The parts of the features.
   private Part dedupPart;
   private Part retentionPart;
   private short activityBits;

@@ -8,8 +8,8 @@ import java.util.Map;
  * Gives a consumer group's next partitions, or says "wait". A pop calls {@link #prepare}, and
  * unless that makes it wait, {@link #take}s cursors while there are any.
  *
- * <p>This class has the <em>line</em>: the ready cursors and the group's unread {@link
- * FilledPartitions}, longest ready first. While all of a backlog is in memory, the line alone
+ * <p>This class has the <em>ready list</em>: the ready cursors and the group's unread {@link
+ * FilledPartitions}, longest ready first. While all of a backlog is in memory, the ready list alone
  * decides. Otherwise the subclass chooses which cursors join it, and finds the other partitions;
  * each with a due message then gets one turn before any gets a second.
  */
@@ -31,7 +31,7 @@ public abstract class Rotation {
   // What pops ask.
 
   /**
-   * Tops up the line for a pop that takes up to {@code width} partitions; returns {@link
+   * Tops up the ready list for a pop that takes up to {@code width} partitions; returns {@link
    * #waitEndMicros}, or 0 if the pop has what it needs.
    */
   public abstract long prepare(int width, Reads reads);
@@ -42,7 +42,7 @@ public abstract class Rotation {
    */
   public abstract long waitEndMicros(int width);
 
-  /** Looks for more once the line is empty; true if some have lined up, or may still. */
+  /** Looks for more once the ready list is empty; true if some have lined up, or may still. */
   public abstract boolean search();
 
   public abstract boolean isSearching();
@@ -50,22 +50,22 @@ public abstract class Rotation {
   /** Whether a search may have to pass any number of partitions without a due message. */
   public abstract boolean maySearchLong();
 
-  /** Whether partitions outside the line are known to need a turn. */
+  /** Whether partitions outside the ready list are known to need a turn. */
   public abstract boolean hasMore();
 
-  /** When a partition outside the line next falls due; {@code Long.MAX_VALUE} for never. */
+  /** When a partition outside the ready list next falls due; {@code Long.MAX_VALUE} for never. */
   public abstract long dueMicros();
 
   /** The same, if a deferred message is among those that wait there. */
   public abstract long deferredDueMicros();
 
-  /** The length of the line. Some of its cursors may have nothing to deliver any more. */
+  /** The length of the ready list. Some of its cursors may have nothing to deliver any more. */
   public final int size() {
     return ready.size() + (offersUnread() ? group.unread : 0);
   }
 
   /**
-   * The first cursor of a line that is not empty. Call this before {@link #take} or {@link
+   * The first cursor of a ready list that is not empty. Call this before {@link #take} or {@link
    * #borrow}.
    */
   public final GroupCursor first() {
@@ -87,7 +87,7 @@ public abstract class Rotation {
   /** Notes that a pop has got messages from a cursor. */
   public abstract void served(GroupCursor cursor);
 
-  // What changes the line.
+  // What changes the ready list.
 
   /** Notes a new cursor. */
   public abstract void added(GroupCursor cursor);
@@ -100,7 +100,7 @@ public abstract class Rotation {
   /** Gives a ready cursor a turn, now or later. */
   protected abstract void offer(GroupCursor cursor);
 
-  /** Adds a cursor at the front of the line, unless it is in it. */
+  /** Adds a cursor at the front of the ready list, unless it is in it. */
   public void putFirst(GroupCursor cursor) {
     ready.addFirst(cursor);
   }
@@ -109,7 +109,7 @@ public abstract class Rotation {
     ready.addLast(cursor, group.queue.filled.fills);
   }
 
-  /** Whether a cursor was chosen for the line, and so will be popped soon. */
+  /** Whether a cursor was chosen for the ready list, and so will be popped soon. */
   public abstract boolean isChosen(GroupCursor cursor);
 
   /** Starts at the oldest partitions again, after a seek or a subscription. */
@@ -141,7 +141,7 @@ public abstract class Rotation {
 
   // What an unloading saves.
 
-  /** The cursors of the line, in order. */
+  /** The cursors of the ready list, in order. */
   public final List<GroupCursor> cursors() {
     return ready.stream().toList();
   }
@@ -150,7 +150,7 @@ public abstract class Rotation {
 
   public abstract void restore(StateInput in);
 
-  /** Adds a loaded cursor to the line, behind so many of the {@link FilledPartitions}. */
+  /** Adds a loaded cursor to the ready list, behind so many of the {@link FilledPartitions}. */
   public void restore(GroupCursor cursor, long filledPartitions, boolean isChosen) {
     ready.addLast(cursor, filledPartitions);
   }
@@ -174,7 +174,7 @@ public abstract class Rotation {
     return cursor.needsTurn();
   }
 
-  /** Whether a cursor is in the line, or has left it only because it is at the open limit. */
+  /** Whether a cursor is in the ready list, or has left it only because it is at the open limit. */
   protected static boolean isInLine(GroupCursor cursor) {
     return cursor.inReady() || cursor.isAtOpenLimit();
   }
