@@ -181,8 +181,8 @@ class BrokerApiTest {
         popped("/api/v1/pop/queue/q?consumerGroup=g&subscriptionFrom=yesterday")
             .subscriber()
             .from());
-    assertEquals(1, popped("/api/v1/pop/queue/q?batch=-5").batch());
-    assertEquals(200, popped("/api/v1/pop/queue/q?batch=&wait=").batch());
+    assertEquals(1, popped("/api/v1/pop/queue/q?batch=-5").batch().messages());
+    assertEquals(200, popped("/api/v1/pop/queue/q?batch=&wait=").batch().messages());
   }
 
   @Test
