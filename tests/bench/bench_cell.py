@@ -75,12 +75,12 @@ class Cell:
         words = shlex.split((home / "cell.env").read_text(), comments=True)
         self.settings = dict(word.split("=", 1) for word in words if "=" in word)
 
-    def new_tenant(self) -> Client:
-        """A tenant on `pro` with its rates lifted, through the proxy."""
+    def new_tenant(self, plan: str = "pro") -> Client:
+        """A tenant with its rates lifted, through the proxy."""
         token = Path(self.settings["QUEENCELL_ADMIN_TOKEN_FILE"]).read_text().strip()
         control = Client(self.settings["QUEENCELL_STATE_URL"] + "/api/cp", {"x-queen-cp-token": token})
         slug = "bench-" + uuid.uuid4().hex[:8]
-        created = control.call("bootstrap", {"tenant_slug": slug, "plan": "pro"})
+        created = control.call("bootstrap", {"tenant_slug": slug, "plan": plan})
         control.call(f"clusters/{created['cluster_id']}/overrides", dict.fromkeys(RATES), "PUT")
         time.sleep(OVERRIDE_SECONDS)
         headers = {"Host": slug + ".localhost", "Authorization": "Bearer " + created["api_key"]}
