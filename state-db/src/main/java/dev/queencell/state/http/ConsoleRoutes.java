@@ -17,7 +17,6 @@ import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.edge.EdgeViews;
 import dev.queencell.state.policy.Features;
-import dev.queencell.state.purge.Dormancy;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.usage.Tallies;
 import io.javalin.config.RoutesConfig;
@@ -138,8 +137,7 @@ record ConsoleRoutes(
         .set("monthly_msgs_quota", quota);
     var use = transactions.read(tx -> UseRoutes.Use.of(tx, visit.clusterId()));
     response.put("status_reason", use.statusReason());
-    response.putPOJO(
-        "dormant", transactions.read(tx -> Dormancy.warning(tx, use.tenantId())).orElse(null));
+    response.putPOJO("dormant", transactions.read(use::dormant));
     response.put("partitions_per_queue", use.partitions()).set("holdings", use.holdings());
     response.set("warnings", use.warnings(cluster.get("limits"), warnPercent));
     response.putObject("usage").put("month", month.toString()).put("msgs", use.msgs());

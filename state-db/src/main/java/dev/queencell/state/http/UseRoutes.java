@@ -40,6 +40,8 @@ record UseRoutes(TransactionRunner transactions, int warnPercent) {
    * @param holdings the breakdown of these bytes; null likewise
    * @param partitions the number of non-empty partitions in the queue that has the most
    * @param statusReason the operator's explanation of a status other than active, or null
+   * @param warned the tenant has an inactivity warning, which may have lapsed
+   * @param closed the tenant's deletion is announced
    */
   record Use(
       UUID tenantId,
@@ -48,10 +50,17 @@ record UseRoutes(TransactionRunner transactions, int warnPercent) {
       JsonNode holdings,
       long queues,
       long partitions,
-      String statusReason) {
+      String statusReason,
+      boolean warned,
+      boolean closed) {
     static Use of(Tx tx, UUID clusterId) throws SQLException {
       return tx.one("billing/use_of_cluster", Use.class, clusterId)
           .orElseThrow(() -> Refusal.clusterUnknown(clusterId));
+    }
+
+    /** The inactivity warning that is in force, or null. */
+    Dormancy.Warning dormant(Tx tx) throws SQLException {
+      return warned ? Dormancy.warning(tx, tenantId).orElse(null) : null;
     }
 
     /** The quotas whose use has reached the warning threshold. */
@@ -82,18 +91,22 @@ record UseRoutes(TransactionRunner transactions, int warnPercent) {
 
   private Object account(Context ctx) {
     var caller = Caller.of(ctx);
-    var cluster = clusterOf(caller.key().orElseThrow(UseRoutes::unauthorized));
-    var id = UUID.fromString(cluster.get("id").stringValue());
-    if (!caller.hostCluster().orElse(id).equals(id)) {
-      throw Refusal.forbidden("key/cluster mismatch");
-    }
-    ctx.header("Cache-Control", "no-store");
-    return transactions.read(tx -> describe(tx, id, cluster));
+    var key = caller.key().orElseThrow(UseRoutes::unauthorized);
+    return transactions.read(
+        tx -> {
+          var cluster = clusterOf(tx, key);
+          var id = UUID.fromString(cluster.get("id").stringValue());
+          if (!caller.hostCluster().orElse(id).equals(id)) {
+            throw Refusal.forbidden("key/cluster mismatch");
+          }
+          ctx.header("Cache-Control", "no-store");
+          return describe(tx, id, cluster);
+        });
   }
 
-  private JsonNode clusterOf(String key) {
+  private static JsonNode clusterOf(Tx tx, String key) throws SQLException {
     try {
-      var view = transactions.read(tx -> EdgeViews.key(tx, Sha256.hex(key)));
+      var view = EdgeViews.key(tx, Sha256.hex(key));
       if (view.get("scopes").isEmpty()) {
         throw Grants.closed();
       }
@@ -114,10 +127,12 @@ record UseRoutes(TransactionRunner transactions, int warnPercent) {
             .put("plan", cluster.get("plan_code").stringValue())
             .put("status", cluster.get("status").stringValue())
             .put("status_reason", use.statusReason());
-    response.putPOJO("dormant", Dormancy.warning(tx, use.tenantId()).orElse(null));
+    response.putPOJO("dormant", use.dormant(tx));
     response.put(
         "deletion_at",
-        Closings.of(tx, use.tenantId()).map(Closings.Closing::deletionAt).orElse(null));
+        use.closed()
+            ? Closings.of(tx, use.tenantId()).map(Closings.Closing::deletionAt).orElse(null)
+            : null);
     response.set("limits", cluster.get("limits")).set("blocks", cluster.get("blocks"));
     var features = response.putObject("features");
     Features.NAMES.forEach(

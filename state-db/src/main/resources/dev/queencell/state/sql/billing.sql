@@ -79,7 +79,8 @@ SELECT c.tenant_id, coalesce(m.msgs, 0) AS msgs, s.retained_bytes, s.holdings, q
                    || to_char(t.deletion_at AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI "UTC"')
             WHEN t.status IN ('suspended', 'deleting') THEN t.status_reason
             WHEN c.status <> 'active' THEN c.status_reason
-            WHEN t.status <> 'active' THEN t.status_reason END AS status_reason
+            WHEN t.status <> 'active' THEN t.status_reason END AS status_reason,
+       t.dormant_since IS NOT NULL AS warned, t.deletion_at IS NOT NULL AS closed
 FROM queen_proxy.clusters c
 JOIN queen_proxy.tenants t ON t.id = c.tenant_id
 LEFT JOIN queen_proxy.storage_states s ON s.cluster_id = c.id
