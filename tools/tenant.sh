@@ -77,8 +77,8 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
                                     fails if a cluster is misplaced, or a cell does not respond
   cell CELL BROKER-URL … [--capacity N] [--class shared|dedicated] [--secret-file FILE]
                                     register a cell, or replace its brokers (1 to 8, on one database);
-                                    the capacity counts clusters, and 0 admits no new ones; FILE has an
-                                    admin token for brokers that require a JWT
+                                    the capacity counts clusters, and 0 admits no new ones; FILE has the
+                                    broker's token, or an admin's JWT if the brokers require one
   cell CELL --remove                remove a cell that has no cluster; if it does not respond, moves stop
                                     waiting for it
   drain CELL [--max-seconds N] [--drop-ephemeral]
