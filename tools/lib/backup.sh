@@ -33,7 +33,7 @@ cmd_backup() {
   tell_state PUT "/api/cp/cells/$QUEENCELL_CELL_SLUG/backup" "{\"backup_at_seconds\":$BACKUP_AT}"
   if [[ $HTTP_STATUS != 200 ]]; then note "the backup is complete, but status and the metrics don't know of it: $(state_failure)"; fi
   if is_archiving; then
-    if [[ -z ${made[HAS_BASE]} ]]; then die "${made[FOLDER]} has only the dumps, and can't serve --until; no older backup gives way to it"; fi
+    if [[ -z ${made[HAS_BASE]} ]]; then die "${made[FOLDER]} has only the dumps, and can't serve --until"; fi
     write_file "$(archive_backup_record)" 0644 <<<"{$(recovery_needs "$DRAFT_SECRETS")}"
   fi
   prune_backups --made "${made[FOLDER]}"

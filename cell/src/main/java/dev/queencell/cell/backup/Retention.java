@@ -23,7 +23,14 @@ record Retention(List<Backup> kept, List<Backup> surplus, List<Backup> foreign) 
     var byOrigin = folder.backups().stream().collect(partitioningBy(origin::hasTaken));
     var own = new ArrayList<>(byOrigin.get(true));
     own.sort(Comparator.comparing(backup -> made.equals(Optional.of(backup.folder()))));
-    var surplus = new ArrayList<>(own.subList(0, Math.max(0, own.size() - keep)));
+    var leastNeededFirst = new ArrayList<>(own);
+    if (hasArchive && made.isEmpty()) {
+      // Nights on which the base backup fails must not use up the backups that have one.
+      leastNeededFirst.sort(
+          Comparator.comparing(one -> one.baseEnded().isPresent() || one.equals(own.getLast())));
+    }
+    var surplus = new ArrayList<>(own);
+    surplus.retainAll(leastNeededFirst.subList(0, Math.max(0, own.size() - keep)));
     own.reversed().stream()
         .filter(backup -> hasArchive && backup.baseEnded().isPresent())
         .findFirst()

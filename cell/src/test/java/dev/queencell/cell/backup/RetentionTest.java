@@ -77,4 +77,15 @@ class RetentionTest {
     assertEquals("2021 2023", years(keep(1, null, true).surplus()));
     assertEquals("2021 2022 2023", years(keep(1, null, false).surplus()));
   }
+
+  @Test
+  void whileBaseBackupsFailTheirDumpsDisplaceEachOtherFirst() throws IOException {
+    backup(2021, "cell", "mine", "2021-01-01T00:01:00Z");
+    backup(2022, "cell", "mine", "2022-01-01T00:01:00Z");
+    dumps(2023);
+    dumps(2024);
+    assertEquals("2021 2022 2024", years(keep(3, null, true).kept()));
+    var made = backup(2025, "cell", "mine", "2025-01-01T00:01:00Z");
+    assertEquals("2023 2024 2025", years(keep(3, made, true).kept()));
+  }
 }
