@@ -155,8 +155,10 @@ secrets_digest() {
 record_archiving() {
   local name timeout timeouts=''
   end_archive_folders 'up --archive switched it off, or to a new folder'
-  # A gap belongs to the folder that has it.
-  if [[ ! -e $(archive_backup_record) ]] || ! is_archiving; then rm -f -- "$QUEENCELL_HOME"/{pg,statepg}/pg_wal/archive_status/given-up.ready; fi
+  # The marks of a gap and of a base backup, which WalArchive.java reads, belong to the former folders.
+  if [[ ! -e $(archive_backup_record) ]] || ! is_archiving; then
+    rm -f -- "$QUEENCELL_HOME"/{pg,statepg}/pg_wal/{*.backup,archive_status/{given-up.ready,*.backup.*}}
+  fi
   if [[ -z ${QUEENCELL_ARCHIVE:-} ]]; then rm -f -- "$(archive_record)" && return; fi
   for name in $(own_servers); do
     if ! has_archive_folder "$name"; then continue; fi
