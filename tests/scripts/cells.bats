@@ -115,6 +115,12 @@ register_as_image() (
   back_up "$FIRST"
   on "$FIRST" "$(page 'Move a cluster')"
   [[ $(take) == old ]]
+  # A broker that refuses the proxy's token says nothing about the tenant's API key.
+  local register="tools/tenant.sh cell second http://127.0.0.1:$((PORTS[$SECOND] + 3)) --capacity 200 --secret-file"
+  on "$FIRST" "$register $FIRST/secrets/broker-token"
+  run push refused
+  has 503
+  on "$FIRST" "$register $SECOND/secrets/broker-token"
   push new
   back_up "$SECOND"
   on "$FIRST" "$(page "Record a broker's backup")"

@@ -190,8 +190,12 @@ final class ActionCall {
 
   /** Responds with the SQS error that corresponds to a failure. */
   void refuse(RuntimeException failure) {
-    if (isTemporary(failure) && isRetriedForClient()) {
-      // The native error signals to a proxy or a standby that it can retry the call.
+    boolean refusesProxy =
+        failure instanceof HttpProblem problem
+            && problem.status() == 401
+            && exchange.header(SqsHeaders.ACTION) != null;
+    if (refusesProxy || (isTemporary(failure) && isRetriedForClient())) {
+      // The native error tells a proxy or a standby that the client's call is not at fault.
       exchange.fail(failure);
       return;
     }

@@ -10,8 +10,8 @@ import dev.queencell.proxy.limit.Denial;
 import java.util.Objects;
 
 /**
- * A parsed 503 or redirect from a broker that can't serve requests at present, because it is
- * loading, is a standby, or has lost its database.
+ * The response of a broker that can't serve requests at present, because it is loading, is a
+ * standby, has lost its database, or has a token that the proxy does not know yet.
  *
  * @param trouble whether the request may have been executed, which decides about a retry; null when
  *     it is not to be retried
@@ -24,11 +24,14 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
   /** A standby's redirect to the owner; it names an internal address, so no tenant may see it. */
   private static final int ELSEWHERE = 307;
 
+  /** It refuses the proxy's token, as a restored broker does. The tenant's API key is valid. */
+  private static final int UNAUTHORIZED = 401;
+
   /** The code for a retried push that deduplication can't cover; another retry would not help. */
   private static final String IN_DOUBT_CODE = "in_doubt";
 
   static boolean isOne(int status) {
-    return status == UNAVAILABLE || status == ELSEWHERE;
+    return status == UNAVAILABLE || status == ELSEWHERE || status == UNAUTHORIZED;
   }
 
   /**
@@ -62,6 +65,9 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
       trouble = Trouble.REFUSED;
       text = "another broker is taking over";
       code = "standby";
+    } else if (status == UNAUTHORIZED) {
+      text = "the broker does not accept the proxy's token";
+      code = "bad_gateway";
     } else if (done != null && !IN_DOUBT_CODE.equals(code)) {
       trouble = done.equals("no") ? Trouble.REFUSED : Trouble.IN_DOUBT;
     }
