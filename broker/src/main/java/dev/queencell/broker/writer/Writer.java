@@ -13,7 +13,8 @@ import java.util.List;
  *
  * <p>Each pass takes the waiting commands, decides them, seals the new segments, gives ready
  * partitions to waiting consumers, writes one commit, and then responds to that commit's requests.
- * So a lone request commits at once, the next commit fills while one is in flight or the {@code CommitPace} pauses, and a push with a waiting consumer is appended and leased by the same commit.
+ * So a lone request commits at once, the next commit fills while one is in flight or the {@code
+ * CommitPace} pauses, and a push with a waiting consumer is appended and leased by the same commit.
  * Memory runs ahead of the database; when a commit fails, all state is dropped and reloaded, so
  * that it never holds what PostgreSQL does not.
  *

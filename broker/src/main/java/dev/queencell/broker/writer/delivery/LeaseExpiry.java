@@ -18,7 +18,8 @@ public record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean
   private static final int SUSPECT_EXPIRIES = 2;
 
   /** The counts after the expiry of a lease on a {@code single} message or on several. */
-  public static LeaseExpiry decide(QueueOptions options, boolean single, int retries, int unanswered) {
+  public static LeaseExpiry decide(
+      QueueOptions options, boolean single, int retries, int unanswered) {
     if (options.countsDeliveries()) {
       boolean spent = retries >= options.retryLimit();
       int expiries = Math.min(unanswered + 1, SUSPECT_EXPIRIES);
