@@ -16,8 +16,9 @@ class PromptArchivingIT {
     try (var server = PostgresServer.durable(archiving);
         var service = StateMain.start(settings(server));
         var client = new StateClient(service.port())) {
-      var cell = "{\"slug\": \"bench\", \"base_url\": \"http://127.0.0.1:%d\"}";
-      client.post("/api/cp/cells", cell.formatted(Ports.free()));
+      var cell =
+          "{\"slug\": \"bench\", \"base_url\": \"http://127.0.0.1:%d\"}".formatted(Ports.free());
+      client.post("/api/cp/cells", cell);
       for (int i = 0; i < 3; i++) {
         var before = text(server, "SELECT pg_walfile_name(pg_current_wal_lsn() + 1)");
         client.post("/api/cp/bootstrap", "{\"tenant_slug\": \"t%d\"}".formatted(i));
