@@ -35,8 +35,11 @@ final class Offsets {
     total += count;
     if (firstOffset == next[partition]) {
       next[partition] += count;
-      while (!early.isEmpty()
-          && early.remove(new Position(partition, next[partition])) instanceof Integer length) {
+      while (!early.isEmpty()) {
+        var length = early.remove(new Position(partition, next[partition]));
+        if (length == null) {
+          break;
+        }
         next[partition] += length;
       }
     } else if (firstOffset < next[partition]
