@@ -24,7 +24,9 @@ class_path=$(for module in "${modules[@]}"; do class_path "$module" | tr : '\n';
 mapfile -t jvm_flags <.mvn/jvm.config
 # shellcheck disable=SC2206 # a list of flags
 jvm_flags+=(-XX:+UseSerialGC -Xms1g -Xmx3g $HUGE_PAGES)
-"$JAVA_HOME/bin/javac" "${jvm_flags[@]/#/-J}" -encoding UTF-8 -proc:none -implicit:none -Werror -XDcompilePolicy=simple \
+# With -Werror, the first class that has a warning would be the last one checked.
+"$JAVA_HOME/bin/javac" "${jvm_flags[@]/#/-J}" -encoding UTF-8 -proc:none -implicit:none -XDcompilePolicy=simple \
   --should-stop=ifError=FLOW "$(sed -n 's:.*<javac.checks>\(-Xplugin.*\)</javac.checks>:\1:p' pom.xml)" \
-  --processor-path "$(<"$WORK/error-prone")" --class-path "$class_path" -d "$WORK" "@$WORK/sources"
+  --processor-path "$(<"$WORK/error-prone")" --class-path "$class_path" -d "$WORK" "@$WORK/sources" 2>&1 | tee "$WORK/said"
+if grep -q 'warning: ' "$WORK/said"; then exit 1; fi
 printf 'Error Prone: %d files, clean\n' "$(wc -l <"$WORK/sources")"
