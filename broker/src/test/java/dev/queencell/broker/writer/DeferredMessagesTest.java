@@ -20,7 +20,7 @@ import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
-import dev.queencell.broker.writer.calls.SeekCalls;
+import dev.queencell.broker.writer.calls.Seeks;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.broker.writer.jobs.DeferredSweep;
 import dev.queencell.broker.writer.queue.Seek;
@@ -224,7 +224,7 @@ class DeferredMessagesTest {
     assertEquals(4_510, queue.cursor().open().waiting());
 
     var back = new Seek(0, true);
-    new SeekCalls(simulation.engine().calls())
+    new Seeks(simulation.engine().calls())
         .sweepDeferred(
             queue.tenant(),
             "q",

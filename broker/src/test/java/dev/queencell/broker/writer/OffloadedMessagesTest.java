@@ -22,7 +22,7 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
-import dev.queencell.broker.writer.calls.SeekCalls;
+import dev.queencell.broker.writer.calls.Seeks;
 import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.broker.writer.queue.Seek;
 import java.util.ArrayList;
@@ -242,7 +242,7 @@ class OffloadedMessagesTest {
             queue.tenant(), writer -> writer.directory.find(queue.tenant(), "q", "p").id);
     assertEquals(
         1,
-        new SeekCalls(calls)
+        new Seeks(calls)
             .move(
                 place(),
                 new QueueCalls(calls).idOf(queue.tenant(), queue.name()).orElseThrow(),

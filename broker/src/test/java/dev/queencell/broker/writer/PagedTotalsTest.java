@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.queencell.broker.engine.Seeds;
 import dev.queencell.broker.writer.calls.QueueCalls;
-import dev.queencell.broker.writer.calls.SeekCalls;
+import dev.queencell.broker.writer.calls.Seeks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -91,7 +91,7 @@ class PagedTotalsTest extends TotalsFixture {
               () -> simulation.storage.segments().firstOffsetsSince(ids, times.get(20)));
         };
 
-    new SeekCalls(simulation.engine().calls())
+    new Seeks(simulation.engine().calls())
         .seek(all("billing"), times.get(20), Integer.MAX_VALUE, slowRead);
 
     assertEquals(ORDERS, backlog());
@@ -102,7 +102,7 @@ class PagedTotalsTest extends TotalsFixture {
     start(1, "span");
     IntStream.range(ORDERS, 2 * ORDERS).forEach(this::push);
 
-    new SeekCalls(simulation.engine().calls())
+    new Seeks(simulation.engine().calls())
         .seek(
             all("billing"),
             times.get(ORDERS + 10),

@@ -20,7 +20,7 @@ import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.calls.SeekCalls;
+import dev.queencell.broker.writer.calls.Seeks;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestSize;
 import java.sql.SQLException;
@@ -171,7 +171,7 @@ public final class Simulation implements AutoCloseable {
   public int seek(CursorKey key, long sinceMicros) {
     seeks = true;
     try {
-      return new SeekCalls(engine().calls())
+      return new Seeks(engine().calls())
           .seek(
               key,
               sinceMicros,

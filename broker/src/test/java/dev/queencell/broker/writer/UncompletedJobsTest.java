@@ -15,7 +15,7 @@ import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
-import dev.queencell.broker.writer.calls.SeekCalls;
+import dev.queencell.broker.writer.calls.Seeks;
 import dev.queencell.broker.writer.queue.Seek;
 import dev.queencell.platform.Json;
 import java.time.Instant;
@@ -136,7 +136,7 @@ class UncompletedJobsTest {
     assertEquals(DUE, sorted(take("early", null, false, now.minusSeconds(DAY))));
     assertEquals(List.of(), take("late", null, false, now));
 
-    new SeekCalls(simulation.engine().calls())
+    new Seeks(simulation.engine().calls())
         .move(
             new CursorKey(queue.tenant(), "late", "q", null),
             new QueueCalls(simulation.engine().calls()).idOf(queue.tenant(), "q").orElseThrow(),

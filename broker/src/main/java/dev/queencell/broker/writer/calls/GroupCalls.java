@@ -182,7 +182,7 @@ public record GroupCalls(WriterCalls calls) {
    */
   public int seek(CursorKey key, Instant from, int groupsMax) {
     long since = from == null ? Long.MAX_VALUE : Subscriptions.micros(from, calls.timeline());
-    return new SeekCalls(calls)
+    return new Seeks(calls)
         .seek(
             key,
             since,

@@ -100,7 +100,7 @@ public record QueueCalls(WriterCalls calls) {
         found -> DeferredSweep.cursorsToSweep(found, null, committed, Seek.TO_THE_END);
     long deleted = begun.emptiedAtOnce;
     deleted +=
-        new SeekCalls(calls).sweepDeferred(tenant, queue, toSweep, Seek.TO_THE_END, Long.MAX_VALUE);
+        new Seeks(calls).sweepDeferred(tenant, queue, toSweep, Seek.TO_THE_END, Long.MAX_VALUE);
     for (int from = 0; from < names.size(); ) {
       var some = names.subList(from, Math.min(names.size(), from + PARTITIONS_PER_COMMIT));
       var step = empty(tenant, queue, some);

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  * out whether the seek goes back or forward, and then moves them in commits of bounded size.
  * Thread-safe; throws like {@link Engine}.
  */
-public record SeekCalls(WriterCalls calls) {
+public record Seeks(WriterCalls calls) {
   /** A seek over more partitions, or over many open messages, is several commits. */
   private static final int PARTITIONS_PER_MOVE = 1_000;
 
