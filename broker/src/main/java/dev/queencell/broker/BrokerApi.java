@@ -70,6 +70,7 @@ import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.calls.SqsCalls;
+import dev.queencell.broker.writer.calls.TargetCalls;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.console.ConsolePage;
 import dev.queencell.console.LibraryArchive;
@@ -280,8 +281,8 @@ public final class BrokerApi implements AutoCloseable {
     var removals =
         new QueueRemovals(api.engine(), new QueueCalls(calls), new DeletedNames(calls), schedules);
     removals.register(api);
-    new TargetRoutes(api.engine(), new QueueCalls(calls), queues, removals).register(api);
-    new DelivererRoutes(new QueueCalls(calls), gates.cipher(), gates.maintenance()::popPaused)
+    new TargetRoutes(api.engine(), new TargetCalls(calls), queues, removals).register(api);
+    new DelivererRoutes(new TargetCalls(calls), gates.cipher(), gates.maintenance()::popPaused)
         .register(api);
     new InventoryRoutes(calls, schedules).register(api);
     new DeadLetterRoutes(new DeadLetters(calls), gates.maintenance(), gates.cipher()).register(api);

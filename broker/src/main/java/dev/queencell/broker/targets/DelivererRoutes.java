@@ -13,7 +13,7 @@ import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.LongPoll;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Tenancy;
-import dev.queencell.broker.writer.calls.QueueCalls;
+import dev.queencell.broker.writer.calls.TargetCalls;
 import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * @param arePopsPaused whether the operator has paused all pops
  */
 public record DelivererRoutes(
-    QueueCalls queues, PayloadCipher cipher, BooleanSupplier arePopsPaused) {
+    TargetCalls targets, PayloadCipher cipher, BooleanSupplier arePopsPaused) {
   private static final Logger LOG = LoggerFactory.getLogger(DelivererRoutes.class);
 
   /** Less than a standby waits for the owner's response. */
@@ -52,7 +52,7 @@ public record DelivererRoutes(
       throw Refusals.notFound("Listing");
     }
     if (request.query().flag(DueTarget.FIRST_POLL)) {
-      queues.relistTargets();
+      targets.relistTargets();
     }
     boolean isPaused = arePopsPaused.getAsBoolean();
     int waitMs =
@@ -60,7 +60,7 @@ public record DelivererRoutes(
             request.query().integer("timeout", WAIT_MS_MAX),
             0,
             isPaused ? PAUSED_WAIT_MS_MAX : WAIT_MS_MAX);
-    var poll = isPaused ? new CompletableFuture<List<Due>>() : queues.awaitDueTargets();
+    var poll = isPaused ? new CompletableFuture<List<Due>>() : targets.awaitDueTargets();
     try {
       var _ = LongPoll.sleep(request.exchange, poll, TimeUnit.MILLISECONDS.toNanos(waitMs));
     } finally {
@@ -92,7 +92,7 @@ public record DelivererRoutes(
   private void reportUnreadable(Due due) {
     var call = new TargetCall(due.target().revision(), TargetCall.Outcome.UNREADABLE, 0);
     try {
-      queues.reportCall(due.tenant(), due.queue(), call, UNREADABLE);
+      targets.reportCall(due.tenant(), due.queue(), call, UNREADABLE);
     } catch (EngineUnavailableException e) {
       // The target will be listed again, and the other tenants' targets must not wait for that.
       LOG.debug("an unreadable target of tenant {} was not noted: {}", due.tenant(), e.toString());
@@ -106,7 +106,7 @@ public record DelivererRoutes(
     if (call == null || queue == null) {
       throw HttpProblem.badRequest("a report needs the header x-queen-target and the field queue");
     }
-    queues.reportCall(request.tenant(), queue, call, ApiRequest.text(body, "error"));
+    targets.reportCall(request.tenant(), queue, call, ApiRequest.text(body, "error"));
     return new Document();
   }
 }

@@ -11,7 +11,7 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.queues.QueueRemovals;
 import dev.queencell.broker.queues.QueueRoutes;
 import dev.queencell.broker.rule.TargetRules;
-import dev.queencell.broker.writer.calls.QueueCalls;
+import dev.queencell.broker.writer.calls.TargetCalls;
 import dev.queencell.platform.HttpProblem;
 import java.net.URI;
 import java.time.Instant;
@@ -24,7 +24,7 @@ import java.util.Optional;
  * name, its <em>namesake</em>. While {@code ads} has no target, a GET or DELETE means the namesake.
  */
 public record TargetRoutes(
-    Engine engine, QueueCalls queues, QueueRoutes descriptions, QueueRemovals removals) {
+    Engine engine, TargetCalls targets, QueueRoutes descriptions, QueueRemovals removals) {
   private static final String SUFFIX = "/target";
   private static final String PATH = "/api/v1/resources/queues/{queue}" + SUFFIX;
   private static final String OFF =
@@ -41,18 +41,18 @@ public record TargetRoutes(
   private Document list(ApiRequest request) {
     boolean areOff = areOff(request);
     return new Document()
-        .rows("targets", queues.targets(request.tenant()), view -> document(view, areOff));
+        .rows("targets", targets.targets(request.tenant()), view -> document(view, areOff));
   }
 
   private Document put(ApiRequest request) {
     var queue = Names.checked(request.queueName(), "queue");
     var change = TargetBody.parse(queue, request.fields());
-    var result = queues.putTarget(request.tenant(), change, request.exchange.caps());
+    var result = targets.putTarget(request.tenant(), change, request.exchange.caps());
     return document(result.view(), false).put("changed", result.changed());
   }
 
   private Object get(ApiRequest request) {
-    return queues
+    return targets
         .target(request.tenant(), request.queueName())
         .<Object>map(view -> document(view, areOff(request)))
         .or(() -> namesake(request).map(queue -> descriptions.detail(request, queue)))
@@ -61,7 +61,7 @@ public record TargetRoutes(
 
   private Document delete(ApiRequest request) {
     var queue = request.queueName();
-    boolean deleted = queues.deleteTarget(request.tenant(), queue);
+    boolean deleted = targets.deleteTarget(request.tenant(), queue);
     var namesake = deleted ? null : namesake(request).map(QueueView::name).orElse(null);
     if (namesake == null) {
       return Document.of("queue", queue).put("deleted", deleted);

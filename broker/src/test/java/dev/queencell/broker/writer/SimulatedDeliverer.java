@@ -10,7 +10,7 @@ import dev.queencell.broker.engine.TargetCommands.Change;
 import dev.queencell.broker.engine.TargetCommands.Due;
 import dev.queencell.broker.engine.TargetCommands.View;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.writer.calls.QueueCalls;
+import dev.queencell.broker.writer.calls.TargetCalls;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
@@ -28,8 +28,8 @@ final class SimulatedDeliverer {
     this.queue = queue;
   }
 
-  private QueueCalls calls() {
-    return new QueueCalls(queue.simulation().engine().calls());
+  private TargetCalls calls() {
+    return new TargetCalls(queue.simulation().engine().calls());
   }
 
   void setTarget(int concurrency) {

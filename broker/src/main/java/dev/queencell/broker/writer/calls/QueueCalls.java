@@ -2,19 +2,11 @@ package dev.queencell.broker.writer.calls;
 
 import static java.util.stream.Collectors.toMap;
 
-import dev.queencell.api.targets.TargetCall;
-import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.engine.PartitionFilter;
-import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.QueueView.PartitionView;
-import dev.queencell.broker.engine.TargetCommands.Change;
-import dev.queencell.broker.engine.TargetCommands.Changed;
-import dev.queencell.broker.engine.TargetCommands.Due;
-import dev.queencell.broker.engine.TargetCommands.View;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.broker.writer.WriterParts;
 import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.admin.QueueViews;
@@ -23,11 +15,9 @@ import dev.queencell.broker.writer.jobs.DeferredSweep;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.Seek;
-import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,8 +32,8 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * Lets request threads purge and list a queue's partitions, manage its target, and read what each
- * tenant stores (its inventory). Thread-safe; throws like {@link Engine}.
+ * Lets request threads purge and list a queue's partitions, and read what each tenant stores (its
+ * inventory). Thread-safe; throws like {@link Engine}.
  */
 public record QueueCalls(WriterCalls calls) {
   static final Statements SQL = Statements.beside(QueueCalls.class);
@@ -221,92 +211,5 @@ public record QueueCalls(WriterCalls calls) {
   public static long[] fingerprints(Term term, List<UUID> tenants) {
     return term.call(
         null, writer -> tenants.stream().mapToLong(writer.inventories::fingerprint).toArray());
-  }
-
-  /** A refusal is a value on the writer's thread, where an exception would end the term. */
-  private record Attempt(Changed changed, HttpProblem refusal) {}
-
-  /**
-   * Sets a queue's target, and creates the queue if the plan allows that.
-   *
-   * @throws HttpProblem 400 or 409 when nothing has changed
-   */
-  public Changed putTarget(UUID tenant, Change change, QueueCaps caps) {
-    var destinations = List.of(new Destination(change.queue(), null));
-    Attempt attempt =
-        calls.inSteps(
-            tenant,
-            (writer, command) -> {
-              if (writer.capCheck.admit(command, caps, destinations)) {
-                command.finish(tryPut(writer, tenant, change));
-              }
-            });
-    if (attempt.refusal != null) {
-      throw attempt.refusal;
-    }
-    return attempt.changed;
-  }
-
-  private static Attempt tryPut(WriterParts writer, UUID tenant, Change change) {
-    try {
-      return new Attempt(writer.targetAdmin.put(tenant, change), null);
-    } catch (HttpProblem refusal) {
-      return new Attempt(null, refusal);
-    }
-  }
-
-  public Optional<View> target(UUID tenant, String queue) {
-    return calls.onWriter(
-        tenant, writer -> writer.targetAdmin.view(writer.directory.find(tenant, queue)));
-  }
-
-  /** A tenant's targets, by the names of their queues. */
-  public List<View> targets(UUID tenant) {
-    List<View> views =
-        calls.onWriter(
-            tenant,
-            writer ->
-                writer.directory.queuesOf(tenant).stream()
-                    .flatMap(queue -> writer.targetAdmin.view(queue).stream())
-                    .toList());
-    return views.stream().sorted(Comparator.comparing(View::queue)).toList();
-  }
-
-  /** Removes a target; false without one. */
-  public boolean deleteTarget(UUID tenant, String queue) {
-    return calls.onWriter(tenant, writer -> writer.targetAdmin.delete(tenant, queue));
-  }
-
-  /** Records an outcome that concerns no message, such as that of a target's challenge. */
-  public void reportCall(UUID tenant, String queue, TargetCall call, String error) {
-    calls.tell(
-        tenant,
-        writer ->
-            writer.targetOutcomes.called(writer.directory.find(tenant, queue), call, false, error));
-  }
-
-  /** Has the targets whose listings got no pop listed again, for a proxy that has just started. */
-  public void relistTargets() {
-    // A term that refuses this is over, and the next one begins without a backoff.
-    var _ = calls.term().tell(null, writer -> writer.dueTargets.relist());
-  }
-
-  /**
-   * Starts a long poll for the targets of all tenants that have a message to get. It ends empty
-   * with the term. The caller withdraws it by completing it.
-   */
-  public CompletableFuture<List<Due>> awaitDueTargets() {
-    var poll = new CompletableFuture<List<Due>>();
-    var _ =
-        calls
-            .term()
-            .tell(null, writer -> writer.dueTargets.await(poll))
-            .whenComplete(
-                (_, refusal) -> {
-                  if (refusal != null) {
-                    poll.complete(List.of());
-                  }
-                });
-    return poll;
   }
 }
