@@ -167,7 +167,6 @@ class BrokerArchitectureTest {
               "residency",
               List.of(
                   "jobs",
-                  "targets",
                   "commit",
                   "admin",
                   "pop",

@@ -122,6 +122,15 @@ public record PopRequest(
     return source.partition == null || subscriber.conflation;
   }
 
+  /**
+   * Whether a new subscription gets all stored messages. Of the default group's pops, only the
+   * deliverer's may choose another start.
+   */
+  public boolean subscribesToAll() {
+    return (group().equals(QUEUE_MODE) && !terms().isForTarget())
+        || (subscriber().from() == null && !subscriber().fromNew());
+  }
+
   public String queue() {
     return source.queue;
   }

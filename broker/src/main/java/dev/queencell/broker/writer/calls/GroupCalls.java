@@ -18,7 +18,7 @@ import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.queue.QueueTotals;
-import dev.queencell.broker.writer.targets.TargetGroup;
+import dev.queencell.broker.writer.targets.TargetAdmin;
 import dev.queencell.platform.HttpProblem;
 import java.time.Instant;
 import java.util.List;
@@ -203,13 +203,8 @@ public record GroupCalls(WriterCalls calls) {
     var wait = new BackgroundWait(calls, tenant);
     while (true) {
       var attempt = tryToDelete(tenant, name, queue, deleteMetadata);
-      if (attempt.queueOfTarget != null) {
-        throw new HttpProblem(
-            409,
-            ("the target of queue %s reads as this group, and would get every finished job again;"
-                    + " remove the target first, or seek")
-                .formatted(attempt.queueOfTarget),
-            "group_has_target");
+      if (attempt.refusal != null) {
+        throw attempt.refusal;
       }
       if (attempt.deleted.isPresent()) {
         attempt.counting.forEach(wait::untilCounted);
@@ -231,9 +226,9 @@ public record GroupCalls(WriterCalls calls) {
    *
    * @param deleted empty if its messages must be requeued first
    * @param counting the group's queues whose totals are being recounted
-   * @param queueOfTarget a queue whose target reads as the group, which therefore stays; or null
+   * @param refusal why the group stays; or null
    */
-  private record Attempt(OptionalInt deleted, List<String> counting, String queueOfTarget) {}
+  private record Attempt(OptionalInt deleted, List<String> counting, HttpProblem refusal) {}
 
   private Attempt tryToDelete(UUID tenant, String name, String queue, boolean deleteMetadata) {
     WriterTask.Body<Attempt> body =
@@ -241,9 +236,9 @@ public record GroupCalls(WriterCalls calls) {
           // What was decided before is committed first: a group's row must be there to go.
           writer.committer.flush();
           var groups = writer.groupAdmin.named(tenant, name, queue);
-          var ofTarget = groups.stream().filter(TargetGroup::is).findAny();
-          if (ofTarget.isPresent()) {
-            return new Attempt(OptionalInt.empty(), List.of(), ofTarget.get().queue.key.name());
+          var refusal = TargetAdmin.refusalToDelete(groups);
+          if (refusal != null) {
+            return new Attempt(OptionalInt.empty(), List.of(), refusal);
           }
           var deleted = writer.groupAdmin.delete(tenant, name, queue, deleteMetadata);
           var counting =

@@ -88,8 +88,7 @@ public record Subscriptions(
         request.subscriber().conflation()
             && !group.isQueueMode()
             && group.queue.options().leasesSpans();
-    boolean readsAll = group.isQueueMode() && !request.terms().isForTarget();
-    if (readsAll || (request.subscriber().from() == null && !request.subscriber().fromNew())) {
+    if (request.subscribesToAll()) {
       group.register(Group.MODE_ALL, 0, conflates);
     } else if (request.subscriber().from() == null) {
       subscribeToNew(group, conflates);

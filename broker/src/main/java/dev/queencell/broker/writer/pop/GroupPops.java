@@ -60,6 +60,11 @@ public final class GroupPops implements Group.Consumers {
   }
 
   @Override
+  public boolean arePresent() {
+    return count() > 0 || hooks.popsFor(group);
+  }
+
+  @Override
   public void touch(String partition) {
     if (byName.containsKey(partition)) {
       markedNames.add(partition);

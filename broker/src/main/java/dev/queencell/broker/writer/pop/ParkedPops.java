@@ -195,7 +195,7 @@ public final class ParkedPops {
 
   public void endEmpty(Group group) {
     endEmpty(GroupPops.of(group).waiting());
-    // A discovery pop may wait for this group's rotation, and a target for the group's messages.
+    // A discovery pop may wait for this group's rotation, and the hooks for its messages.
     group.consumers.touch(null);
   }
 

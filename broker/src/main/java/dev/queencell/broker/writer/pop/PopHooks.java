@@ -11,6 +11,9 @@ public interface PopHooks {
   /** The most messages that a pop may take now; the group is null for a discovery pop. */
   int batchMax(PopRequest request, Group group);
 
+  /** Whether the feature will pop for a group as soon as a message is due. */
+  boolean popsFor(Group group);
+
   void parked(PopRequest request, Group group);
 
   void served(PopRequest request, Group group);

@@ -2,7 +2,6 @@ package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.platform.Counts;
 import java.util.ArrayList;
@@ -162,6 +161,9 @@ public final class Group {
    */
   public interface Consumers {
     int count();
+
+    /** Whether a pop waits, or a feature will pop as soon as a message is due. */
+    boolean arePresent();
 
     /** Whether a pop waits for whichever partition is ready. */
     boolean awaitsAny();
@@ -379,15 +381,11 @@ public final class Group {
     return name.equals(PopRequest.QUEUE_MODE);
   }
 
-  /**
-   * Whether the group holds a lease in a partition, long-polls, has a target that is not stopped,
-   * or has called since a time.
-   */
+  /** Whether the group holds a lease in a partition, has a consumer, or has called since a time. */
   public boolean isActive(Partition partition, long sinceMicros) {
     var cursor = partition.cursor(this);
     return (cursor != null && cursor.processing() > 0)
-        || consumers.count() > 0
-        || (isQueueMode() && TargetRules.restUntilMicros(queue.options) != Long.MAX_VALUE)
+        || consumers.arePresent()
         || Math.max(createdAtMicros, Math.max(lastPopMicros, lastAckMicros)) >= sinceMicros;
   }
 

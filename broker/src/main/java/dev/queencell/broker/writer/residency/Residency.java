@@ -11,7 +11,7 @@ import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.inbox.Inbox;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.OpenCommit;
-import dev.queencell.broker.writer.targets.DueTargets;
+import dev.queencell.broker.writer.queue.TenantHooks;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenant.State;
 import dev.queencell.broker.writer.tenant.Tenants;
@@ -98,7 +98,7 @@ public final class Residency {
   private final Function<TenantRows, TenantLoader> newLoader;
   private final TenantUnloader unloader;
   private final BacklogSamples samples;
-  private final DueTargets targets;
+  private final TenantHooks hooks;
   private final Lane sharedLane;
   private final Lane largeLane;
 
@@ -149,7 +149,7 @@ public final class Residency {
       Function<TenantRows, TenantLoader> newLoader,
       TenantUnloader unloader,
       BacklogSamples samples,
-      DueTargets targets) {
+      TenantHooks hooks) {
     this.clock = clock;
     this.commit = commit;
     this.inbox = inbox;
@@ -158,7 +158,7 @@ public final class Residency {
     this.newLoader = newLoader;
     this.unloader = unloader;
     this.samples = samples;
-    this.targets = targets;
+    this.hooks = hooks;
     sharedLane = new Lane(newReader.get());
     largeLane = new Lane(newReader.get());
   }
@@ -175,7 +175,7 @@ public final class Residency {
           boolean isTroubled = lag.troubledGroups() > 0 && now < lag.dormantAtMicros();
           tenants.become(tenant, State.UNLOADED, summary);
           wakeAt(tenant, isTroubled ? 0 : summary.wakeAtMicros());
-          targets.unloaded(tenant, summary.targetDueMicros());
+          hooks.unloaded(tenant, summary);
         });
   }
 
@@ -193,7 +193,7 @@ public final class Residency {
     forget(tenant);
     samples.unloading(tenant);
     tenants.become(tenant, summary == null ? State.EMPTY : State.UNLOADED, summary);
-    targets.unloaded(tenant, summary == null ? Long.MAX_VALUE : summary.targetDueMicros());
+    hooks.unloaded(tenant, summary);
     if (summary != null) {
       wakeAt(tenant, summary.wakeAtMicros());
     }
@@ -496,7 +496,7 @@ public final class Residency {
       boolean isAsked = wanted.contains(tenant);
       forget(tenant);
       replaceSummary(tenant, unloader.hasQueues(tenant) ? State.LOADED : State.EMPTY, null);
-      targets.loaded(tenant);
+      hooks.loaded(tenant);
       var resident = tenants.use(tenant, now);
       if (resident != null) {
         resident.loaded(now, isAsked);

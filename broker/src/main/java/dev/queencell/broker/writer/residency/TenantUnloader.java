@@ -15,8 +15,8 @@ import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.queue.TailCache;
+import dev.queencell.broker.writer.queue.TenantHooks;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
-import dev.queencell.broker.writer.targets.DueTargets;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.Collection;
 import java.util.Comparator;
@@ -46,7 +46,7 @@ public record TenantUnloader(
     ParkedPops parked,
     RetentionSchedule retention,
     BacklogRanking backlogs,
-    DueTargets targets,
+    TenantHooks hooks,
     ToLongFunction<Queue> queueWakeMicros,
     Predicate<UUID> isWaitedFor) {
 
@@ -151,7 +151,7 @@ public record TenantUnloader(
             views.stream().filter(view -> view.pending() > 0).count(),
             queues.stream().mapToLong(Queue::leases).sum(),
             views.stream().mapToLong(QueueView::processing).sum()),
-        targets.wakeMicros(queues));
+        hooks.wakeMicros(queues));
   }
 
   private static long bytesOf(List<Queue> queues) {

@@ -1,11 +1,13 @@
 package dev.queencell.broker.writer.targets;
 
 import dev.queencell.broker.engine.TargetCommands.Due;
+import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.TenantHooks;
 import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,7 +34,7 @@ import java.util.function.Consumer;
  * <p>An unloaded tenant's summary says when one of its targets is next due. From then on the tenant
  * is loaded as for a request, but only while a poll waits: a cell without a deliverer loads nobody.
  */
-public final class DueTargets {
+public final class DueTargets implements TenantHooks {
   private static final int LISTED_MAX = 256;
 
   private static final long REPEAT_MICROS_MIN = TimeUnit.SECONDS.toMicros(1);
@@ -162,7 +164,7 @@ public final class DueTargets {
     polls.removeIf(CompletableFuture::isDone);
     while (!polls.isEmpty() && !dueTenants.isEmpty()) {
       var tenant = dueTenants.removeFirst();
-      unloaded(tenant, nowMicros + LOAD_AGAIN_MICROS);
+      loadAt(tenant, nowMicros + LOAD_AGAIN_MICROS);
       load.accept(tenant);
     }
     while (!polls.isEmpty() && !due.isEmpty()) {
@@ -259,9 +261,7 @@ public final class DueTargets {
     }
   }
 
-  /**
-   * When the first target of some queues that leave memory is due; {@code Long.MAX_VALUE}: never.
-   */
+  @Override
   public long wakeMicros(Collection<Queue> leaving) {
     long micros = Long.MAX_VALUE;
     for (var queue : leaving) {
@@ -276,8 +276,13 @@ public final class DueTargets {
     return micros;
   }
 
+  @Override
+  public void unloaded(UUID tenant, TenantSummary summary) {
+    loadAt(tenant, summary == null ? Long.MAX_VALUE : summary.targetDueMicros());
+  }
+
   /** Sets when an unloaded tenant has a due target; {@code Long.MAX_VALUE} for never. */
-  public void unloaded(UUID tenant, long dueMicros) {
+  private void loadAt(UUID tenant, long dueMicros) {
     dueTenants.remove(tenant);
     var before = wakes.remove(tenant);
     if (before != null) {
@@ -288,9 +293,9 @@ public final class DueTargets {
     }
   }
 
-  /** Takes over the targets of a tenant whose queues have come into memory. */
+  @Override
   public void loaded(UUID tenant) {
-    unloaded(tenant, Long.MAX_VALUE);
+    loadAt(tenant, Long.MAX_VALUE);
     for (var queue : directory.queuesOf(tenant)) {
       if (queue.options().target() != null) {
         marked.add(queue.key);

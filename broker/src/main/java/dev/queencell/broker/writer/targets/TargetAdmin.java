@@ -15,6 +15,7 @@ import dev.queencell.broker.store.Target;
 import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.pop.ParkedPops;
+import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Queue;
@@ -205,6 +206,19 @@ public record TargetAdmin(
     change(queue, OptionsJson.withTarget(queue.options(), null));
     due.advanced(queue);
     return true;
+  }
+
+  /** Why some consumer groups may not be deleted; null unless a target reads as one of them. */
+  public static HttpProblem refusalToDelete(List<Group> groups) {
+    var read = groups.stream().filter(TargetGroup::is).findAny().orElse(null);
+    return read == null
+        ? null
+        : new HttpProblem(
+            409,
+            ("the target of queue %s reads as this group, and would get every finished job again;"
+                    + " remove the target first, or seek")
+                .formatted(read.queue.key.name()),
+            "group_has_target");
   }
 
   /** The target of a queue, which may be null. */

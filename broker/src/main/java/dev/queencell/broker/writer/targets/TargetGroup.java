@@ -12,13 +12,13 @@ public final class TargetGroup {
   private TargetGroup() {}
 
   /** Whether a queue exists, and has this revision of a target. */
-  public static boolean isCurrent(Queue queue, long revision) {
+  static boolean isCurrent(Queue queue, long revision) {
     var target = queue == null ? null : queue.options().target();
     return target != null && target.revision() == revision;
   }
 
   /** Whether a queue's target reads as this group. */
-  public static boolean is(Group group) {
+  static boolean is(Group group) {
     return group.queue.options().target() != null && group.isQueueMode();
   }
 

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.targets;
 
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.writer.pop.PopHooks;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.OpenCommit;
@@ -25,6 +26,12 @@ public record TargetPops(OpenCommit commit, QueueDirectory directory, DueTargets
     return request.terms().isForTarget()
         ? TargetGroup.slots(group.queue, commit.nowMicros())
         : Integer.MAX_VALUE;
+  }
+
+  @Override
+  public boolean popsFor(Group group) {
+    return group.isQueueMode()
+        && TargetRules.restUntilMicros(group.queue.options()) != Long.MAX_VALUE;
   }
 
   @Override
