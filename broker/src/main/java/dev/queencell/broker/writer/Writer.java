@@ -76,7 +76,7 @@ final class Writer {
       if (!goesOn) {
         parts.appendWatch.wakeIf(_ -> true);
         parts.stage.close();
-        parts.sealer.close();
+        parts.packer.close();
       }
     }
   }

@@ -74,6 +74,7 @@ import dev.queencell.broker.writer.push.CellLoad;
 import dev.queencell.broker.writer.push.Overload;
 import dev.queencell.broker.writer.push.PushCommand;
 import dev.queencell.broker.writer.push.ReplayCommand;
+import dev.queencell.broker.writer.push.SegmentPacker;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.CursorWrites;
 import dev.queencell.broker.writer.queue.Encryption;
@@ -88,6 +89,7 @@ import dev.queencell.broker.writer.queue.StorageQuota;
 import dev.queencell.broker.writer.queue.TailCache;
 import dev.queencell.broker.writer.residency.CommandAdmission;
 import dev.queencell.broker.writer.residency.Eviction;
+import dev.queencell.broker.writer.residency.LoadAdmission;
 import dev.queencell.broker.writer.residency.Removals;
 import dev.queencell.broker.writer.residency.Residency;
 import dev.queencell.broker.writer.residency.TenantLoader;
@@ -116,7 +118,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -126,156 +127,296 @@ import java.util.function.Supplier;
  * parts that it uses through its constructor, and a command gets them from {@link #handle}. The
  * fields are for the {@link Writer}'s loop, {@link WriterTask}s, and the classes that run or call a
  * term; no component depends on this class.
+ *
+ * <p>The parts are created from top to bottom. One that needs a later part gets a function, which
+ * names that part as {@code this.part}.
  */
 public final class WriterParts {
-
+  private final Term term;
+  private final EngineConfig config;
+  private final Host host;
+  private final Storage storage;
+  private final HighestIds ids;
+  private final StoredTime time;
   final Journal journal;
-  final JournalStage stage;
-  public final Inbox inbox;
-  public final WriterClock clock;
-  public final OpenCommit commit;
-  final CursorWrites cursorWrites;
-  public final Encryption encryption;
-  public final Tenants tenants;
-  final MemoryAccounting accounting;
-  public final QueueIndex queues = new QueueIndex();
-
-  public final QueueMinutes history;
-  public final QueueDirectory directory;
-  public final GrowthLimits growth;
-  public final CapCheck capCheck;
-  public final ColdReader reader;
-  public final Entries entries;
-  public final AppendWatch appendWatch = new AppendWatch();
-  public final TableSlots slots = new TableSlots();
-  final EndedLeases ended;
-  public final Leases leases;
-  final OpenBudget budget;
-  public final Cursors cursors;
-  final Subscriptions subscriptions;
-  public final Handover handover;
-  public final ParkedPops parked;
-  public final RetentionSchedule retention;
-  public final QueueAdmin queueAdmin;
-  public final GroupAdmin groupAdmin;
-  public final DueTargets dueTargets;
-  public final TargetOutcomes targetOutcomes;
-  public final TargetAdmin targetAdmin;
-  public final SqsQueues sqsQueues;
-  public final GroupStates groupStates;
-  public final BacklogRanking backlogs;
-  public final BacklogSamples backlogSamples;
-  public final Inventories inventories;
-  public final Residency residency;
-  final Eviction eviction;
-  private final PagedQueues paged;
-  final Lookups lookups;
-  final Pager pager;
-  final TenantUnloader unloader;
-  final SegmentSealer sealer;
-  final Checkpoints checkpoints;
-  final MemoryGauges gauges;
-  public final Committer committer;
-  final CommandDispatcher dispatcher;
-  final WaitingCommands waiting = new WaitingCommands();
-  public final Removals removals;
-
   final Shares shares;
-  final Disk disk;
-  final int loadStepRows;
-  final CommitPace pace;
-  final TailCache cache;
-  final DedupWindows dedup;
-  public final Appends appends;
-  final Overload overload;
-  final DiscoveryPops discovery;
-  private final PopHooks popHooks;
-  private final Set<GroupPops> touched = new LinkedHashSet<>();
-  private final PopArrival arrival;
-  final PopMatch match;
-  final Acknowledgements acks;
-  final AckByCount streamAcks;
-
   final EngineCounters counters;
+  final Disk disk;
+  public final Tenants tenants;
 
   WriterParts(Term term, Storage storage, Journal journal, HighestIds ids, StoredTime time) {
-    var config = term.config;
+    this.term = term;
+    this.storage = storage;
     this.journal = journal;
-    shares = config.shares();
-    var host = config.host();
+    this.ids = ids;
+    this.time = time;
+    config = term.config;
+    host = term.config.host();
+    shares = term.config.shares();
     counters = term.counters;
-    tenants = term.tenants;
-    accounting = newAccounting();
     disk = term.disk;
-    loadStepRows = host.loadStepRows();
-    clock = new WriterClock(term.clock, time);
-    pace = new CommitPace(config.pace(), clock.nanoTime());
-    stage = newStage(host);
-    inbox = new Inbox(term.clock, counters.commands, this::beginTurn, stage.hasThread());
-    cursorWrites = new CursorWrites(tenants, host.loggedCursorsMin(), counters.cursorFaults);
-    commit = newCommit(term, host);
-    paged = new PagedQueues(host.pagingSizes());
-    encryption = new Encryption(config.cipher());
-    history = new QueueMinutes(clock, commit, counters, term.sampler);
-    directory = newDirectory(ids);
-    dueTargets = new DueTargets(clock, tenants, directory, this::beginTurn);
-    targetOutcomes = new TargetOutcomes(commit, directory, dueTargets, config.targetBackoff());
-    growth = new GrowthLimits(directory, tenants, accounting);
-    cache = newCache(config.tailCacheBytes());
-    reader = newReader(term, storage, config, counters);
-    dedup = new DedupWindows(commit, reader, shares.budget(Part.DEDUP, config.dedupBytes()));
-    entries = newEntries(term.epoch, time, config);
-    inventories = new Inventories(directory, tenants, entries);
-    appends = new Appends(clock, commit, encryption, directory, dedup, history, disk, newQuota());
-    overload = newOverload(term, config);
-
-    var deadLetters = newDeadLetterFiling();
-    var errors = new RecentErrors(commit, history);
-    ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
-    leases = new Leases(clock, accounting, reader);
-    var spanLeases = new SpanLeases(clock, leases, reader, history, deadLetters, ended);
-    budget = newOpenBudget();
-    var timeouts = new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
-    cursors = newCursors(spanLeases, timeouts, errors, deadLetters);
-    handover = new JobHandover(commit, reader, budget, timeouts, cursors, appends, deadLetters);
-    subscriptions = new Subscriptions(commit, reader, cursors, handover);
-    discovery = new DiscoveryPops(clock, directory, growth, subscriptions);
-    popHooks = new TargetPops(commit, directory, dueTargets);
-    parked = newParkedPops();
-    arrival = newArrival();
-    match = newMatch(config.pace().pollHoldMs());
-    acks = new Acknowledgements(directory, cursors, reader, history);
-    streamAcks = new AckByCount(directory, spanLeases, history);
-
-    retention = newRetention(config.retention().partitionCleanupDays());
-    queueAdmin = new QueueAdmin(directory, growth, encryption, cursors, discovery, retention);
-    groupAdmin = newGroupAdmin(errors, deadLetters);
-    targetAdmin = newTargetAdmin(config);
-    sqsQueues = new SqsQueues(commit, directory, growth, entries, queueAdmin);
-    groupStates = new GroupStates(clock, commit, directory, cursors, discovery, errors);
-    backlogs = new BacklogRanking(commit, directory, tenants, groupStates);
-    backlogSamples = new BacklogSamples(commit, directory, tenants);
-    capCheck = new CapCheck(directory, growth, entries);
-    lookups = new Lookups(directory, reader, newPageIn());
-    pager = newPager();
-    unloader = newUnloader();
-    residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
-    eviction = newEviction(term, host);
-    sealer = newSealer();
-    checkpoints = new Checkpoints(clock, commit, cursorWrites, disk, retention);
-    gauges = new MemoryGauges(cache, directory, accounting, entries, shares);
-    committer = newCommitter(config.responding());
-    removals = newRemovals();
-    dispatcher = newDispatcher();
+    tenants = term.tenants;
+    // This creates the parts below, which need the fields above.
+    super();
   }
 
-  private MemoryAccounting newAccounting() {
-    return new MemoryAccounting(
-        shares.heap.ledgerBytes(), id -> tenants.limits(id).capsPartitions());
+  // The loop.
+  final int loadStepRows = host.loadStepRows();
+  public final WriterClock clock = new WriterClock(term.clock, time);
+  final CommitPace pace = new CommitPace(config.pace(), clock.nanoTime());
+  final JournalStage stage =
+      new JournalStage(
+          journal,
+          host,
+          () -> this.inbox.commitEnded(),
+          written -> written.reportTo(pace, this.counters));
+  public final Inbox inbox =
+      new Inbox(term.clock, counters.commands, this::beginTurn, stage.hasThread());
+  final WaitingCommands waiting = new WaitingCommands();
+  final CursorWrites cursorWrites =
+      new CursorWrites(tenants, host.loggedCursorsMin(), counters.cursorFaults);
+  public final OpenCommit commit =
+      new OpenCommit(term::later, new IdMint(host.randomSeed()), cursorWrites, disk);
+
+  // Queues, and what is read for them.
+  final MemoryAccounting accounting =
+      new MemoryAccounting(
+          shares.heap.ledgerBytes(), id -> this.tenants.limits(id).capsPartitions());
+  private final PagedQueues paged = new PagedQueues(host.pagingSizes());
+  public final QueueIndex queues = new QueueIndex();
+  public final QueueMinutes history = new QueueMinutes(clock, commit, counters, term.sampler);
+  public final QueueDirectory directory = newDirectory();
+  public final GrowthLimits growth = new GrowthLimits(directory, tenants, accounting);
+  final TailCache cache = newCache(config.tailCacheBytes());
+  public final ColdReader reader = newReader(counters);
+  public final Entries entries =
+      new Entries(
+          term.epoch,
+          time.versionLead(),
+          commit,
+          clock,
+          new EntryCache(reader, shares.budget(Part.ENTRY_CACHE, config.entryCacheBytes())),
+          new TimerDestinations(reader, clock));
+  public final Inventories inventories = new Inventories(directory, tenants, entries);
+
+  // Pushes.
+  public final Encryption encryption = new Encryption(config.cipher());
+  final DedupWindows dedup =
+      new DedupWindows(commit, reader, shares.budget(Part.DEDUP, config.dedupBytes()));
+  public final Appends appends =
+      new Appends(clock, commit, encryption, directory, dedup, history, disk, newQuota());
+  public final CapCheck capCheck = new CapCheck(directory, growth, entries);
+  public final AppendWatch appendWatch = new AppendWatch();
+  private final CellLoad cellLoad =
+      new CellLoad(host.newCpuGauge(), () -> this.counters.commands.read(CommandKind.PUSH));
+  final Overload overload =
+      new Overload(
+          term.clock, clock, shares.pushHolds, cellLoad, config.responding(), config.pace());
+
+  // Delivery.
+  public final DueTargets dueTargets = new DueTargets(clock, tenants, directory, this::beginTurn);
+  public final TargetOutcomes targetOutcomes =
+      new TargetOutcomes(commit, directory, dueTargets, config.targetBackoff());
+  private final DeadLetterFiling deadLetters =
+      new DeadLetterFiling(commit, encryption, directory, growth, reader, history, appends);
+  private final RecentErrors errors = new RecentErrors(commit, history);
+  final EndedLeases ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
+  public final Leases leases = new Leases(clock, accounting, reader);
+  private final SpanLeases spanLeases =
+      new SpanLeases(clock, leases, reader, history, deadLetters, ended);
+  final OpenBudget budget = newOpenBudget();
+  private final MessageTimeouts timeouts =
+      new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
+  public final Cursors cursors = newCursors();
+  public final Handover handover =
+      new JobHandover(commit, reader, budget, timeouts, cursors, appends, deadLetters);
+  final Subscriptions subscriptions = new Subscriptions(commit, reader, cursors, handover);
+  final Acknowledgements acks = new Acknowledgements(directory, cursors, reader, history);
+  final AckByCount streamAcks = new AckByCount(directory, spanLeases, history);
+
+  // Pops.
+  final DiscoveryPops discovery = new DiscoveryPops(clock, directory, growth, subscriptions);
+  private final PopHooks hooks = new TargetPops(commit, directory, dueTargets);
+  public final ParkedPops parked =
+      new ParkedPops(
+          clock, commit, reader, directory, discovery, shares.responses, history, counters);
+  private final PopsByName byName =
+      new PopsByName(commit, directory, growth, appends.quota(), disk, subscriptions);
+  private final PopArrival arrival =
+      new PopArrival(directory, growth, subscriptions, byName, discovery, parked, hooks);
+  private final PopServer server =
+      new PopServer(
+          commit, reader, cursors, parked, shares.responses, history, counters, overload, hooks);
+  private final Set<GroupPops> touched = new LinkedHashSet<>();
+  private final long pollHoldNanos = config.pace().pollHoldMs() * 1_000_000L;
+  final PopMatch match =
+      new PopMatch(touched, pollHoldNanos, clock, cursors, discovery, parked, server);
+
+  // Management.
+  public final RetentionSchedule retention =
+      new RetentionSchedule(
+          commit, directory, history, dedup.budget, config.retention().partitionCleanupDays());
+  public final QueueAdmin queueAdmin =
+      new QueueAdmin(directory, growth, encryption, cursors, discovery, retention);
+  public final GroupAdmin groupAdmin =
+      new GroupAdmin(
+          directory,
+          growth,
+          cursors,
+          subscriptions,
+          handover,
+          parked,
+          errors,
+          deadLetters,
+          retention);
+  public final TargetAdmin targetAdmin =
+      new TargetAdmin(
+          commit,
+          directory,
+          growth,
+          config.cipher(),
+          subscriptions,
+          parked,
+          queueAdmin,
+          dueTargets);
+  public final SqsQueues sqsQueues = new SqsQueues(commit, directory, growth, entries, queueAdmin);
+  public final GroupStates groupStates =
+      new GroupStates(clock, commit, directory, cursors, discovery, errors);
+  public final BacklogRanking backlogs =
+      new BacklogRanking(commit, directory, tenants, groupStates);
+  public final BacklogSamples backlogSamples = new BacklogSamples(commit, directory, tenants);
+
+  // What is in memory.
+  private final PageIn pageIn = new PageIn(commit, paged, directory, cursors, retention, reader);
+  final Lookups lookups = new Lookups(directory, reader, pageIn);
+  final Pager pager = newPager();
+  final TenantUnloader unloader =
+      new TenantUnloader(
+          inbox,
+          commit,
+          directory,
+          accounting,
+          reader,
+          cache,
+          dedup.budget,
+          parked,
+          retention,
+          backlogs,
+          dueTargets,
+          pager::wakeMicros,
+          tenant -> discovery.hasWaiting(tenant) || waiting.of(tenant).findAny().isPresent());
+  public final Residency residency = newResidency();
+  private final boolean unloadsAtOnce = host.unloadsAtOnce() || term.isScratch();
+  final Eviction eviction =
+      new Eviction(clock, commit, tenants, accounting, unloader, residency, unloadsAtOnce);
+
+  // Commits.
+  public final TableSlots slots = new TableSlots();
+  final SegmentPacker packer = new SegmentPacker(Runtime.getRuntime().availableProcessors());
+  final SegmentSealer sealer =
+      new SegmentSealer(
+          commit, packer, slots, cache, retention, overload, cursors, discovery, appendWatch);
+  final Checkpoints checkpoints = new Checkpoints(clock, commit, cursorWrites, disk, retention);
+  final MemoryGauges gauges = new MemoryGauges(cache, directory, accounting, entries, shares);
+  private final BetweenCommits between =
+      new BetweenCommits(
+          clock, commit, stage, gauges, dedup.budget, entries, reader, queues, inbox);
+  public final Committer committer =
+      new Committer(clock, commit, sealer, checkpoints, stage, between, config.responding());
+  public final Removals removals =
+      new Removals(
+          commit,
+          committer,
+          directory,
+          queues,
+          tenants,
+          residency,
+          unloader,
+          leases,
+          parked,
+          history,
+          appendWatch);
+  private final CommandAdmission admission =
+      new CommandAdmission(tenants, residency, eviction, disk, counters);
+  final CommandDispatcher dispatcher =
+      new CommandDispatcher(
+          commit, tenants, admission, waiting, lookups::holds, dedup, this::handle);
+
+  private QueueDirectory newDirectory() {
+    var former = new FormerIds(clock, accounting);
+    var features =
+        new QueueDirectory.Features(
+            queue -> new IdlePartitions(queue, commit, clock, paged),
+            PagedQueue.NONE,
+            group -> new Lap(group, cursors, directory),
+            group -> new GroupPops(group, touched, discovery, hooks));
+    return new QueueDirectory(
+        queues, ids, tenants, accounting, former, commit, history, counters.tenants, features);
   }
 
-  private DeadLetterFiling newDeadLetterFiling() {
-    return new DeadLetterFiling(commit, encryption, directory, growth, reader, history, appends);
+  private TailCache newCache(long bytes) {
+    return new TailCache(
+        bytes, shares.budget(Part.TAIL_CACHE, bytes), shares.pushHolds.unread::waiting);
+  }
+
+  private ColdReader newReader(EngineCounters counted) {
+    Callable<Storage.Reader> opener = () -> storage.reader(term.epoch);
+    var executor =
+        storage instanceof ScratchStorage scratch
+            ? scratch.newReadExecutor()
+            : host.newReadExecutor();
+    return new ColdReader(opener, executor, term::readFailed, term::later, cache, counted, shares);
+  }
+
+  private OpenBudget newOpenBudget() {
+    LongSupplier openBytes = () -> shares.heap.openMessageBytes(accounting.openMessageBytes());
+    var elsewhere = new OpenBudget.Elsewhere(paged::deferredBytes, paged::isCountingDeferred);
+    return new OpenBudget(clock, commit, disk::refuses, elsewhere, openBytes);
+  }
+
+  private Cursors newCursors() {
+    var span = new SpanDelivery(spanLeases, ended, reader, history, errors, deadLetters);
+    var responses = shares.responses;
+    var jobs =
+        new JobDelivery(
+            commit,
+            reader,
+            budget,
+            leases,
+            timeouts,
+            responses,
+            errors,
+            deadLetters,
+            targetOutcomes);
+    return new Cursors(commit, reader, span, jobs);
+  }
+
+  private Pager newPager() {
+    var pageOut = new PageOut(commit, paged, directory, retention, dedup.budget, cache);
+    var walks =
+        new Walks(
+            commit, reader, directory, cursors, retention, budget::lacksStorageToDefer, pageIn);
+    return new Pager(
+        commit, paged, directory, tenants, retention, pageOut, lookups, walks, waiting::of);
+  }
+
+  /** Loads have their own readers, so they neither delay cold reads nor count as such. */
+  private Residency newResidency() {
+    Supplier<ColdReader> readers = () -> newReader(new EngineCounters());
+    Function<TenantRows, TenantLoader> build =
+        rows -> new TenantLoader(directory, paged, cursors, subscriptions, retention, clock, rows);
+    var fitting = new LoadAdmission(tenants, accounting);
+    return new Residency(
+        clock,
+        commit,
+        inbox,
+        tenants,
+        readers,
+        fitting,
+        build,
+        unloader,
+        backlogSamples,
+        dueTargets);
   }
 
   private StorageQuota newQuota() {
@@ -286,231 +427,6 @@ public final class WriterParts {
     long bytes = inventories.bytesOf(tenant);
     retention.measured(tenant, bytes, tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES));
     return bytes;
-  }
-
-  private Cursors newCursors(
-      SpanLeases spanLeases,
-      MessageTimeouts timeouts,
-      RecentErrors errors,
-      DeadLetterFiling deadLetters) {
-    var span = new SpanDelivery(spanLeases, ended, reader, history, errors, deadLetters);
-    var jobs =
-        new JobDelivery(
-            commit,
-            reader,
-            budget,
-            leases,
-            timeouts,
-            shares.responses,
-            errors,
-            deadLetters,
-            targetOutcomes);
-    return new Cursors(commit, reader, span, jobs);
-  }
-
-  private TargetAdmin newTargetAdmin(EngineConfig config) {
-    return new TargetAdmin(
-        commit, directory, growth, config.cipher(), subscriptions, parked, queueAdmin, dueTargets);
-  }
-
-  private RetentionSchedule newRetention(int cleanupDays) {
-    return new RetentionSchedule(commit, directory, history, dedup.budget, cleanupDays);
-  }
-
-  private GroupAdmin newGroupAdmin(RecentErrors errors, DeadLetterFiling deadLetters) {
-    return new GroupAdmin(
-        directory,
-        growth,
-        cursors,
-        subscriptions,
-        handover,
-        parked,
-        errors,
-        deadLetters,
-        retention);
-  }
-
-  private ColdReader newReader(
-      Term term, Storage storage, EngineConfig config, EngineCounters counted) {
-    Callable<Storage.Reader> opener = () -> storage.reader(term.epoch);
-    var executor =
-        storage instanceof ScratchStorage scratch
-            ? scratch.newReadExecutor()
-            : config.host().newReadExecutor();
-    return new ColdReader(opener, executor, term::readFailed, term::later, cache, counted, shares);
-  }
-
-  private QueueDirectory newDirectory(HighestIds ids) {
-    var former = new FormerIds(clock, accounting);
-    return new QueueDirectory(
-        queues,
-        ids,
-        tenants,
-        accounting,
-        former,
-        commit,
-        history,
-        counters.tenants,
-        new QueueDirectory.Features(
-            queue -> new IdlePartitions(queue, commit, clock, paged),
-            PagedQueue.NONE,
-            group -> new Lap(group, cursors, directory),
-            group -> new GroupPops(group, touched, discovery, popHooks)));
-  }
-
-  private Entries newEntries(long epoch, StoredTime time, EngineConfig config) {
-    var entryBudget = shares.budget(Part.ENTRY_CACHE, config.entryCacheBytes());
-    return new Entries(
-        epoch,
-        time.versionLead(),
-        commit,
-        clock,
-        new EntryCache(reader, entryBudget),
-        new TimerDestinations(reader, clock));
-  }
-
-  private ParkedPops newParkedPops() {
-    return new ParkedPops(
-        clock, commit, reader, directory, discovery, shares.responses, history, counters);
-  }
-
-  private PopArrival newArrival() {
-    var byName = new PopsByName(commit, directory, growth, appends.quota(), disk, subscriptions);
-    return new PopArrival(directory, growth, subscriptions, byName, discovery, parked, popHooks);
-  }
-
-  private PopMatch newMatch(int holdMs) {
-
-    var server =
-        new PopServer(
-            commit,
-            reader,
-            cursors,
-            parked,
-            shares.responses,
-            history,
-            counters,
-            overload,
-            popHooks);
-    return new PopMatch(touched, holdMs * 1_000_000L, clock, cursors, discovery, parked, server);
-  }
-
-  private OpenCommit newCommit(Term term, Host host) {
-    return new OpenCommit(term::later, new IdMint(host.randomSeed()), cursorWrites, term.disk);
-  }
-
-  private PageIn newPageIn() {
-    return new PageIn(commit, paged, directory, cursors, retention, reader);
-  }
-
-  private Overload newOverload(Term term, EngineConfig config) {
-    var load =
-        new CellLoad(config.host().newCpuGauge(), () -> counters.commands.read(CommandKind.PUSH));
-    return new Overload(
-        term.clock, clock, shares.pushHolds, load, config.responding(), config.pace());
-  }
-
-  private Pager newPager() {
-    var pageOut = new PageOut(commit, paged, directory, retention, dedup.budget, cache);
-    var walks =
-        new Walks(
-            commit,
-            reader,
-            directory,
-            cursors,
-            retention,
-            budget::lacksStorageToDefer,
-            newPageIn());
-    return new Pager(
-        commit, paged, directory, tenants, retention, pageOut, lookups, walks, waiting::of);
-  }
-
-  private TailCache newCache(long bytes) {
-    return new TailCache(
-        bytes, shares.budget(Part.TAIL_CACHE, bytes), shares.pushHolds.unread::waiting);
-  }
-
-  private TenantUnloader newUnloader() {
-    return new TenantUnloader(
-        inbox,
-        commit,
-        directory,
-        accounting,
-        reader,
-        cache,
-        dedup.budget,
-        parked,
-        retention,
-        backlogs,
-        dueTargets,
-        pager::wakeMicros,
-        tenant -> discovery.hasWaiting(tenant) || waiting.of(tenant).findAny().isPresent());
-  }
-
-  /** Loads have their own readers, so they neither delay cold reads nor count as such. */
-  private Residency newResidency(Supplier<ColdReader> newReader) {
-    Function<TenantRows, TenantLoader> build =
-        rows -> new TenantLoader(directory, paged, cursors, subscriptions, retention, clock, rows);
-    return new Residency(
-        clock,
-        commit,
-        inbox,
-        tenants,
-        newReader,
-        accounting::use,
-        build,
-        unloader,
-        backlogSamples,
-        dueTargets);
-  }
-
-  private JournalStage newStage(Host host) {
-    return new JournalStage(
-        journal, host, () -> inbox.commitEnded(), written -> written.reportTo(pace, counters));
-  }
-
-  private OpenBudget newOpenBudget() {
-    LongSupplier openBytes = () -> shares.heap.openMessageBytes(accounting.openMessageBytes());
-    var elsewhere = new OpenBudget.Elsewhere(paged::deferredBytes, paged::isCountingDeferred);
-    return new OpenBudget(clock, commit, disk::refuses, elsewhere, openBytes);
-  }
-
-  private Eviction newEviction(Term term, Host host) {
-    boolean atOnce = host.unloadsAtOnce() || term.isScratch();
-    return new Eviction(clock, commit, tenants, accounting, unloader, residency, atOnce);
-  }
-
-  private SegmentSealer newSealer() {
-    return new SegmentSealer(
-        commit, slots, cache, retention, overload, cursors, discovery, appendWatch);
-  }
-
-  private Committer newCommitter(Consumer<Runnable> responding) {
-    var between =
-        new BetweenCommits(
-            clock, commit, stage, gauges, dedup.budget, entries, reader, queues, inbox);
-    return new Committer(clock, commit, sealer, checkpoints, stage, between, responding);
-  }
-
-  private Removals newRemovals() {
-    return new Removals(
-        commit,
-        committer,
-        directory,
-        queues,
-        tenants,
-        residency,
-        unloader,
-        leases,
-        parked,
-        history,
-        appendWatch);
-  }
-
-  private CommandDispatcher newDispatcher() {
-    var admission = new CommandAdmission(tenants, residency, eviction, disk, counters);
-    return new CommandDispatcher(
-        commit, tenants, admission, waiting, lookups::holds, dedup, this::handle);
   }
 
   /** Calls a command's handler with the parts that it uses. */
@@ -528,16 +444,7 @@ public final class WriterParts {
           send.process(appends, directory, growth, entries, commit.nowMicros());
       case HandleCommand byHandles -> byHandles.process(directory, history);
       case WriterTask<?> task -> task.process(this);
-      case TransactionCommand transaction ->
-          transaction.process(
-              newContext(transaction),
-              entries,
-              capCheck,
-              appends,
-              acks,
-              shares.responses,
-              directory,
-              history);
+      case TransactionCommand transaction -> process(transaction);
       case PopRepeat repeat -> repeat.process(commit, leases, reader, shares.responses);
       case SqsMoveCommand move -> move.process(appends, directory, growth);
       case ReplayCommand replay -> replay.process(capCheck, appends, directory, growth, commit);
@@ -547,9 +454,12 @@ public final class WriterParts {
     }
   }
 
-  private ParticipantContext newContext(TransactionCommand command) {
-    return new ParticipantContext(
-        commit, directory, tenants, growth, encryption, entries, appends, streamAcks, command);
+  private void process(TransactionCommand command) {
+    var context =
+        new ParticipantContext(
+            commit, directory, tenants, growth, encryption, entries, appends, streamAcks, command);
+    command.process(
+        context, entries, capCheck, appends, acks, shares.responses, directory, history);
   }
 
   private boolean beginTurn(UUID tenant) {
@@ -562,9 +472,7 @@ public final class WriterParts {
     residency.begin(snapshot);
     checkpoints.load(snapshot);
     cursorWrites.load(snapshot);
-
     entries.load(snapshot);
-
     tenants.load(snapshot);
   }
 

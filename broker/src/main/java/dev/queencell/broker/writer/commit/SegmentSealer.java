@@ -20,37 +20,16 @@ import java.util.Arrays;
  * Turns the messages that a commit has appended to each partition into one compressed row (a
  * segment), and notifies the cache, retention, consumer groups and waiting readers of them.
  */
-public final class SegmentSealer implements AutoCloseable {
-  private final OpenCommit commit;
-  private final TableSlots slots;
-  private final TailCache cache;
-  private final RetentionSchedule retention;
-  private final Overload overload;
-  private final Cursors cursors;
-  private final DiscoveryPops discovery;
-  private final AppendWatch appendWatch;
-
-  private final SegmentPacker packer =
-      new SegmentPacker(Runtime.getRuntime().availableProcessors());
-
-  public SegmentSealer(
-      OpenCommit commit,
-      TableSlots slots,
-      TailCache cache,
-      RetentionSchedule retention,
-      Overload overload,
-      Cursors cursors,
-      DiscoveryPops discovery,
-      AppendWatch appendWatch) {
-    this.commit = commit;
-    this.slots = slots;
-    this.cache = cache;
-    this.retention = retention;
-    this.overload = overload;
-    this.cursors = cursors;
-    this.discovery = discovery;
-    this.appendWatch = appendWatch;
-  }
+public record SegmentSealer(
+    OpenCommit commit,
+    SegmentPacker packer,
+    TableSlots slots,
+    TailCache cache,
+    RetentionSchedule retention,
+    Overload overload,
+    Cursors cursors,
+    DiscoveryPops discovery,
+    AppendWatch appendWatch) {
 
   public void seal() {
     for (var partition : commit.created) {
@@ -103,10 +82,5 @@ public final class SegmentSealer implements AutoCloseable {
     cursors.appended(partition, segment.base() == 0);
     discovery.mark(partition.queue);
     appendWatch.appended(partition);
-  }
-
-  @Override
-  public void close() {
-    packer.close();
   }
 }

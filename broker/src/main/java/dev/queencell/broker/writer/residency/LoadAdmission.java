@@ -1,15 +1,15 @@
 package dev.queencell.broker.writer.residency;
 
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.process.BudgetUse;
 import java.util.UUID;
-import java.util.function.Supplier;
 
 /**
  * Decides whether a tenant that is to be loaded fits in memory. It records the size of the largest
  * one that did not fit in the last round of loads, so that {@link Eviction} makes room for it.
  */
-final class LoadAdmission {
+public final class LoadAdmission {
   /** A tenant of up to this much heap is <em>small</em>, and so is one without a summary. */
   static final long SMALL_BYTES_MAX = 256L << 10;
 
@@ -20,7 +20,7 @@ final class LoadAdmission {
   private static final double OVERDRAFT = 0.1;
 
   private final Tenants tenants;
-  private final Supplier<BudgetUse> accounting;
+  private final MemoryAccounting accounting;
 
   /** The heap of the largest tenant that waits for memory; else 0. */
   private long lackingBytes;
@@ -32,13 +32,13 @@ final class LoadAdmission {
    */
   long givesWayFromBytes = Long.MAX_VALUE;
 
-  LoadAdmission(Tenants tenants, Supplier<BudgetUse> accounting) {
+  public LoadAdmission(Tenants tenants, MemoryAccounting accounting) {
     this.tenants = tenants;
     this.accounting = accounting;
   }
 
   BudgetUse use() {
-    return accounting.get();
+    return accounting.use();
   }
 
   /** Forgets the tenants that did not fit; those that still wait are checked again. */

@@ -145,7 +145,7 @@ public final class Residency {
       Inbox inbox,
       Tenants tenants,
       Supplier<ColdReader> newReader,
-      Supplier<BudgetUse> accounting,
+      LoadAdmission admission,
       Function<TenantRows, TenantLoader> newLoader,
       TenantUnloader unloader,
       BacklogSamples samples,
@@ -154,7 +154,7 @@ public final class Residency {
     this.commit = commit;
     this.inbox = inbox;
     this.tenants = tenants;
-    this.admission = new LoadAdmission(tenants, accounting);
+    this.admission = admission;
     this.newLoader = newLoader;
     this.unloader = unloader;
     this.samples = samples;
