@@ -83,7 +83,7 @@ public final class Lap extends Rotation {
   }
 
   private LapRefill refill() {
-    return new LapRefill(cursors, directory, group);
+    return new LapRefill(cursors, group);
   }
 
   /** A pop that has begun its reads has had its refill, unless the window has since shrunk. */
@@ -201,7 +201,7 @@ public final class Lap extends Rotation {
   void beforePageOut(Partition partition, long lastId) {
     if (!isOn()
         && size() > IdlePartitions.of(group.queue).sizes().windowStep()
-        && new PartitionSummary(partition).hasDueFor(group)) {
+        && partition.hasDueFor(group)) {
       begin(lastId);
       atId = (isUnreadNext() ? group.firstUnread() : ready.first().partition).id - 1;
       hasGap = true;
@@ -223,6 +223,35 @@ public final class Lap extends Rotation {
   void end() {
     atId = NOT_BEGUN;
     lineUpEarly(_ -> true);
+  }
+
+  /** Fills the window up to a size; true if a paged-out partition may be next before that. */
+  boolean fillFromMemory(int size) {
+    var own = PagedQueue.of(group.queue).groups.getOrDefault(group, new PagedGroup());
+    long lastId = directory.lastPartitionId();
+    dropUnserved();
+    if (!hasBegun()) {
+      begin(lastId);
+      own.beginLap();
+    }
+    while (true) {
+      advanceTo(own.ready.afterId(), size);
+      if (windowSize() >= size || !isAtEnd()) {
+        return windowSize() < size;
+      }
+      if (!extend(lastId)) {
+        if (!hasGap()) {
+          own.endLap();
+          PagedQueue.of(group.queue).searchAgainIfMissed(group);
+        }
+        if (own.ready.after().isEnd()) {
+          end();
+          return false;
+        }
+        begin(lastId);
+        own.beginLap();
+      }
+    }
   }
 
   /** Makes all idle partitions wait for the next lap, which starts at once. */

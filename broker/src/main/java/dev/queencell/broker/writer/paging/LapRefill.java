@@ -4,7 +4,6 @@ import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.Partition;
-import dev.queencell.broker.writer.queue.QueueDirectory;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -17,7 +16,7 @@ import java.util.function.Consumer;
  * backlog. It then requests pages from the pager, which hands them to {@link #admit}. Pops wait for
  * those pages for a while ({@link #holdsPop}).
  */
-record LapRefill(Cursors cursors, QueueDirectory directory, Group group) {
+record LapRefill(Cursors cursors, Group group) {
 
   /** All pops wait this long for the pages of a refill, which keeps the order of delivery. */
   private static final long REFILL_WAIT_MICROS = 1_000_000;
@@ -36,7 +35,7 @@ record LapRefill(Cursors cursors, QueueDirectory directory, Group group) {
     int needed = Math.max(width, step);
     int neededFromPages = Math.min(needed, Lap.PAGED_WIDTH_MAX);
     int before = lap.windowSize();
-    if (before < needed && fillFromMemory(needed + step) && before < neededFromPages) {
+    if (before < needed && lap.fillFromMemory(needed + step) && before < neededFromPages) {
       if (admitsPage()) {
         PagedQueue.of(group.queue).requestPages(group, neededFromPages + step);
       } else if (group.rotation.size() < neededFromPages) {
@@ -73,7 +72,7 @@ record LapRefill(Cursors cursors, QueueDirectory directory, Group group) {
     int enough = size - IdlePartitions.of(group.queue).sizes().windowStep() / 2;
     return Lap.of(group).isOn()
         && delivers()
-        && fillFromMemory(size)
+        && Lap.of(group).fillFromMemory(size)
         && Lap.of(group).windowSize() < enough
         && admitsPage();
   }
@@ -120,35 +119,5 @@ record LapRefill(Cursors cursors, QueueDirectory directory, Group group) {
 
   private boolean delivers() {
     return !group.isSeeding() && !group.queue.options().paused().pops();
-  }
-
-  /** Fills the window up to a size; true if a paged-out partition may be next before that. */
-  private boolean fillFromMemory(int size) {
-    var lap = Lap.of(group);
-    var own = PagedQueue.of(group.queue).groups.getOrDefault(group, new PagedGroup());
-    long lastId = directory.lastPartitionId();
-    lap.dropUnserved();
-    if (!lap.hasBegun()) {
-      lap.begin(lastId);
-      own.beginLap();
-    }
-    while (true) {
-      lap.advanceTo(own.ready.afterId(), size);
-      if (lap.windowSize() >= size || !lap.isAtEnd()) {
-        return lap.windowSize() < size;
-      }
-      if (!lap.extend(lastId)) {
-        if (!lap.hasGap()) {
-          own.endLap();
-          PagedQueue.of(group.queue).searchAgainIfMissed(group);
-        }
-        if (own.ready.after().isEnd()) {
-          lap.end();
-          return false;
-        }
-        lap.begin(lastId);
-        own.beginLap();
-      }
-    }
   }
 }

@@ -1,6 +1,8 @@
 package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Rows.DeferredTotals;
+import dev.queencell.broker.store.Rows.PagedRow;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.dedup.PartitionKeys;
 import dev.queencell.broker.writer.queue.DueTimes;
@@ -94,11 +96,11 @@ public record PageOut(
   }
 
   private static boolean isWanted(Partition partition, List<Group> consumingSubscribers) {
-    var summary = new PartitionSummary(partition);
-    return consumingSubscribers.stream().anyMatch(summary::hasDueFor)
+
+    return consumingSubscribers.stream().anyMatch(partition::hasDueFor)
         || Stream.of(partition.cursors())
             .map(cursor -> cursor.group)
-            .anyMatch(group -> group.isConsuming() && summary.hasDueFor(group));
+            .anyMatch(group -> group.isConsuming() && partition.hasDueFor(group));
   }
 
   /** Whether some group has yet to begin a partition, and will do so soon. */
@@ -129,17 +131,42 @@ public record PageOut(
     new DueTimes(partition).forgetIfEnded(commit);
     boolean isReady = paged.add(partition);
     commit.checkpointCursors(partition);
-    commit
-        .rows()
-        .paging
-        .pagedOut
-        .add(new PartitionSummary(partition).toRow(paged.epoch, isReady, commit.nowMicros()));
+    commit.rows().paging.pagedOut.add(toRow(partition, paged.epoch, isReady, commit.nowMicros()));
     all.noteDeferred(partition.queue);
     for (var cursor : partition.cursors()) {
       Lap.of(cursor.group).pagedOut(cursor);
       cursor.endSuspension();
     }
     directory.detach(partition);
+  }
+
+  /** The row with which the partition is paged out. */
+  private static PagedRow toRow(Partition partition, long epoch, boolean isReady, long nowMicros) {
+    int open = (int) partition.openCount();
+    var deferred =
+        open == 0
+            ? DeferredTotals.NONE
+            : new DeferredTotals(open, partition.deferredBytes(), (int) partition.outliving());
+    return new PagedRow(
+        partition.id,
+        partition.contents(),
+        epoch,
+        partition.usedMicros(),
+        dueMicros(partition, nowMicros),
+        partition.lastDueMicros(),
+        deferred,
+        isReady);
+  }
+
+  /** When a delayed message is next due, or a deferred one expires; 0 for never. */
+  static long dueMicros(Partition partition, long nowMicros) {
+    long first = Long.MAX_VALUE;
+    for (var cursor : partition.cursors()) {
+      long due = cursor.times().delayedUntilMicros();
+      first = due > nowMicros ? Math.min(first, due) : first;
+      first = Math.min(first, cursor.times().nextDueOrExpiryMicros());
+    }
+    return first == Long.MAX_VALUE ? 0 : first;
   }
 
   private boolean mayLeave(Partition partition) {

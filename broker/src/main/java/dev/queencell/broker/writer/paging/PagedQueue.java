@@ -462,7 +462,7 @@ public final class PagedQueue implements PagedOut {
    */
   private boolean notePositions(Partition partition) {
     boolean isReady = false;
-    long dueMicros = new PartitionSummary(partition).dueMicros(nowMicros());
+    long dueMicros = PageOut.dueMicros(partition, nowMicros());
     dueAfter = dueMicros == 0 ? dueAfter : dueAfter.rewoundTo(dueMicros);
     for (var group : partition.readers()) {
       var paged = of(group);

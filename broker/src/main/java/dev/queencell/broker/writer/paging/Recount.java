@@ -82,8 +82,13 @@ final class Recount {
 
   /** Accounts for a partition that is paged out (1) or in (-1) during the recount. */
   void follow(Partition partition, int sign) {
-    if (!new PartitionSummary(partition).isAfter(after)) {
+    if (!isAfter(partition, after)) {
       counted.count(partition, sign);
     }
+  }
+
+  private static boolean isAfter(Partition partition, Position other) {
+    return partition.writtenMicros() >= other.micros()
+        && partition.writePosition().compareTo(other) > 0;
   }
 }

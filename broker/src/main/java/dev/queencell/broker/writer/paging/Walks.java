@@ -105,7 +105,7 @@ public record Walks(
   }
 
   private LapRefill refill(Group group) {
-    return new LapRefill(cursors, directory, group);
+    return new LapRefill(cursors, group);
   }
 
   /**
@@ -136,7 +136,7 @@ public record Walks(
     var reached = Objects.requireNonNullElse(page.next(), Position.END);
     for (var partition : page.partitions()) {
       if (takeIfReady(group, partition)) {
-        reached = new PartitionSummary(partition).position();
+        reached = partition.writePosition();
         break;
       }
     }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
@@ -287,6 +288,17 @@ public class Partition extends FilledPartitions.Entry {
   /** The time of the last message, or else of the partition's creation. */
   public long writtenMicros() {
     return Math.max(createdAtMicros, newestAtMicros);
+  }
+
+  /** Whether a group has pending messages here that are not known to be delayed. */
+  public boolean hasDueFor(Group group) {
+    var cursor = cursor(group);
+    return cursor == null ? pendingFor(group) > 0 : cursor.times().hasDue();
+  }
+
+  /** Where the partition stands in the order of last writes. */
+  public Position writePosition() {
+    return new Position(writtenMicros(), name);
   }
 
   /**
