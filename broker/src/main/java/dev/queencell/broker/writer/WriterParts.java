@@ -49,6 +49,7 @@ import dev.queencell.broker.writer.jobs.JobHandover;
 import dev.queencell.broker.writer.jobs.MessageTimeouts;
 import dev.queencell.broker.writer.jobs.OpenBudget;
 import dev.queencell.broker.writer.jobs.PopRepeat;
+import dev.queencell.broker.writer.paging.DelayWalks;
 import dev.queencell.broker.writer.paging.IdlePartitions;
 import dev.queencell.broker.writer.paging.Lap;
 import dev.queencell.broker.writer.paging.Lookups;
@@ -393,11 +394,10 @@ public final class WriterParts {
 
   private Pager newPager() {
     var pageOut = new PageOut(commit, paged, directory, retention, dedup.budget, cache);
-    var walks =
-        new Walks(
-            commit, reader, directory, cursors, retention, budget::lacksStorageToDefer, pageIn);
+    var walks = new Walks(commit, reader, cursors, retention, pageIn);
+    var delays = new DelayWalks(commit, reader, budget::lacksStorageToDefer, pageIn);
     return new Pager(
-        commit, paged, directory, tenants, retention, pageOut, lookups, walks, waiting::of);
+        commit, paged, directory, tenants, retention, pageOut, lookups, walks, delays, waiting::of);
   }
 
   /** Loads have their own readers, so they neither delay cold reads nor count as such. */

@@ -177,7 +177,8 @@ class StorageQuotaTest {
   void moveTasksStopAboveTheQuotaAndTheStateOfStreamsAGibibyteLater() {
     var tenant = queue.tenant();
     var calls = simulation.engine().calls();
-    BooleanSupplier isOver = () -> calls.onWriter(tenant, w -> w.appends.quota().isOver(tenant));
+    BooleanSupplier isOver =
+        () -> calls.onWriter(tenant, w -> w.appends.quota().isAbove(tenant, 1));
     Executable storeState =
         () ->
             EngineResults.await(

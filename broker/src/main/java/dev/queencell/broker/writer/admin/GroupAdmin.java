@@ -9,7 +9,6 @@ import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.Handover;
 import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.inbox.WriterCommand;
-import dev.queencell.broker.writer.paging.PagedChanges;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.PartitionWalk;
 import dev.queencell.broker.writer.pop.ParkedPops;
@@ -158,7 +157,7 @@ public record GroupAdmin(
     if (seek.isByTime() && PagedQueue.of(queue).awaitsCleanup(group)) {
       return false;
     }
-    PagedChanges.of(queue).seek(group, seek.sinceMicros(), neverSkips(seek, queue));
+    PagedQueue.of(queue).seek(group, seek.sinceMicros(), neverSkips(seek, queue));
     PartitionWalk.sought(group, null, seek);
     errors.forget(group, id -> !queue.partitionsById.containsKey(id));
     queue.size.readersChanged();

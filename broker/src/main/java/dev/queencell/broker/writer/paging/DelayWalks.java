@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * <p>Each of those methods starts the read of one page if that is due, and returns whether it did.
  * {@link Walks} has the other scans.
  */
-record DelayWalks(
+public record DelayWalks(
     OpenCommit commit, ColdReader reader, Predicate<Queue> lacksStorageToDefer, PageIn pageIn) {
 
   private static final long READER_CHECK_MICROS = 100_000;
@@ -71,7 +71,7 @@ record DelayWalks(
       }
       pageIn.take(page.partitions().get(i));
     }
-    paged.dueAfter = Objects.requireNonNullElse(page.next(), Position.END);
+    paged.dueAfter = page.reached();
     if (paged.dueAfter.isEnd()) {
       paged.groups.values().forEach(own -> own.delayedAfter = Position.END);
     }
@@ -104,7 +104,7 @@ record DelayWalks(
 
   private boolean hasCapacityForPage(Queue queue) {
     return !queue.activity.isOverfull()
-        && queue.groups.values().stream().noneMatch(group -> group.isSeeding())
+        && queue.groups.values().stream().noneMatch(Group::isSeeding)
         && !lacksStorageToDefer.test(queue);
   }
 
@@ -138,8 +138,8 @@ record DelayWalks(
         Order.LAST_DUE,
         after,
         (_, page) -> {
-          page.partitions().stream().filter(isWanted).forEach(one -> pageIn.take(one));
-          reached.accept(Objects.requireNonNullElse(page.next(), Position.END));
+          page.partitions().stream().filter(isWanted).forEach(pageIn::take);
+          reached.accept(page.reached());
           PagedQueue.of(queue).changed();
         });
   }
@@ -179,17 +179,18 @@ record DelayWalks(
   }
 
   private void takeNextDue(Group group, PagedGroup own, PagedReads.Page page) {
-    own.nextDueSearchedUpTo = Objects.requireNonNullElse(page.next(), Position.END);
+    var samples = Lap.of(group).samples;
+    own.nextDueSearchedUpTo = page.reached();
     var first =
         page.partitions().stream()
             .map(one -> one.cursor(group))
             .filter(cursor -> cursor != null && cursor.waitingCount() > 0)
-            .min(Comparator.comparingLong(cursor -> cursor.times().nextWaitingDueMicros()))
+            .min(Comparator.comparingLong(DelayWalks::dueMicrosOf))
             .orElse(null);
-    if (dueMicrosOf(first) < dueMicrosOf(Lap.of(group).samples.nextDue())) {
-      Lap.of(group).samples.setNextDue(first);
+    if (dueMicrosOf(first) < dueMicrosOf(samples.nextDue())) {
+      samples.setNextDue(first);
       pageIn.take(first.partition);
-    } else if (Lap.of(group).samples.nextDue() == null) {
+    } else if (samples.nextDue() == null) {
       own.waitingAfter = own.nextDueSearchedUpTo;
     }
   }

@@ -82,8 +82,8 @@ public final class Lap extends Rotation {
     return (Lap) group.rotation;
   }
 
-  private LapRefill refill() {
-    return new LapRefill(cursors, group);
+  LapRefill refill() {
+    return new LapRefill(this, cursors, group);
   }
 
   /** A pop that has begun its reads has had its refill, unless the window has since shrunk. */
@@ -168,25 +168,15 @@ public final class Lap extends Rotation {
     return atId;
   }
 
-  boolean hasGap() {
-    return hasGap;
-  }
-
   /** Whether laps decide on the group's turns; otherwise its ready list alone does. */
   boolean isOn() {
-    return hasBegun() || !waiting.isEmpty() || PagedQueue.of(group.queue).hasReadyBacklog(group);
-  }
-
-  boolean hasBegun() {
-    return atId != NOT_BEGUN;
-  }
-
-  boolean isAtEnd() {
-    return atId >= endId;
+    return atId != NOT_BEGUN
+        || !waiting.isEmpty()
+        || PagedQueue.of(group.queue).hasReadyBacklog(group);
   }
 
   /** Begins a lap over the partitions up to an id. */
-  void begin(long lastId) {
+  private void begin(long lastId) {
     atId = 0;
     endId = lastId;
     isExtended = false;
@@ -198,31 +188,15 @@ public final class Lap extends Rotation {
    * long ready list. Otherwise the partitions that stay in memory would get two turns before the
    * paged-out ones get one.
    */
-  void beforePageOut(Partition partition, long lastId) {
+  void beforePageOut(Partition partition) {
     if (!isOn()
         && size() > IdlePartitions.of(group.queue).sizes().windowStep()
         && partition.hasDueFor(group)) {
-      begin(lastId);
+      begin(directory.lastPartitionId());
       atId = (isUnreadNext() ? group.firstUnread() : ready.first().partition).id - 1;
       hasGap = true;
       putBack(ready.stream().filter(one -> one.fetched().isEmpty()));
     }
-  }
-
-  /** Adds the partitions that were created during the lap; false if that has been done before. */
-  boolean extend(long lastId) {
-    if (isExtended) {
-      return false;
-    }
-    isExtended = true;
-    endId = lastId;
-    return true;
-  }
-
-  /** Leaves the turns to the ready list, once no paged-out partition needs one. */
-  void end() {
-    atId = NOT_BEGUN;
-    lineUpEarly(_ -> true);
   }
 
   /** Fills the window up to a size; true if a paged-out partition may be next before that. */
@@ -230,22 +204,28 @@ public final class Lap extends Rotation {
     var own = PagedQueue.of(group.queue).groups.getOrDefault(group, new PagedGroup());
     long lastId = directory.lastPartitionId();
     dropUnserved();
-    if (!hasBegun()) {
+    if (atId == NOT_BEGUN) {
       begin(lastId);
       own.beginLap();
     }
     while (true) {
       advanceTo(own.ready.afterId(), size);
-      if (windowSize() >= size || !isAtEnd()) {
+      if (windowSize() >= size || atId < endId) {
         return windowSize() < size;
       }
-      if (!extend(lastId)) {
-        if (!hasGap()) {
+      if (!isExtended) {
+        // Once, the lap goes on over the partitions that were created meanwhile.
+        isExtended = true;
+        endId = lastId;
+      } else {
+        if (!hasGap) {
           own.endLap();
           PagedQueue.of(group.queue).searchAgainIfMissed(group);
         }
         if (own.ready.after().isEnd()) {
-          end();
+          // No paged-out partition needs a turn, so the ready list takes over.
+          atId = NOT_BEGUN;
+          lineUpEarly(_ -> true);
           return false;
         }
         begin(lastId);
@@ -340,7 +320,7 @@ public final class Lap extends Rotation {
     return false;
   }
 
-  void addToWindow(GroupCursor cursor) {
+  private void addToWindow(GroupCursor cursor) {
     window = window.isEmpty() ? new LinkedHashSet<>() : window;
     window.add(cursor);
   }
@@ -354,7 +334,7 @@ public final class Lap extends Rotation {
   }
 
   /** Ends the turns of the cursors in which a pop has found nothing to deliver. */
-  void dropUnserved() {
+  private void dropUnserved() {
     window.stream().filter(one -> !isInLine(one) && !one.fetching()).toList().forEach(this::served);
   }
 
@@ -399,7 +379,7 @@ public final class Lap extends Rotation {
    *
    * @param cursor null for a partition that the group has not begun
    */
-  boolean isTurnNear(GroupCursor cursor) {
+  private boolean isTurnNear(GroupCursor cursor) {
     if (cursor != null && cursor.inReady() && keepsPlace(cursor)) {
       return true;
     }

@@ -16,14 +16,14 @@ import java.util.function.Consumer;
  * backlog. It then requests pages from the pager, which hands them to {@link #admit}. Pops wait for
  * those pages for a while ({@link #holdsPop}).
  */
-record LapRefill(Cursors cursors, Group group) {
+record LapRefill(Lap lap, Cursors cursors, Group group) {
 
   /** All pops wait this long for the pages of a refill, which keeps the order of delivery. */
   private static final long REFILL_WAIT_MICROS = 1_000_000;
 
   /** Refills a window that runs low, before a pop takes up to {@code width} partitions. */
   void refillFor(int width) {
-    var lap = Lap.of(group);
+
     if (!lap.isOn() || !delivers()) {
       return;
     }
@@ -37,30 +37,41 @@ record LapRefill(Cursors cursors, Group group) {
     int before = lap.windowSize();
     if (before < needed && lap.fillFromMemory(needed + step) && before < neededFromPages) {
       if (admitsPage()) {
-        PagedQueue.of(group.queue).requestPages(group, neededFromPages + step);
-      } else if (group.rotation.size() < neededFromPages) {
+        requestPages(neededFromPages + step);
+      } else if (lap.size() < neededFromPages) {
         lap.lineUpEarly(_ -> true);
       }
     }
-    if (group.cursorsAtOpenLimit() > 0 && group.rotation.size() == 0) {
+    if (group.cursorsAtOpenLimit() > 0 && lap.size() == 0) {
       // The window waits for the limit of open messages, and only completions free capacity.
       lap.lineUpEarly(one -> one.openCount() > one.waitingCount() + one.processing());
     }
   }
 
+  /** Has the pager read pages until the window has a size. */
+  private void requestPages(int size) {
+    var own = PagedQueue.of(group.queue).of(group);
+    own.askedMicros = own.wantedSize == 0 ? group.nowMicros() : own.askedMicros;
+    own.wantedSize = Math.max(own.wantedSize, size);
+    group.queue.activity.review();
+  }
+
   /** Refills an empty window; true if that has added partitions, or a page is on its way. */
   boolean refillIfEmpty() {
-    int before = group.rotation.size();
-    if (before == 0 || Lap.of(group).windowSize() == 0) {
+    int before = lap.size();
+    if (before == 0 || lap.windowSize() == 0) {
       refillFor(1);
     }
-    if (group.rotation.size() > before) {
+    if (lap.size() > before) {
       group.touchLater();
       return true;
     }
     var paged = PagedQueue.of(group.queue);
-    if (paged.hasDueBacklog(group) && admitsPage()) {
-      paged.requestDuePage();
+    if (paged.hasDelayedBacklog(group)
+        && paged.dueAfter.micros() <= group.nowMicros()
+        && admitsPage()) {
+      paged.isDuePageAwaited = true;
+      group.queue.activity.review();
       return true;
     }
     return paged.pagesInFor(group);
@@ -70,10 +81,10 @@ record LapRefill(Cursors cursors, Group group) {
   boolean needsPage(int size) {
     // Most of a page that tops the window up would be read in vain.
     int enough = size - IdlePartitions.of(group.queue).sizes().windowStep() / 2;
-    return Lap.of(group).isOn()
+    return lap.isOn()
         && delivers()
-        && Lap.of(group).fillFromMemory(size)
-        && Lap.of(group).windowSize() < enough
+        && lap.fillFromMemory(size)
+        && lap.windowSize() < enough
         && admitsPage();
   }
 
@@ -88,14 +99,14 @@ record LapRefill(Cursors cursors, Group group) {
       return;
     }
     for (var partition : page) {
-      if (!Lap.of(group).advanceTo(partition.id - 1, size)) {
+      if (!lap.advanceTo(partition.id - 1, size)) {
         return;
       }
       reached.accept(partition);
-      Lap.of(group).advanceTo(partition.id, size);
+      lap.advanceTo(partition.id, size);
     }
     if (page.isEmpty()) {
-      Lap.of(group).advanceTo(Long.MAX_VALUE, size);
+      lap.advanceTo(Long.MAX_VALUE, size);
     }
   }
 
@@ -108,8 +119,8 @@ record LapRefill(Cursors cursors, Group group) {
   boolean holdsPop(int width) {
     var paged = PagedQueue.of(group.queue);
     return paged.pagesInFor(group)
-        && (paged.nowMicros() < refillWaitEndMicros()
-            || (group.rotation.size() < Math.min(width, PagingSizes.USUAL.windowStep())
+        && (group.nowMicros() < refillWaitEndMicros()
+            || (lap.size() < Math.min(width, PagingSizes.USUAL.windowStep())
                 && !paged.groups.get(group).foundNothing));
   }
 

@@ -151,7 +151,8 @@ public record PageIn(
   /** Pages in all partitions that a read has found. */
   void takeAll(PartitionRead read) {
     for (var row : read.rows) {
-      if (row.epoch() != 0 && !read.queue.partitionsById.containsKey(row.identity().id())) {
+      if (PartitionRead.isPagedOut(row)
+          && !read.queue.partitionsById.containsKey(row.identity().id())) {
         take(read.build(row, cursors));
       }
     }

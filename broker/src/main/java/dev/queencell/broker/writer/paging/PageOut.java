@@ -111,37 +111,32 @@ public record PageOut(
   }
 
   private boolean tryPageOut(Partition partition) {
-    boolean leaves = mayLeave(partition);
-    if (leaves) {
-      retention.cancel(partition);
-      windows.remove(partition);
-      var queue = partition.queue;
-      if (!queue.pagedOut().hasBegun()) {
-        directory.beginPaging(queue, open -> new PagedQueue(queue, open));
-      }
-      pageOut(partition, PagedQueue.of(queue));
+    if (!mayLeave(partition)) {
+      return false;
     }
-    return leaves;
-  }
-
-  private void pageOut(Partition partition, PagedQueue paged) {
-    partition
-        .readers()
-        .forEach(group -> Lap.of(group).beforePageOut(partition, directory.lastPartitionId()));
+    retention.cancel(partition);
+    windows.remove(partition);
+    var queue = partition.queue;
+    if (!queue.pagedOut().hasBegun()) {
+      directory.beginPaging(queue, open -> new PagedQueue(queue, open));
+    }
+    var paged = PagedQueue.of(queue);
+    partition.readers().forEach(group -> Lap.of(group).beforePageOut(partition));
     new DueTimes(partition).forgetIfEnded(commit);
     boolean isReady = paged.add(partition);
     commit.checkpointCursors(partition);
-    commit.rows().paging.pagedOut.add(toRow(partition, paged.epoch, isReady, commit.nowMicros()));
-    all.noteDeferred(partition.queue);
+    commit.rows().paging.pagedOut.add(toRow(partition, paged.epoch, isReady));
+    all.noteDeferred(queue);
     for (var cursor : partition.cursors()) {
       Lap.of(cursor.group).pagedOut(cursor);
       cursor.endSuspension();
     }
     directory.detach(partition);
+    return true;
   }
 
   /** The row with which the partition is paged out. */
-  private static PagedRow toRow(Partition partition, long epoch, boolean isReady, long nowMicros) {
+  private PagedRow toRow(Partition partition, long epoch, boolean isReady) {
     int open = (int) partition.openCount();
     var deferred =
         open == 0
@@ -152,7 +147,7 @@ public record PageOut(
         partition.contents(),
         epoch,
         partition.usedMicros(),
-        dueMicros(partition, nowMicros),
+        dueMicros(partition, commit.nowMicros()),
         partition.lastDueMicros(),
         deferred,
         isReady);
@@ -170,7 +165,9 @@ public record PageOut(
   }
 
   private boolean mayLeave(Partition partition) {
-    return !partition.hasUnwrittenChanges()
+    return partition.open() == null
+        && !partition.sweepDue()
+        && !commit.willWrite(partition)
         && !PartitionKeys.areInUse(partition)
         && Stream.of(partition.cursors()).noneMatch(PageOut::needsMemory)
         && partition.openCount() <= PartitionRead.DEFERRED_ROWS_MAX

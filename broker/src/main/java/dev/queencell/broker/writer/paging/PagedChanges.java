@@ -8,7 +8,6 @@ import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement.Kind;
 import dev.queencell.broker.writer.queue.Group;
-import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.Tally;
 
 /**
@@ -16,15 +15,7 @@ import dev.queencell.broker.writer.queue.Tally;
  * partitions that are only in the database. It updates their summary ({@link PagedQueue}), not
  * their rows. If the new totals can't be computed from the old ones, a {@link Recount} follows.
  */
-public record PagedChanges(PagedQueue paged) {
-  public static PagedChanges of(Queue queue) {
-    return new PagedChanges(PagedQueue.of(queue));
-  }
-
-  /** Applies a seek; one that {@code neverSkips} moves no cursor forward. */
-  public void seek(Group group, long sinceMicros, boolean neverSkips) {
-    place(group, neverSkips ? Kind.SEEK_BACK : Kind.SEEK, sinceMicros);
-  }
+record PagedChanges(PagedQueue paged) {
 
   /** Places a group's cursors in front of the first messages written since a time. */
   void place(Group group, Kind asked, long sinceMicros) {
@@ -54,7 +45,8 @@ public record PagedChanges(PagedQueue paged) {
     boolean mayKeepDeferred = hadDeferred && !endsAllDeferred(placement);
     record(group, placement, mayKeepDeferred);
     paged.of(group).hasConsumed |= skipsAll && !paged.queue.options().leasesSpans();
-    sums.readAll(group);
+    sums.readByGroup.put(group, sums.stored);
+    sums.outlivingByGroup.put(group, sums.outliving);
     if (hadDeferred) {
       searchOutdatedRows();
     }
@@ -100,9 +92,7 @@ public record PagedChanges(PagedQueue paged) {
 
   /** Forgets a group that is being deleted. */
   void remove(Group group) {
-    if (!paged.hasBegun()) {
-      return;
-    }
+
     var sums = paged.sums;
     boolean changesBacklog =
         sums.readBy(group).partitions() > 0
@@ -156,7 +146,7 @@ public record PagedChanges(PagedQueue paged) {
   }
 
   /** Empties the partitions; returns the number of their messages. */
-  public long purge() {
+  long purge() {
     long messages = paged.sums.retained();
     if (messages > 0) {
       searchOutdatedRows();
@@ -170,7 +160,7 @@ public record PagedChanges(PagedQueue paged) {
   }
 
   /** Applies the queue's new options, by which messages may be due or expire sooner. */
-  public void optionsChanged(QueueOptions before) {
+  void optionsChanged(QueueOptions before) {
     if (paged.count() > 0) {
       resize(RetentionPolicy.of(before).storedSize(before), paged.queue.storedSize());
       var options = paged.queue.options();

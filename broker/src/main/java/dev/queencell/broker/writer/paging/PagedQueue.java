@@ -4,6 +4,7 @@ import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.writer.paging.PagedGroup.Placement.Kind;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
@@ -223,12 +224,6 @@ public final class PagedQueue implements PagedOut {
     return commit.nowMicros();
   }
 
-  /** The position, by last due times, before all partitions whose delay runs at a time. */
-  private Position beforeDelaysRunningAt(long micros) {
-    // An outage that a wrong wall clock has overstated prolongs the delays that began before it.
-    return Position.before(micros - LongStream.of(commit.timeline().excesses()).max().orElse(0));
-  }
-
   PagedGroup of(Group group) {
     return groups.computeIfAbsent(group, _ -> new PagedGroup());
   }
@@ -243,16 +238,16 @@ public final class PagedQueue implements PagedOut {
    * every stored state would pay for them. Call this only between reads.
    */
   void forgetResidentGroups() {
-    for (var group : groups.keySet().stream().filter(this::isWhollyInMemory).toList()) {
-      groups.remove(group);
-      sums.remove(group);
+    for (var all = groups.entrySet().iterator(); all.hasNext(); ) {
+      var entry = all.next();
+      var group = entry.getKey();
+      if (!group.isRegistered()
+          && sums.readBy(group).partitions() == 0
+          && entry.getValue().placements.isEmpty()) {
+        all.remove();
+        sums.remove(group);
+      }
     }
-  }
-
-  private boolean isWhollyInMemory(Group group) {
-    return !group.isRegistered()
-        && sums.readBy(group).partitions() == 0
-        && peek(group).placements.isEmpty();
   }
 
   boolean isCaughtUp(Group group) {
@@ -347,21 +342,27 @@ public final class PagedQueue implements PagedOut {
   @Override
   public void searchJobsToDefer() {
     if (count() > 0 && queue.defersJobs()) {
-      undeferredAfter = beforeDelaysRunningAt(nowMicros());
+      // An outage that a wrong wall clock has overstated prolongs the delays that began before it.
+      long excessMicros = LongStream.of(commit.timeline().excesses()).max().orElse(0);
+      undeferredAfter = Position.before(nowMicros() - excessMicros);
       discardRead();
     }
   }
 
   @Override
   public void subscribe(Group group) {
-    new PagedChanges(this)
-        .place(group, PagedGroup.Placement.Kind.SUBSCRIPTION, group.startMicros());
+    new PagedChanges(this).place(group, Kind.SUBSCRIPTION, group.startMicros());
+  }
+
+  /** Applies a seek; one that {@code neverSkips} moves no cursor forward. */
+  public void seek(Group group, long sinceMicros, boolean neverSkips) {
+    new PagedChanges(this).place(group, neverSkips ? Kind.SEEK_BACK : Kind.SEEK, sinceMicros);
   }
 
   @Override
   public void forget(Group group) {
-    new PagedChanges(this).remove(group);
     if (hasBegun()) {
+      new PagedChanges(this).remove(group);
       rewind(Expiry.DISUSE, expiresAfter.get(Expiry.LONG_DISUSE).micros());
     }
   }
@@ -378,7 +379,9 @@ public final class PagedQueue implements PagedOut {
 
   @Override
   public void lostDeadLetter(long partitionId) {
-    reads.lostDeadLetter(partitionId);
+    if (reads.isUnderWay) {
+      reads.outdated.add(partitionId);
+    }
   }
 
   /** When retention next needs one of the partitions. */
@@ -407,9 +410,7 @@ public final class PagedQueue implements PagedOut {
     }
     int seconds =
         rule == Expiry.AGE ? queue.retention().allSeconds() : queue.retention().completedSeconds();
-    return seconds == 0
-        ? Long.MAX_VALUE
-        : commit.timeline().ageFrom(position.micros()) + seconds * 1_000_000L;
+    return retention.expiryMicros(position.micros(), seconds);
   }
 
   /** Counts a partition that is paged out; true if some group may have a due message there. */
@@ -515,16 +516,6 @@ public final class PagedQueue implements PagedOut {
     expiresAfter.put(rule, expiresAfter.get(rule).rewoundTo(micros));
   }
 
-  // Pops.
-
-  /** Requests pages of a group's backlog until its lap's window has a size. */
-  void requestPages(Group group, int windowSize) {
-    var own = of(group);
-    own.askedMicros = own.wantedSize == 0 ? nowMicros() : own.askedMicros;
-    own.wantedSize = Math.max(own.wantedSize, windowSize);
-    queue.activity.review();
-  }
-
   /** Whether pages have been requested for a group's lap. */
   boolean pagesInFor(Group group) {
     return peek(group).wantedSize > 0;
@@ -535,29 +526,11 @@ public final class PagedQueue implements PagedOut {
     return peek(group).hasDelayedBacklog();
   }
 
-  /** Whether a group has a delayed backlog of which some may have fallen due. */
-  boolean hasDueBacklog(Group group) {
-    return hasDelayedBacklog(group) && dueAfter.micros() <= nowMicros();
-  }
-
-  void requestDuePage() {
-    isDuePageAwaited = true;
-    queue.activity.review();
-  }
-
   /** When the next delayed backlog falls due; {@code Long.MAX_VALUE} for never. */
   public long dueMicros() {
     return hasDeferred() || groups.values().stream().anyMatch(PagedGroup::hasDelayedBacklog)
         ? dueAfter.micros()
         : Long.MAX_VALUE;
-  }
-
-  /** When the tenant must next be loaded, retention aside; {@code Long.MAX_VALUE} for never. */
-  public long wakeMicros() {
-    if (isCounting() || hasOutdatedRows()) {
-      return 0;
-    }
-    return hasDeferred() ? dueMicros() : Long.MAX_VALUE;
   }
 
   /** Marks the groups with a paged-out backlog for the next match. */

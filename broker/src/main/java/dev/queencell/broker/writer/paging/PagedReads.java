@@ -47,6 +47,11 @@ public final class PagedReads {
    */
   public record Page(List<Partition> partitions, Position next) {
     public static final Page EMPTY = new Page(List.of(), null);
+
+    /** How far a walk has come with this page. */
+    Position reached() {
+      return next == null ? Position.END : next;
+    }
   }
 
   final ArrayDeque<Lookup> lookups = new ArrayDeque<>(0);
@@ -61,19 +66,7 @@ public final class PagedReads {
   int turn;
 
   /** The partitions that have lost dead letters during the read. */
-  private final Set<Long> outdated = new HashSet<>();
-
-  /** Begins the queue's one read. */
-  void begin() {
-    isUnderWay = true;
-    isDiscarded = false;
-  }
-
-  void lostDeadLetter(long partitionId) {
-    if (isUnderWay) {
-      outdated.add(partitionId);
-    }
-  }
+  final Set<Long> outdated = new HashSet<>();
 
   /** Ends the read; false if the queue has changed meanwhile, and the read must be repeated. */
   boolean end(List<PagedRows.Row> rows) {

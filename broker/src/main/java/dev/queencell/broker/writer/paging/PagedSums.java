@@ -86,12 +86,6 @@ final class PagedSums implements PagedOut.Totals {
     return outlivingByGroup.getOrDefault(group, Outliving.NONE);
   }
 
-  /** Notes that a group reads all partitions. */
-  void readAll(Group group) {
-    readByGroup.put(group, stored);
-    outlivingByGroup.put(group, outliving);
-  }
-
   @Override
   public Tally stored() {
     return stored;

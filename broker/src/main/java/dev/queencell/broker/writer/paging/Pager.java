@@ -34,6 +34,7 @@ public record Pager(
     PageOut pageOut,
     Lookups lookups,
     Walks walks,
+    DelayWalks delays,
     Function<UUID, Stream<Command>> waitingCommands) {
   /** The partitions and cursors that one commit pages out, beyond some for each of its segments. */
   private static final int COMMIT_ROWS = 512;
@@ -64,7 +65,11 @@ public record Pager(
   /** When the pager next needs a queue's tenant in memory; {@code Long.MAX_VALUE} for never. */
   public long wakeMicros(Queue queue) {
     var paged = PagedQueue.of(queue);
-    return Math.min(paged.wakeMicros(), paged.expiryMicros(retention));
+    if (paged.isCounting() || paged.hasOutdatedRows()) {
+      return 0;
+    }
+    long dueMicros = paged.hasDeferred() ? paged.dueMicros() : Long.MAX_VALUE;
+    return Math.min(dueMicros, paged.expiryMicros(retention));
   }
 
   /** Returns the rows that were paged out. */
@@ -92,10 +97,9 @@ public record Pager(
     }
     if (pagesOut && rows >= rowsMax && queue.activity.isOverfull()) {
       // One read may page in more than one commit pages out, so the next commit pages out first.
-      commit.later(() -> queue.activity.review());
+      commit.later(queue.activity::review);
     } else if (!startRead(queue, isLoaded)) {
-      long read =
-          Math.min(PagedQueue.of(queue).expiryMicros(retention), walks.delays().dueMicros(queue));
+      long read = Math.min(PagedQueue.of(queue).expiryMicros(retention), delays.dueMicros(queue));
       long due =
           Math.min(
               Math.max(IdlePartitions.of(queue).dueMicros(), now + STEP_PAUSE_MICROS),
@@ -111,7 +115,7 @@ public record Pager(
       return false;
     }
     PagedQueue.of(queue).forgetResidentGroups();
-    var delays = walks.delays();
+
     List<Predicate<Queue>> kinds =
         List.of(
             walks::list,

@@ -121,7 +121,9 @@ final class PartitionRead {
    * @param withCursors false reads only the partitions' own rows
    */
   static PartitionRead begin(Queue queue, boolean withCursors) {
-    PagedQueue.of(queue).reads.begin();
+    var reads = PagedQueue.of(queue).reads;
+    reads.isUnderWay = true;
+    reads.isDiscarded = false;
     return new PartitionRead(queue, withCursors);
   }
 
@@ -258,7 +260,7 @@ final class PartitionRead {
   }
 
   /** A lookup or a list by name also finds the rows of partitions in memory, with the epoch 0. */
-  private static boolean isPagedOut(PagedRows.Row row) {
+  static boolean isPagedOut(PagedRows.Row row) {
     return row.epoch() != 0;
   }
 
@@ -308,7 +310,7 @@ final class PartitionRead {
             deadLetters.getOrDefault(row.identity().id(), 0L));
     if (readsCursors) {
       for (var group : groupsThatMayHaveCursors(partition)) {
-        addCursor(cursors, partition, group, paged.of(group).placements);
+        addCursor(cursors, partition, group);
       }
     }
     return partition;
@@ -337,9 +339,8 @@ final class PartitionRead {
    * cursor starts as its row says, and is then moved by a later purge, and by each later placement
    * in turn.
    */
-  private void addCursor(
-      Cursors cursors, Partition partition, Group group, List<Placement> placements) {
-    boolean isPurged = isPurged(BuiltPartition.rowOf(partition));
+  private void addCursor(Cursors cursors, BuiltPartition partition, Group group) {
+    boolean isPurged = isPurged(partition.row);
     var id = new CursorId(partition.id, group.id);
     var row = cursorRows.get(id);
     boolean isMoved = row != null && isPurged;
@@ -349,14 +350,15 @@ final class PartitionRead {
             ? partition.firstOffset()
             : Math.max(row.committed(), row.leaseEnd()) + 1;
     Predicate<OpenRow> isEnded = _ -> isPurged;
-    for (var placement : placements) {
+    for (var placement : paged.of(group).placements) {
       // The row reflects placements up to its epoch, and a subscription moves no existing cursor.
-      if (placement.epoch() > BuiltPartition.rowOf(partition).epoch()
+      if (placement.epoch() > partition.row.epoch()
           && (placement.kind() != Placement.Kind.SUBSCRIPTION || (row == null && !isMoved))) {
         long start = startOf(partition, placement.sinceMicros());
-        isEnded =
-            isEnded.or(endedBy(placement, start, start > Math.max(next, partition.firstOffset())));
-        next = placement.kind() == Placement.Kind.SEEK_BACK ? Math.min(next, start) : start;
+        var seek = new Seek(placement.sinceMicros(), placement.kind() == Placement.Kind.SEEK_BACK);
+        boolean skipsUndelivered = start > Math.max(next, partition.firstOffset());
+        isEnded = isEnded.or(open -> seek.ends(open, start, skipsUndelivered));
+        next = seek.back() ? Math.min(next, start) : start;
         isMoved = true;
       }
     }
@@ -383,13 +385,12 @@ final class PartitionRead {
    * @param isEnded selects the open messages that those changes have ended
    */
   private void loadDeliveryState(GroupCursor cursor, boolean isMoved, Predicate<OpenRow> isEnded) {
-    var partition = cursor.partition;
-    var id = new CursorId(partition.id, cursor.group.id);
+    var row = BuiltPartition.rowOf(cursor.partition);
+    var id = new CursorId(cursor.partition.id, cursor.group.id);
     var stored = cursor.stored();
     if (retries.containsKey(id)) {
       stored.load(retries.get(id));
-      if (cursor.suspension().awaitsRetry()
-          && (isMoved || BuiltPartition.rowOf(partition).epoch() < paged.resumedEpoch)) {
+      if (cursor.suspension().awaitsRetry() && (isMoved || row.epoch() < paged.resumedEpoch)) {
         cursor.endSuspension();
         stored.outdate();
       }
@@ -400,20 +401,8 @@ final class PartitionRead {
     if (openRows.containsKey(id)) {
       var byEnd = openRows.get(id).stream().collect(Collectors.partitioningBy(isEnded));
       // The queue's sums count a message as waiting if it was not due at the page-out.
-      stored.loadDetached(
-          byEnd.get(false), byEnd.get(true), BuiltPartition.rowOf(partition).wakeMicros());
+      stored.loadDetached(byEnd.get(false), byEnd.get(true), row.wakeMicros());
     }
-  }
-
-  /**
-   * Selects the open messages that a placement completes, or has delivered anew.
-   *
-   * @param start the offset at which the placement starts in the partition
-   * @param skips the placement passes messages that were never delivered
-   */
-  private static Predicate<OpenRow> endedBy(Placement placement, long start, boolean skips) {
-    var seek = new Seek(placement.sinceMicros(), placement.kind() == Placement.Kind.SEEK_BACK);
-    return row -> seek.ends(row, start, skips);
   }
 
   /** The first offset written at or after a time; the partition's end if there is none. */

@@ -175,11 +175,8 @@ public final class PartitionWalk {
     var idle = IdlePartitions.of(queue);
     // A group that reads a paged-out backlog may keep the queue at its limit of idle partitions
     // indefinitely, so the walk may exceed that limit.
-    if (idle.admitsPage()) {
-      idleMax = Integer.MAX_VALUE;
-    } else {
-      idleMax = Math.min(idleMax, idle.count() + SPARE_PARTITIONS);
-    }
+    idleMax =
+        idle.admitsPage() ? Integer.MAX_VALUE : Math.min(idleMax, idle.count() + SPARE_PARTITIONS);
     if (idle.count() > idleMax) {
       // Raise the limit on each retry, or partitions too large to page out would stall the walk.
       idleMax++;

@@ -82,13 +82,8 @@ final class Recount {
 
   /** Accounts for a partition that is paged out (1) or in (-1) during the recount. */
   void follow(Partition partition, int sign) {
-    if (!isAfter(partition, after)) {
+    if (partition.writePosition().compareTo(after) <= 0) {
       counted.count(partition, sign);
     }
-  }
-
-  private static boolean isAfter(Partition partition, Position other) {
-    return partition.writtenMicros() >= other.micros()
-        && partition.writePosition().compareTo(other) > 0;
   }
 }

@@ -10,14 +10,11 @@ import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
-import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /**
  * Scans a queue's partitions that are only in the database (paged out): to list them, deliver from
@@ -27,10 +24,8 @@ import java.util.function.Predicate;
 public record Walks(
     OpenCommit commit,
     ColdReader reader,
-    QueueDirectory directory,
     Cursors cursors,
     RetentionSchedule retention,
-    Predicate<Queue> lacksStorageToDefer,
     PageIn pageIn) {
   /** Partitions are paged in this long before they expire, so that they share reads and commits. */
   static final long EXPIRY_LEAD_MICROS = 10_000_000;
@@ -80,7 +75,7 @@ public record Walks(
       } else if (!paged.isCounting() && paged.sums.backlogOf(group).ready() == 0) {
         own.delayBacklog();
       }
-      if (own.wantedSize > 0 && !refill(group).needsPage(own.wantedSize)) {
+      if (own.wantedSize > 0 && !Lap.of(group).refill().needsPage(own.wantedSize)) {
         own.wantedSize = 0;
         group.touchLater();
       } else if (!own.ready.equals(before)) {
@@ -104,10 +99,6 @@ public record Walks(
     return false;
   }
 
-  private LapRefill refill(Group group) {
-    return new LapRefill(cursors, group);
-  }
-
   /**
    * Reads the page after a lap's position, and admits its partitions with a backlog to the window.
    */
@@ -120,10 +111,11 @@ public record Walks(
         page -> {
           own.foundNothing = true;
           if (Lap.of(group).atId() == afterId) {
-            refill(group)
+            Lap.of(group)
+                .refill()
                 .admit(page, own.wantedSize, one -> own.foundNothing &= !takeIfReady(group, one));
           }
-          if (!refill(group).needsPage(own.wantedSize)) {
+          if (!Lap.of(group).refill().needsPage(own.wantedSize)) {
             own.wantedSize = 0;
           }
           group.consumers.touch(null);
@@ -133,7 +125,7 @@ public record Walks(
   /** Pages in the partition with the oldest write in a group's backlog, so the lag has an age. */
   private void takeSample(Group group, PagedReads.Page page) {
     var paged = PagedQueue.of(group.queue);
-    var reached = Objects.requireNonNullElse(page.next(), Position.END);
+    var reached = page.reached();
     for (var partition : page.partitions()) {
       if (takeIfReady(group, partition)) {
         reached = partition.writePosition();
@@ -157,10 +149,6 @@ public record Walks(
     pageIn.take(partition);
     Lap.of(group).samples.lagging = cursors.need(partition, group.name);
     return true;
-  }
-
-  DelayWalks delays() {
-    return new DelayWalks(commit, reader, lacksStorageToDefer, pageIn);
   }
 
   boolean recount(Queue queue) {
@@ -196,7 +184,7 @@ public record Walks(
 
   private void takeDue(Expiry rule, PartitionRead read, PagedReads.Page page) {
     var paged = PagedQueue.of(read.queue);
-    var after = Objects.requireNonNullElse(page.next(), Position.END);
+    var after = page.reached();
     for (int i = 0; i < read.rows.size(); i++) {
       var position = read.rows.get(i).positionIn(rule.order);
       var partition = page.partitions().get(i);

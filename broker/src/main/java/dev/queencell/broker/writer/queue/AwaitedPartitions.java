@@ -8,22 +8,20 @@ import java.util.Set;
 /**
  * The names of a queue's partitions for which pops are parked, with the groups of those pops. So
  * nobody has to ask every group.
- *
- * @param <G> a consumer group
  */
-public final class AwaitedPartitions<G> {
-  private Map<String, Set<G>> groups = Map.of();
+public final class AwaitedPartitions {
+  private Map<String, Set<Group>> groups = Map.of();
 
-  public void add(String partition, G group) {
+  public void add(String partition, Group group) {
     groups = groups.isEmpty() ? new HashMap<>(2) : groups;
     groups.computeIfAbsent(partition, _ -> new LinkedHashSet<>(2)).add(group);
   }
 
-  public void remove(String partition, G group) {
+  public void remove(String partition, Group group) {
     groups.computeIfPresent(partition, (_, all) -> all.remove(group) && all.isEmpty() ? null : all);
   }
 
-  public Set<G> groupsAt(String partition) {
+  public Set<Group> groupsAt(String partition) {
     return groups.getOrDefault(partition, Set.of());
   }
 }

@@ -297,9 +297,11 @@ public final class ColdReader {
     wantedIds.computeIfAbsent(partition, none -> new ArrayList<>()).add(wanted);
   }
 
-  private void respond(WantedId wanted, UUID id) {
-    if (unansweredIds.remove(wanted)) {
-      wanted.then().accept(id);
+  private void respond(List<WantedId> all, UUID id) {
+    for (var wanted : all) {
+      if (unansweredIds.remove(wanted)) {
+        wanted.then().accept(id);
+      }
     }
   }
 
@@ -311,14 +313,12 @@ public final class ColdReader {
         found -> {
           for (var alone : found) {
             var id = alone.count() == 0 ? PushOutcome.UNKNOWN_ID : alone.frameAt(alone.base()).id();
-            byOffset.remove(alone.base()).forEach(each -> respond(each, id));
+            respond(byOffset.remove(alone.base()), id);
           }
           if (found.getLast().count() == 0) {
             // Retention has deleted this one, so the other expired messages are not worth a search.
             var expired = byOffset.headMap(partition.firstOffset);
-            expired
-                .values()
-                .forEach(all -> all.forEach(each -> respond(each, PushOutcome.UNKNOWN_ID)));
+            expired.values().forEach(all -> respond(all, PushOutcome.UNKNOWN_ID));
             expired.clear();
           }
           if (!byOffset.isEmpty()) {
@@ -465,7 +465,7 @@ public final class ColdReader {
 
   /** Closes the session, after the writer's thread has ended. */
   public void close() {
-    List.copyOf(unansweredIds).forEach(wanted -> respond(wanted, PushOutcome.UNKNOWN_ID));
+    respond(List.copyOf(unansweredIds), PushOutcome.UNKNOWN_ID);
     fetchedShares.values().forEach(Share::close);
     executor.execute(
         () -> {

@@ -31,7 +31,7 @@ public final class Group {
 
   public final long createdAtMicros;
   public final Consumers consumers;
-  private final OpenCommit commit;
+  final OpenCommit commit;
 
   private Subscription subscription;
 
@@ -50,7 +50,7 @@ public final class Group {
   private long lastAckMicros;
 
   /** The group lags: its last pop got an old message, so pacing must not slow its consumers. */
-  boolean behind;
+  private boolean behind;
 
   /** The group was being seeded when its queue's summary row was last stored. */
   private boolean wasSeeding;
@@ -406,7 +406,13 @@ public final class Group {
   /** Records a delivery that the open commit responds to, with the time that its head was due. */
   public void served(long lagMicros) {
     behind = lagMicros > BEHIND_MICROS;
-    commit.serves(this);
+    reportLag();
+  }
+
+  private void reportLag() {
+    if (behind) {
+      commit.behind.add(queue.key.tenant());
+    }
   }
 
   /** Counts messages that become open; fewer for a negative number. */
@@ -445,7 +451,7 @@ public final class Group {
   /** Records an acknowledgement that the open commit responds to. */
   public void acknowledged() {
     lastAckMicros = commit.nowMicros();
-    commit.serves(this);
+    reportLag();
   }
 
   /**
@@ -472,10 +478,6 @@ public final class Group {
       last.indexInGroup = cursor.indexInGroup;
       cursors.set(last.indexInGroup, last);
     }
-  }
-
-  void changed(GroupCursor cursor) {
-    commit.dirty(cursor);
   }
 
   public long nowMicros() {

@@ -12,6 +12,7 @@ import dev.queencell.platform.sql.Tx;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -62,7 +63,7 @@ public final class OpenCommit {
 
   private final CursorWrites cursors;
   private final List<Partition> checkpointDue = new ArrayList<>();
-  private final List<Partition> contentsChanged = new ArrayList<>();
+  private final Set<Partition> contentsChanged = new LinkedHashSet<>();
   private Commit rows = new Commit();
   private long nowMicros;
   private Timeline timeline = Timeline.STEADY;
@@ -134,13 +135,6 @@ public final class OpenCommit {
     responses.add(command);
   }
 
-  /** Records that the commit responds to a consumer of the group, which may be falling behind. */
-  public void serves(Group group) {
-    if (group.behind) {
-      behind.add(group.queue.key.tenant());
-    }
-  }
-
   /** Marks a cursor as changed: it is written or logged as it stands when the commit closes. */
   void dirty(GroupCursor cursor) {
     cursor.partition.usedAt(nowMicros);
@@ -149,15 +143,17 @@ public final class OpenCommit {
 
   /** Marks a partition as changed: the commit writes its row. */
   public void contentsChanged(Partition partition) {
-    if (!partition.contentsChanged) {
-      partition.contentsChanged = true;
-      contentsChanged.add(partition);
-    }
+    contentsChanged.add(partition);
+  }
+
+  /** Whether {@link #contentsChanged} has marked a partition. */
+  public boolean willWrite(Partition partition) {
+    return !contentsChanged.isEmpty() && contentsChanged.contains(partition);
   }
 
   public void closeContents() {
     for (var partition : contentsChanged) {
-      partition.contentsChanged = false;
+
       partition.queue.activity.follow(partition);
       rows.contents(partition.id, partition.contents());
     }
@@ -194,7 +190,7 @@ public final class OpenCommit {
     var some = all ? checkpointDue : checkpointDue.subList(0, rowsMax);
     for (var partition : some) {
       partition.checkpointDue = false;
-      if (!partition.contentsChanged) {
+      if (!willWrite(partition)) {
         rows.contents(partition.id, partition.contents());
       }
     }

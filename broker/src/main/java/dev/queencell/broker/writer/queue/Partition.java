@@ -52,9 +52,6 @@ public class Partition extends FilledPartitions.Entry {
   /** The object is not in its queue: it has left memory, or is a copy of rows to be looked at. */
   boolean isDetached;
 
-  /** The open commit will write the partition's row. */
-  boolean contentsChanged;
-
   /** Rows below {@link #firstOffset} may still be in the database. */
   private boolean sweepDue;
 
@@ -349,11 +346,6 @@ public class Partition extends FilledPartitions.Entry {
     return Stream.of(cursors).allMatch(one -> one.isIdle(nowMicros) && !one.fetching && !one.dirty);
   }
 
-  /** Whether the open commit or a sweep has yet to change the partition's rows. */
-  public boolean hasUnwrittenChanges() {
-    return open != null || contentsChanged || sweepDue;
-  }
-
   public UUID uuid() {
     return new PartitionId(queue.id, id).toUuid();
   }
@@ -414,11 +406,7 @@ public class Partition extends FilledPartitions.Entry {
   /** The cached segment that holds an offset, or null. */
   public Segment cachedAt(long offset) {
     int at = indexBefore(offset + 1);
-    if (at < 0) {
-      return null;
-    }
-    var segment = cached.get(at);
-    return offset < segment.end() ? segment : null;
+    return at >= 0 && offset < cached.get(at).end() ? cached.get(at) : null;
   }
 
   /** The id of a message whose segment is open or cached; null when it must be read. */

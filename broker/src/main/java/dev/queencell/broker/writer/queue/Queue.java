@@ -47,7 +47,7 @@ public final class Queue {
   QueueOptions options;
 
   public final FilledPartitions filled = new FilledPartitions();
-  public final AwaitedPartitions<Group> awaitedPartitions = new AwaitedPartitions<>();
+  public final AwaitedPartitions awaitedPartitions = new AwaitedPartitions();
   public final QueueSize size = new QueueSize(this::pending);
   public final QueueCharge charge;
   public final Activity activity;
@@ -194,8 +194,8 @@ public final class Queue {
   }
 
   public boolean matches(PopRequest discovery) {
-    return matches(discovery.source().namespace(), namespace)
-        && matches(discovery.source().task(), task);
+    var source = discovery.source();
+    return matches(source.namespace(), namespace) && matches(source.task(), task);
   }
 
   private static boolean matches(String wanted, String actual) {

@@ -282,11 +282,6 @@ public final class QueueDirectory {
     }
   }
 
-  /** Records the time of the upgrade from which a queue's grace period runs; 0 ends it. */
-  public void upgraded(Queue queue, long atMicros) {
-    note(queue, OptionsJson.upgraded(queue.options, atMicros));
-  }
-
   /** Records that a queue has had a message with a delay of its own. */
   public void delaysMessages(Queue queue) {
     if (!queue.options.delaysMessages()) {
@@ -303,13 +298,8 @@ public final class QueueDirectory {
       tenants.become(tenant, Tenant.State.LOADED, null);
       tenants.use(tenant, commit.nowMicros());
     }
-    return new Queue(
-        id,
-        new Queue.Key(tenant, name),
-        meters.of(tenant),
-        accounting,
-        features.activity,
-        features.unpaged);
+    var key = new Queue.Key(tenant, name);
+    return new Queue(id, key, meters.of(tenant), accounting, features.activity, features.unpaged);
   }
 
   /** Puts a queue's row, as it is now, into the open commit. */
@@ -465,7 +455,7 @@ public final class QueueDirectory {
     var group = queue.groups.get(name);
     if (group == null) {
       long now = commit.nowMicros();
-      var row = new GroupRow(++groupId, queue.id, name, false, "all", 0, false, true, now);
+      var row = new GroupRow(++groupId, queue.id, name, false, Group.MODE_ALL, 0, false, true, now);
       group = add(queue, row);
       commit.rows().groups.add(row);
     }

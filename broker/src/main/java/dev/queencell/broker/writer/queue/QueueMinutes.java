@@ -271,9 +271,8 @@ public final class QueueMinutes {
   public LastMinute lastMinute() {
     var written = last;
     var queues = new ArrayList<QueueMinute>();
-    written
-        .queues()
-        .forEach((key, counts) -> queues.add(new QueueMinute(key.tenant(), key.name(), counts)));
+    written.queues.forEach(
+        (key, counts) -> queues.add(new QueueMinute(key.tenant(), key.name(), counts)));
     long ageSeconds = clock.instant().getEpochSecond() - (written.minute() + 1L) * 60;
     return new LastMinute(written.minute() == 0 ? -1 : Math.max(0, ageSeconds), queues);
   }

@@ -18,10 +18,8 @@ import java.util.stream.Stream;
  * <p>An entry may be stale, since its cursor may have been served by name, deleted or detached. A
  * pop skips such an entry. Only the entry of a detached cursor lacks the flag, until a sweep
  * removes it.
- *
- * @param <C> a group's cursor
  */
-public final class ReadyCursors<C extends ReadyCursors.Entry> {
+public final class ReadyCursors {
   /** A sweep is worth its cost once this part of the entries may be detached. */
   private static final int SWEEP_PARTS = 16;
 
@@ -48,7 +46,7 @@ public final class ReadyCursors<C extends ReadyCursors.Entry> {
     }
   }
 
-  private final ArrayDeque<C> cursors = new ArrayDeque<>(0);
+  private final ArrayDeque<GroupCursor> cursors = new ArrayDeque<>(0);
 
   /** An upper bound of the entries whose partitions have left memory. */
   private int detached;
@@ -58,32 +56,25 @@ public final class ReadyCursors<C extends ReadyCursors.Entry> {
 
   ReadyCursors() {}
 
-  /** Java hides the private fields of an entry behind a type variable. */
-  private static Entry entryOf(Entry cursor) {
-    return cursor;
-  }
-
   /** The number of entries, with the stale ones. */
   public int size() {
     return cursors.size();
   }
 
-  boolean isEmpty() {
-    return cursors.isEmpty();
-  }
-
-  public C first() {
+  public GroupCursor first() {
     return cursors.element();
   }
 
-  public Stream<C> stream() {
+  public Stream<GroupCursor> stream() {
     return cursors.stream();
   }
 
   /** Adds a cursor at the end, behind a number of filled partitions, unless it is listed. */
-  void addLast(C cursor, long filledPartitions) {
-    if (flag(cursor)) {
-      entryOf(cursor).rank = filledPartitions;
+  void addLast(GroupCursor cursor, long filledPartitions) {
+    Entry entry = cursor;
+    if (!entry.isListed) {
+      entry.isListed = true;
+      entry.rank = filledPartitions;
       cursors.addLast(cursor);
     }
   }
@@ -92,12 +83,13 @@ public final class ReadyCursors<C extends ReadyCursors.Entry> {
    * Adds a cursor at the front, unless it is listed. Cursors that pops have taken out return in the
    * order in which they left, whichever read ends first.
    */
-  void addFirst(C cursor) {
-    if (flag(cursor)) {
-      long rank = Math.min(0, entryOf(cursor).rank);
-      entryOf(cursor).rank = rank;
-      var ahead = new ArrayList<C>(0);
-      while (!isEmpty() && entryOf(first()).rank < rank) {
+  void addFirst(GroupCursor cursor) {
+    Entry entry = cursor;
+    if (!entry.isListed) {
+      entry.isListed = true;
+      entry.rank = Math.min(0, entry.rank);
+      var ahead = new ArrayList<GroupCursor>(0);
+      while (!cursors.isEmpty() && ((Entry) first()).rank < entry.rank) {
         ahead.add(cursors.remove());
       }
       cursors.addFirst(cursor);
@@ -107,34 +99,27 @@ public final class ReadyCursors<C extends ReadyCursors.Entry> {
     }
   }
 
-  /** Flags a cursor that is about to be added; false if it is listed already. */
-  private static boolean flag(Entry cursor) {
-    boolean isNew = !cursor.isListed;
-    cursor.isListed = true;
-    return isNew;
-  }
-
   private static void unflag(Entry cursor) {
     cursor.isListed = false;
   }
 
   /** Takes the first cursor out, for a caller that only looks at it and puts it in front again. */
-  public C borrowFirst() {
+  public GroupCursor borrowFirst() {
     var cursor = cursors.remove();
     unflag(cursor);
     return cursor;
   }
 
   /** Takes the first cursor out for a pop. */
-  public C takeFirst() {
+  public GroupCursor takeFirst() {
     var cursor = borrowFirst();
-    var entry = entryOf(cursor);
+    Entry entry = cursor;
     entry.rank = entry.rank < 0 ? entry.rank : ++takenRank;
     return cursor;
   }
 
   /** Removes those of some cursors that are listed, and returns them. */
-  public List<C> remove(Stream<C> some) {
+  public List<GroupCursor> remove(Stream<GroupCursor> some) {
     var removed = some.filter(Entry::inReady).toList();
     removed.forEach(ReadyCursors::unflag);
     sweep();
@@ -146,14 +131,14 @@ public final class ReadyCursors<C extends ReadyCursors.Entry> {
     cursors.clear();
   }
 
-  void sort(Comparator<C> order) {
+  void sort(Comparator<GroupCursor> order) {
     var sorted = cursors.stream().sorted(order).toList();
     cursors.clear();
     cursors.addAll(sorted);
   }
 
   /** Notes that a cursor's partition leaves memory. Its entry stays until {@link #dropDetached}. */
-  public void detached(C cursor) {
+  public void detached(GroupCursor cursor) {
     detached += cursor.inReady() ? 1 : 0;
     unflag(cursor);
   }

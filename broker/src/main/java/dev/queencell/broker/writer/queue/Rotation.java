@@ -15,7 +15,7 @@ import java.util.Map;
  */
 public abstract class Rotation {
   protected final Group group;
-  protected final ReadyCursors<GroupCursor> ready = new ReadyCursors<>();
+  protected final ReadyCursors ready = new ReadyCursors();
 
   /** How far a pop has come with the reads of its messages. */
   public interface Reads {
@@ -163,7 +163,7 @@ public abstract class Rotation {
   /** Whether an unread partition has been ready for longer than any cursor. */
   protected final boolean isUnreadNext() {
     return offersUnread()
-        && (ready.isEmpty() || ready.first().isBehind(group.firstUnread.filledAs));
+        && (ready.size() == 0 || ready.first().isBehind(group.firstUnread.filledAs));
   }
 
   private boolean offersUnread() {

@@ -140,12 +140,6 @@ public final class StorageQuota {
     return isFull;
   }
 
-  /** Whether a tenant stores more than its plan allows, so that its move tasks fail. */
-  public boolean isOver(UUID tenant) {
-    long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);
-    return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) > bytesMax;
-  }
-
   /** Whether a tenant stores so much that no more of its messages may become dead letters. */
   public boolean isFarOver(UUID tenant) {
     long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);

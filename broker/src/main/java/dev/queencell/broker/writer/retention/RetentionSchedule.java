@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.retention;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.RetentionCommands.Head;
 import dev.queencell.broker.engine.RetentionCommands.Start;
+import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.clock.Wakeups;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -36,7 +38,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class RetentionSchedule {
 
   private static final long MICROS = 1_000_000L;
-  private static final long SECONDS_PER_DAY = 86_400L;
   private static final long RETRY_MICROS = 1_000_000L;
 
   /** An empty partition of a crowded queue stays at least so long after its last use. */
@@ -73,7 +74,7 @@ public final class RetentionSchedule {
     this.directory = directory;
     this.history = history;
     this.windows = windows;
-    this.cleanupMicros = cleanupDays * SECONDS_PER_DAY * MICROS;
+    this.cleanupMicros = TimeUnit.DAYS.toMicros(cleanupDays);
   }
 
   /** When the next partition is due, in broker time; read from anywhere. */
@@ -184,7 +185,7 @@ public final class RetentionSchedule {
       return removalMicros(partition);
     }
     int seconds = partition.queue.retention().firstSeconds();
-    return seconds == 0 ? Long.MAX_VALUE : expiryMicros(partition.oldestAtMicros(), seconds);
+    return expiryMicros(partition.oldestAtMicros(), seconds);
   }
 
   /** When an empty partition is removed, unless it is used again. */
@@ -246,10 +247,8 @@ public final class RetentionSchedule {
     Appointment.clear(partition);
     Appointment.setWaiting(partition, true);
     int seconds = partition.queue.retention().allSeconds();
-    long at =
-        Math.min(
-            seconds > 0 ? expiryMicros(partition.oldestAtMicros(), seconds) : Long.MAX_VALUE,
-            UpgradeGrace.endMicros(partition.queue));
+    long expiry = expiryMicros(partition.oldestAtMicros(), seconds);
+    long at = Math.min(expiry, UpgradeGrace.endMicros(partition.queue));
     if (at != Long.MAX_VALUE) {
       add(partition, at);
     }
@@ -258,9 +257,9 @@ public final class RetentionSchedule {
   /** Begins or ends the {@link UpgradeGrace} of a queue, if it is time for that. */
   public void followGrace(Queue queue) {
     if (UpgradeGrace.isPending(queue)) {
-      directory.upgraded(queue, commit.nowMicros());
+      directory.note(queue, OptionsJson.upgraded(queue.options(), commit.nowMicros()));
     } else if (UpgradeGrace.endMicros(queue) <= commit.nowMicros()) {
-      directory.upgraded(queue, 0);
+      directory.note(queue, OptionsJson.upgraded(queue.options(), 0));
       queue.reconsiderCompleted();
       queue.partitions.values().forEach(this::completed);
     }
@@ -299,12 +298,15 @@ public final class RetentionSchedule {
                 && isHeadCompleted(partition)));
   }
 
-  private long expiryMicros(long createdAtMicros, int seconds) {
-    return commit.timeline().ageFrom(createdAtMicros) + seconds * MICROS;
+  /** When a message reaches an age; 0 seconds stand for never. */
+  public long expiryMicros(long createdAtMicros, int seconds) {
+    return seconds <= 0
+        ? Long.MAX_VALUE
+        : commit.timeline().ageFrom(createdAtMicros) + seconds * MICROS;
   }
 
   private boolean isOlder(long createdAtMicros, int seconds, long now) {
-    return seconds > 0 && expiryMicros(createdAtMicros, seconds) <= now;
+    return expiryMicros(createdAtMicros, seconds) <= now;
   }
 
   /** The offset below which every group has completed every message; 0 without a group. */

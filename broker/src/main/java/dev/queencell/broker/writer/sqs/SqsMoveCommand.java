@@ -94,7 +94,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
         || appends.refusal(source) != null) {
       return null;
     }
-    if (appends.quota().isOver(tenant)) {
+    if (appends.quota().isAbove(tenant, 1)) {
       return failed(task, "The cluster stores more than its plan allows (max_retained_bytes).");
     }
     if (!growth.admitsMessageGroup(destination, item.partition(), task.groupsMax())) {
