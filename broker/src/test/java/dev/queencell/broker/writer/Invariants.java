@@ -321,7 +321,7 @@ final class Invariants {
         partition);
     require(
         stored.segments() == partition.segmentCount()
-            && stored.bytes() == partition.retainedBytes(),
+            && stored.bytes() == partition.contents().bytes(),
         "a partition's segments and bytes add up",
         partition);
     require(

@@ -76,7 +76,6 @@ public final class DedupBudget {
     }
   }
 
-  /** Takes a partition's window out of memory, if it has one. */
   public void remove(Partition partition) {
     if (byUse.remove(partition)) {
       uncount(partition);

@@ -30,7 +30,6 @@ public final class PartitionKeys implements Partition.Part {
     return keys;
   }
 
-  /** Whether commands wait for a read of a partition's keys. */
   public static boolean areBeingRead(Partition partition) {
     return partition.dedupPart() instanceof PartitionKeys keys && keys.isReading;
   }

@@ -1,6 +1,6 @@
 /**
  * Decides whether a transaction id is in its partition's deduplication window, within one budget of
- * memory. Appends nothing.
+ * memory. Appends nothing; begin with {@code DedupWindows}.
  *
  * <p>An id becomes a <em>key</em> of 16 bytes, and a partition's recent keys are its
  * <em>window</em>. Once that has evicted keys, an id costs:
@@ -13,7 +13,7 @@
  *       once.
  * </ul>
  *
- * <p>{@code key_marks} holds the ranges and the end of the index, so that a new term need not read
- * a large window again.
+ * <p>A <em>survey</em> is the scan that brings the ranges up to date. {@code key_marks} holds the
+ * ranges and the end of the index, so that a new term need not read a large window again.
  */
 package dev.queencell.broker.writer.dedup;

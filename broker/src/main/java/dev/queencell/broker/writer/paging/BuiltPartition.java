@@ -32,9 +32,7 @@ public final class BuiltPartition extends Partition {
     return partition instanceof BuiltPartition built ? built.row : null;
   }
 
-  /**
-   * Whether a partition, which may have been read without its cursors, may have stored messages.
-   */
+  /** Whether a partition may have stored messages, even if it was read without cursors. */
   public static boolean mayRetain(Partition partition) {
     var row = rowOf(partition);
     return partition.retained() > 0

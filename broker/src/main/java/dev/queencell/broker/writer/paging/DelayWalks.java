@@ -45,7 +45,6 @@ public record DelayWalks(
     return Math.min(paged.dueMicros(), commit.nowMicros() + pauseMicros);
   }
 
-  /** Pages in the next partitions whose delayed backlog has fallen due. */
   boolean due(Queue queue, boolean isLoaded) {
     var paged = PagedQueue.of(queue);
     boolean isDue =
@@ -77,7 +76,6 @@ public record DelayWalks(
     }
   }
 
-  /** Pages in the next partitions in which a group's next message may be a job to defer. */
   boolean pageInUndeferred(Queue queue) {
     var paged = PagedQueue.of(queue);
     if (paged.laggingGroups().isEmpty()) {

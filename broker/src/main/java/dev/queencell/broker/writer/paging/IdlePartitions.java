@@ -359,7 +359,7 @@ public final class IdlePartitions implements Activity {
     return excess() > sizes().slack();
   }
 
-  /** Whether all idle partitions do so, including the recurring ones, which may wait longer. */
+  /** Whether all idle partitions exceed that bound, with the recurring ones. */
   @Override
   public boolean isCrowded() {
     return count() > sizes().waiting() + sizes().slack();
@@ -519,7 +519,6 @@ public final class IdlePartitions implements Activity {
     }
   }
 
-  /** Runs a task after a pause. */
   void retryIn(long micros, Runnable task) {
     var _ = clock.atMicros(commit.nowMicros() + micros, task);
   }

@@ -175,7 +175,6 @@ public final class Lap extends Rotation {
         || PagedQueue.of(group.queue).hasReadyBacklog(group);
   }
 
-  /** Begins a lap over the partitions up to an id. */
   private void begin(long lastId) {
     atId = 0;
     endId = lastId;
@@ -351,10 +350,7 @@ public final class Lap extends Rotation {
     return group.unread() > 0 && !group.isSeeding() && !group.isBeingDeleted() && isTurnNear(null);
   }
 
-  /**
-   * Whether a cursor's partition must stay in memory, because the group's status shows it, or a pop
-   * will soon reach it.
-   */
+  /** Whether a cursor must stay in memory: the group's status shows it, or its turn is near. */
   boolean needs(GroupCursor cursor) {
     if (!cursor.hasPending()) {
       return false;
@@ -415,7 +411,6 @@ public final class Lap extends Rotation {
     ready.detached(cursor);
   }
 
-  /** Removes the entries that such cursors have left, once they are worth a sweep. */
   void dropPagedOut() {
     ready.dropDetached();
   }
@@ -434,7 +429,6 @@ public final class Lap extends Rotation {
     atId = cursor.partition.id - 1;
   }
 
-  /** Moves cursors from the ready list to the waiting ones. */
   private void putBack(Stream<GroupCursor> cursors) {
     for (var cursor : ready.remove(cursors.filter(one -> !one.gone()))) {
       forgetPush(cursor);

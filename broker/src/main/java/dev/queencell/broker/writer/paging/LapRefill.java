@@ -110,7 +110,6 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     }
   }
 
-  /** Until when all pops wait for the pages that were requested. */
   long refillWaitEndMicros() {
     return PagedQueue.of(group.queue).groups.get(group).askedMicros + REFILL_WAIT_MICROS;
   }

@@ -94,7 +94,6 @@ public final class Lookups {
     return all.of(queue);
   }
 
-  /** Collects the partitions that a tenant's commands name, grouped by queue. */
   private final class Collector implements PartitionNames {
     final Map<Queue, Named> byQueue = new LinkedHashMap<>(0);
     private final UUID tenant;

@@ -148,7 +148,6 @@ public record PageIn(
         });
   }
 
-  /** Pages in all partitions that a read has found. */
   void takeAll(PartitionRead read) {
     for (var row : read.rows) {
       if (PartitionRead.isPagedOut(row)

@@ -36,10 +36,8 @@ public record PageOut(
   private static final Comparator<Partition> BY_ID = Comparator.comparingLong(one -> one.id);
 
   /**
-   * Pages out some partitions of a queue that has no read under way.
-   *
-   * @param isNamed selects the partitions that waiting commands use
-   * @return the number of evicted partitions and cursors
+   * Pages out some partitions of a queue that has no read under way, but none that a waiting
+   * command names. Returns the number of partitions and cursors that have left.
    */
   int step(Queue queue, Predicate<Partition> isNamed, int rowsMax) {
     var idle = IdlePartitions.of(queue);
@@ -135,7 +133,6 @@ public record PageOut(
     return true;
   }
 
-  /** The row with which the partition is paged out. */
   private PagedRow toRow(Partition partition, long epoch, boolean isReady) {
     int open = (int) partition.openCount();
     var deferred =

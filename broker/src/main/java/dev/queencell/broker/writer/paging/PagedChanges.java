@@ -90,7 +90,6 @@ record PagedChanges(PagedQueue paged) {
         && placement.sinceMicros() <= paged.expiresAfter.get(PagedQueue.Expiry.AGE).micros();
   }
 
-  /** Forgets a group that is being deleted. */
   void remove(Group group) {
 
     var sums = paged.sums;
@@ -145,7 +144,6 @@ record PagedChanges(PagedQueue paged) {
     }
   }
 
-  /** Empties the partitions; returns the number of their messages. */
   long purge() {
     long messages = paged.sums.retained();
     if (messages > 0) {
@@ -159,7 +157,6 @@ record PagedChanges(PagedQueue paged) {
     return messages;
   }
 
-  /** Applies the queue's new options, by which messages may be due or expire sooner. */
   void optionsChanged(QueueOptions before) {
     if (paged.count() > 0) {
       resize(RetentionPolicy.of(before).storedSize(before), paged.queue.storedSize());

@@ -152,10 +152,8 @@ final class PagedGroup {
   }
 
   /**
-   * Adds a placement.
-   *
-   * @param hasOutdatedRows earlier placements may have ended deferred messages whose rows are still
-   *     stored, so a seek by time does not replace these placements
+   * With {@code hasOutdatedRows}, earlier placements may have ended deferred messages whose rows
+   * are still stored, so a seek by time does not replace those placements.
    */
   void add(Placement next, boolean hasOutdatedRows) {
     long sinceMicros = next.sinceMicros;

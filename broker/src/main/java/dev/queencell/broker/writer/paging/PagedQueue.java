@@ -48,10 +48,7 @@ public final class PagedQueue implements PagedOut {
     COMPLETION(Order.OLDEST_MESSAGE),
     /** Deletes the empty partitions that nobody uses. */
     DISUSE(Order.LAST_USE),
-    /**
-     * Reaches the empty partitions that {@link #DISUSE} has spared, since a group pops them by
-     * name.
-     */
+    /** Deletes those that {@link #DISUSE} has spared, since a group pops them by name. */
     LONG_DISUSE(Order.LAST_USE);
 
     final Order order;
@@ -78,16 +75,10 @@ public final class PagedQueue implements PagedOut {
   /** A pop waits for the page after {@link #dueAfter}. */
   boolean isDuePageAwaited;
 
-  /**
-   * After this position, by last due times, a group's next message may be a job that has yet to be
-   * deferred.
-   */
+  /** Up to here, by last due times, no group's next message is a job that has to be deferred. */
   Position undeferredAfter = Position.END;
 
-  /**
-   * After this position, by last due times, the rows of deferred messages may have yet to follow a
-   * change of the whole queue.
-   */
+  /** Up to here, by last due times, no row of a deferred message is outdated. */
   Position outdatedAfter = Position.END;
 
   /** The number of the last change of the whole queue; a partition is paged out under it. */
@@ -323,10 +314,7 @@ public final class PagedQueue implements PagedOut {
     changed();
   }
 
-  /**
-   * Whether a group's next seek by time must wait until the rows of the jobs that its earlier seeks
-   * have ended are deleted.
-   */
+  /** Whether a group's next seek by time must wait for the deletion of outdated rows. */
   public boolean awaitsCleanup(Group group) {
     return hasOutdatedRows() && peek(group).isFull();
   }
@@ -434,7 +422,6 @@ public final class PagedQueue implements PagedOut {
     return notePositions(partition);
   }
 
-  /** Subtracts a partition that is paged in. */
   public void remove(Partition partition) {
     if (withWork > 0 && !partition.isFinished()) {
       withWork--;
@@ -457,10 +444,7 @@ public final class PagedQueue implements PagedOut {
     }
   }
 
-  /**
-   * Rewinds the groups' search positions to a partition that is paged out; true if some group may
-   * have a due message there.
-   */
+  /** Rewinds the groups' positions to a leaving partition; true if a message may be due there. */
   private boolean notePositions(Partition partition) {
     boolean isReady = false;
     long dueMicros = PageOut.dueMicros(partition, nowMicros());
@@ -516,7 +500,6 @@ public final class PagedQueue implements PagedOut {
     expiresAfter.put(rule, expiresAfter.get(rule).rewoundTo(micros));
   }
 
-  /** Whether pages have been requested for a group's lap. */
   boolean pagesInFor(Group group) {
     return peek(group).wantedSize > 0;
   }
@@ -533,7 +516,6 @@ public final class PagedQueue implements PagedOut {
         : Long.MAX_VALUE;
   }
 
-  /** Marks the groups with a paged-out backlog for the next match. */
   void touchLaggingGroups() {
     laggingGroups().forEach(group -> group.consumers.touch(null));
   }

@@ -27,9 +27,8 @@ public final class PagedReads {
   record Waiting(Request request, Consumer<Page> then) {}
 
   /**
-   * A request for the next partitions of a queue in some order.
-   *
-   * @param withCursors also reads cursors and dead letters, which may shorten the page
+   * Asks for the next partitions in an order. {@code withCursors} also reads cursors and dead
+   * letters, which may shorten the page.
    */
   public record Listing(Order order, Position after, int rowsMax, boolean withCursors)
       implements Request {}
@@ -41,9 +40,8 @@ public final class PagedReads {
   public record Search(Position after, PagedRows.Summable skipped) implements Request {}
 
   /**
-   * The partitions that a {@link Request} has found, valid only during the callback.
-   *
-   * @param next the position after which the next page begins; null at the end
+   * What a {@link Request} has found, valid only during the callback. The next page begins after
+   * {@code next}, which is null at the end.
    */
   public record Page(List<Partition> partitions, Position next) {
     public static final Page EMPTY = new Page(List.of(), null);

@@ -49,9 +49,7 @@ final class PagedSums implements PagedOut.Totals {
 
   Tally backlog = Tally.NONE;
 
-  /**
-   * For each group, the part of {@link #stored} that it reads. The bytes are not kept up to date.
-   */
+  /** For each group, the part of {@link #stored} that it reads; its bytes are not kept current. */
   final Map<Group, Tally> readByGroup = new HashMap<>();
 
   final Map<Group, Tally> backlogByGroup = new HashMap<>();

@@ -49,9 +49,7 @@ import java.util.stream.LongStream;
  * later epoch. Building applies those changes, so the objects are as if they had never left memory.
  */
 final class PartitionRead {
-  /**
-   * The most rows of open messages that one read brings. A partition with more is not paged out.
-   */
+  /** The most rows of open messages in one read. A partition with more is not paged out. */
   static final int DEFERRED_ROWS_MAX = OpenCommit.OPEN_MESSAGES_MAX;
 
   final Queue queue;
@@ -65,9 +63,7 @@ final class PartitionRead {
   private final PagedQueue paged;
   private final Map<Long, Group> groupsById = new HashMap<>();
 
-  /**
-   * The groups with a recorded subscription or seek, which may give them a cursor without a row.
-   */
+  /** The groups with a placement, which may give them a cursor without a row. */
   private final List<Group> groupsWithPlacements = new ArrayList<>(0);
 
   private final boolean readsCursors;
@@ -88,9 +84,7 @@ final class PartitionRead {
   /** By partition id, the number of its dead letters. */
   private Map<Long, Long> deadLetters = Map.of();
 
-  /**
-   * Where placements put cursors: by start time and partition id, the first offset written since.
-   */
+  /** By a placement's start time and a partition's id, the first offset written since. */
   private final Map<Long, Map<Long, Long>> offsetsByStartTime = new HashMap<>();
 
   /** For each time that some placement starts from, the epoch of the last such placement. */
@@ -115,11 +109,7 @@ final class PartitionRead {
         });
   }
 
-  /**
-   * Begins a read, and marks it as the one that its queue may have under way.
-   *
-   * @param withCursors false reads only the partitions' own rows
-   */
+  /** Begins a queue's one read. Without cursors, it reads only the partitions' own rows. */
   static PartitionRead begin(Queue queue, boolean withCursors) {
     var reads = PagedQueue.of(queue).reads;
     reads.isUnderWay = true;
@@ -271,9 +261,7 @@ final class PartitionRead {
             || row.deferred().rows() > 0);
   }
 
-  /**
-   * The partitions of the {@link #rows}: those in memory as they are, and the others newly built.
-   */
+  /** The partitions of the {@link #rows}: those in memory as they are, the others newly built. */
   List<Partition> partitions(Cursors cursors) {
     return rows.stream()
         .map(

@@ -35,7 +35,6 @@ public final class PartitionWalk {
   private static final int TURNS_MAX = 32;
   private static final long RETRY_MICROS = 100_000;
 
-  /** The asynchronous action that the walk runs on each partition. */
   public interface Turn {
     /**
      * Handles a partition in any number of steps, and then runs {@code done}.
@@ -119,10 +118,8 @@ public final class PartitionWalk {
   }
 
   /**
-   * Gives each remaining partition its turn.
-   *
-   * @param onProgress runs after each turn and each page
-   * @param then runs at the end, also if the group is gone
+   * Gives each remaining partition its turn. {@code onProgress} runs after each turn and each page,
+   * and {@code then} at the end, also if the group is gone.
    */
   public void run(Turn turn, Runnable onProgress, Runnable then) {
     if (isBeginningTurns) {
@@ -222,10 +219,7 @@ public final class PartitionWalk {
     return current.containsKey(partition) || waiting.containsKey(partition);
   }
 
-  /**
-   * Tells the walks of a group's queue of a seek in one partition, or for null in all paged-out
-   * ones.
-   */
+  /** Tells a queue's walks of a seek in one partition, or for null in all paged-out ones. */
   public static void sought(Group moved, Partition partition, Seek seek) {
     IdlePartitions.of(moved.queue).walks.forEach(walk -> walk.follow(moved, partition, seek));
   }

@@ -99,9 +99,7 @@ public record Walks(
     return false;
   }
 
-  /**
-   * Reads the page after a lap's position, and admits its partitions with a backlog to the window.
-   */
+  /** Reads the page after a lap's position; its partitions with a backlog join the window. */
   private void readLap(Group group, PagedGroup own) {
     long afterId = Lap.of(group).atId();
     pageIn.readCandidates(

@@ -23,6 +23,12 @@
  * the read is <em>discarded</em> and repeated. So a result never has to be merged with later
  * changes.
  *
+ * <h2>What leaves</h2>
+ *
+ * <p>{@code IdlePartitions} offers a partition that some periodic <em>reviews</em> in a row have
+ * found unused, and the oldest ones while there are too many. {@code PagingSizes} has those bounds,
+ * and the <em>slack</em> by which they may be exceeded before page-ins are held back.
+ *
  * <h2>What stays in memory</h2>
  *
  * <p>One {@code PagedQueue} stands for all paged-out partitions of a queue, with a {@code

@@ -65,9 +65,8 @@ public interface Activity {
   boolean hasRoomFor(Partition partition);
 
   /**
-   * Whether leases keep more partitions in memory than the plan includes and a group may hold.
-   *
-   * @param group null for one that does not exist yet
+   * Whether leases keep more partitions in memory than the plan includes and a group may hold. The
+   * group is null if it does not exist yet.
    */
   boolean hasTooManyLeases(Group group);
 

@@ -81,12 +81,8 @@ public final class ColdReader {
   private long stepBytes;
 
   /**
-   * Makes the reader; its thread and session start with the first read.
-   *
-   * @param opener opens its session when it is first needed
-   * @param executor runs the reads
-   * @param failed ends the term
-   * @param later runs something on the writer's thread
+   * The reader's thread and session start with the first read. {@code failed} ends the term, and
+   * {@code later} runs a task on the writer's thread.
    */
   public ColdReader(
       Callable<Storage.Reader> opener,
@@ -126,7 +122,6 @@ public final class ColdReader {
     return isShort(partition.retainedBytes, partition.segmentCount, messages);
   }
 
-  /** The same by a partition's stored bytes and segments. */
   public static boolean isShort(long bytes, int segments, long messages) {
     return messages <= SHORT_MESSAGES_MAX
         && bytes <= segments * BATCH_BYTES_MAX / ReadBatch.READS_MAX;
@@ -372,9 +367,8 @@ public final class ColdReader {
   }
 
   /**
-   * The same as {@link #fetch} for open messages, which may lie anywhere.
-   *
-   * @param gone gets the offset of each message that has been deleted
+   * The same as {@link #fetch} for open messages, which may lie anywhere. {@code gone} gets the
+   * offset of each that has been deleted.
    */
   public void fetchAt(
       BooleanSupplier popIsOver,
@@ -395,7 +389,8 @@ public final class ColdReader {
             if (segment.count() == 0) {
               gone.accept(segment.base());
             } else if (segment.base() >= partition.firstOffset) {
-              // Below the first offset it may be a straggler's copy, which is this group's alone.
+              // Below the first offset it may be an open message's copy, which is this group's
+              // alone.
               cache.add(partition, segment);
             }
           }
@@ -416,11 +411,7 @@ public final class ColdReader {
     ask(tenant, stored -> reading.apply(stored.segments()), then);
   }
 
-  /**
-   * Starts the reads that were requested since the last call.
-   *
-   * @param whenDurable runs a task once all earlier commits are durable
-   */
+  /** Starts the reads requested since the last call, once all earlier commits are durable. */
   public void start(Executor whenDurable) {
     if (!wantedIds.isEmpty()) {
       wantedIds.forEach(this::readIds);
@@ -458,7 +449,6 @@ public final class ColdReader {
     return turns.waiting();
   }
 
-  /** Whether the reader's session is open; the first read opens it. */
   public boolean isOpen() {
     return session != null;
   }

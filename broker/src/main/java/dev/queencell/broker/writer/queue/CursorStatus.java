@@ -70,9 +70,8 @@ public interface CursorStatus {
   ReadPosition position();
 
   /**
-   * The state of the job at an offset; null if only its row can tell. A dead letter is finished.
-   *
-   * @param undelivered the job's state if the group has not reached it
+   * The state of the job at an offset: {@code undelivered} if the group has not reached it, and
+   * null if only its row can tell. A dead letter is finished.
    */
   JobState stateAt(long offset, JobState undelivered, long nowMicros);
 

@@ -213,7 +213,6 @@ public final class CursorWrites {
     loggedAtClose = 0;
   }
 
-  /** Takes a deleted queue's cursors out of the next checkpoint. */
   void drop(Queue queue) {
     lagging.removeIf(cursor -> cursor.partition.queue == queue);
   }

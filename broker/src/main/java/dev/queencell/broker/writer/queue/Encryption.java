@@ -21,11 +21,7 @@ public record Encryption(PayloadCipher cipher) {
     return options.encryptionEnabled() && !cipher.loaded() ? NO_KEY : null;
   }
 
-  /**
-   * Checks new options of a queue.
-   *
-   * @throws OptionRefusedException when they enable encryption without a key
-   */
+  /** Refuses new options of a queue that enable encryption without a key. */
   public void check(QueueOptions options) {
     if (refusal(options) != null) {
       throw new OptionRefusedException(

@@ -80,7 +80,6 @@ public final class FilledPartitions {
     return subscribers;
   }
 
-  /** Counts a group that has begun to subscribe. */
   public void subscribe(Group group) {
     subscribers.add(group);
     recount(group);

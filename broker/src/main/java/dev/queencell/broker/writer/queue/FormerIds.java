@@ -23,17 +23,10 @@ public final class FormerIds {
   private final MemoryAccounting accounting;
   private final Map<UUID, Kept> byTenant = new ConcurrentHashMap<>();
 
-  /**
-   * A tenant's id map, with the wakeup that ends it.
-   *
-   * @param table null while the tenant is unloaded
-   */
+  /** A tenant's id map, or null while the tenant is unloaded, with the wakeup that ends it. */
   private record Kept(Table table, Wakeups.Wakeup<Runnable> expiry) {}
 
-  /**
-   * One tenant's map from former to present partition ids, as a sorted array. It is immutable once
-   * it is passed to the writer.
-   */
+  /** One tenant's former and present ids, as a sorted array; immutable once the writer has it. */
   public static final class Table {
     /** The numbers of an id: former queue and partition, present queue and partition. */
     private static final int NUMBERS = 4;

@@ -82,7 +82,6 @@ public final class Group {
   /** The limits of the group's last pop; null for unknown. */
   private MessageLimits terms;
 
-  /** The group defers no message before this time, since a seek is under way. */
   private long defersFromMicros;
 
   /** Null unless a deletion has had to requeue messages first. */
@@ -139,7 +138,6 @@ public final class Group {
       expiresAtMicros = micros;
     }
 
-    /** Ends the requeue, and resumes the requests that wait for it. */
     public void finishRequeue() {
       requeued = true;
       List.copyOf(waiting).forEach(Runnable::run);
@@ -214,10 +212,7 @@ public final class Group {
 
   // The subscription.
 
-  /**
-   * @throws IllegalStateException for a change that no rule makes; that ends the term before the
-   *     change is committed
-   */
+  /** A change that no rule makes throws, which ends the term before it is committed. */
   private void become(Subscription next) {
     if (!subscription.leadsTo(next)) {
       throw new IllegalStateException(
@@ -284,7 +279,6 @@ public final class Group {
     return subscription == Subscription.UNPLACED;
   }
 
-  /** Whether the group's cursors are being placed, or wait for a backfill. */
   public boolean isSeeding() {
     return subscription == Subscription.SEEDING || subscription == Subscription.BACKFILLING;
   }
@@ -332,10 +326,7 @@ public final class Group {
     return queue.options.orphanedAtMicros() > createdAtMicros;
   }
 
-  /**
-   * Whether the group's deletion began over an hour ago, and neither that deletion nor an
-   * inheritance is under way.
-   */
+  /** Whether a deletion began over an hour ago, and neither it nor an inheritance is under way. */
   public boolean isDeletionAbandoned() {
     return hasOrphaned()
         && commit.nowMicros() > queue.options.orphanedAtMicros() + ABANDONED_MICROS
@@ -398,7 +389,6 @@ public final class Group {
     lastPopMicros = commit.nowMicros();
   }
 
-  /** Notes the limits that a pop has brought. */
   public void poppedUnder(MessageLimits limits) {
     terms = limits;
   }
@@ -415,19 +405,14 @@ public final class Group {
     }
   }
 
-  /** Counts messages that become open; fewer for a negative number. */
   public void opened(int messages) {
     openMessages = Counts.add(openMessages, messages, "a group's open messages");
   }
 
-  /**
-   * Counts cursors that begin to wait at the limit of open messages; fewer for a negative number.
-   */
   public void atOpenLimit(int cursors) {
     cursorsAtOpenLimit = Counts.add(cursorsAtOpenLimit, cursors, "starved cursors");
   }
 
-  /** Counts open messages that are leased; fewer for a negative number. */
   public void leased(int messages) {
     leasedMessages = Counts.add(leasedMessages, messages, "a group's leased messages");
   }
@@ -437,9 +422,7 @@ public final class Group {
     cutMessages = Counts.add(cutMessages, messages, "a group's cut calls");
   }
 
-  /**
-   * Keeps the group from deferring messages until a time, while a seek visits the deferred ones.
-   */
+  /** Defers no message until a time, while a seek visits the deferred ones. */
   public void pauseDeferralsUntil(long micros) {
     defersFromMicros = micros;
   }
@@ -454,10 +437,7 @@ public final class Group {
     reportLag();
   }
 
-  /**
-   * The group's cursors in memory, by partition id; {@code Cursors.views} adds those that are only
-   * implied.
-   */
+  /** The cursors in memory, by partition id; {@code Cursors.views} adds the implied ones. */
   public List<GroupCursor> cursors() {
     return cursors.stream().sorted(Comparator.comparingLong(one -> one.partition.id)).toList();
   }
@@ -466,7 +446,6 @@ public final class Group {
     return cursors.size();
   }
 
-  /** Notes a cursor that has come into memory. */
   void list(GroupCursor cursor) {
     cursor.indexInGroup = cursors.size();
     cursors.add(cursor);

@@ -59,10 +59,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   /** Retention has deleted the offsets below this; 0 when no gap is known. */
   long skipTo;
 
-  /**
-   * The result of a lease renewal: how many spans or messages were still leased, and the time until
-   * the first of them expires.
-   */
+  /** How many spans or messages a renewal found leased, and the time until the first expires. */
   public record Renewal(int count, long earliestNanos) {}
 
   public GroupCursor(Group group, Partition partition, long committed) {

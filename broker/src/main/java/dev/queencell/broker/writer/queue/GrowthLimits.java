@@ -73,7 +73,6 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
         || tenants.sums(tenant).groups() < groupsMax;
   }
 
-  /** The same for a pop's group. */
   public boolean admitsGroup(Queue queue, PopRequest pop) {
     return admitsGroup(pop.tenant(), queue, pop.group(), pop.allowed().groupsMax());
   }
@@ -107,7 +106,6 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
                     * partitionsMax(queue, plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE));
   }
 
-  /** Whether fewer partitions of a queue have work than its plan allows. */
   public boolean isBelowPartitionCap(Queue queue) {
     return queue.activity.withWork()
         < tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);

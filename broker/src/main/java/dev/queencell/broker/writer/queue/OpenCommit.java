@@ -40,7 +40,6 @@ public final class OpenCommit {
   /** The bytes of stored messages that the commit files as dead letters, or moves. */
   private long copiedBytes;
 
-  /** The number of messages that the commit appends. */
   int messagesAppended;
 
   /** Tenants for which the commit responds to a lagging consumer. */
@@ -85,7 +84,6 @@ public final class OpenCommit {
     disk.wrote(tenant, ROW_BYTES + bytes);
   }
 
-  /** Counts bytes of stored messages that the commit files as dead letters, or moves. */
   public void copied(long bytes) {
     copiedBytes += bytes;
   }
@@ -110,7 +108,6 @@ public final class OpenCommit {
     return timeline;
   }
 
-  /** The commit's time by the wall clock. */
   public long wallMicros() {
     return timeline.wallMicros(nowMicros);
   }
@@ -221,19 +218,16 @@ public final class OpenCommit {
     }
   }
 
-  /** Takes the partitions that have left memory off the next checkpoint. */
   public void dropDetached() {
     checkpointDue.removeIf(partition -> partition.isDetached);
   }
 
-  /** Takes a deleted partition out of the next checkpoint. */
   public void drop(Partition partition) {
     if (partition.checkpointDue) {
       checkpointDue.remove(partition);
     }
   }
 
-  /** Takes a deleted queue out of the next checkpoint. */
   public void drop(Queue queue) {
     cursors.drop(queue);
     queueRows.remove(queue);

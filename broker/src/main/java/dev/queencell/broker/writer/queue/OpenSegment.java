@@ -30,12 +30,7 @@ public final class OpenSegment {
     this.base = base;
   }
 
-  /**
-   * Adds a message.
-   *
-   * @param traceId null for none
-   * @param key what deduplication must find it by later, or null
-   */
+  /** Adds a message. The trace id may be null, and so may the key for deduplication. */
   public void add(UUID id, PushItem item, UUID traceId, TransactionKey key) {
     framesBytes +=
         Frames.sizeBytes(

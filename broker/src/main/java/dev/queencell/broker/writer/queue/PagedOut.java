@@ -22,9 +22,7 @@ public interface PagedOut {
 
   Totals totals();
 
-  /**
-   * Whether a recount is under way, until which the backlogs in the totals are only upper bounds.
-   */
+  /** Whether a recount is under way, until which the totals' backlogs are only upper bounds. */
   boolean isCounting();
 
   /** The queue's backlog; during a recount, a lower bound. */
@@ -79,18 +77,14 @@ public interface PagedOut {
 
   /**
    * Totals of the partitions, so that reporting a queue needs no read: what is <em>stored</em>, and
-   * the <em>backlog</em> that groups have yet to complete. While {@link PagedOut#isCounting}, the
-   * backlogs are only upper bounds.
+   * the <em>backlog</em> that groups have yet to complete.
    */
   interface Totals {
 
     /** All paged-out partitions, and the messages in their segments. */
     Tally stored();
 
-    /**
-     * The queue's backlog: in each partition that of the slowest group, or all messages if no group
-     * reads the partition.
-     */
+    /** The queue's backlog: in each partition that of the slowest group; all where none reads. */
     Tally backlog();
 
     /**
@@ -108,10 +102,7 @@ public interface PagedOut {
     /** All stored messages: those in segments, and the {@link #outliving} ones. */
     long retained();
 
-    /**
-     * The open messages whose segments retention has deleted, and which survive as copies in their
-     * own rows.
-     */
+    /** The open messages that survive only as copies: retention has deleted their segments. */
     long outliving();
 
     /** What the rows of all groups' open messages count towards the storage quota. */

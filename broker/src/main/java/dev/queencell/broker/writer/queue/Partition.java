@@ -122,21 +122,18 @@ public class Partition extends FilledPartitions.Entry {
     return open;
   }
 
-  /** Counts a message that the open segment has got. */
   public void appended(OpenCommit commit) {
     nextOffset++;
     queue.size.grew();
     commit.messagesAppended++;
   }
 
-  /** Takes the open segment away, to seal it. */
   public OpenSegment closeSegment() {
     var closed = open;
     open = null;
     return closed;
   }
 
-  /** Counts a sealed segment in the partition's size and times. */
   public void sealed(long createdAt, int packedBytes) {
     if (segmentCount == 0) {
       oldestAtMicros = createdAt;
@@ -248,7 +245,6 @@ public class Partition extends FilledPartitions.Entry {
         + queue.storedSize().overheadBytes(segmentCount, sealedEnd() - firstOffset, spanMicros());
   }
 
-  /** The time between the oldest and the newest stored message. */
   public long spanMicros() {
     return segmentCount == 0 ? 0 : newestAtMicros - oldestAtMicros;
   }
@@ -439,7 +435,6 @@ public class Partition extends FilledPartitions.Entry {
     }
   }
 
-  /** Forgets cached segments that lie below an offset. */
   public void uncacheBelow(long offset) {
     cached.removeIf(segment -> segment.end() <= offset);
     letGoIfEmpty();
@@ -470,7 +465,7 @@ public class Partition extends FilledPartitions.Entry {
     return high;
   }
 
-  /** The messages that are stored: in segments, or only as the copies of stragglers. */
+  /** The messages that are stored: in segments, or only as the copies of open messages. */
   public long retained() {
     return nextOffset - firstOffset + outliving();
   }
@@ -492,7 +487,6 @@ public class Partition extends FilledPartitions.Entry {
     return Stream.of(cursors).mapToLong(cursor -> cursor.stored().deferredBytes()).sum();
   }
 
-  /** The open messages of all groups. */
   public long openCount() {
     return Stream.of(cursors).mapToLong(GroupCursor::openCount).sum();
   }
@@ -529,10 +523,6 @@ public class Partition extends FilledPartitions.Entry {
 
   public int segmentCount() {
     return segmentCount;
-  }
-
-  public long retainedBytes() {
-    return retainedBytes;
   }
 
   public long oldestAtMicros() {

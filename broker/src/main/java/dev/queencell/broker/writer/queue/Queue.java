@@ -150,7 +150,6 @@ public final class Queue {
         .count();
   }
 
-  /** The number of pops that are parked on the queue, in all its groups. */
   public int parkedPops() {
     return groups.values().stream().mapToInt(group -> group.consumers.count()).sum();
   }
@@ -179,12 +178,10 @@ public final class Queue {
     return hasChanged;
   }
 
-  /** Notes the serial number of a discovery pop that got messages from the queue. */
   public void servedAs(long number) {
     served = number;
   }
 
-  /** Counts the stored bytes of copies; fewer for a negative number. */
   public void copied(long bytes) {
     copyBytes += bytes;
   }
@@ -236,9 +233,7 @@ public final class Queue {
     return options.delaysMessages() && QueueOptions.DELIVERY_SHARED.equals(options.delivery());
   }
 
-  /**
-   * Whether this is a standard queue of SQS, which chooses among a few partitions by their number.
-   */
+  /** Whether this is a standard SQS queue, which chooses among a few partitions by number. */
   public boolean hasFewPartitions() {
     return options.sqs() != null && !isFifo();
   }

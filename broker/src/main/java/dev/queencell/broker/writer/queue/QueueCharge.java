@@ -163,7 +163,6 @@ public final class QueueCharge {
     update();
   }
 
-  /** Counts a group of the queue that has registered. */
   public void registered(Group group) {
     byNameCursors = Counts.add(byNameCursors, -group.cursorCount(), "pinned cursors");
     registeredGroups++;
@@ -205,12 +204,10 @@ public final class QueueCharge {
     return !accounting.isExceeded();
   }
 
-  /** See {@link MemoryAccounting#admitsExtraPartitions}. */
   public boolean admitsExtraPartitions() {
     return accounting.admitsExtraPartitions(queue.key.tenant());
   }
 
-  /** See {@link MemoryAccounting#isShort}. */
   public boolean isMemoryShort() {
     return accounting.isShort(queue.key.tenant());
   }

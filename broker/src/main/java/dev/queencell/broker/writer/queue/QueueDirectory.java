@@ -139,7 +139,6 @@ public final class QueueDirectory {
     return partitionCount;
   }
 
-  /** The paged-out partitions of the queues in memory. */
   public long pagedOutCount() {
     return pagedOutCount;
   }
@@ -187,7 +186,6 @@ public final class QueueDirectory {
     return queue(tenant, name, IMPLICIT);
   }
 
-  /** Finds a queue, or creates it with {@code encryptionEnabled}. */
   public Queue queueForEncrypted(UUID tenant, String name) {
     return queue(tenant, name, IMPLICIT_ENCRYPTED);
   }
@@ -309,7 +307,6 @@ public final class QueueDirectory {
     queue.charge.described();
   }
 
-  /** Takes a stored queue into memory. */
   public Queue load(QueueRow row) {
     var queue = newQueue(row.id(), row.tenant(), row.name());
     queue.mayBeIn(row.slots(), row.hashSlots());
@@ -359,9 +356,8 @@ public final class QueueDirectory {
   }
 
   /**
-   * The partition of an item, created with its queue when it is new.
-   *
-   * @param previous the partition of the item before, which most often is the same; or null
+   * The partition of an item, created with its queue when it is new. {@code previous} is that of
+   * the item before, which most often is the same; or null.
    */
   public Partition partition(UUID tenant, PushItem item, Partition previous) {
     if (previous != null
@@ -462,7 +458,6 @@ public final class QueueDirectory {
     return group;
   }
 
-  /** Takes a new or a stored group into memory. */
   public Group add(Queue queue, GroupRow row) {
     var group = new Group(queue, row, commit, features.rotation, features.consumers);
     queue.groups.put(row.name(), group);

@@ -96,7 +96,6 @@ public final class QueueMinutes {
     counters.ackMessages.add(messages);
   }
 
-  /** Counts the completion of a message by its handle. */
   public void ackedByHandle(Queue queue, boolean succeeded) {
     acked(queue, succeeded ? 1 : 0, succeeded ? 0 : 1);
     counters.ackMessages.add(succeeded ? 1 : 0);
@@ -267,7 +266,6 @@ public final class QueueMinutes {
     }
   }
 
-  /** The newest minute that was closed. */
   public LastMinute lastMinute() {
     var written = last;
     var queues = new ArrayList<QueueMinute>();

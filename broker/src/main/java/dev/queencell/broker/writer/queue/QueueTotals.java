@@ -73,9 +73,7 @@ public record QueueTotals(Queue queue) {
     return group.cursorCount() + paged().readBy(group).partitions();
   }
 
-  /**
-   * A group's backlog, plus all messages of the partitions that it does not read; null reads none.
-   */
+  /** A group's backlog, plus all messages of the partitions it does not read; null reads none. */
   public long depth(Group group) {
     long messages = paged().depthOf(group).messages();
     for (var partition : queue.partitions.values()) {

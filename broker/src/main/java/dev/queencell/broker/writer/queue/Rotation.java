@@ -64,10 +64,7 @@ public abstract class Rotation {
     return ready.size() + (offersUnread() ? group.unread : 0);
   }
 
-  /**
-   * The first cursor of a ready list that is not empty. Call this before {@link #take} or {@link
-   * #borrow}.
-   */
+  /** The first cursor of a ready list that is not empty; call it before taking or borrowing. */
   public final GroupCursor first() {
     if (isUnreadNext()) {
       putFirst(beginReading(group.firstUnread));
@@ -89,7 +86,6 @@ public abstract class Rotation {
 
   // What changes the ready list.
 
-  /** Notes a new cursor. */
   public abstract void added(GroupCursor cursor);
 
   /** Notes new messages, which may earn a cursor an early turn. */

@@ -25,9 +25,8 @@ public record Seek(long sinceMicros, boolean back) {
   }
 
   /**
-   * Whether an open message before the new position stays as it is.
-   *
-   * @param skips the seek passes messages that were never delivered
+   * Whether an open message before the new position stays as it is. {@code skips} says that the
+   * seek passes messages that were never delivered.
    */
   public boolean keeps(boolean scheduled, boolean skips) {
     return back || (scheduled && !skips);
@@ -35,8 +34,7 @@ public record Seek(long sinceMicros, boolean back) {
 
   /**
    * Whether the row of a deferred message goes, because the message is completed or read anew.
-   *
-   * @param start the next offset to deliver after the seek
+   * {@code start} is the next offset to deliver after the seek.
    */
   public boolean ends(OpenRow row, long start, boolean skips) {
     return row.offset() >= start

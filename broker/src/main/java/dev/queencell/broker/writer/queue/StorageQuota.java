@@ -59,9 +59,8 @@ public final class StorageQuota {
   }
 
   /**
-   * Refuses a request that adds to the storage of a full tenant.
-   *
-   * @throws HttpProblem 403, with what takes up the storage if the caller may know that
+   * Refuses with 403 a request that adds to the storage of a full tenant. The refusal says what
+   * takes up the storage, if the caller may know that.
    */
   public void require(UUID tenant, QueueCaps caps) {
     if (refuses(tenant, caps)) {
@@ -146,16 +145,12 @@ public final class StorageQuota {
     return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) - marginBytes(bytesMax) > bytesMax;
   }
 
-  /** Whether a tenant stores more than a share of its quota. */
   public boolean isAbove(UUID tenant, double share) {
     long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);
     return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) > bytesMax * share;
   }
 
-  /**
-   * Adds bytes that were just stored, such as a dead letter or a job's result, to the current
-   * measurement.
-   */
+  /** Adds bytes just stored, such as a dead letter or a job's result, to the measurement. */
   public void copied(UUID tenant, long bytes) {
     measured.computeIfPresent(tenant, (_, before) -> before + bytes);
   }

@@ -27,7 +27,6 @@ public abstract class StoredCursor {
     return cursor.revision > 0;
   }
 
-  /** Notes the revision of the row from which the cursor was built. */
   public final void builtFrom(CursorRow row) {
     cursor.revision = row.revision();
   }

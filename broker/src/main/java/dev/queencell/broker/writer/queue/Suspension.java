@@ -14,7 +14,6 @@ public record Suspension(Why why, Wakeups.Wakeup<Runnable> wakeup, long untilMic
 
   static final Suspension NONE = new Suspension(null, null, 0);
 
-  /** Why the delivery of a partition is paused. */
   public enum Why {
     /** The partition's next message is not due yet. */
     DELAY,
@@ -30,7 +29,6 @@ public record Suspension(Why why, Wakeups.Wakeup<Runnable> wakeup, long untilMic
     return why != null;
   }
 
-  /** Whether the partition waits for the end of a {@code retryDelay}. */
   public boolean awaitsRetry() {
     return why == Why.RETRY;
   }

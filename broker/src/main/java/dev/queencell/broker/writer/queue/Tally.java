@@ -42,9 +42,7 @@ public record Tally(
         open.plus(more.open, sign));
   }
 
-  /**
-   * Turns a tally of stored messages into the backlog of a group that has completed none of them.
-   */
+  /** Turns a tally of stored messages into the backlog of a group that has completed none. */
   public Tally unread() {
     return new Tally(filled, filled, messages, 0, bytes);
   }
@@ -84,9 +82,7 @@ public record Tally(
   public record Open(long messages, long waiting, long waitingPartitions, long bytes) {
     public static final Open NONE = new Open(0, 0, 0, 0);
 
-    /**
-     * Adds (sign 1) or subtracts (-1) another count. Without messages, the result is {@link #NONE}.
-     */
+    /** Adds (sign 1) or subtracts (-1) another count; {@link #NONE} if no message is left. */
     public Open plus(Open more, int sign) {
       if (more.messages == 0) {
         return this;

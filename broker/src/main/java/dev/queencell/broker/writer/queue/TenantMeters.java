@@ -35,7 +35,6 @@ public final class TenantMeters {
   private final Map<UUID, Counters> own = new ConcurrentHashMap<>();
   private final Counters other = new Counters();
 
-  /** The counters of one tenant: pushes, popped messages, acknowledgements and dead letters. */
   static final class Counters {
     private final AtomicLongArray values = new AtomicLongArray(COUNTS.size());
 

@@ -158,9 +158,7 @@ public final class RetentionSchedule {
     }
   }
 
-  /**
-   * Reschedules a partition whose messages or whose cleanup may have waited for a deleted group.
-   */
+  /** Reschedules a partition whose messages or cleanup may have waited for a deleted group. */
   public void lostReader(Partition partition) {
     completed(partition);
     watch(partition);
@@ -336,10 +334,8 @@ public final class RetentionSchedule {
   }
 
   /**
-   * Moves the first offsets of partitions past the segments that have expired by now.
-   *
-   * @param heads some of the oldest segments of each partition
-   * @return the partitions that have rows to delete
+   * Moves the first offsets of partitions past those of their oldest segments ({@code heads}) that
+   * have expired by now. Returns the partitions that have rows to delete.
    */
   public List<Dead> expire(List<Partition> partitions, Map<Long, List<Head>> heads) {
     long now = commit.nowMicros();

@@ -20,7 +20,6 @@ public final class UpgradeGrace {
     return queue.options().upgradedAtMicros() < 0;
   }
 
-  /** Whether a queue is in its grace period. */
   public static boolean isRunning(Queue queue) {
     return queue.options().upgradedAtMicros() > 0;
   }

@@ -1,5 +1,11 @@
 /**
- * Decides when old segments and empty partitions are deleted. Reads and deletes no row; the
- * retention thread does that.
+ * Decides when old segments (stored batches of messages) and empty partitions are deleted; begin
+ * with {@code RetentionSchedule}. It reads and deletes no row; retention's own thread does that.
+ *
+ * <p>A partition is <em>watched</em> until its oldest segment may expire. The thread then
+ * <em>takes</em> it, and reads its oldest segments (<em>heads</em>). The writer moves the first
+ * offset past the expired ones, and the thread deletes (<em>sweeps</em>) their rows. The removal of
+ * an unused empty partition is its <em>cleanup</em>, which comes sooner in a <em>crowded</em>
+ * queue: one with more partitions than its plan includes.
  */
 package dev.queencell.broker.writer.retention;
