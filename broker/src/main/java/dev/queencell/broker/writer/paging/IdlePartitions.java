@@ -344,7 +344,6 @@ public final class IdlePartitions implements Activity {
 
   /** How many partitions have to leave before their time. */
   private int excess() {
-
     if (count() <= all.shortSizes.waiting()) {
       return 0;
     }

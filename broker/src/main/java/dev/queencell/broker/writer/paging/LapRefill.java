@@ -23,7 +23,6 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
 
   /** Refills a window that runs low, before a pop takes up to {@code width} partitions. */
   void refillFor(int width) {
-
     if (!lap.isOn() || !delivers()) {
       return;
     }

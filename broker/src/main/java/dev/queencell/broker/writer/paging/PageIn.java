@@ -159,7 +159,6 @@ public record PageIn(
 
   /** Pages in a partition that a read has built. */
   void take(Partition partition) {
-
     var idle = IdlePartitions.of(partition.queue);
     idle.walks.forEach(walk -> walk.beforePageIn(partition));
     PagedQueue.of(partition.queue).remove(partition);

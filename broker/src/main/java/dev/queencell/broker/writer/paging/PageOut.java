@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.DeferredTotals;
 import dev.queencell.broker.store.Rows.PagedRow;
 import dev.queencell.broker.writer.dedup.DedupBudget;
@@ -94,7 +95,6 @@ public record PageOut(
   }
 
   private static boolean isWanted(Partition partition, List<Group> consumingSubscribers) {
-
     return consumingSubscribers.stream().anyMatch(partition::hasDueFor)
         || Stream.of(partition.cursors())
             .map(cursor -> cursor.group)
@@ -159,6 +159,11 @@ public record PageOut(
       first = Math.min(first, cursor.times().nextDueOrExpiryMicros());
     }
     return first == Long.MAX_VALUE ? 0 : first;
+  }
+
+  /** Where a partition stands in the order of last writes. */
+  static Position writePosition(Partition partition) {
+    return new Position(partition.writtenMicros(), partition.name);
   }
 
   private boolean mayLeave(Partition partition) {

@@ -91,7 +91,6 @@ record PagedChanges(PagedQueue paged) {
   }
 
   void remove(Group group) {
-
     var sums = paged.sums;
     boolean changesBacklog =
         sums.readBy(group).partitions() > 0

@@ -90,7 +90,6 @@ public final class PartitionWalk {
       Stream<Partition> inMemory,
       Predicate<Partition> isWanted,
       ToLongFunction<Partition> work) {
-
     this.group = group;
     this.queue = group.queue;
 

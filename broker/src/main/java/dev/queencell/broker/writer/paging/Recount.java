@@ -82,7 +82,7 @@ final class Recount {
 
   /** Accounts for a partition that is paged out (1) or in (-1) during the recount. */
   void follow(Partition partition, int sign) {
-    if (partition.writePosition().compareTo(after) <= 0) {
+    if (PageOut.writePosition(partition).compareTo(after) <= 0) {
       counted.count(partition, sign);
     }
   }

@@ -126,7 +126,7 @@ public record Walks(
     var reached = page.reached();
     for (var partition : page.partitions()) {
       if (takeIfReady(group, partition)) {
-        reached = partition.writePosition();
+        reached = PageOut.writePosition(partition);
         break;
       }
     }

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
@@ -287,11 +286,6 @@ public class Partition extends FilledPartitions.Entry {
   public boolean hasDueFor(Group group) {
     var cursor = cursor(group);
     return cursor == null ? pendingFor(group) > 0 : cursor.times().hasDue();
-  }
-
-  /** Where the partition stands in the order of last writes. */
-  public Position writePosition() {
-    return new Position(writtenMicros(), name);
   }
 
   /**
