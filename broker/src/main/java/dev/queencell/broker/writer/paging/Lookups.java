@@ -72,7 +72,7 @@ public final class Lookups {
     if (directory.pagedOutCount() == 0 || term.equals(command.lookedUpIn())) {
       return false;
     }
-    var unknown = new Collector(command.tenant, true);
+    var unknown = new Collector(directory, command.tenant, true);
     command.namePartitions(unknown);
     var left = new AtomicInteger(unknown.byQueue.size());
     Runnable then =
@@ -89,18 +89,20 @@ public final class Lookups {
 
   /** The partitions of a queue that some commands of its tenant name. */
   Named namedBy(Stream<Command> commands, Queue queue) {
-    var all = new Collector(queue.key.tenant(), false);
+    var all = new Collector(directory, queue.key.tenant(), false);
     commands.forEach(command -> command.namePartitions(all));
     return all.of(queue);
   }
 
-  private final class Collector implements PartitionNames {
+  private static final class Collector implements PartitionNames {
     final Map<Queue, Named> byQueue = new LinkedHashMap<>(0);
+    private final QueueDirectory directory;
     private final UUID tenant;
     private final boolean onlyUnknown;
     private Queue last;
 
-    Collector(UUID tenant, boolean onlyUnknown) {
+    Collector(QueueDirectory directory, UUID tenant, boolean onlyUnknown) {
+      this.directory = directory;
       this.tenant = tenant;
       this.onlyUnknown = onlyUnknown;
     }

@@ -31,7 +31,7 @@ public final class Group {
 
   public final long createdAtMicros;
   public final Consumers consumers;
-  final OpenCommit commit;
+  private final OpenCommit commit;
 
   private Subscription subscription;
 
@@ -457,6 +457,10 @@ public final class Group {
       last.indexInGroup = cursor.indexInGroup;
       cursors.set(last.indexInGroup, last);
     }
+  }
+
+  void changed(GroupCursor cursor) {
+    commit.dirty(cursor);
   }
 
   public long nowMicros() {

@@ -84,7 +84,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
 
   /** Marks the cursor for the open commit, which writes or logs its state when it closes. */
   public void markDirty() {
-    group.commit.dirty(this);
+    group.changed(this);
   }
 
   /** Notes that the cursor is deleted or leaves memory. */
