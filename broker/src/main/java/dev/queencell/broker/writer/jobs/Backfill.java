@@ -80,13 +80,8 @@ final class Backfill {
     sources(target.group, target.partition).forEach(sources::add);
   }
 
-  /** Whether other groups hold messages of a partition whose segments are gone. */
-  static boolean isNeeded(Group group, Partition partition) {
-    return group.queue.hasCopies() && sources(group, partition).findAny().isPresent();
-  }
-
   /** The cursors of other groups that hold messages whose segments are gone. */
-  private static Stream<MessageCursor> sources(Group group, Partition partition) {
+  static Stream<MessageCursor> sources(Group group, Partition partition) {
     return Stream.of(partition.cursors())
         .filter(cursor -> cursor.group != group && cursor instanceof MessageCursor)
         .map(MessageCursor.class::cast)
@@ -180,7 +175,10 @@ final class Backfill {
     }
     budget.chargeDeferral(target.group, alone.frames().length);
     message.dueMicros = Math.max(target.dueMicros(alone), commit.nowMicros());
-    target.addBackfilled(message, alone);
+    // The cursor has passed the message, or else retention has deleted its segment.
+    target.handedOut = Math.max(target.passed(), target.partition.firstOffset() - 1);
+    target.offloaded().addDeferred(message, alone);
+    target.deferred.rewindTo(message.dueMicros);
     given.addLong(message.offset);
   }
 

@@ -29,10 +29,10 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   /** When messages are next to be deferred, or the deferred ones reviewed. */
   private long deferralDueMicros() {
     long now = cursor.nowMicros();
-    if (cursor.deferred != null && cursor.deferred.isIdle()) {
-      cursor.deferred = null;
+    if (cursor.deferred.isIdle()) {
+      cursor.deferred = DeferredMessages.NONE;
     }
-    long at = cursor.deferred == null ? Long.MAX_VALUE : cursor.deferred.dueMicros(now);
+    long at = cursor.deferred.dueMicros(now);
     if (!cursor.awaitsRead
         && !cursor.open.waiting.isEmpty()
         && MessageCursor.waitsLong(cursor.open.waiting.last(), now)) {
@@ -51,14 +51,10 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
             ? Long.MAX_VALUE
             : Math.min(
                 cursor.offloadsAtMicros, cursor.nowMicros() + DeferredMessages.WAIT_MICROS_MIN);
-    if (cursor.redeliveries != null
-        && cursor.redeliveries.count == 0
-        && !cursor.redeliveries.isReading()) {
-      cursor.redeliveries = null;
+    if (cursor.redeliveries.count == 0 && !cursor.redeliveries.isReading()) {
+      cursor.redeliveries = OffloadedRedeliveries.NONE;
     }
-    return cursor.redeliveries == null
-        ? cursor.offloadsAtMicros
-        : Math.min(cursor.offloadsAtMicros, cursor.redeliveries.dueMicros());
+    return Math.min(cursor.offloadsAtMicros, cursor.redeliveries.dueMicros());
   }
 
   @Override
@@ -66,28 +62,23 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     if (cursor.isAtOpenLimit()) {
       return 0;
     }
-    if (isDeferralRefused() && cursor.openCount() == cursor.offloaded().deferredCount()) {
+    if (isDeferralRefused() && cursor.openCount() == cursor.deferred.count) {
       // The look-ahead's retries are no reason to keep the tenant in memory.
       return Math.min(
-          cursor.lookAhead.refusedDueMicros(),
-          cursor.deferred == null ? Long.MAX_VALUE : cursor.deferred.dueMicros(cursor.nowMicros()));
+          cursor.lookAhead.refusedDueMicros(), cursor.deferred.dueMicros(cursor.nowMicros()));
     }
-    return cursor.wakeupMicros();
+    return cursor.wakeupMicros;
   }
 
   /** Does all that is due; the caller settles the cursor. */
   void runDue(MessageTimeouts timeouts, ColdReader reader) {
     cursor.headDueMicros = cursor.headDueMicros <= cursor.nowMicros() ? 0 : cursor.headDueMicros;
     timeouts.begin(cursor);
-    if (cursor.deferred != null) {
-      cursor.deferred.review(cursor.nowMicros());
-    }
+    cursor.deferred.review(cursor.nowMicros());
     if (cursor.offloadsAtMicros <= cursor.nowMicros()) {
       cursor.offloaded().offloadVisible();
     }
-    if (cursor.redeliveries != null) {
-      cursor.redeliveries.review(cursor.nowMicros());
-    }
+    cursor.redeliveries.review(cursor.nowMicros());
     if (cursor.lookAhead != null) {
       cursor.lookAhead.look(reader);
     }
@@ -99,7 +90,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     boolean waits =
         first != null
             && first.state() == State.WAITING
-            && first.offset < cursor.offloaded().redeliveryFrom(0);
+            && first.offset < cursor.redeliveries.firstFrom(0);
     return Math.max(cursor.suspension().untilMicros(), waits ? first.dueMicros : 0);
   }
 
@@ -121,14 +112,12 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   public long nextWaitingDueMicros() {
     return Math.min(
         cursor.open.waiting.isEmpty() ? Long.MAX_VALUE : cursor.open.waiting.first().dueMicros,
-        cursor.deferred == null ? Long.MAX_VALUE : cursor.deferred.upcomingMicros());
+        cursor.deferred.upcomingMicros());
   }
 
   @Override
   public long nextDueOrExpiryMicros() {
-    return Math.min(
-        nextWaitingDueMicros(),
-        cursor.deferred == null ? Long.MAX_VALUE : cursor.deferred.expiryMicros());
+    return Math.min(nextWaitingDueMicros(), cursor.deferred.expiryMicros());
   }
 
   /** Whether the look-ahead has yet to decide on the first new message, which may be delayed. */
@@ -156,9 +145,14 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   private boolean fitsInRows() {
     return cursor.offloaded().isAllInRows()
         && nextDueOrExpiryMicros() > cursor.nowMicros() + GroupCursor.DUE_LEAD_MICROS
-        && (cursor.offloaded().startsWithJob() || cursor.partition.queue.activity.isCrowded())
-        && (cursor.offloaded().deferredCount() >= cursor.openCount()
-            || !cursor.lacksStorageToDefer());
+        && (startsWithJob() || cursor.partition.queue.activity.isCrowded())
+        && (cursor.deferred.count >= cursor.openCount() || !cursor.lacksStorageToDefer());
+  }
+
+  /** Whether all open messages are deferred, and the first waits for a delay, not a retry. */
+  private boolean startsWithJob() {
+    var first = cursor.deferred.first();
+    return cursor.deferred.count == cursor.openCount() && first != null && first.deliveries() == 0;
   }
 
   @Override

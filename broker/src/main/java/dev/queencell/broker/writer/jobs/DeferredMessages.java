@@ -39,6 +39,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * messages ({@link Backfill}) may rewind them.
  */
 final class DeferredMessages {
+  /** Shared by all cursors that defer nothing; {@link MessageCursor#deferred()} replaces it. */
+  static final DeferredMessages NONE = new DeferredMessages(null, null);
 
   /** A shorter wait is spent in memory, which spares it a copy and two reads. */
   static final long WAIT_MICROS_MIN = GroupCursor.DUE_LEAD_MICROS;
@@ -118,6 +120,10 @@ final class DeferredMessages {
     boolean isCurrent(OpenRow row) {
       return contains(row.offset()) && !added.contains(row.offset());
     }
+
+    List<OpenRow> current(List<OpenRow> rows) {
+      return rows.stream().filter(this::isCurrent).toList();
+    }
   }
 
   DeferredMessages(MessageCursor cursor, ColdReader reader) {
@@ -131,7 +137,7 @@ final class DeferredMessages {
   }
 
   boolean contains(long offset) {
-    return offsets.contains(offset);
+    return count > 0 && offsets.contains(offset);
   }
 
   /** Whether nothing is deferred and no read is under way. */
@@ -154,13 +160,20 @@ final class DeferredMessages {
     return dueCount > 0 ? firstDue : upcoming;
   }
 
+  /** The same as a message that is in no cursor. */
+  OpenMessage firstMessage() {
+    return first() == null ? null : new OpenMessage(first());
+  }
+
   void addOffsetsTo(Roaring64NavigableMap others) {
-    others.or(offsets);
+    if (count > 0) {
+      others.or(offsets);
+    }
   }
 
   /** The number of messages below an offset. */
   long countBelow(long offset) {
-    return offset <= 0 ? 0 : offsets.rankLong(offset - 1);
+    return offset <= 0 || count == 0 ? 0 : offsets.rankLong(offset - 1);
   }
 
   /** The offsets of the messages from one rank to before another, ascending. */
@@ -238,6 +251,10 @@ final class DeferredMessages {
   }
 
   void save(StateOutput out) {
+    out.flag(this != NONE);
+    if (this == NONE) {
+      return;
+    }
     var bitmap = new ByteArrayOutputStream();
     offsets.runOptimize();
     try {
@@ -273,17 +290,13 @@ final class DeferredMessages {
   private void remove(OpenRow row) {
     offsets.removeLong(row.offset());
     charge(-row.copyBytes() - ROW_OVERHEAD_BYTES);
-    dueCount -= DueKey.of(row).compareTo(counted) <= 0 ? 1 : 0;
-    outdated |= row.offset() == firstOnSideOf(row).offset();
+    boolean isCounted = DueKey.of(row).compareTo(counted) <= 0;
+    var first = isCounted ? firstDue : upcoming;
+    dueCount -= isCounted ? 1 : 0;
+    outdated |= first == null || first.offset() == row.offset();
     if (--count == 0) {
       clear();
     }
-  }
-
-  /** The first row on a row's side of {@link #counted}. */
-  private OpenRow firstOnSideOf(OpenRow row) {
-    var first = DueKey.of(row).compareTo(counted) <= 0 ? firstDue : upcoming;
-    return first == null ? row : first;
   }
 
   /** Forgets all messages, and writes nothing. */
@@ -385,7 +398,7 @@ final class DeferredMessages {
   void loadByKeys(List<TransactionKey> keys, Runnable then) {
     var highs = keys.stream().map(TransactionKey::high).toList();
     var lows = keys.stream().map(TransactionKey::low).toList();
-    readCurrent(rows -> rows.byKeys(highs, lows), rows -> load(rows, then));
+    read(rows -> rows.byKeys(highs, lows), (read, rows) -> load(read.current(rows), then));
   }
 
   private void load(List<OpenRow> rows, Runnable then) {
@@ -401,12 +414,7 @@ final class DeferredMessages {
 
   /** Reads the rows of those offsets that are still deferred when the read ends. */
   void readAt(List<Long> wanted, Consumer<List<OpenRow>> then) {
-    readCurrent(rows -> rows.byOffsets(wanted), then);
-  }
-
-  private void readCurrent(
-      SqlFunction<DeferredRows, List<OpenRow>> query, Consumer<List<OpenRow>> then) {
-    read(query, (read, rows) -> then.accept(rows.stream().filter(read::isCurrent).toList()));
+    read(rows -> rows.byOffsets(wanted), (read, rows) -> then.accept(read.current(rows)));
   }
 
   private void read(
@@ -501,6 +509,9 @@ final class DeferredMessages {
 
   /** Notes the time, and returns when the messages need a {@link #review}. */
   long dueMicros(long nowMicros) {
+    if (this == NONE) {
+      return Long.MAX_VALUE;
+    }
     upcoming = count == dueCount ? null : upcoming;
     upcomingIsDue = upcoming != null && upcoming.dueAtMicros() <= nowMicros;
     countIfOnly();
@@ -521,29 +532,29 @@ final class DeferredMessages {
     }
     inReview = true;
     nextReviewMicros = nowMicros + REVIEW_MICROS;
-    Runnable end =
-        () -> {
-          inReview = false;
-          cursor.settle();
-        };
     if (expiryMicros() <= nowMicros) {
-      readAt(offsetsAt(0, Math.min(count, EXPIRY_ROWS_MAX)), rows -> expire(rows, end));
+      readAt(offsetsAt(0, Math.min(count, EXPIRY_ROWS_MAX)), this::expire);
     } else {
-      readByTime(outdated ? loaded : counted, COUNT_ROWS_MAX, 0, end);
+      readByTime(outdated ? loaded : counted, COUNT_ROWS_MAX, 0, this::endReview);
     }
   }
 
-  private void expire(List<OpenRow> oldest, Runnable then) {
+  private void endReview() {
+    inReview = false;
+    cursor.settle();
+  }
+
+  private void expire(List<OpenRow> oldest) {
     for (var row : oldest) {
       if (cursor.expiryMicros(row.createdAtMicros()) > cursor.nowMicros()) {
         // An older message may have been deferred during the read.
         oldestMicros = countBelow(row.offset()) == 0 ? row.createdAtMicros() : oldestMicros;
-        then.run();
+        endReview();
         return;
       }
       close(row);
     }
     nextReviewMicros = oldest.isEmpty() ? nextReviewMicros : 0;
-    then.run();
+    endReview();
   }
 }

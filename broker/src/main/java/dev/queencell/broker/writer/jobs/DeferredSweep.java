@@ -79,7 +79,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
             && cursor instanceof MessageCursor messages
             && ((seek != null && messages.offloaded().needsSweep(place, seek))
                 || (sweepsRedeliveries
-                    && messages.offloaded().redeliveryFrom(0) < partition.firstOffset()))) {
+                    && messages.redeliveries.firstFrom(0) < partition.firstOffset()))) {
           toSweep.add(
               new SweptCursor(cursor.group.name, new PartitionId(queue.id, partition.id), place));
         }
@@ -104,10 +104,10 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     } else if (!hasSoughtRedeliveries
         && (below == Long.MAX_VALUE || below == 0)
         && seek.isByTime()
-        && cursor.offloaded().redeliveryCount() > 0) {
+        && cursor.redeliveries.count > 0) {
       hasSoughtRedeliveries = true;
       cursor.redeliveries().seekCopies(seek, 0, this::resume);
-    } else if (below == 0 || cursor.offloaded().deferredCount() == 0) {
+    } else if (below == 0 || cursor.deferred.count == 0) {
       finish(new Swept(0, 0));
     } else {
       read(cursors, cursor);

@@ -41,13 +41,13 @@ record DueMessages(MessageCursor cursor) {
   }
 
   private long inOrderFrom(long offset) {
-    if (cursor.open.visible.isEmpty() && cursor.redeliveries == null) {
+    if (cursor.open.visible.isEmpty() && cursor.redeliveries.count == 0) {
       return NONE;
     }
     if (!cursor.keepsOrder()) {
       return firstFrom(offset, false);
     }
-    long offloaded = cursor.offloaded().redeliveryFrom(offset);
+    long offloaded = cursor.redeliveries.firstFrom(offset);
     var inMemory = cursor.open.after(offset - 1);
     if (inMemory == null || offloaded < inMemory.offset) {
       return offloaded;
@@ -74,8 +74,7 @@ record DueMessages(MessageCursor cursor) {
 
   private long firstFrom(long offset, boolean returned) {
     return Math.min(
-        cursor.open.visibleFrom(offset, returned),
-        cursor.offloaded().redeliveryFrom(offset, returned));
+        cursor.open.visibleFrom(offset, returned), cursor.redeliveries.firstFrom(offset, returned));
   }
 
   /** The messages that pops deliver again next, up to the first that needs a load. */
@@ -89,7 +88,7 @@ record DueMessages(MessageCursor cursor) {
     if (cursor.open.visible.isEmpty()) {
       return false;
     }
-    if (cursor.redeliveries == null && !cursor.keepsOrder()) {
+    if (cursor.redeliveries == OffloadedRedeliveries.NONE && !cursor.keepsOrder()) {
       return true;
     }
     return cursor.open.at(inOrderFrom(0)) != null || nextRedeliveries().findFirst().isPresent();
@@ -97,13 +96,8 @@ record DueMessages(MessageCursor cursor) {
 
   /** Whether the deferred message that is loaded next is a returned one, and due. */
   boolean isFirstDeferredReturned() {
-    var first = cursor.offloaded().dueDeferredCount() > 0 ? cursor.deferred.first() : null;
+    var first = cursor.deferred.dueCount() > 0 ? cursor.deferred.first() : null;
     return first != null && first.wasLeased();
-  }
-
-  /** Whether to {@link #loadDeferred} even though other returned messages could fill the pop. */
-  boolean isTimeToLoad() {
-    return cursor.turns.untilLoad() == 0;
   }
 
   /** Loads the first deferred messages, which then take their turns in the round. */
@@ -111,11 +105,6 @@ record DueMessages(MessageCursor cursor) {
     var turns = cursor.turns;
     cursor.turns = new Turns(turns.next(), turns.roundEnd(), 2 * messagesMax, turns.othersFirst());
     cursor.deferred.loadDue(messagesMax, then);
-  }
-
-  /** Whether returned messages get the first half of the next pop. */
-  boolean isTurnOfReturned() {
-    return !cursor.turns.othersFirst();
   }
 
   /**

@@ -63,7 +63,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
   private boolean loadsRedeliveries(QueueDirectory directory, Queue queue) {
     for (var handle : handles) {
       var cursor = cursor(directory, queue, handle);
-      if (cursor != null && cursor.offloaded().isRedelivery(handle.offset())) {
+      if (cursor != null && cursor.redeliveries.contains(handle.offset())) {
         var same = handles.stream().filter(each -> each.partitionId().equals(handle.partitionId()));
         cursor.offloaded().loadAt(same.map(Handle::offset).toList(), this::resumeInTime);
         return true;
@@ -147,7 +147,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
           && (cursor.concurrencyLeft() == 0 || !cursor.mayHide(message))) {
         return HandleOutcome.NOT_HELD;
       }
-      message.leftItsBatch();
+      message.leaseSize = OpenMessage.APART;
       var state = seconds == 0 ? State.VISIBLE : State.LEASED;
       cursor.place(message, state, message.leaseId, due);
       return HandleOutcome.DONE;

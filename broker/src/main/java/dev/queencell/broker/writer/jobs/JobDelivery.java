@@ -41,8 +41,11 @@ public record JobDelivery(
     var cursor = (MessageCursor) any;
     new MessageOffer(cursor, basket, reader, budget, timeouts).offerNext();
     if (cursor.fetching()) {
-      int inRows = cursor.offloaded().redeliveryCount() + cursor.offloaded().dueDeferredCount();
-      basket.awaitRead(cursor, cursor.deliverableAfterRead(), inRows == 0);
+      int inRows = cursor.redeliveries.count + cursor.deferred.dueCount();
+      // New messages may follow once the offloaded redeliveries are in memory.
+      long behind = cursor.offloaded().anyBeforeNew() ? cursor.undelivered() : 0;
+      long messagesMax = Math.min(cursor.deliverable() + behind, cursor.concurrencyLeft());
+      basket.awaitRead(cursor, messagesMax, inRows == 0);
     }
   }
 

@@ -14,7 +14,6 @@ import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
 import java.util.List;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -75,7 +74,7 @@ public record JobHandover(
 
   @Override
   public boolean needsBackfill(Group group, Partition partition) {
-    return Backfill.isNeeded(group, partition);
+    return group.queue.hasCopies() && Backfill.sources(group, partition).findAny().isPresent();
   }
 
   private boolean needsBackfillSince(Group group, Partition partition, long sinceMicros) {
@@ -151,25 +150,20 @@ public record JobHandover(
 
   @Override
   public void requeue(List<Group> groups, Runnable then) {
-    new Requeue(commit, reader, appends, deadLetters, then).start(groups);
+    new Requeue(commit, reader, appends, deadLetters).start(groups, then);
   }
 
   /**
-   * Gives each partition with copies of a group a turn, which runs its second argument at its end.
+   * A walk over the partitions in which a group has copies.
    *
    * @param isWorthReading selects among those that are not in memory
    */
-  static void visitCopies(
-      Group group,
-      Predicate<Partition> isWorthReading,
-      BiConsumer<Partition, Runnable> turn,
-      Runnable onProgress,
-      Runnable then) {
+  static PartitionWalk walkOfCopies(Group group, Predicate<Partition> isWorthReading) {
     var walk = walk(group, withCopies(group), one -> Requeue.hasCopies(group, one));
     if (mayHavePagedCopies(group)) {
       walk.addPagedOut(isWorthReading);
     }
-    walk.run((partition, _, done) -> turn.accept(partition, done), onProgress, then);
+    return walk;
   }
 
   @Override
@@ -205,8 +199,7 @@ public record JobHandover(
     long work =
         partition.nextOffset() - partition.firstOffset() + partition.deferredBytes() / 1_024;
     for (var cursor : partition.cursors()) {
-      int deferred =
-          cursor instanceof MessageCursor messages ? messages.offloaded().deferredCount() : 0;
+      int deferred = cursor instanceof MessageCursor messages ? messages.deferred.count : 0;
       work += deferred < cursor.openCount() ? Integer.MAX_VALUE : deferred;
     }
     return work;

@@ -162,7 +162,10 @@ final class LookAhead {
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
       message.dueMicros = due;
       cursor.offloaded().addDeferred(message, walk.only(segment, next));
-      cursor.passWithoutPop(next);
+      long before = Math.min(cursor.beforeLookAhead, cursor.passed());
+      cursor.headDueMicros = 0;
+      cursor.pass(next);
+      cursor.beforeLookAhead = before;
     }
     nextMicros = now;
   }

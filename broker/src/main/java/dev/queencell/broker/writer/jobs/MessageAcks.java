@@ -420,7 +420,7 @@ final class MessageAcks implements Acks {
   @Override
   public AckOutcome[] apply() {
     reportCalls();
-
+    long now = commit.nowMicros();
     var filed = new boolean[messages.length];
     var heldBy = new UUID[messages.length];
     for (int i = 0; i < messages.length; i++) {
@@ -430,14 +430,17 @@ final class MessageAcks implements Acks {
     }
     deciding.forEach(
         (message, index) -> {
-          if (status(index) == AckStatus.COMPLETED) {
+          var item = batch.items.get(index);
+          if (item.status() == AckStatus.COMPLETED) {
             cursor.close(message);
           } else if (fate(message) == AckStatus.GIVE_BACK) {
-            giveBack(message, batch.items.get(index));
+            giveBack(message, item);
           } else if (status(index) == AckStatus.POSTPONE) {
-            cursor.postpone(message, batch.items.get(index).retryDelayMs());
+            // The delivery still counts towards partitionRate.
+            message.uncountAttempt();
+            cursor.place(message, State.WAITING, null, now + item.retryDelayMs() * 1_000L);
           } else if (verdicts[index] == AckVerdict.DONE) {
-            fail(message, batch.items.get(index));
+            fail(message, item);
           }
         });
     cursor.group.acknowledged();
@@ -503,7 +506,9 @@ final class MessageAcks implements Acks {
       return;
     }
     long delayMicros = item.backoffMs(backoffMs(message, item)) * 1_000;
-    message.failed(decision.retries(), comesAlone(message, item, decision.retries()));
+    message.alone |= comesAlone(message, item, decision.retries());
+    message.failures = decision.retries();
+    message.unanswered = 0;
     var state = delayMicros == 0 ? State.VISIBLE : State.WAITING;
     cursor.place(message, state, null, delayMicros == 0 ? 0 : now + delayMicros);
   }

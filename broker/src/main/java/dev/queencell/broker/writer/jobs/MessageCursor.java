@@ -64,11 +64,9 @@ final class MessageCursor extends GroupCursor {
   /** No waiting message is deferred before this time, after a refusal or a load. */
   long defersFromMicros;
 
-  /** Null while no message is deferred. */
-  DeferredMessages deferred;
-
-  /** Null while no redelivery is offloaded. */
-  OffloadedRedeliveries redeliveries;
+  // The offloaded messages. To add one, use the method of the same name.
+  DeferredMessages deferred = DeferredMessages.NONE;
+  OffloadedRedeliveries redeliveries = OffloadedRedeliveries.NONE;
 
   /** When the visible messages are offloaded; the largest number while there are none. */
   long offloadsAtMicros = Long.MAX_VALUE;
@@ -90,7 +88,9 @@ final class MessageCursor extends GroupCursor {
 
   PartitionRate rate = PartitionRate.UNUSED;
   private Wakeups.Wakeup<Runnable> wakeup;
-  private long wakeupMicros;
+
+  /** The time of the one wakeup; the largest number without one. */
+  long wakeupMicros = Long.MAX_VALUE;
 
   /** The {@link #heldBytes} that the memory accounting has been charged. */
   private int chargedBytes;
@@ -208,14 +208,12 @@ final class MessageCursor extends GroupCursor {
       first = open.after(first.offset);
     }
     long needed = first == null ? passed() + 1 : first.offset;
-    completeUpTo(
-        (redeliveries == null ? needed : redeliveries.firstWithoutCopy(committed() + 1, needed))
-            - 1);
+    completeUpTo(redeliveries.firstWithoutCopy(committed() + 1, needed) - 1);
   }
 
   @Override
   public int openCount() {
-    return open.size() + offloaded().deferredCount() + offloaded().redeliveryCount();
+    return open.size() + deferred.count + redeliveries.count;
   }
 
   /**
@@ -231,7 +229,7 @@ final class MessageCursor extends GroupCursor {
   }
 
   OffloadedRedeliveries redeliveries() {
-    if (redeliveries == null) {
+    if (redeliveries == OffloadedRedeliveries.NONE) {
       redeliveries = new OffloadedRedeliveries(this, commit, reader);
     }
     return redeliveries;
@@ -251,7 +249,7 @@ final class MessageCursor extends GroupCursor {
   }
 
   DeferredMessages deferred() {
-    if (deferred == null) {
+    if (deferred == DeferredMessages.NONE) {
       deferred = new DeferredMessages(this, reader);
     }
     return deferred;
@@ -265,7 +263,7 @@ final class MessageCursor extends GroupCursor {
 
   @Override
   public int waitingCount() {
-    return open.waiting.size() + offloaded().deferredCount() - offloaded().dueDeferredCount();
+    return open.waiting.size() + deferred.count - deferred.dueCount();
   }
 
   @Override
@@ -282,8 +280,8 @@ final class MessageCursor extends GroupCursor {
   boolean outlivesSegments() {
     var first = open.after(-1);
     return (first != null && first.offset < partition.firstOffset())
-        || offloaded().redeliveryFrom(0) < partition.firstOffset()
-        || (deferred != null && deferred.countBelow(partition.firstOffset()) > 0);
+        || redeliveries.firstFrom(0) < partition.firstOffset()
+        || deferred.countBelow(partition.firstOffset()) > 0;
   }
 
   /**
@@ -303,7 +301,7 @@ final class MessageCursor extends GroupCursor {
     var first = open.after(segment.base() - 1);
     return super.needs(segment)
         || (first != null && first.offset < segment.end())
-        || offloaded().redeliveryFrom(segment.base()) < segment.end();
+        || redeliveries.firstFrom(segment.base()) < segment.end();
   }
 
   boolean wasDelivered() {
@@ -318,21 +316,12 @@ final class MessageCursor extends GroupCursor {
   @Override
   public long deliverable() {
     long messages = due().isNextInMemory() ? open.visible.size() : 0;
-    if (redeliveries != null && !isAtOpenLimit() && (!ordered || due().anyInOrder())) {
-      messages += redeliveries.count;
-    }
-    messages += isAtOpenLimit() ? 0 : offloaded().dueDeferredCount();
-    if (!isAtOpenLimit() && headDueMicros == 0 && admitsNew()) {
-      messages += undelivered();
+    if (!isAtOpenLimit) {
+      messages +=
+          redeliveries.count > 0 && (!ordered || due().anyInOrder()) ? redeliveries.count : 0;
+      messages += deferred.dueCount() + (headDueMicros == 0 && admitsNew() ? undelivered() : 0);
     }
     return Math.min(messages, concurrencyLeft());
-  }
-
-  /** The most messages that a pop can get once the cursor's read has returned. */
-  long deliverableAfterRead() {
-    // New messages may follow once the offloaded redeliveries are in memory.
-    return Math.min(
-        deliverable() + (offloaded().anyBeforeNew() ? undelivered() : 0), concurrencyLeft());
   }
 
   /** How many more messages {@code partitionConcurrency} lets be leased. */
@@ -370,21 +359,6 @@ final class MessageCursor extends GroupCursor {
     changed(message);
   }
 
-  /** Defers a {@link Backfill}'s message, which the cursor has passed or which has no segment. */
-  void addBackfilled(OpenMessage message, Segment alone) {
-    handedOut = Math.max(passed(), partition.firstOffset() - 1);
-    offloaded().addDeferred(message, alone);
-    deferred.rewindTo(message.dueMicros);
-  }
-
-  /** Moves behind the first new message, which the look-ahead has deferred. */
-  void passWithoutPop(long offset) {
-    long before = Math.min(beforeLookAhead, passed());
-    headDueMicros = 0;
-    pass(offset);
-    beforeLookAhead = before;
-  }
-
   /** Whether a message of some bytes may be deferred; see {@link OpenBudget#defers}. */
   OpenBudget.Deferral requestDeferral(int bytes) {
     return budget.defers(group, bytes);
@@ -399,10 +373,6 @@ final class MessageCursor extends GroupCursor {
   /** Gives the row of a message in memory a copy, so that the message's segment may go. */
   void copy(OpenMessage message, Segment alone) {
     partition.queue.copied(alone.frames().length - message.copyBytes);
-    writeCopy(message, alone);
-  }
-
-  void writeCopy(OpenMessage message, Segment alone) {
     message.copyBytes = alone.frames().length;
     writeCopy(message.offset, alone);
   }
@@ -476,7 +446,8 @@ final class MessageCursor extends GroupCursor {
    */
   void cut(OpenMessage message, long timeLeftMs) {
     unlist(message);
-    message.cut(Math.min(message.dueMicros, nowMicros() + timeLeftMs * 1_000));
+    message.leaseSize = OpenMessage.CUT;
+    message.dueMicros = Math.min(message.dueMicros, nowMicros() + timeLeftMs * 1_000);
     list(message);
     changed(message);
   }
@@ -488,16 +459,9 @@ final class MessageCursor extends GroupCursor {
     list(waiting);
   }
 
-  /** Has the messages of a lease come again one by one. */
-  void singleOut(UUID leaseId) {
-    for (var message : open.of(leaseId)) {
-      message.alone = true;
-      changed(message);
-    }
-  }
-
   void close(OpenMessage message) {
-    forget(message);
+    release(message);
+    message.become(State.CLOSED);
     changed(message);
   }
 
@@ -511,11 +475,6 @@ final class MessageCursor extends GroupCursor {
     return message != null;
   }
 
-  private void forget(OpenMessage message) {
-    release(message);
-    message.become(State.CLOSED);
-  }
-
   /** Takes a message out of memory. */
   void release(OpenMessage message) {
     unlist(message);
@@ -524,11 +483,12 @@ final class MessageCursor extends GroupCursor {
     partition.queue.copied(-message.copyBytes);
   }
 
+  /** Enters a message into the indexes and counts of its state; {@link #unlist} undoes that. */
   private void list(OpenMessage message) {
-    if (message.state() == State.LEASED && open.anyOf(message.leaseId) == null) {
-      leases.add(message.leaseId, message.holder, this);
-    }
     if (message.state() == State.LEASED) {
+      if (open.anyOf(message.leaseId) == null) {
+        leases.add(message.leaseId, message.holder, this);
+      }
       budget.leased(this, 1);
       group.cut(message.isCut() ? 1 : 0);
     }
@@ -540,16 +500,18 @@ final class MessageCursor extends GroupCursor {
     if (message.state() == State.LEASED) {
       budget.leased(this, -1);
       group.cut(message.isCut() ? -1 : 0);
-    }
-    if (message.state() == State.WAITING && message.deferred && deferred != null) {
+      if (open.anyOf(message.leaseId) == null) {
+        leases.remove(message.leaseId, this);
+      }
+    } else if (message.state() == State.WAITING
+        && message.deferred
+        && deferred != DeferredMessages.NONE) {
       // The row was loaded before its time, and may have hidden the next row from the last review.
       deferred.reviewSoon();
     }
-    if (message.state() == State.LEASED && open.anyOf(message.leaseId) == null) {
-      leases.remove(message.leaseId, this);
-    }
   }
 
+  /** Has the open commit write a message's row. */
   void changed(OpenMessage message) {
     if (unwritten.isEmpty()) {
       unwritten = new ArrayList<>();
@@ -569,7 +531,7 @@ final class MessageCursor extends GroupCursor {
     advance();
     charge();
     long at = new CursorSchedule(this).planNext();
-    if (at != Long.MAX_VALUE && (wakeup == null || at < wakeupMicros)) {
+    if (at < wakeupMicros) {
       cancelWakeup();
       wakeupMicros = at;
       wakeup = timeouts.wakeupAt(at, this, this::onWakeup);
@@ -604,20 +566,17 @@ final class MessageCursor extends GroupCursor {
     return message.dueMicros > nowMicros + DeferredMessages.WAIT_MICROS_MIN;
   }
 
-  /** The time of the one wakeup; the largest number without one. */
-  long wakeupMicros() {
-    return wakeup == null ? Long.MAX_VALUE : wakeupMicros;
-  }
-
   private void cancelWakeup() {
     if (wakeup != null) {
       wakeup.cancel();
       wakeup = null;
+      wakeupMicros = Long.MAX_VALUE;
     }
   }
 
   private void onWakeup() {
     wakeup = null;
+    wakeupMicros = Long.MAX_VALUE;
     new CursorSchedule(this).runDue(timeouts, reader);
     settle();
   }
@@ -663,23 +622,12 @@ final class MessageCursor extends GroupCursor {
     }
   }
 
-  /** Makes a message wait, and takes back its delivery from all but {@code partitionRate}. */
-  void postpone(OpenMessage message, int waitMs) {
-    message.uncountAttempt();
-    place(message, State.WAITING, null, nowMicros() + waitMs * 1_000L);
-  }
-
   /** Makes the messages of a lease, or of all for null, visible; false without any. */
   boolean endLease(UUID leaseId) {
     var leased = open.of(leaseId);
     leased.forEach(message -> place(message, State.VISIBLE, null, 0));
     settle();
     return !leased.isEmpty();
-  }
-
-  /** Notes that a pop has found the next new message not to be due before a time. */
-  void blockNewUntil(long micros) {
-    headDueMicros = micros;
   }
 
   /** Completes a message that a user has made a dead letter. */
@@ -703,9 +651,9 @@ final class MessageCursor extends GroupCursor {
     lookAnew();
   }
 
-  /** Applies a seek to a message in memory; see {@link Seek#keeps} for {@code skips}. */
-  void seek(OpenMessage message, Seek seek, boolean skips) {
-    apply(new CursorSeek(seek, handedOut, partition.firstOffset(), skips), message);
+  /** Applies a seek that skips nothing to one message in memory. */
+  void seek(OpenMessage message, Seek seek) {
+    apply(new CursorSeek(seek, handedOut, partition.firstOffset(), false), message);
   }
 
   private void apply(CursorSeek move, OpenMessage message) {
@@ -740,7 +688,10 @@ final class MessageCursor extends GroupCursor {
   public void discard() {
     retire();
     budget.endWaitAtLimit(this);
-    List.copyOf(open.all()).forEach(message -> forget(message));
+    for (var message : List.copyOf(open.all())) {
+      release(message);
+      message.become(State.CLOSED);
+    }
     offloaded().clear();
     rate = PartitionRate.UNUSED;
     charge();
@@ -754,9 +705,7 @@ final class MessageCursor extends GroupCursor {
       close(message);
       message = open.after(message.offset);
     }
-    if (redeliveries != null) {
-      redeliveries.closeBetween(committed() + 1, partition.firstOffset());
-    }
+    redeliveries.closeBetween(committed() + 1, partition.firstOffset());
     lookAnew();
   }
 
@@ -771,7 +720,7 @@ final class MessageCursor extends GroupCursor {
     return isAtOpenLimit()
         || (headDueMicros != 0 && defers() && budget.isFull(group))
         || (group.terms() != null
-            && undelivered() + offloaded().dueDeferredCount() > 0
+            && undelivered() + deferred.dueCount() > 0
             && budget.available(group, group.terms(), 0) == 0);
   }
 

@@ -115,8 +115,9 @@ final class MessageOffer implements Basket.Offer {
   /** How a step of the selection has ended. */
   private enum End {
     /** The step has no further message, so the selection may go on with the next step. */
-    EXHAUSTED,
-    COMPLETE,
+    GO_ON,
+    /** The selection is over: the offer is full, or must not pass the next message. */
+    STOP,
     /** The pop waits for a read. */
     READING
   }
@@ -151,7 +152,7 @@ final class MessageOffer implements Basket.Offer {
     if (left == 0 || timeouts.redrives(cursor, basket.request.terms().redrive(), left)) {
       return;
     }
-    if (cursor.offloaded().dueDeferredCount() == 1
+    if (cursor.deferred.dueCount() == 1
         && !due.anyInOrder()
         && !cursor.isAtOpenLimit()
         && wantsMore()
@@ -163,8 +164,8 @@ final class MessageOffer implements Basket.Offer {
 
   /** Gives each kind of message half of the offer, and what the other kind leaves. */
   private End addInTurns() {
-    boolean isTurnOfReturned = due.isTurnOfReturned();
-    var end = End.COMPLETE;
+    boolean isTurnOfReturned = !cursor.turns.othersFirst();
+    var end = End.STOP;
     // The first kind takes up to half, the second up to all the rest, the first what is then left.
     for (int turn = 0; turn < 3 && end != End.READING && !basket.isClosed(); turn++) {
       reserved = turn == 0 ? left / 2 : 0;
@@ -178,24 +179,25 @@ final class MessageOffer implements Basket.Offer {
 
   /** Adds the messages that take no turns. A further call goes on where this one stops. */
   private End addOthers() {
-    var end = End.EXHAUSTED;
+    var end = End.GO_ON;
     if (due.anyInOrder()) {
       int before = pieces.size();
       end = addOpen(due.inOrder(), inOrderCount);
       inOrderCount += pieces.size() - before;
     }
-    if (end == End.EXHAUSTED
+    if (end == End.GO_ON
         && !cursor.isAtOpenLimit()
-        && cursor.offloaded().dueDeferredCount() > 0
+        && cursor.deferred.dueCount() > 0
         && !due.isFirstDeferredReturned()) {
       end = loadDeferred();
     }
-    return end == End.EXHAUSTED && mayTakeNew() ? addNew() : end;
+    return end == End.GO_ON && mayTakeNew() ? addNew() : end;
   }
 
   /** Adds returned messages. A further call goes on where this one stops. */
   private End addReturned() {
-    if (returnedCount == 0 && due.isTimeToLoad() && loadsDeferredReturned()) {
+    // When their turn has come, deferred ones are loaded even if others could fill the pop.
+    if (returnedCount == 0 && cursor.turns.untilLoad() == 0 && loadsDeferredReturned()) {
       return End.READING;
     }
     int before = pieces.size();
@@ -204,7 +206,7 @@ final class MessageOffer implements Basket.Offer {
       returnedCount += pieces.size() - before;
       lastReturned = pieces.getLast().message().offset;
     }
-    return end == End.EXHAUSTED && wantsMore() && loadsDeferredReturned() ? End.READING : end;
+    return end == End.GO_ON && wantsMore() && loadsDeferredReturned() ? End.READING : end;
   }
 
   /** Adds the open messages at some offsets, but for so many that the offer has already. */
@@ -214,21 +216,17 @@ final class MessageOffer implements Basket.Offer {
       offsets.nextLong();
     }
     var walk = new Segment.Walk();
-    var end = End.EXHAUSTED;
-    while (end == End.EXHAUSTED && offsets.hasNext()) {
+    var end = End.GO_ON;
+    while (end == End.GO_ON && offsets.hasNext()) {
       long offset = offsets.nextLong();
       var message = cursor.open.at(offset);
       end = message == null ? loadOffloaded(offset, offsets) : addAgain(message, walk);
     }
-    dropUndeliverable();
-    return end;
-  }
-
-  private void dropUndeliverable() {
     tooOld.forEach(cursor::close);
     tooOld.clear();
     tooEarly.forEach((message, dueMicros) -> cursor.place(message, State.WAITING, null, dueMicros));
     tooEarly.clear();
+    return end;
   }
 
   /** Loads deferred messages if the first is a returned one; true when the pop waits for that. */
@@ -250,9 +248,9 @@ final class MessageOffer implements Basket.Offer {
     int available = budget.capacityToLoad(cursor.group) - basket.opening();
     cannotLoad = available <= 0 && !autoAck;
     if (cannotLoad || !wantsMore() || !readsMore()) {
-      return End.COMPLETE;
+      return End.STOP;
     }
-    var known = cursor.offloaded().firstRedelivery();
+    var known = cursor.redeliveries.first();
     if (pieces.isEmpty() && known.offset == first) {
       closeIfAlone(known);
     }
@@ -262,7 +260,7 @@ final class MessageOffer implements Basket.Offer {
           while (offsets.size() < messages && following.hasNext()) {
             offsets.add(following.nextLong());
           }
-          offsets.removeIf(offset -> !cursor.offloaded().isRedelivery(offset));
+          offsets.removeIf(offset -> !cursor.redeliveries.contains(offset));
           cursor.offloaded().loadAt(offsets, then);
         },
         available);
@@ -278,13 +276,14 @@ final class MessageOffer implements Basket.Offer {
     return cursor.admitsNew() && !cursor.isAtOpenLimit() && cursor.headDueMicros == 0;
   }
 
+  /** Hands the offer to the basket; an empty one still moves the cursor over what it set aside. */
   private void finish(End end) {
     // A cursor that waits at the open limit is not ready for its offloaded messages. The plan's
     // limit must not hold back those, so with them it waits only after an empty offer.
     isAtOpenLimit =
         pieces.isEmpty()
             ? isAtOpenLimit || cannotLoad
-            : isAtOpenLimit && cursor.offloaded().redeliveryCount() == 0;
+            : isAtOpenLimit && cursor.redeliveries.count == 0;
     if (end == End.READING) {
       cursor.settle();
     } else if (pieces.isEmpty()) {
@@ -301,34 +300,34 @@ final class MessageOffer implements Basket.Offer {
     return left > reserved && basket.hasCapacity();
   }
 
-  /** Adds an open message; {@code EXHAUSTED} when the search may go on with the next one. */
+  /** Adds an open message; {@code GO_ON} when the search may go on with the next one. */
   private End addAgain(OpenMessage message, Segment.Walk walk) {
     if (!wantsMore()) {
-      return End.COMPLETE;
+      return End.STOP;
     }
     boolean alone = comesAlone(message);
-    if (alone && pieces.isEmpty() && basket.hasOthers()) {
-      // The next pop begins here, so that busy partitions can't keep the message waiting.
-      keepTurn();
-    }
     if (alone && (!pieces.isEmpty() || basket.hasOthers())) {
-      return End.COMPLETE;
+      if (pieces.isEmpty()) {
+        // The next pop begins here, so that busy partitions can't keep the message waiting.
+        keepTurn();
+      }
+      return End.STOP;
     }
     var segment = segmentAt(message.offset);
     if (segment == null) {
       closeIfAlone(message);
-      return readsMore() ? readVisible(message) : End.COMPLETE;
+      return readsMore() ? readVisible(message) : End.STOP;
     }
     var frame = walk.frameAt(segment, message.offset);
     if (visible.isExpired(segment.createdAtMicros(), frame.delaySeconds())) {
       tooOld.add(message);
-      return End.EXHAUSTED;
+      return End.GO_ON;
     }
     if (visible.ageFrom(segment) > segment.createdAtMicros()
         && message.deliveries == 0
         && visible.delayEndMicros(segment, frame) > visible.nowMicros()) {
       tooEarly.put(message, visible.delayEndMicros(segment, frame));
-      return End.EXHAUSTED;
+      return End.GO_ON;
     }
     basket.count(frame.sizeBytes());
     if (!autoAck) {
@@ -340,7 +339,7 @@ final class MessageOffer implements Basket.Offer {
     if (alone) {
       basket.close();
     }
-    return alone ? End.COMPLETE : End.EXHAUSTED;
+    return alone ? End.STOP : End.GO_ON;
   }
 
   /**
@@ -384,6 +383,7 @@ final class MessageOffer implements Basket.Offer {
     return segment;
   }
 
+  /** Whether a missing message is read; if not, the pop makes do with the offer so far. */
   private boolean readsMore() {
     return pieces.isEmpty() || basket.waitsForReads();
   }
@@ -412,7 +412,7 @@ final class MessageOffer implements Basket.Offer {
     int available = available();
     isAtOpenLimit = available <= 0 && !autoAck;
     if (isAtOpenLimit || !readsMore() || !wantsMore()) {
-      return End.COMPLETE;
+      return End.STOP;
     }
     load(cursor.deferred()::loadDue, available);
     return End.READING;
@@ -439,7 +439,7 @@ final class MessageOffer implements Basket.Offer {
     if (!autoAck && basket.coming() > 0 && openingsLeft <= basket.coming()) {
       // Only the results of the pop's other reads can show whether any capacity is left.
       keepTurn();
-      return End.COMPLETE;
+      return End.STOP;
     }
     if (wantsMore() && mayOpen() && next == cursor.nextWanted()) {
       new ExpiredMessages(cursor, basket, reader).skip();
@@ -466,7 +466,7 @@ final class MessageOffer implements Basket.Offer {
         break;
       }
     }
-    return End.COMPLETE;
+    return End.STOP;
   }
 
   private boolean mayOpen() {
@@ -496,7 +496,7 @@ final class MessageOffer implements Basket.Offer {
     frame.skip((int) (next - segment.base()));
     for (; wantsMore() && frame.next(); next++) {
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
-      message.delayUntil(visible.delayEndMicros(segment, frame));
+      message.dueMicros = visible.delayEndMicros(segment, frame);
       if (message.dueMicros > visible.nowMicros()) {
         if (!setsAside(message, segment, frame)) {
           return;
@@ -529,8 +529,9 @@ final class MessageOffer implements Basket.Offer {
     boolean fitsMemory =
         setAside.size() < Limits.BATCH_MAX
             && openingsLeft - 1 > budget.held(cursor.group) + basket.opening() + setAside.size();
+    boolean waitsLong = MessageCursor.waitsLong(delayed, now);
     var deferral =
-        !cursor.defers() || (fitsMemory && !MessageCursor.waitsLong(delayed, now))
+        !cursor.defers() || (fitsMemory && !waitsLong)
             ? OpenBudget.Deferral.NO
             : budget.defers(cursor.group, frame.sizeBytes());
     if (deferral == OpenBudget.Deferral.NOW) {
@@ -538,18 +539,15 @@ final class MessageOffer implements Basket.Offer {
       toDefer.add(new Piece(delayed, alone, true));
     } else if (deferral == OpenBudget.Deferral.LATER) {
       headDueMicros = Math.min(delayed.dueMicros, now + deferral.pauseMicros);
-    } else if (fitsMemory && mayHoldPartition(delayed)) {
+    } else if (fitsMemory
+        && (!waitsLong || cursor.group.queue.activity.hasRoomFor(cursor.partition))) {
+      // A job that waits in memory keeps its partition there too.
+
       setAside.add(delayed);
     } else {
       headDueMicros = Math.min(delayed.dueMicros, now + NO_CAPACITY_MICROS);
     }
     return headDueMicros == 0;
-  }
-
-  /** Whether a job may wait in memory, which keeps its partition there too. */
-  private boolean mayHoldPartition(OpenMessage delayed) {
-    return !MessageCursor.waitsLong(delayed, visible.nowMicros())
-        || cursor.group.queue.activity.hasRoomFor(cursor.partition);
   }
 
   /** Moves the cursor over the new messages that were offered, set aside or found expired. */
@@ -562,7 +560,7 @@ final class MessageOffer implements Basket.Offer {
       cursor.completeBelow(next);
     }
     if (headDueMicros != 0) {
-      cursor.blockNewUntil(headDueMicros);
+      cursor.headDueMicros = headDueMicros;
     }
     if (isAtOpenLimit) {
       budget.waitAtLimit(cursor);
@@ -609,7 +607,10 @@ final class MessageOffer implements Basket.Offer {
 
   private void lease(OpenMessage message, boolean isNew, long now) {
     long until = now + basket.leaseSeconds(cursor) * MessageCursor.MICROS;
-    message.takenBy(basket.request.lease().holder(), basket.pop.number(), basket.messages(), now);
+    message.leasedAtMicros = now;
+    message.holder = basket.request.lease().holder();
+    message.popNumber = basket.pop.number();
+    message.leaseSize = basket.messages();
     if (isNew) {
       cursor.add(message, State.LEASED, basket.leaseId, until);
     } else {

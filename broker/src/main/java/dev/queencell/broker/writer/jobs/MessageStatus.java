@@ -23,10 +23,10 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
    */
   private OpenMessage first() {
     if (cursor.keepsOrder()) {
-      return earlier(cursor.open.after(-1), cursor.offloaded().firstRedelivery());
+      return earlier(cursor.open.after(-1), cursor.redeliveries.first());
     }
-    var deferred = cursor.offloaded().firstDeferred();
-    var first = earlier(cursor.open.firstNotWaiting(), cursor.offloaded().firstRedelivery());
+    var deferred = cursor.deferred.firstMessage();
+    var first = earlier(firstNotWaiting(), cursor.redeliveries.first());
     if (deferred != null && deferred.dueMicros <= cursor.nowMicros()) {
       deferred.become(State.VISIBLE);
       first = first == null || since(deferred) < since(first) ? deferred : first;
@@ -42,6 +42,14 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     return first == null || (cursor.undelivered() > 0 && newDueMicros < first.dueMicros)
         ? null
         : first;
+  }
+
+  private OpenMessage firstNotWaiting() {
+    if (cursor.open.size() == cursor.open.waiting.size()) {
+      return null;
+    }
+    var others = cursor.open.all().stream().filter(one -> one.state() != State.WAITING);
+    return others.findFirst().orElse(null);
   }
 
   /** The message with the lower offset; either may be null. */
@@ -64,8 +72,8 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
   public Oldest oldestBeside(Head head) {
     var oldest =
         earlier(
-            earlier(cursor.open.after(-1), cursor.offloaded().firstRedelivery()),
-            cursor.offloaded().firstDeferred());
+            earlier(cursor.open.after(-1), cursor.redeliveries.first()),
+            cursor.deferred.firstMessage());
     boolean retries = oldest != null && !cursor.keepsOrder() && awaitsRetry(oldest);
     return oldest == null || (oldest.offset == head.offset() && !retries)
         ? null
@@ -137,12 +145,16 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
   public ReadPosition position() {
     var inRowsAlone = new Roaring64NavigableMap(false, false);
     cursor.offloaded().addOffsetsTo(inRowsAlone);
-    return cursor.open.position(
-        cursor.group.name,
-        cursor.passed(),
-        inRowsAlone::contains,
-        cursor.nowMicros(),
-        cursor.timeline());
+    var offsets = new long[cursor.open.size()];
+    var heldUntilMicros = new long[offsets.length];
+    int at = 0;
+    for (var message : cursor.open.all()) {
+      offsets[at] = message.offset;
+      heldUntilMicros[at++] =
+          message.isHeld(cursor.nowMicros()) ? cursor.timeline().wallMicros(message.dueMicros) : 0;
+    }
+    return new ReadPosition.Open(
+        cursor.group.name, cursor.passed(), offsets, heldUntilMicros, inRowsAlone::contains);
   }
 
   @Override
@@ -152,9 +164,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
 
   @Override
   public long deferredDueMicros() {
-    return cursor.offloaded().dueDeferredCount() > 0
-        ? cursor.deferred.first().dueAtMicros()
-        : Long.MAX_VALUE;
+    return cursor.deferred.dueCount() > 0 ? cursor.deferred.first().dueAtMicros() : Long.MAX_VALUE;
   }
 
   @Override

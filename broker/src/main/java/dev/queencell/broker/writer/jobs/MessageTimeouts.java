@@ -184,7 +184,12 @@ public final class MessageTimeouts {
       }
     }
     if (held > 1) {
-      holders.forEach(holder -> holder.singleOut(message.leaseId));
+      for (var holder : holders) {
+        for (var each : holder.open.of(message.leaseId)) {
+          each.alone = true;
+          holder.changed(each);
+        }
+      }
     }
     return held == 1;
   }
@@ -294,7 +299,8 @@ public final class MessageTimeouts {
     if (message.copyBytes == 0) {
       cursor.copy(message, alone);
     }
-    cursor.offloaded().defer(message);
+    cursor.release(message);
+    cursor.offloaded().storeDeferred(message);
   }
 
   /**

@@ -12,9 +12,9 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
  * A view of the uncompleted messages of a consumer group in one partition that exist only as
- * database rows: counts them, moves them out of memory and loads them again. Those of an unordered
- * queue that wait long for a delay or retry are {@link DeferredMessages}. Those due again that no
- * pop takes are {@link OffloadedRedeliveries}. Created on demand, to save heap.
+ * database rows: moves them out of memory, loads them again, and applies seeks to them. Those of an
+ * unordered queue that wait long for a delay or retry are {@link DeferredMessages}. Those due again
+ * that no pop takes are {@link OffloadedRedeliveries}. Created on demand, to save heap.
  */
 record OffloadedMessages(MessageCursor cursor) {
   /**
@@ -32,33 +32,6 @@ record OffloadedMessages(MessageCursor cursor) {
   /** The wait between two steps of offloading, and for the end of a read. */
   private static final long OFFLOAD_PAUSE_MICROS = 20_000;
 
-  int deferredCount() {
-    return cursor.deferred == null ? 0 : cursor.deferred.count;
-  }
-
-  /** The deferred messages that are known to be due. */
-  int dueDeferredCount() {
-    return cursor.deferred == null ? 0 : cursor.deferred.dueCount();
-  }
-
-  boolean isDeferred(long offset) {
-    return cursor.deferred != null && cursor.deferred.contains(offset);
-  }
-
-  /** The deferred message that falls due first, as a copy; null without one. */
-  OpenMessage firstDeferred() {
-    var row = cursor.deferred == null ? null : cursor.deferred.first();
-    return row == null ? null : new OpenMessage(row);
-  }
-
-  /** Whether all open messages are deferred, and the first waits for a delay, not a retry. */
-  boolean startsWithJob() {
-    return deferredCount() > 0
-        && deferredCount() == cursor.openCount()
-        && cursor.deferred.first() != null
-        && cursor.deferred.first().deliveries() == 0;
-  }
-
   /**
    * Whether the open messages can be rebuilt from their rows alone. A copy that is not deferred
    * needs the cursor's wakeup to expire.
@@ -70,58 +43,31 @@ record OffloadedMessages(MessageCursor cursor) {
         && cursor.open.waiting.size() <= WAITING_REBUILT_MAX
         && cursor.open.all().stream()
             .allMatch(message -> message.copyBytes == 0 && message.state() != State.SPENT)
-        && (cursor.redeliveries == null
-            || !(cursor.redeliveries.isReading() || cursor.redeliveries.hasCopies()))
-        && (cursor.deferred == null || cursor.deferred.isSettled());
-  }
-
-  int redeliveryCount() {
-    return cursor.redeliveries == null ? 0 : cursor.redeliveries.count;
-  }
-
-  /** The first offloaded redelivery from an offset on; {@link Long#MAX_VALUE} for none. */
-  long redeliveryFrom(long offset) {
-    return cursor.redeliveries == null ? Long.MAX_VALUE : cursor.redeliveries.firstFrom(offset);
-  }
-
-  /** The same among the messages that have had a lease, or among the others. */
-  long redeliveryFrom(long offset, boolean returned) {
-    return cursor.redeliveries == null
-        ? Long.MAX_VALUE
-        : cursor.redeliveries.firstFrom(offset, returned);
+        && !cursor.redeliveries.isReading()
+        && !cursor.redeliveries.hasCopies()
+        && cursor.deferred.isSettled();
   }
 
   /** Whether an offloaded redelivery must be delivered before new messages. */
   boolean anyBeforeNew() {
-    return (cursor.keepsOrder() ? redeliveryFrom(0) : redeliveryFrom(0, false)) != Long.MAX_VALUE;
-  }
-
-  boolean isRedelivery(long offset) {
-    return cursor.redeliveries != null && cursor.redeliveries.contains(offset);
-  }
-
-  /** The first offloaded redelivery, as a copy; null without one. */
-  OpenMessage firstRedelivery() {
-    return cursor.redeliveries == null ? null : cursor.redeliveries.first();
+    return cursor.keepsOrder()
+        ? cursor.redeliveries.count > 0
+        : cursor.redeliveries.firstFrom(0, false) != Long.MAX_VALUE;
   }
 
   /** Whether an open message is only in its row, and must be loaded before it can change. */
   boolean contains(long offset) {
-    return isDeferred(offset) || isRedelivery(offset);
+    return cursor.deferred.contains(offset) || cursor.redeliveries.contains(offset);
   }
 
   void addOffsetsTo(Roaring64NavigableMap offsets) {
-    if (cursor.deferred != null) {
-      cursor.deferred.addOffsetsTo(offsets);
-    }
-    if (cursor.redeliveries != null) {
-      cursor.redeliveries.addOffsetsTo(offsets);
-    }
+    cursor.deferred.addOffsetsTo(offsets);
+    cursor.redeliveries.addOffsetsTo(offsets);
   }
 
   /** Loads some of the messages: the redeliveries, else the deferred ones. */
   void loadAt(List<Long> offsets, Runnable then) {
-    if (offsets.stream().anyMatch(this::isRedelivery)) {
+    if (offsets.stream().anyMatch(cursor.redeliveries::contains)) {
       cursor.redeliveries.loadAt(offsets, then);
     } else {
       cursor.deferred().loadAt(offsets, then);
@@ -131,10 +77,10 @@ record OffloadedMessages(MessageCursor cursor) {
   /** Loads the offloaded messages that have some transaction keys. */
   void loadByKeys(List<TransactionKey> keys, Runnable then) {
     Runnable ofRedeliveries = () -> cursor.redeliveries().loadByKeys(keys, then);
-    if (deferredCount() == 0) {
+    if (cursor.deferred.count == 0) {
       ofRedeliveries.run();
     } else {
-      cursor.deferred.loadByKeys(keys, redeliveryCount() == 0 ? then : ofRedeliveries);
+      cursor.deferred.loadByKeys(keys, cursor.redeliveries.count == 0 ? then : ofRedeliveries);
     }
   }
 
@@ -142,17 +88,13 @@ record OffloadedMessages(MessageCursor cursor) {
   void addDeferred(OpenMessage message, Segment alone) {
     message.become(State.WAITING);
     message.openedAtMicros = cursor.nowMicros();
-    cursor.writeCopy(message, alone);
+    message.copyBytes = alone.frames().length;
+    cursor.writeCopy(message.offset, alone);
     storeDeferred(message);
   }
 
-  /** Defers a waiting message that has a copy. */
-  void defer(OpenMessage waiting) {
-    cursor.release(waiting);
-    storeDeferred(waiting);
-  }
-
-  private void storeDeferred(OpenMessage message) {
+  /** Defers a waiting message that has a copy, and is not in memory. */
+  void storeDeferred(OpenMessage message) {
     message.deferred = true;
     cursor.changed(message);
     cursor.deferred().add(message.toRow(cursor));
@@ -175,7 +117,7 @@ record OffloadedMessages(MessageCursor cursor) {
 
   /** Whether a seek must read the deferred rows, because {@link #close} would not be exact. */
   boolean needsSweep(long newCommitted, Seek seek) {
-    int count = deferredCount();
+    int count = cursor.deferred.count;
     if (count == 0) {
       return false;
     }
@@ -195,26 +137,24 @@ record OffloadedMessages(MessageCursor cursor) {
 
   /** Completes the messages that a seek ends; see {@link DeferredMessages#closeAbove}. */
   void close(CursorSeek move, Predicate<Long> hasRow) {
-    if (cursor.redeliveries != null) {
-      cursor.redeliveries.closeBetween(move.closesRedeliveriesFrom(), Long.MAX_VALUE);
-    }
-    if (cursor.deferred != null) {
+    cursor.redeliveries.closeBetween(move.closesRedeliveriesFrom(), Long.MAX_VALUE);
+    if (cursor.deferred != DeferredMessages.NONE) {
       cursor.deferred.closeAbove(move.closesDeferredAbove(), hasRow);
     }
   }
 
   /** Forgets all messages, and writes nothing. */
   void clear() {
-    if (cursor.deferred != null) {
+    if (cursor.deferred != DeferredMessages.NONE) {
       cursor.deferred.clear();
     }
-    if (cursor.redeliveries != null) {
+    if (cursor.redeliveries != OffloadedRedeliveries.NONE) {
       cursor.redeliveries.clear();
     }
   }
 
   long heapBytes() {
-    return (deferredCount() == 0 ? 0 : QueueCharge.DEFERRED_BYTES)
-        + (cursor.redeliveries == null ? 0 : cursor.redeliveries.heapBytes());
+    return (cursor.deferred.count == 0 ? 0 : QueueCharge.DEFERRED_BYTES)
+        + cursor.redeliveries.heapBytes();
   }
 }

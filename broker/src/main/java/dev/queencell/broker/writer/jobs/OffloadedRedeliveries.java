@@ -29,6 +29,9 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * a row that was read is current if its message is still offloaded.
  */
 final class OffloadedRedeliveries {
+  /** Shared by all cursors without any; {@link MessageCursor#redeliveries()} replaces it. */
+  static final OffloadedRedeliveries NONE = new OffloadedRedeliveries(null, null, null);
+
   private static final int EXPIRY_ROWS_MAX = 500;
 
   // Estimates of the heap: this object with its first row, and each run.
@@ -70,12 +73,12 @@ final class OffloadedRedeliveries {
 
   /** The first offset from one on; {@link Long#MAX_VALUE} for none. */
   long firstFrom(long offset) {
-    return runs.firstFrom(offset);
+    return Math.min(firstFrom(offset, true), firstFrom(offset, false));
   }
 
   /** The same among the messages that have had a lease, or among the others. */
   long firstFrom(long offset, boolean returned) {
-    return runs.firstFrom(offset, returned);
+    return count == 0 ? Long.MAX_VALUE : runs.firstFrom(offset, returned);
   }
 
   boolean contains(long offset) {
@@ -84,12 +87,14 @@ final class OffloadedRedeliveries {
 
   /** The first offset in a range whose message has no copy; else the end of the range. */
   long firstWithoutCopy(long from, long to) {
-    return runs.from(from)
-        .takeWhile(run -> run.first() < to)
-        .filter(run -> !run.copied())
-        .mapToLong(Run::first)
-        .findFirst()
-        .orElse(to);
+    return count == 0
+        ? to
+        : runs.from(from)
+            .takeWhile(run -> run.first() < to)
+            .filter(run -> !run.copied())
+            .mapToLong(Run::first)
+            .findFirst()
+            .orElse(to);
   }
 
   /** The first message, as a copy; null without one. */
@@ -241,7 +246,7 @@ final class OffloadedRedeliveries {
           cursor.redeliveries().seekCopies(seek, copies.getLast() + 1, then);
           cursor.settle();
         };
-    readAt(copies, row -> cursor.seek(load(row), seek, false), () -> commit.later(next));
+    readAt(copies, row -> cursor.seek(load(row), seek), () -> commit.later(next));
   }
 
   /** When the messages need a {@link #review}. */
@@ -317,8 +322,11 @@ final class OffloadedRedeliveries {
   }
 
   void save(StateOutput out) {
-    runs.save(out);
-    out.number(count).number(copyBytes).number(openedMicros).optional(first, out::row);
+    out.flag(this != NONE);
+    if (this != NONE) {
+      runs.save(out);
+      out.number(count).number(copyBytes).number(openedMicros).optional(first, out::row);
+    }
   }
 
   void restore(StateInput in) {

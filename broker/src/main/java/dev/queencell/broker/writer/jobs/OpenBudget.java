@@ -243,14 +243,12 @@ public final class OpenBudget {
     forgetIfEmpty(cursor, account);
   }
 
-  /** Counts stored bytes of deferred messages; fewer for a negative number. */
   void deferred(MessageCursor cursor, long moreBytes) {
     var account = account(cursor);
     account.deferredBytes = Counts.add(account.deferredBytes, moreBytes, "deferred bytes");
     forgetIfEmpty(cursor, account);
   }
 
-  /** Counts leased messages; fewer for a negative number. */
   void leased(MessageCursor cursor, int more) {
     account(cursor).leased += more;
     cursor.group.leased(more);

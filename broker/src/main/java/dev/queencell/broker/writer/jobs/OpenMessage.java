@@ -28,7 +28,10 @@ final class OpenMessage {
   }
 
   /** The {@link #leaseSize} of a message whose call was cut. */
-  private static final int CUT = -2;
+  static final int CUT = -2;
+
+  /** The {@link #leaseSize} of a message whose deadline was changed apart from its lease's. */
+  static final int APART = -1;
 
   final long offset;
   final long keyHigh;
@@ -76,10 +79,7 @@ final class OpenMessage {
 
   long popNumber;
 
-  /**
-   * The number of messages in the lease; 0 for unknown, -1 after a change of the deadline, or
-   * {@link #CUT}.
-   */
+  /** The number of messages in the lease; 0 for unknown, or {@link #APART} or {@link #CUT}. */
   int leaseSize;
 
   /** The message has a row. */
@@ -166,11 +166,6 @@ final class OpenMessage {
     return mayBeDelayed ? Math.max(createdAtMicros, firstDeliveredMicros) : createdAtMicros;
   }
 
-  /** Gives a message that is not open yet the end of its own delay. */
-  void delayUntil(long micros) {
-    dueMicros = micros;
-  }
-
   /** Counts a delivery. */
   void delivered(long nowMicros) {
     firstDeliveredMicros = deliveries == 0 ? nowMicros : firstDeliveredMicros;
@@ -194,45 +189,9 @@ final class OpenMessage {
     unanswered = 0;
   }
 
-  /** Notes the pop that leases the message, and how many messages that takes. */
-  void takenBy(Caller consumer, long numberOfPop, int messages, long nowMicros) {
-    leasedAtMicros = nowMicros;
-    holder = consumer;
-    popNumber = numberOfPop;
-    leaseSize = messages;
-  }
-
-  /** Notes that a repeated pop has returned the message again, among so many. */
-  void repeatedAmong(int messages) {
-    leaseSize = messages;
-  }
-
-  /** Notes that the message has a deadline of its own now, apart from its lease's others. */
-  void leftItsBatch() {
-    leaseSize = -1;
-  }
-
-  /** Notes that the message's call was cut. The message must be unlisted first. */
-  void cut(long leaseEndMicros) {
-    leaseSize = CUT;
-    dueMicros = leaseEndMicros;
-  }
-
   /** Whether the message is leased for a call that was cut; see {@link MessageCursor#cut}. */
   boolean isCut() {
     return state == State.LEASED && leaseSize == CUT;
-  }
-
-  /**
-   * Records a failure that a consumer has reported.
-   *
-   * @param counted all failures that count towards {@code retryLimit} now
-   * @param comesAlone the message is delivered alone from now on
-   */
-  void failed(int counted, boolean comesAlone) {
-    failures = counted;
-    unanswered = 0;
-    alone |= comesAlone;
   }
 
   void forgetDeliveries() {

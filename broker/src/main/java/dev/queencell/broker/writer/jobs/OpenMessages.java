@@ -1,8 +1,6 @@
 package dev.queencell.broker.writer.jobs;
 
-import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.queue.QueueCharge;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -11,7 +9,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.LongPredicate;
 
 /**
  * The uncompleted messages of a consumer group in one partition that are in memory, indexed by
@@ -161,16 +158,6 @@ final class OpenMessages {
         : waiting.first();
   }
 
-  /** The first message that is leased or may be delivered, or null. */
-  OpenMessage firstNotWaiting() {
-    return size() == waiting.size()
-        ? null
-        : all().stream()
-            .filter(one -> one.state() != OpenMessage.State.WAITING)
-            .findFirst()
-            .orElse(null);
-  }
-
   /** The first message above an offset that has a transaction key, or null. */
   OpenMessage withKey(TransactionKey key, long above) {
     var found = byKey.higher(new OpenMessage(above, key, 0));
@@ -200,20 +187,6 @@ final class OpenMessages {
       messages.add(each);
     }
     return messages;
-  }
-
-  /** An immutable snapshot from which browsing derives the status of each message. */
-  ReadPosition position(
-      String group, long handedOut, LongPredicate deferred, long nowMicros, Timeline timeline) {
-    var offsets = new long[size()];
-    var heldUntilMicros = new long[offsets.length];
-    int at = 0;
-    for (var message : all()) {
-      offsets[at] = message.offset;
-      heldUntilMicros[at++] =
-          message.isHeld(nowMicros) ? timeline.wallMicros(message.dueMicros) : 0;
-    }
-    return new ReadPosition.Open(group, handedOut, offsets, heldUntilMicros, deferred);
   }
 
   private OpenMessage leasedAfter(UUID leaseId, TransactionKey key, long above) {

@@ -74,7 +74,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
     } else if (held.entrySet().stream().anyMatch(e -> reads(reader, e.getKey(), e.getValue()))) {
       share.resize(all.size() * UNREAD_BYTES);
     } else {
-      all.forEach(message -> message.repeatedAmong(all.size()));
+      all.forEach(message -> message.leaseSize = all.size());
       var result = renew(held, now);
       share.resize(result.sharedBytes());
       finish(new Repeated(result, false));

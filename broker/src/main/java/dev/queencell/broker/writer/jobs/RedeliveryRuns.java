@@ -45,12 +45,7 @@ final class RedeliveryRuns {
     return ofReturned.size() + ofOthers.size();
   }
 
-  /** The first offset from one on; {@link Long#MAX_VALUE} for none. */
-  long firstFrom(long offset) {
-    return Math.min(firstFrom(offset, true), firstFrom(offset, false));
-  }
-
-  /** The same among the returned messages, or among the others. */
+  /** The first offset of a kind from one on; {@link Long#MAX_VALUE} for none. */
   long firstFrom(long offset, boolean returned) {
     var entry = of(returned).ceilingEntry(offset);
     return entry == null ? Long.MAX_VALUE : Math.max(offset, entry.getValue().first);

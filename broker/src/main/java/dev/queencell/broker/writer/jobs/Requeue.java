@@ -43,30 +43,22 @@ final class Requeue {
   /** The groups whose deletion began before this one, and which so keep no message. */
   private final Set<Group> earlier = new HashSet<>();
 
-  private final Runnable then;
-
-  Requeue(
-      OpenCommit commit,
-      ColdReader reader,
-      Appends appends,
-      DeadLetterFiling deadLetters,
-      Runnable then) {
+  Requeue(OpenCommit commit, ColdReader reader, Appends appends, DeadLetterFiling deadLetters) {
     this.commit = commit;
     this.reader = reader;
 
     this.appends = appends;
     this.deadLetters = deadLetters;
-    this.then = then;
   }
 
   static boolean hasCopies(Group group, Partition partition) {
     return partition.cursor(group) instanceof MessageCursor cursor
         && (cursor.outlivesSegments()
-            || (cursor.offloaded().deferredCount() > 0 && group.queue.groups.size() > 1));
+            || (cursor.deferred.count > 0 && group.queue.groups.size() > 1));
   }
 
   /** Begins to requeue the messages of some groups, or only waits for a requeue under way. */
-  void start(List<Group> groups) {
+  void start(List<Group> groups, Runnable then) {
     var running =
         groups.stream().filter(one -> one.isBeingDeleted() && !one.deletion().requeued()).findAny();
     running.map(one -> one.deletion()).orElse(deletion).waiting.add(then);
@@ -93,12 +85,11 @@ final class Requeue {
     while (!groupsLeft.isEmpty()) {
       var group = groupsLeft.remove();
       if (JobHandover.holdsCopies(group)) {
-        JobHandover.visitCopies(
-            group,
-            one -> mayLoseAny((MessageCursor) one.cursor(group)),
-            (partition, done) -> step(new CopyWalk((MessageCursor) partition.cursor(group)), done),
-            this::keepAlive,
-            this::nextGroup);
+        JobHandover.walkOfCopies(group, one -> mayLoseAny((MessageCursor) one.cursor(group)))
+            .run(
+                (one, _, done) -> step(new CopyWalk((MessageCursor) one.cursor(group)), done),
+                this::keepAlive,
+                this::nextGroup);
         return;
       }
     }
@@ -189,11 +180,10 @@ final class Requeue {
     if (rest.isEmpty()) {
       next.run();
     } else {
-      var rows = cursor.offloaded();
-      boolean isRedelivery = rows.isRedelivery(rest.getFirst().offset());
-      var alike =
-          rest.stream().map(Copy::offset).filter(one -> rows.isRedelivery(one) == isRedelivery);
-      rows.loadAt(alike.toList(), () -> save(cursor, rest, next));
+      var rows = cursor.redeliveries;
+      boolean isRedelivery = rows.contains(rest.getFirst().offset());
+      var alike = rest.stream().map(Copy::offset).filter(one -> rows.contains(one) == isRedelivery);
+      cursor.offloaded().loadAt(alike.toList(), () -> save(cursor, rest, next));
     }
   }
 

@@ -39,9 +39,8 @@ final class StoredMessageCursor extends StoredCursor {
 
   @Override
   public long deferredBytes() {
-    long others = (long) cursor.openCount() - cursor.offloaded().deferredCount();
-    return others * DeferredMessages.ROW_OVERHEAD_BYTES
-        + (cursor.deferred == null ? 0 : cursor.deferred.bytes);
+    long others = (long) cursor.openCount() - cursor.deferred.count;
+    return others * DeferredMessages.ROW_OVERHEAD_BYTES + cursor.deferred.bytes;
   }
 
   /** The next {@code settle} charges their memory. */
@@ -112,7 +111,7 @@ final class StoredMessageCursor extends StoredCursor {
   @Override
   public void attach() {
     super.attach();
-    if (cursor.deferred != null) {
+    if (cursor.deferred != DeferredMessages.NONE) {
       cursor.deferred.attach();
     }
     var uncharged = cursor.open;
@@ -161,9 +160,9 @@ final class StoredMessageCursor extends StoredCursor {
                 .row(message.toRow(cursor))
                 .number(message.popNumber)
                 .flag(message.state() == State.VISIBLE));
-    out.optional(cursor.deferred, _ -> cursor.deferred.save(out))
-        .optional(cursor.redeliveries, _ -> cursor.redeliveries.save(out))
-        .optional(cursor.lookAhead, _ -> cursor.lookAhead.save(out));
+    cursor.deferred.save(out);
+    cursor.redeliveries.save(out);
+    out.optional(cursor.lookAhead, _ -> cursor.lookAhead.save(out));
     out.number(cursor.headDueMicros)
         .number(cursor.defersFromMicros)
         .number(cursor.offloadsAtMicros);

@@ -16,11 +16,11 @@ public final class JobInvariants {
   }
 
   public static int offloadedRedeliveries(GroupCursor cursor) {
-    return cursor instanceof MessageCursor messages ? messages.offloaded().redeliveryCount() : 0;
+    return cursor instanceof MessageCursor messages ? messages.redeliveries.count : 0;
   }
 
   public static boolean isDeferred(GroupCursor cursor, long offset) {
-    return ((MessageCursor) cursor).offloaded().isDeferred(offset);
+    return ((MessageCursor) cursor).deferred.contains(offset);
   }
 
   /** Drops the recent deliveries that count towards {@code partitionRate}. */
@@ -45,8 +45,8 @@ public final class JobInvariants {
         partition);
     int due = 0;
     for (var row : stored.values()) {
-      boolean isDeferred = cursor.offloaded().isDeferred(row.offset());
-      boolean isRedelivery = cursor.offloaded().isRedelivery(row.offset());
+      boolean isDeferred = cursor.deferred.contains(row.offset());
+      boolean isRedelivery = cursor.redeliveries.contains(row.offset());
       require(
           (isDeferred ? 1 : 0) + (isRedelivery ? 1 : 0)
               == (cursor.open.at(row.offset()) == null ? 1 : 0),
@@ -64,7 +64,7 @@ public final class JobInvariants {
       due += isDeferred && row.dueAtMicros() <= nowMicros ? 1 : 0;
     }
     require(
-        cursor.offloaded().dueDeferredCount() <= due + 1,
+        cursor.deferred.dueCount() <= due + 1,
         "deferred messages count as due at their time",
         partition);
     int leased = 0;
