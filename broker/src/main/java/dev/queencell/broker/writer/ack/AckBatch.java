@@ -77,9 +77,8 @@ public final class AckBatch {
   public final FailedBatches failedBatches;
 
   /** Part of a transaction, so a span cursor also checks the items against {@code LateAcks}. */
-  boolean inTransaction;
+  public final boolean inTransaction;
 
-  /** Why the whole batch is {@link Step#REFUSED}. */
   String refusal;
 
   /** The decision on a batch that is {@link Step#READY}. */
@@ -106,7 +105,9 @@ public final class AckBatch {
       Grants grants,
       LeaseRule unnamed,
       List<AckItem> items,
-      FailedBatches failedBatches) {
+      FailedBatches failedBatches,
+      boolean inTransaction) {
+    this.inTransaction = inTransaction;
     this.failedBatches = failedBatches;
     this.partitionId = partitionId;
     this.groupName = groupName;
@@ -121,11 +122,6 @@ public final class AckBatch {
   public boolean completesLeased() {
     return IntStream.range(0, items.size())
         .anyMatch(i -> items.get(i).status() == AckStatus.COMPLETED && acks.isLeased(i));
-  }
-
-  /** Marks the batch as part of a transaction. */
-  public void joinTransaction() {
-    inTransaction = true;
   }
 
   public Step refused(String error) {
@@ -174,10 +170,6 @@ public final class AckBatch {
 
   public GroupCursor cursor() {
     return cursor;
-  }
-
-  public boolean inTransaction() {
-    return inTransaction;
   }
 
   public AckLookup lookedUp() {

@@ -31,7 +31,7 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
     super(tenant, CommandKind.ACK);
     messages = items.size();
 
-    batch = new AckBatch(partitionId, groupName, grants, LeaseRule.NONE, items, failed);
+    batch = new AckBatch(partitionId, groupName, grants, LeaseRule.NONE, items, failed, false);
   }
 
   @Override

@@ -17,7 +17,6 @@ import java.util.UUID;
  */
 public record Acknowledgements(
     QueueDirectory directory, Source source, ColdReader reader, QueueMinutes history) {
-  /** Where cursors and their rules come from. */
   public interface Source {
     /** The cursor of a group that reads a partition, which may be made for this; else null. */
     GroupCursor need(Partition partition, String groupName);

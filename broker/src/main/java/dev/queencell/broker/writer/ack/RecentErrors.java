@@ -22,7 +22,6 @@ public final class RecentErrors {
   /** The tenants that failed last. */
   private static final int TENANTS_MAX = 256;
 
-  /** The error that a consumer reported for one message. */
   public record Failure(long offset, String text, long atMicros) {}
 
   private record CursorId(long groupId, long partitionId) {
@@ -67,7 +66,6 @@ public final class RecentErrors {
     return failure != null && cursor.isPending(failure.offset) ? failure : null;
   }
 
-  /** Forgets the error of a cursor that a seek has moved. */
   public void forget(GroupCursor cursor) {
     var own = byTenant.get(cursor.tenant());
     if (own != null) {

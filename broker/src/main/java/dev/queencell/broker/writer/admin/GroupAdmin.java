@@ -61,7 +61,7 @@ public record GroupAdmin(
       command.finish(Outcome.OVER_QUOTA);
     } else if (!cursors.modeOf(cursor).loads(cursor, offset, command::resume)
         && !deadLetters.reads(lookup, cursor, offset, command::resume)
-        && !deadLetters.looksUpTarget(cursor, command::resume)) {
+        && !deadLetters.looksUpTarget(cursor, DeadLetterFiling.policyOf(cursor), command::resume)) {
       if (lookup.holds(offset)) {
         giveUp(cursor, lookup.segment(), offset, cause);
       }

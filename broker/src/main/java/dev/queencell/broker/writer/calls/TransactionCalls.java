@@ -188,8 +188,7 @@ public record TransactionCalls(WriterCalls calls) {
         return TransactionCommand.rejected(indices.getFirst(), AckOutcome.noUuid(text), null);
       }
       var batch =
-          new AckBatch(id, entry.getKey().group(), request.grants(), unnamed, items, failed);
-      batch.joinTransaction();
+          new AckBatch(id, entry.getKey().group(), request.grants(), unnamed, items, failed, true);
       command.batches.put(batch, indices);
     }
     return null;

@@ -71,7 +71,6 @@ public final class Basket {
 
   private boolean isClosed;
 
-  /** What a basket knows of its pop beyond the request. */
   public interface Pop {
     PopRequest request();
 
@@ -116,13 +115,13 @@ public final class Basket {
     this.mayWaitForReads = pop.mayWaitForReads();
   }
 
-  /** The visibility at the time when the pop began its reads. */
-  public Visibility visibilityBeforeReads(GroupCursor cursor) {
-    return Visibility.of(cursor.options(), timeline, pop.firstTryMicros(nowMicros));
-  }
-
   public Visibility visibility(GroupCursor cursor) {
     return Visibility.of(cursor.options(), timeline, nowMicros);
+  }
+
+  /** The same at the time when the pop began its reads. */
+  Visibility visibilityBeforeReads(GroupCursor cursor) {
+    return Visibility.of(cursor.options(), timeline, pop.firstTryMicros(nowMicros));
   }
 
   /** The messages that the pop still wants, beside those that its reads will bring. */
@@ -135,7 +134,6 @@ public final class Basket {
     return messages + coming > 0;
   }
 
-  /** Whether the response takes one more message. */
   public boolean hasCapacity() {
     return bytes < bytesMax;
   }
@@ -173,14 +171,8 @@ public final class Basket {
 
   public static Claim claimOf(GroupCursor cursor, List<Run> runs) {
     var partition = cursor.partition;
-    var queue = partition.queue;
-    var options = queue.options();
-    return new Claim(
-        queue.key.name(),
-        partition.name,
-        partition.uuid(),
-        options.leasesSpans() ? null : options.delivery(),
-        runs);
+    var delivery = cursor.options().leasesSpans() ? null : cursor.options().delivery();
+    return new Claim(partition.queue.key.name(), partition.name, partition.uuid(), delivery, runs);
   }
 
   public long leaseSeconds(GroupCursor cursor) {
@@ -226,7 +218,6 @@ public final class Basket {
     bytesMax = Math.max(bytesMax, Math.clamp(bytes + fetchedBytes, 1, ceiling));
   }
 
-  /** Whether the tenant has no memory for any message. */
   public boolean hasNoAllowance() {
     return bytesMax == 0;
   }

@@ -8,7 +8,6 @@ import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;
-import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.Seek;
 import dev.queencell.broker.writer.queue.Suspension;
 import java.util.Collection;
@@ -24,11 +23,11 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
     implements Acknowledgements.Source {
   /** A queue's mode can't change while it has a cursor. */
   public DeliveryMode modeOf(GroupCursor cursor) {
-    return modeOf(cursor.partition.queue);
+    return modeOf(cursor.partition);
   }
 
-  private DeliveryMode modeOf(Queue queue) {
-    return queue.options().leasesSpans() ? span : jobs;
+  private DeliveryMode modeOf(Partition partition) {
+    return partition.queue.options().leasesSpans() ? span : jobs;
   }
 
   @Override
@@ -36,15 +35,10 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
     return modeOf(cursor).acks(cursor, batch);
   }
 
-  /** Gives a group a cursor on a partition, of the queue's mode of delivery. */
   public GroupCursor add(Group group, Partition partition, long committed) {
-    var cursor = create(group, partition, committed);
+    var cursor = modeOf(partition).newCursor(group, partition, committed);
     group.rotation.added(cursor);
     return partition.addCursor(cursor);
-  }
-
-  private GroupCursor create(Group group, Partition partition, long committed) {
-    return modeOf(partition.queue).newCursor(group, partition, committed);
   }
 
   @Override
@@ -76,7 +70,7 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
   public GroupCursor view(Group group, Partition partition) {
     var cursor = partition.cursor(group);
     return cursor == null && group.subscribes()
-        ? create(group, partition, partition.firstOffset() - 1)
+        ? modeOf(partition).newCursor(group, partition, partition.firstOffset() - 1)
         : cursor;
   }
 

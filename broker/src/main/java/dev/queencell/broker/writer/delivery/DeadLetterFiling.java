@@ -47,7 +47,6 @@ public record DeadLetterFiling(
       return segment != null && segment.holds(offset);
     }
 
-    /** The size of the message that was found. */
     public int bytes(long offset) {
       if (measuredOffset != offset) {
         measuredBytes = segment.frameAt(offset).sizeBytes();
@@ -105,6 +104,8 @@ public record DeadLetterFiling(
     }
     var frame = segment.frameAt(offset);
     var producer = frame.producer();
+    var text = cause.replace('\0', ' '); // PostgreSQL's text can't hold NUL.
+
     var letter =
         new DeadLetterRow(
             commit.mint(),
@@ -115,7 +116,7 @@ public record DeadLetterFiling(
             frame.id(),
             frame.transactionId().toBytes(),
             encryption.moved(frame.payload(), cursor.options()).toBytes(),
-            storable(cause),
+            text.substring(0, Math.min(text.length(), CAUSE_CHARS_MAX)),
             failures,
             segment.createdAtMicros(),
             frame.traceId(),
@@ -124,12 +125,6 @@ public record DeadLetterFiling(
     commit.copied(letter.storedBytes());
     appends.quota().copied(partition.queue.key.tenant(), letter.storedBytes());
     directory.file(partition, letter);
-  }
-
-  /** PostgreSQL's text can't hold NUL; a cause longer than this helps nobody. */
-  private static String storable(String cause) {
-    var text = cause.replace('\0', ' ');
-    return text.length() <= CAUSE_CHARS_MAX ? text : text.substring(0, CAUSE_CHARS_MAX);
   }
 
   /**
@@ -149,7 +144,14 @@ public record DeadLetterFiling(
             && growth.admitsCopy(queue, cursor.partition.name)
             && encryption.refusal(queue.options()) == null
             && encryption.refusal(source.options()) == null;
-    return takes && hasCapacity(queue, cursor.partition) ? queue : null;
+    if (!takes) {
+      return null;
+    }
+    var name = targetName(cursor.partition);
+    boolean fits =
+        queue.partitions.containsKey(name)
+            || growth.hasCapacity(queue.key.tenant(), QueueCharge.ofPartition(queue, name));
+    return fits ? queue : null;
   }
 
   /** The redrive of the messages that a cursor gives up on; null for none. */
@@ -161,13 +163,11 @@ public record DeadLetterFiling(
 
   /**
    * Call this before {@link #file}, which can't redrive to a partition that needs a lookup. True
-   * when that partition must be looked up, after which {@code then} runs.
+   * when that partition must be looked up, after which {@code then} runs. Creates a missing
+   * partition, to spare a second lookup.
+   *
+   * @param redrive null for none
    */
-  public boolean looksUpTarget(GroupCursor cursor, Runnable then) {
-    return looksUpTarget(cursor, policyOf(cursor), then);
-  }
-
-  /** The same for any redrive, or null. Creates a missing partition, to spare a second lookup. */
   public boolean looksUpTarget(GroupCursor cursor, Redrive redrive, Runnable then) {
     var queue = redrive != null && needsLookup(cursor, redrive) ? target(cursor, redrive) : null;
     if (queue != null) {
@@ -193,12 +193,6 @@ public record DeadLetterFiling(
     return RedriveHistory.partitionAfterMove(from.queue.key.name(), from.name);
   }
 
-  private boolean hasCapacity(Queue target, Partition from) {
-    var name = targetName(from);
-    return target.partitions.containsKey(name)
-        || growth.hasCapacity(target.key.tenant(), QueueCharge.ofPartition(target, name));
-  }
-
   /**
    * Appends a message to the queue of a redrive; the caller completes it in its source.
    *
@@ -217,7 +211,6 @@ public record DeadLetterFiling(
     return true;
   }
 
-  /** A message with its deliveries so far. */
   private Received received(GroupCursor cursor, Segment segment, long offset) {
     var deliveries = cursor.status().deliveriesOf(segment, offset);
     var frame = segment.frameAt(offset);

@@ -21,14 +21,15 @@ public interface DeliveryMode {
    */
   void offer(GroupCursor cursor, Basket basket);
 
-  /** The rules by which a batch of acknowledgements is decided. */
   Acks acks(GroupCursor cursor, AckBatch batch);
 
   /** Ends a lease, or any for null, without counting a failure; false when there is none. */
   boolean endLease(GroupCursor cursor, UUID leaseId);
 
   /** Whether a message must be loaded before {@link #giveUp}; {@code then} runs after that. */
-  boolean loads(GroupCursor cursor, long offset, Runnable then);
+  default boolean loads(GroupCursor cursor, long offset, Runnable then) {
+    return false;
+  }
 
   /** Completes a message that a user has made a dead letter. */
   void giveUp(GroupCursor cursor, long offset);

@@ -32,7 +32,6 @@ public interface Handover {
   /** Gives a group the messages since a time, after a move in one partition, or for null in all. */
   void backfill(Group group, String partition, long sinceMicros, Runnable then);
 
-  /** Whether a group's deletion has to wait for a requeue. */
   boolean needsRequeue(Group group);
 
   /** Begins to requeue the messages of some groups, or only waits for a requeue under way. */

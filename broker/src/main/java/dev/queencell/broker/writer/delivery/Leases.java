@@ -80,7 +80,6 @@ public final class Leases {
     covered.cursors.add(cursor);
   }
 
-  /** Undoes {@link #add}, when the lease holds none of the cursor's messages. */
   public void remove(UUID leaseId, GroupCursor cursor) {
     var covered = byId.get(leaseId);
     accounting.charge(covered.cursors.getFirst().tenant(), -covered.bytes);
@@ -92,7 +91,6 @@ public final class Leases {
     }
   }
 
-  /** Recounts the memory that is charged for all lease ids. Slow. */
   public long recounted() {
     return byId.values().stream().mapToLong(Covered::bytes).sum();
   }

@@ -125,7 +125,6 @@ public final class EntryCache {
     return entry;
   }
 
-  /** Remembers the entry of a key; null for none. */
   void put(EntryKey key, Entry entry) {
     // Only key-value state is cached with its value.
     var kept = entry == null || key.kind() == EntryKey.Kind.KV ? entry : entry.withoutValue();
@@ -208,7 +207,6 @@ public final class EntryCache {
     return true;
   }
 
-  /** Starts the shared read for the commands that have waited longest. */
   private void readShared() {
     var served = new ArrayList<WaitingCommand>();
     while (!awaitingSharedRead.isEmpty()
@@ -234,7 +232,6 @@ public final class EntryCache {
         });
   }
 
-  /** Reads the keys that a command still lacks after its shared read. */
   private void readFollowUp(WaitingCommand read) {
     var keys = read.keys.stream().filter(key -> !known.containsKey(key)).distinct().toList();
     keys.forEach(key -> followUpReadsByKey.merge(key, 1, Integer::sum));

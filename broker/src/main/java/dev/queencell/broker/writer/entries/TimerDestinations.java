@@ -112,18 +112,6 @@ public final class TimerDestinations {
     return true;
   }
 
-  private long nowMicros() {
-    return clock.now();
-  }
-
-  private void readPage(Names names, String afterKey) {
-    var scope = names.scope;
-    reader.ask(
-        scope.tenant,
-        stored -> stored.timerNames(scope.tenant, scope.queue, afterKey, PAGE_ROWS),
-        names::take);
-  }
-
   private void trim() {
     for (var oldest = cached.values().iterator(); weight > NAMES_MAX && oldest.hasNext(); ) {
       var names = oldest.next();
@@ -163,7 +151,7 @@ public final class TimerDestinations {
       boolean isDue =
           isStale
               && readAtMicros < command.awaitedTimersAtMicros()
-              && nowMicros() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
+              && clock.now() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
       if (isDue) {
         await(command);
       }
@@ -182,15 +170,22 @@ public final class TimerDestinations {
     }
 
     private void await(WriterCommand<?> command) {
-      command.awaitTimers(nowMicros());
+      command.awaitTimers(clock.now());
       if (!isReading()) {
         weight -= size();
         hashes = new HashSet<>();
         isStale = false;
         fullPages = 0;
-        readPage(this, "");
+        readPage("");
       }
       waiting.add(command);
+    }
+
+    private void readPage(String afterKey) {
+      reader.ask(
+          scope.tenant,
+          stored -> stored.timerNames(scope.tenant, scope.queue, afterKey, PAGE_ROWS),
+          this::take);
     }
 
     private void take(List<TimerName> page) {
@@ -198,9 +193,9 @@ public final class TimerDestinations {
       trim();
       if (page.size() == PAGE_ROWS) {
         fullPages++;
-        readPage(this, page.getLast().key());
+        readPage(page.getLast().key());
       } else {
-        readAtMicros = nowMicros();
+        readAtMicros = clock.now();
         var resumed = List.copyOf(waiting);
         waiting.clear();
         resumed.forEach(WriterCommand::resumeInTime);

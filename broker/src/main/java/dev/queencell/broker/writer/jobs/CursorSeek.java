@@ -34,13 +34,6 @@ record CursorSeek(Seek seek, long handedOut, long firstOffset, boolean skips) {
         || !seek.keeps(message.isScheduledAfter(seek.sinceMicros()), skips);
   }
 
-  /** The offset from which the seek closes offloaded redeliveries without reading their rows. */
-  long closesRedeliveriesFrom() {
-    // Of a seek by time, a DeferredSweep decides on the messages whose segments are gone.
-    long from = seek.isByTime() ? firstOffset : 0;
-    return seek.back() ? handedOut + 1 : from;
-  }
-
   /** The offset above which the seek closes deferred messages; -1 for all of them. */
   long closesDeferredAbove() {
     return seek.keeps(seek.isByTime(), skips) ? handedOut : -1;

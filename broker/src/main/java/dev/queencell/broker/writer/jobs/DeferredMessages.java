@@ -5,7 +5,6 @@ import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.DeferredRows.DueKey;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.SqlFunction;
-import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;
@@ -40,7 +39,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  */
 final class DeferredMessages {
   /** Shared by all cursors that defer nothing; {@link MessageCursor#deferred()} replaces it. */
-  static final DeferredMessages NONE = new DeferredMessages(null, null);
+  static final DeferredMessages NONE = new DeferredMessages(null);
 
   /** A shorter wait is spent in memory, which spares it a copy and two reads. */
   static final long WAIT_MICROS_MIN = GroupCursor.DUE_LEAD_MICROS;
@@ -55,7 +54,7 @@ final class DeferredMessages {
   private static final long REVIEW_MICROS = MessageCursor.MICROS;
 
   private final MessageCursor cursor;
-  private final ColdReader reader;
+
   private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
 
   private final List<Read> reads = new ArrayList<>(0);
@@ -100,7 +99,6 @@ final class DeferredMessages {
   /** No deferred message was written before this time. */
   private long oldestMicros = Long.MAX_VALUE;
 
-  /** The read of a {@link #review} is under way. */
   private boolean inReview;
 
   private long nextReviewMicros;
@@ -126,9 +124,8 @@ final class DeferredMessages {
     }
   }
 
-  DeferredMessages(MessageCursor cursor, ColdReader reader) {
+  DeferredMessages(MessageCursor cursor) {
     this.cursor = cursor;
-    this.reader = reader;
   }
 
   /** The messages that are known to be due. */
@@ -140,7 +137,6 @@ final class DeferredMessages {
     return count > 0 && offsets.contains(offset);
   }
 
-  /** Whether nothing is deferred and no read is under way. */
   boolean isIdle() {
     return count == 0 && reads.isEmpty();
   }
@@ -171,7 +167,6 @@ final class DeferredMessages {
     }
   }
 
-  /** The number of messages below an offset. */
   long countBelow(long offset) {
     return offset <= 0 || count == 0 ? 0 : offsets.rankLong(offset - 1);
   }
@@ -359,7 +354,6 @@ final class DeferredMessages {
     reads.forEach(read -> read.isVoid = true);
   }
 
-  /** Loads the first due messages into the cursor's memory. */
   void loadDue(int messagesMax, Runnable then) {
     // The extra row becomes firstDue.
     readByTime(loaded, messagesMax + 1, messagesMax, then);
@@ -389,7 +383,6 @@ final class DeferredMessages {
     }
   }
 
-  /** Loads the messages at some offsets into the cursor's memory. */
   void loadAt(List<Long> wanted, Runnable then) {
     readAt(wanted, rows -> load(rows, then));
   }
@@ -421,9 +414,8 @@ final class DeferredMessages {
       SqlFunction<DeferredRows, List<OpenRow>> query, BiConsumer<Read, List<OpenRow>> found) {
     var read = new Read();
     reads.add(read);
-    reader.ask(
-        cursor.tenant(),
-        stored -> query.apply(stored.deferred(cursor.partition.id, cursor.group.id)),
+    cursor.readRows(
+        query,
         rows -> {
           reads.remove(read);
           found.accept(read, rows);
@@ -502,7 +494,6 @@ final class DeferredMessages {
     }
   }
 
-  /** Ends the pause before the next {@link #review}. */
   void reviewSoon() {
     nextReviewMicros = 0;
   }

@@ -159,7 +159,6 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
     return cursor instanceof MessageCursor messages && messages.open.at(offset) != null;
   }
 
-  /** Completes a message that a cursor {@link #holds}. */
   public static void complete(GroupCursor cursor, long offset) {
     ((MessageCursor) cursor).complete(offset);
   }

@@ -68,7 +68,6 @@ final class LookAhead {
     return refusedDueMicros() > cursor.nowMicros() && cursor.headDueMicros != 0;
   }
 
-  /** See {@link CursorSchedule#delayedUntilMicros}. */
   long delayedUntilMicros() {
     return Math.max(cursor.headDueMicros, isRefused() ? refusedDueMicros : headDueMicros());
   }
@@ -111,23 +110,23 @@ final class LookAhead {
         found -> {
           reading = false;
           if (cursor.moves() == moves && cursor.nextWanted() == head) {
-            if (found.isEmpty() || !found.getFirst().holds(head)) {
-              stopAt(head, 0);
-            } else {
-              passDelayed(found.getFirst());
-              keepForPop(reader, found.getFirst());
-            }
+            afterRead(reader, head, found.isEmpty() ? null : found.getFirst());
           }
           cursor.settle();
         });
   }
 
-  /** Spares a pop that is about to come here a second read of a segment. */
-  private void keepForPop(ColdReader reader, Segment segment) {
+  private void afterRead(ColdReader reader, long head, Segment found) {
+    if (found == null || !found.holds(head)) {
+      stopAt(head, 0);
+      return;
+    }
+    passDelayed(found);
     if (cursor.group.rotation.isChosen(cursor)
         && !isBlocked()
-        && segment.holds(cursor.nextWanted())) {
-      reader.cache(cursor.partition, segment);
+        && found.holds(cursor.nextWanted())) {
+      // Spares the pop that is about to come here a second read.
+      reader.cache(cursor.partition, found);
     }
   }
 

@@ -151,9 +151,13 @@ final class MessageAcks implements Acks {
       return Step.READING;
     }
     for (int i = 0; i < messages.length; i++) {
-      if (messages[i] != null && lacksLetter(messages[i])) {
+      if (messages[i] == null) {
+        continue;
+      }
+      var letter = letters.get(messages[i].offset);
+      if (becomesLetter(messages[i]) && (letter == null || letter.count() == 0)) {
         verdicts[i] = AckVerdict.NOT_FILED;
-      } else if (messages[i] != null && status(i) == AckStatus.COMPLETED) {
+      } else if (status(i) == AckStatus.COMPLETED) {
         boolean wins = status(deciding.get(messages[i])) == AckStatus.COMPLETED;
         verdicts[i] = wins ? AckVerdict.DONE : AckVerdict.CONTRADICTED;
       }
@@ -226,18 +230,16 @@ final class MessageAcks implements Acks {
     if (last == null && named.containsKey(name)) {
       return null;
     }
-    var message = following(name, last == null ? -1 : last.offset);
-    while (message != null && !mayActOn(message, leaseId, now)) {
-      message = following(name, message.offset);
-    }
+    var message = last;
+    do {
+      long above = message == null ? -1 : message.offset;
+      message =
+          leaseId == null
+              ? cursor.open.withKey(key, above)
+              : cursor.open.withKey(leaseId, key, above);
+    } while (message != null && !mayActOn(message, leaseId, now));
     named.put(name, message == null ? last : message);
     return message == null ? last : message;
-  }
-
-  private OpenMessage following(Name name, long offset) {
-    return name.leaseId() == null
-        ? cursor.open.withKey(name.key(), offset)
-        : cursor.open.withKey(name.leaseId(), name.key(), offset);
   }
 
   private boolean mayActOn(OpenMessage message, UUID leaseId, long now) {
@@ -328,17 +330,13 @@ final class MessageAcks implements Acks {
         && decide(message).deadLetter() >= 0;
   }
 
-  private boolean lacksLetter(OpenMessage message) {
-    var letter = letters.get(message.offset);
-    return becomesLetter(message) && (letter == null || letter.count() == 0);
-  }
-
   /** Looks up the target of a redrive, once, so that a transaction with many targets ends. */
   private boolean looksUpTarget(WriterCommand<?> waiter) {
     if (letters.isEmpty() || hasLookedUpTarget) {
       return false;
     }
-    hasLookedUpTarget = deadLetters.looksUpTarget(cursor, waiter::resume);
+    hasLookedUpTarget =
+        deadLetters.looksUpTarget(cursor, DeadLetterFiling.policyOf(cursor), waiter::resume);
     return hasLookedUpTarget;
   }
 
@@ -455,7 +453,7 @@ final class MessageAcks implements Acks {
 
   /** Applies the outcomes of a target's calls, which the deliverer sends with their messages. */
   private void reportCalls() {
-    for (int i = 0; i < messages.length && !batch.inTransaction(); i++) {
+    for (int i = 0; i < messages.length && !batch.inTransaction; i++) {
       var item = batch.items.get(i);
       // A repeated request finds its messages settled, so each call counts once.
       if (item.call() != null && verdicts[i] == AckVerdict.DONE) {

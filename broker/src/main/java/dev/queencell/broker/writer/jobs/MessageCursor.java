@@ -3,14 +3,17 @@ package dev.queencell.broker.writer.jobs;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.MessageState;
 import dev.queencell.broker.store.Rows.OpenKey;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.Turns;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.delivery.Leases;
@@ -28,6 +31,7 @@ import dev.queencell.broker.writer.queue.Suspension;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
@@ -250,7 +254,7 @@ final class MessageCursor extends GroupCursor {
 
   DeferredMessages deferred() {
     if (deferred == DeferredMessages.NONE) {
-      deferred = new DeferredMessages(this, reader);
+      deferred = new DeferredMessages(this);
     }
     return deferred;
   }
@@ -341,7 +345,6 @@ final class MessageCursor extends GroupCursor {
     return permits;
   }
 
-  /** Counts deliveries towards {@code partitionRate}. */
   void delivered(int messages, long nowMicros) {
     if (options().partitionRate() > 0) {
       rate = rate.plus(options(), messages, nowMicros);
@@ -389,7 +392,10 @@ final class MessageCursor extends GroupCursor {
     markDirty();
   }
 
-  /** Ends the wait for capacity in the {@link OpenBudget}. */
+  void readRows(SqlFunction<DeferredRows, List<OpenRow>> query, Consumer<List<OpenRow>> then) {
+    reader.ask(tenant(), stored -> query.apply(stored.deferred(partition.id, group.id)), then);
+  }
+
   void retryAtOpenLimit() {
     budget.endWaitAtLimit(this);
   }
@@ -404,7 +410,6 @@ final class MessageCursor extends GroupCursor {
     isAtOpenLimit = waits;
   }
 
-  /** Whether the budget has room for an offloaded message. */
   boolean mayLoad() {
     return budget.capacityToLoad(group) > 0;
   }
@@ -511,7 +516,6 @@ final class MessageCursor extends GroupCursor {
     }
   }
 
-  /** Has the open commit write a message's row. */
   void changed(OpenMessage message) {
     if (unwritten.isEmpty()) {
       unwritten = new ArrayList<>();
@@ -555,7 +559,6 @@ final class MessageCursor extends GroupCursor {
     return open.heapBytes() + rate.heapBytes() + offloaded().heapBytes();
   }
 
-  /** Brings the memory accounting up to date with the open messages. */
   void charge() {
     int bytes = (int) heldBytes();
     partition.queue.charge.hold(bytes - chargedBytes);
@@ -630,7 +633,6 @@ final class MessageCursor extends GroupCursor {
     return !leased.isEmpty();
   }
 
-  /** Completes a message that a user has made a dead letter. */
   void giveUp(long offset) {
     if (!complete(offset)) {
       headDueMicros = 0;

@@ -60,7 +60,6 @@ final class MessageOffer implements Basket.Offer {
   private final Visibility visible;
   private final boolean autoAck;
 
-  /** The messages offered so far. */
   private final List<Piece> pieces = new ArrayList<>(1);
 
   /** New messages that are not due, and will wait in memory. */
@@ -112,7 +111,6 @@ final class MessageOffer implements Basket.Offer {
   /** One selected message with the segment that holds it; a new one is not open yet. */
   private record Piece(OpenMessage message, Segment segment, boolean isNew) {}
 
-  /** How a step of the selection has ended. */
   private enum End {
     /** The step has no further message, so the selection may go on with the next step. */
     GO_ON,

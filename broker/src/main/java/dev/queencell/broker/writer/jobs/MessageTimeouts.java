@@ -102,7 +102,11 @@ public final class MessageTimeouts {
     var message = cursor.open.nextDue();
     while (!cursor.overdue && message != null && message.dueMicros <= now) {
       if (!takesDeadline(now)) {
-        leaveOverdue(cursor);
+        if (overdue.isEmpty()) {
+          commit.later(this::catchUp);
+        }
+        cursor.overdue = true;
+        overdue.add(cursor);
         return;
       }
       deadlines++;
@@ -125,14 +129,6 @@ public final class MessageTimeouts {
     return deadlines < OpenCommit.OPEN_MESSAGES_MAX;
   }
 
-  private void leaveOverdue(MessageCursor cursor) {
-    if (overdue.isEmpty()) {
-      commit.later(this::catchUp);
-    }
-    cursor.overdue = true;
-    overdue.add(cursor);
-  }
-
   /** Handles overdue deadlines. A cursor that fills the commit goes to the back of the line. */
   private void catchUp() {
     long now = commit.nowMicros();
@@ -143,7 +139,7 @@ public final class MessageTimeouts {
       passDeadlines(cursor, now);
       cursor.settle();
       if (last) {
-        // If the cursor is still overdue, leaveOverdue() has scheduled the next round.
+        // If the cursor is still overdue, passDeadlines() has scheduled the next round.
         return;
       }
     }
@@ -209,7 +205,11 @@ public final class MessageTimeouts {
     BiConsumer<OpenMessage, Segment> action = (message, alone) -> giveUp(cursor, message, alone);
     if (due.isEmpty() && cursor.defers() && cursor.defersFromMicros <= now) {
       action = (message, alone) -> defer(cursor, message, alone);
-      collectLongWaits(cursor, now, due);
+      cursor.open.waiting.descendingSet().stream()
+          .takeWhile(message -> MessageCursor.waitsLong(message, now))
+          .limit(ScatteredRead.MESSAGES_MAX)
+          .sorted(Comparator.comparingLong(message -> message.offset))
+          .forEach(due::add);
     }
     if (due.isEmpty()) {
       action = cursor::copy;
@@ -275,15 +275,6 @@ public final class MessageTimeouts {
     cursor.close(message);
   }
 
-  /** Collects some of the messages that wait longest, by offset. */
-  private static void collectLongWaits(MessageCursor cursor, long now, List<OpenMessage> into) {
-    cursor.open.waiting.descendingSet().stream()
-        .takeWhile(message -> MessageCursor.waitsLong(message, now))
-        .limit(ScatteredRead.MESSAGES_MAX)
-        .forEach(into::add);
-    into.sort(Comparator.comparingLong(message -> message.offset));
-  }
-
   private void defer(MessageCursor cursor, OpenMessage message, Segment alone) {
     long now = commit.nowMicros();
     if (message.state() != State.WAITING
@@ -329,20 +320,15 @@ public final class MessageTimeouts {
         || deadLetters.isOverQuota(cursor)) {
       return false;
     }
+    BiConsumer<OpenMessage, Segment> move =
+        (message, alone) -> {
+          if (message.state() == State.VISIBLE
+              && deadLetters.redrive(cursor, redrive, alone, message.offset)) {
+            cursor.close(message);
+          }
+        };
     cursor.beginFetch();
-    read(
-        cursor,
-        due,
-        redrive,
-        (message, alone) -> move(cursor, redrive, message, alone),
-        cursor::endFetch);
+    read(cursor, due, redrive, move, cursor::endFetch);
     return true;
-  }
-
-  private void move(MessageCursor cursor, Redrive redrive, OpenMessage message, Segment alone) {
-    if (message.state() == State.VISIBLE
-        && deadLetters.redrive(cursor, redrive, alone, message.offset)) {
-      cursor.close(message);
-    }
   }
 }

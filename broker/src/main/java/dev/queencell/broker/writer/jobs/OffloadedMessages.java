@@ -74,7 +74,6 @@ record OffloadedMessages(MessageCursor cursor) {
     }
   }
 
-  /** Loads the offloaded messages that have some transaction keys. */
   void loadByKeys(List<TransactionKey> keys, Runnable then) {
     Runnable ofRedeliveries = () -> cursor.redeliveries().loadByKeys(keys, then);
     if (cursor.deferred.count == 0) {
@@ -137,7 +136,10 @@ record OffloadedMessages(MessageCursor cursor) {
 
   /** Completes the messages that a seek ends; see {@link DeferredMessages#closeAbove}. */
   void close(CursorSeek move, Predicate<Long> hasRow) {
-    cursor.redeliveries.closeBetween(move.closesRedeliveriesFrom(), Long.MAX_VALUE);
+    // Of a seek by time, a DeferredSweep decides on the messages whose segments are gone.
+    long from = move.seek().isByTime() ? move.firstOffset() : 0;
+    cursor.redeliveries.closeBetween(
+        move.seek().back() ? move.handedOut() + 1 : from, Long.MAX_VALUE);
     if (cursor.deferred != DeferredMessages.NONE) {
       cursor.deferred.closeAbove(move.closesDeferredAbove(), hasRow);
     }

@@ -214,9 +214,8 @@ final class OffloadedRedeliveries {
       Consumer<List<OpenRow>> found,
       Runnable then) {
     reads++;
-    reader.ask(
-        cursor.tenant(),
-        stored -> query.apply(stored.deferred(cursor.partition.id, cursor.group.id)),
+    cursor.readRows(
+        query,
         rows -> {
           reads = Counts.add(reads, -1, "reads of redeliveries");
           found.accept(rows);
@@ -249,7 +248,6 @@ final class OffloadedRedeliveries {
     readAt(copies, row -> cursor.seek(load(row), seek), () -> commit.later(next));
   }
 
-  /** When the messages need a {@link #review}. */
   long dueMicros() {
     if (count == 0 || isReading()) {
       return Long.MAX_VALUE;

@@ -66,7 +66,6 @@ public final class OpenBudget {
     /** The tenant's quota or the disk is full. */
     NO(10_000_000);
 
-    /** The wait before the next try. */
     public final long pauseMicros;
 
     Deferral(long pauseMicros) {
@@ -83,7 +82,6 @@ public final class OpenBudget {
   private final WriterClock clock;
   private final OpenCommit commit;
 
-  /** Whether a full disk refuses new data of a tenant. */
   private final Predicate<UUID> lacksDisk;
 
   private final Elsewhere elsewhere;
@@ -131,7 +129,6 @@ public final class OpenBudget {
     return open.use();
   }
 
-  /** The open messages of a group's tenant. */
   public int held(Group group) {
     return (int) open.held(group.queue.key.tenant());
   }

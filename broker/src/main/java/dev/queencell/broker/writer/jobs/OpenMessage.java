@@ -14,7 +14,6 @@ import java.util.UUID;
  */
 final class OpenMessage {
   enum State {
-    /** The message is not open yet. */
     NEW,
     /** A consumer holds the message until it is due. */
     LEASED,
@@ -166,7 +165,6 @@ final class OpenMessage {
     return mayBeDelayed ? Math.max(createdAtMicros, firstDeliveredMicros) : createdAtMicros;
   }
 
-  /** Counts a delivery. */
   void delivered(long nowMicros) {
     firstDeliveredMicros = deliveries == 0 ? nowMicros : firstDeliveredMicros;
     deliveries = Math.max(deliveries, deliveries + 1);

@@ -61,7 +61,6 @@ final class OpenMessages {
     return order == 0 ? byKey(a, b) : order;
   }
 
-  /** The offsets of the open messages below an offset. */
   Set<Long> below(long offset) {
     return byOffset.headMap(offset).keySet();
   }
@@ -78,7 +77,6 @@ final class OpenMessages {
     byKey.remove(message);
   }
 
-  /** Enters a message into the sets of its state. */
   void list(OpenMessage message) {
     message.returned = message.leasedAtMicros != 0;
     setOf(message).add(message);
@@ -111,7 +109,6 @@ final class OpenMessages {
     return byOffset.size();
   }
 
-  /** The number of leased messages whose calls were cut. */
   int cut() {
     return cut;
   }
@@ -139,7 +136,6 @@ final class OpenMessages {
     return found != null && found.returned == returned ? found.offset : Long.MAX_VALUE;
   }
 
-  /** The message at an offset, or null. */
   OpenMessage at(long offset) {
     return byOffset.get(offset);
   }

@@ -29,7 +29,6 @@ record PartitionRate(DeliveryLog log, boolean isUnwritten) {
     return log.nextCapacityMicros(options.partitionRate(), windowMicros(options));
   }
 
-  /** Whether all logged deliveries have left the window. */
   boolean isIdle(QueueOptions options, long nowMicros) {
     return log.isOver(nowMicros, windowMicros(options));
   }

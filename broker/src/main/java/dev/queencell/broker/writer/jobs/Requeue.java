@@ -116,7 +116,6 @@ final class Requeue {
     return LongStream.of(copied.toArray()).anyMatch(offset -> mayBeLost(cursor, offset, others));
   }
 
-  /** The other groups that read a cursor's partition. */
   private static List<Group> otherReaders(GroupCursor cursor) {
     return cursor.partition.readers().stream().filter(group -> group != cursor.group).toList();
   }

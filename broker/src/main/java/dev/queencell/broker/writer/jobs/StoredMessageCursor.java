@@ -58,7 +58,6 @@ final class StoredMessageCursor extends StoredCursor {
     }
   }
 
-  /** Has a commit insert, update or delete the rows of messages that have changed. */
   void write(List<OpenMessage> unwritten, Commit rows) {
     for (var message : unwritten) {
       message.dirty = false;

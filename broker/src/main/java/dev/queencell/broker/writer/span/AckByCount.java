@@ -57,7 +57,6 @@ public record AckByCount(QueueDirectory directory, SpanLeases leases, QueueMinut
         : null;
   }
 
-  /** Applies an acknowledgement that has no {@link #refusal}. */
   public StreamAck.Done apply(UUID tenant, StreamAck ack) {
     var cursor = held(tenant, ack);
     var leased = cursor.lease.offsetsAbove(cursor.committed());

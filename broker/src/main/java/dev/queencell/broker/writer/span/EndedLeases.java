@@ -38,7 +38,7 @@ public final class EndedLeases {
   }
 
   /** Keeps a lease that has just ended, if a transaction may still come for it. */
-  public void add(GroupCursor cursor, Lease lease) {
+  void add(GroupCursor cursor, Lease lease) {
     if (!lease.awaitsTransactions()) {
       return;
     }
@@ -55,8 +55,7 @@ public final class EndedLeases {
     var tenant = cursor.tenant();
     if (budget.allowance(tenant) > 0) {
       var share = budget.open(tenant);
-      long heapBytes = lease.shrink();
-      share.resize(heapBytes);
+      share.resize(lease.shrink());
       byCursor.computeIfAbsent(cursor, _ -> new ArrayList<>(1)).add(new Kept(lease, share));
       long until = lease.deadlineNanos + AFTER_DEADLINE_NANOS;
       lease.wakeup = clock.at(until, () -> remove(cursor, lease));
@@ -78,19 +77,18 @@ public final class EndedLeases {
    * many idle partitions in memory drops those leases, or its groups could not reach the rest of
    * their backlog.
    */
-  public boolean needsMemory(GroupCursor cursor) {
+  boolean needsMemory(GroupCursor cursor) {
     return keepsAnyOf(cursor)
         && (!cursor.partition.queue.activity.isOverfull()
             || of(cursor).stream().anyMatch(Lease::hasTransactions));
   }
 
   /** A cursor's kept leases, oldest first; a copy. */
-  public List<Lease> of(GroupCursor cursor) {
+  List<Lease> of(GroupCursor cursor) {
     return byCursor.getOrDefault(cursor, List.of()).stream().map(Kept::lease).toList();
   }
 
-  /** Forgets a lease, if it is kept. */
-  public void remove(GroupCursor cursor, Lease lease) {
+  void remove(GroupCursor cursor, Lease lease) {
     var kept = byCursor.getOrDefault(cursor, List.of());
     for (int i = 0; i < kept.size(); i++) {
       if (kept.get(i).lease() == lease) {
@@ -104,7 +102,7 @@ public final class EndedLeases {
     }
   }
 
-  public void clear(GroupCursor cursor) {
+  void clear(GroupCursor cursor) {
     of(cursor).forEach(lease -> remove(cursor, lease));
   }
 }

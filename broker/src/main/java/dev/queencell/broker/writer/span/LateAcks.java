@@ -70,7 +70,6 @@ final class LateAcks {
     return AckVerdict.DONE;
   }
 
-  /** Notes that the transaction commits. */
   void apply() {
     for (var message : claimed) {
       message.lease().transacted(message.offset());

@@ -37,8 +37,8 @@ public final class Lease {
   /** The heap of a lease that {@link EndedLeases} keeps, beside its messages. */
   private static final int ENDED_BYTES = 512;
 
-  public final UUID id;
-  public final long end;
+  final UUID id;
+  final long end;
   long deadlineNanos;
   Wakeups.Wakeup<Runnable> wakeup;
 
@@ -58,7 +58,7 @@ public final class Lease {
   long completed = -1;
 
   /** A message was completed only by the acknowledgement of a later one. */
-  private boolean skips;
+  boolean skips;
 
   /** The messages that a transaction has acknowledged, counted back from the end; null for none. */
   private BitSet transacted;
@@ -74,7 +74,7 @@ public final class Lease {
     this.deadlineNanos = deadlineNanos;
   }
 
-  public boolean isLive(long nanoTime) {
+  boolean isLive(long nanoTime) {
     return deadlineNanos - nanoTime > 0;
   }
 
@@ -82,25 +82,6 @@ public final class Lease {
     return keys != null;
   }
 
-  /** Notes the pop that takes the lease, and its messages. */
-  public Lease takenBy(Caller consumer, long numberOfPop, List<Run> runs) {
-    holder = consumer;
-    popNumber = numberOfPop;
-    index(runs);
-    return this;
-  }
-
-  /** Notes that acknowledgements have completed the leased messages up to an offset. */
-  void completedUpTo(long offset) {
-    completed = Math.min(end, offset);
-  }
-
-  /** Notes that a message was completed only by the acknowledgement of a later one. */
-  void skipped() {
-    skips = true;
-  }
-
-  /** Remembers the keys of the leased messages. */
   public void index(List<Run> runs) {
     int total = 0;
     for (var run : runs) {
@@ -155,7 +136,6 @@ public final class Lease {
     return ENDED_BYTES + (long) MESSAGE_BYTES * count;
   }
 
-  /** The leased offsets above {@code committed}, in order. */
   long[] offsetsAbove(long committed) {
     return Arrays.stream(offsets).filter(offset -> offset > committed).toArray();
   }
@@ -202,10 +182,9 @@ public final class Lease {
 
   /** The smallest leased offset above {@code committed} with this key; -1 when there is none. */
   public long find(TransactionKey key, long committed) {
-    return count > SCAN_MAX ? findIndexed(key, committed) : scan(key, committed, 0);
-  }
-
-  private long findIndexed(TransactionKey key, long committed) {
+    if (count <= SCAN_MAX) {
+      return scan(key, committed, 0);
+    }
     if (firstIndex == null) {
       firstIndex = HashMap.newHashMap(count);
       for (int i = 0; i < count; i++) {
@@ -230,13 +209,13 @@ public final class Lease {
   }
 
   /** Saves all but id, end and deadline. */
-  public void save(StateOutput out) {
+  void save(StateOutput out) {
     out.optional(holder, out::caller).number(popNumber).number(completed).flag(skips);
     out.optional(transacted, bits -> out.bytes(bits.toByteArray()));
     out.optional(keys, out::numbers).optional(offsets, out::numbers);
   }
 
-  public Lease restore(StateInput in) {
+  Lease restore(StateInput in) {
     holder = in.optional(in::caller);
     popNumber = in.number();
     completed = in.number();

@@ -14,7 +14,6 @@ import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.QueueMinutes;
-import dev.queencell.broker.writer.queue.Suspension;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -57,13 +56,12 @@ final class SpanAcks implements Acks {
   SpanAcks(
       SpanCursor cursor,
       AckBatch batch,
-      SpanLeases leases,
       EndedLeases ended,
       QueueMinutes history,
       RecentErrors errors,
       DeadLetterFiling deadLetters) {
     this.cursor = cursor;
-    this.leases = leases;
+    this.leases = cursor.leases;
     this.ended = ended;
     this.history = history;
     this.errors = errors;
@@ -112,7 +110,7 @@ final class SpanAcks implements Acks {
 
   /** Whether this is a transaction, and its lease has completed a message with the key. */
   private boolean wasCompleted(TransactionKey key) {
-    if (batch.inTransaction() && late == null) {
+    if (batch.inTransaction && late == null) {
       late = new LateAcks(cursor, ended, rule, keys);
     }
     return late != null && late.knows(key);
@@ -204,8 +202,8 @@ final class SpanAcks implements Acks {
                 options.countsDeliveries()),
             offsets,
             statuses);
-    lateVerdicts = batch.inTransaction() ? new AckVerdict[keys.length] : null;
-    for (int i = 0; batch.inTransaction() && i < keys.length; i++) {
+    lateVerdicts = batch.inTransaction ? new AckVerdict[keys.length] : null;
+    for (int i = 0; batch.inTransaction && i < keys.length; i++) {
       if (verdict(i) == AckVerdict.DONE_BEFORE && wasCompleted(keys[i])) {
         lateVerdicts[i] = late.claim(keys[i]);
       }
@@ -214,13 +212,11 @@ final class SpanAcks implements Acks {
   }
 
   private Step findPoison(WriterCommand<?> waiter) {
-    if (deadLetters.isOverQuota(cursor)) {
-      return batch.refused(AckOutcome.DLQ_REJECTED);
-    }
-    if (deadLetters.reads(poison, cursor, decision.deadLetter(), waiter::resume)) {
+    boolean files = !deadLetters.isOverQuota(cursor);
+    if (files && deadLetters.reads(poison, cursor, decision.deadLetter(), waiter::resume)) {
       return Step.READING;
     }
-    return poison.holds(decision.deadLetter())
+    return files && poison.holds(decision.deadLetter())
         ? Step.READY
         : batch.refused(AckOutcome.DLQ_REJECTED);
   }
@@ -260,7 +256,7 @@ final class SpanAcks implements Acks {
     boolean changed = cursor.acknowledge(committed, decision.retries());
     cursor.group.acknowledged();
     if (decision.batchCompleted()) {
-      cursor.batchCompleted();
+      cursor.attempts = 0;
     }
     if (released) {
       leases.release(cursor);
@@ -293,7 +289,7 @@ final class SpanAcks implements Acks {
       }
     }
     if (millis > 0) {
-      leases.suspend(cursor, Suspension.Why.RETRY, leases.nanoTime() + millis * 1_000_000);
+      leases.backOff(cursor, millis);
       cursor.markDirty();
     }
   }
@@ -322,7 +318,7 @@ final class SpanAcks implements Acks {
       unnamed -= offset > cursor.committed() && offset <= decision.committed() ? 1 : 0;
     }
     if (unnamed > 0) {
-      cursor.lease.skipped();
+      cursor.lease.skips = true;
       history.completedUnnamed(cursor.partition.queue, unnamed);
     }
   }
@@ -334,8 +330,9 @@ final class SpanAcks implements Acks {
     }
     var lease = cursor.lease;
     if (lease != null) {
-      lease.completedUpTo(Math.min(decision.committed(), decision.signalAt() - 1));
-      for (int i = 0; batch.inTransaction() && i < offsets.length; i++) {
+      lease.completed =
+          Math.min(lease.end, Math.min(decision.committed(), decision.signalAt() - 1));
+      for (int i = 0; batch.inTransaction && i < offsets.length; i++) {
         lease.transacted(offsets[i]);
       }
     }

@@ -22,7 +22,6 @@ import java.util.UUID;
  */
 public final class SpanCursor extends GroupCursor {
 
-  /** The live lease, or null. */
   Lease lease;
 
   /** Delivery attempts of the batch that began at {@link #attemptBase}. */
@@ -42,7 +41,7 @@ public final class SpanCursor extends GroupCursor {
   /** The cursor's row has a {@link RetryRow} that is not empty. */
   boolean hasStoredRetry;
 
-  private final SpanLeases leases;
+  final SpanLeases leases;
 
   public SpanCursor(SpanLeases leases, Group group, Partition partition, long committed) {
     super(group, partition, committed);
@@ -51,17 +50,17 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public CursorStatus status() {
-    return new SpanStatus(this, leases);
+    return new SpanStatus(this);
   }
 
   @Override
   public CursorTimes times() {
-    return new SpanStatus(this, leases);
+    return new SpanStatus(this);
   }
 
   @Override
   public StoredCursor stored() {
-    return new StoredSpan(this, leases);
+    return new StoredSpan(this);
   }
 
   @Override
@@ -77,15 +76,7 @@ public final class SpanCursor extends GroupCursor {
     unanswered = 0;
   }
 
-  /** Completes the next messages up to an offset, as a pop with auto-ack delivers them. */
-  void deliverCompleted(long last) {
-    long start = nextWanted();
-    pass(last);
-    attemptBase = start;
-  }
-
-  /** Leases the next messages, and returns which attempt that is. */
-  public int deliver(Lease next) {
+  void deliver(Lease next) {
     long start = nextWanted();
     if (attemptBase == start) {
       attempts = Math.max(1, attempts + 1);
@@ -99,7 +90,6 @@ public final class SpanCursor extends GroupCursor {
     lease = next;
     lease.unwritten = options().relaxesLeases();
     leases.watch(this);
-    return attempts;
   }
 
   /**
@@ -108,7 +98,7 @@ public final class SpanCursor extends GroupCursor {
    * @param failures those of the batch that now begins at the cursor
    * @return whether the position or those failures have changed
    */
-  public boolean acknowledge(long upTo, int failures) {
+  boolean acknowledge(long upTo, int failures) {
     boolean changes = upTo != committed() || failures != retries;
     completeUpTo(upTo);
     retries = failures;
@@ -124,12 +114,8 @@ public final class SpanCursor extends GroupCursor {
   }
 
   /** Takes back the last attempt, whose messages never ran. */
-  public void uncountAttempt() {
+  void uncountAttempt() {
     attempts = Math.max(0, attempts - 1);
-  }
-
-  void batchCompleted() {
-    attempts = 0;
   }
 
   @Override
@@ -165,7 +151,6 @@ public final class SpanCursor extends GroupCursor {
     }
   }
 
-  /** Ends the lease, if it has this id or the id is null. */
   boolean endLease(UUID leaseId) {
     if (lease == null || (leaseId != null && !leaseId.equals(lease.id))) {
       return false;
@@ -229,7 +214,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   /** The last leased offset; -1 without a lease. */
-  public long leaseEnd() {
+  long leaseEnd() {
     return lease == null ? -1 : lease.end;
   }
 

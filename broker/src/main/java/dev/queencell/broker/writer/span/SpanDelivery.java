@@ -42,17 +42,12 @@ public record SpanDelivery(
 
   @Override
   public Acks acks(GroupCursor cursor, AckBatch batch) {
-    return new SpanAcks((SpanCursor) cursor, batch, leases, ended, history, errors, deadLetters);
+    return new SpanAcks((SpanCursor) cursor, batch, ended, history, errors, deadLetters);
   }
 
   @Override
   public boolean endLease(GroupCursor cursor, UUID leaseId) {
     return ((SpanCursor) cursor).endLease(leaseId);
-  }
-
-  @Override
-  public boolean loads(GroupCursor cursor, long offset, Runnable then) {
-    return false;
   }
 
   @Override

@@ -34,28 +34,27 @@ public record SpanLeases(
   private static final long YOUNG_NANOS = 500_000_000L;
 
   /** The monotonic time by which span leases end. */
-  public long nanoTime() {
+  long nanoTime() {
     return clock.nanoTime();
   }
 
   /** The broker time under which a lease's deadline is stored. */
-  public long microsAt(long deadlineNanos) {
+  long microsAt(long deadlineNanos) {
     return clock.time.microsAt(deadlineNanos);
   }
 
   /** The monotonic time of a stored deadline. A lease lasts no longer than one may be given. */
-  public long deadlineNanos(long untilMicros) {
+  long deadlineNanos(long untilMicros) {
     return clock.time.nanosAt(
         Math.min(untilMicros, clock.now() + Limits.LEASE_SECONDS_MAX * 1_000_000L));
   }
 
-  /** The wall time after so many nanoseconds. */
   Instant instantIn(long nanos) {
     return clock.instant().plusNanos(nanos);
   }
 
   /** Indexes a span's new or loaded lease, and schedules its expiry. */
-  public void watch(SpanCursor cursor) {
+  void watch(SpanCursor cursor) {
     var lease = cursor.lease;
     index.add(lease.id, lease.holder, cursor);
     cursor.chargeLease();
@@ -70,18 +69,17 @@ public record SpanLeases(
     if (cursor.lease != lease) {
       return;
     }
-    if (lease.isLive(clock.nanoTime())) {
-      if (lease.unwritten) {
-        cursor.markDirty();
-      }
-      // The lease was extended meanwhile, or is relaxed and has just been written.
-      lease.wakeup = clock.at(lease.deadlineNanos, cursor.partition.id, () -> due(cursor, lease));
+    if (!lease.isLive(clock.nanoTime())) {
+      expire(cursor);
       return;
     }
-    expire(cursor);
+    if (lease.unwritten) {
+      cursor.markDirty();
+    }
+    // The lease was extended meanwhile, or is relaxed and has just been written.
+    lease.wakeup = clock.at(lease.deadlineNanos, cursor.partition.id, () -> due(cursor, lease));
   }
 
-  /** Ends a cursor's lease whose deadline has passed. */
   private void expire(SpanCursor cursor) {
     var lease = cursor.lease;
     boolean single = cursor.group.conflation() || lease.end <= cursor.nextWanted();
@@ -131,7 +129,7 @@ public record SpanLeases(
   }
 
   /** Ends a span's lease, if any, in memory; the caller decides what is written and delivered. */
-  public void release(SpanCursor cursor) {
+  void release(SpanCursor cursor) {
     var lease = cursor.lease;
     if (lease != null) {
       cursor.lease = null;
@@ -173,8 +171,7 @@ public record SpanLeases(
     return Run.of(segment, skip, Math.max(0, count));
   }
 
-  /** Saves a span's live and ended leases. */
-  public void save(SpanCursor cursor, StateOutput out) {
+  void save(SpanCursor cursor, StateOutput out) {
     Consumer<Lease> save =
         lease ->
             lease.save(out.id(lease.id).number(lease.end).number(microsAt(lease.deadlineNanos)));
@@ -182,7 +179,7 @@ public record SpanLeases(
   }
 
   /** Restores them; the live lease replaces the one of the cursor's row, which says less. */
-  public void restore(SpanCursor cursor, StateInput in) {
+  void restore(SpanCursor cursor, StateInput in) {
     Supplier<Lease> read =
         () -> new Lease(in.id(), in.number(), deadlineNanos(in.number())).restore(in);
     if (in.flag()) {
@@ -193,8 +190,8 @@ public record SpanLeases(
     in.each(() -> ended.add(cursor, read.get()));
   }
 
-  void suspend(SpanCursor cursor, Suspension.Why why, long untilNanos) {
-    index.suspend(cursor, why, untilNanos);
+  void backOff(SpanCursor cursor, long millis) {
+    index.suspend(cursor, Suspension.Why.RETRY, clock.nanoTime() + millis * 1_000_000);
   }
 
   void suspendUntil(SpanCursor cursor, Suspension.Why why, long micros) {

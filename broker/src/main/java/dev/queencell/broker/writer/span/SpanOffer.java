@@ -228,25 +228,26 @@ final class SpanOffer implements Basket.Offer {
   @Override
   public List<Run> take() {
     long start = cursor.nextWanted();
-    int attempt = 1;
-    if (basket.request.autoAck()) {
-      cursor.deliverCompleted(last);
+    boolean autoAck = basket.request.autoAck();
+    if (autoAck) {
+      cursor.pass(last);
+      cursor.attemptBase = start;
     } else {
       long deadlineNanos =
           basket.nanoTime + Math.max(1, basket.leaseSeconds(cursor)) * NANOS_PER_SECOND;
       var lease = new Lease(basket.leaseId, last, deadlineNanos);
-      attempt =
-          cursor.deliver(lease.takenBy(basket.request.lease().holder(), basket.pop.number(), runs));
+      lease.holder = basket.request.lease().holder();
+      lease.popNumber = basket.pop.number();
+      lease.index(runs);
+      cursor.deliver(lease);
     }
-    if (basket.request.autoAck() || !cursor.options().relaxesLeases()) {
+    if (autoAck || !cursor.options().relaxesLeases()) {
       cursor.markDirty();
     }
     // After an auto-ack the partition may be ready again; a leased partition is not.
     cursor.markReady();
-    return delivered(attempt, isSuspect(start));
-  }
-
-  private List<Run> delivered(int attempt, boolean suspect) {
+    int attempt = autoAck ? 1 : cursor.attempts;
+    boolean suspect = isSuspect(start);
     return attempt == 1 && !suspect
         ? runs
         : runs.stream().map(run -> run.delivered(attempt, 0, suspect)).toList();

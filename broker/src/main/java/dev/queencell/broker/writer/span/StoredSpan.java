@@ -10,12 +10,10 @@ import dev.queencell.broker.writer.queue.Suspension;
 /** Builds a {@link SpanCursor} from its rows, and saves its live and ended leases. */
 final class StoredSpan extends StoredCursor {
   private final SpanCursor cursor;
-  private final SpanLeases leases;
 
-  StoredSpan(SpanCursor cursor, SpanLeases leases) {
+  StoredSpan(SpanCursor cursor) {
     super(cursor);
     this.cursor = cursor;
-    this.leases = leases;
   }
 
   @Override
@@ -25,9 +23,9 @@ final class StoredSpan extends StoredCursor {
     cursor.attemptBase = state.attemptBase();
     cursor.retries = state.retries();
     if (state.leaseId() != null) {
-      long deadlineNanos = leases.deadlineNanos(state.leaseUntilMicros());
+      long deadlineNanos = cursor.leases.deadlineNanos(state.leaseUntilMicros());
       cursor.lease = new Lease(state.leaseId(), state.leaseEnd(), deadlineNanos);
-      leases.watch(cursor);
+      cursor.leases.watch(cursor);
     }
   }
 
@@ -36,7 +34,7 @@ final class StoredSpan extends StoredCursor {
     cursor.unanswered = row.unanswered();
     cursor.singlyUpTo = row.singlyUpTo();
     cursor.hasStoredRetry = true;
-    if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) {
+    if (row.retryAtMicros() > cursor.leases.microsAt(cursor.leases.nanoTime())) {
       cursor.suspendUntil(Suspension.Why.RETRY, row.retryAtMicros());
       if (cursor.partition.isDetached()) {
         cursor.suspension().wakeup().cancel();
@@ -54,19 +52,19 @@ final class StoredSpan extends StoredCursor {
 
   @Override
   public boolean hasStateToSave() {
-    return super.hasStateToSave() || cursor.lease != null || leases.hasEnded(cursor);
+    return super.hasStateToSave() || cursor.lease != null || cursor.leases.hasEnded(cursor);
   }
 
   @Override
   public void save(StateOutput out) {
     super.save(out);
-    leases.save(cursor, out);
+    cursor.leases.save(cursor, out);
   }
 
   @Override
   public void restore(StateInput in) {
     super.restore(in);
-    leases.restore(cursor, in);
+    cursor.leases.restore(cursor, in);
   }
 
   @Override

@@ -82,7 +82,6 @@ public final class ParticipantContext {
     return commit.wallMicros();
   }
 
-  /** How broker time relates to the wall clock. */
   public Timeline timeline() {
     return commit.timeline();
   }
@@ -108,7 +107,6 @@ public final class ParticipantContext {
     return entries.sum(tenant, kind).entries();
   }
 
-  /** Creates or replaces an entry. */
   public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
     if (key.kind() == EntryKey.Kind.TIMER) {
       // Stores the default for the queue that the timer may make.
@@ -117,12 +115,10 @@ public final class ParticipantContext {
     return entries.put(key, dueAtMicros, attributes, value);
   }
 
-  /** Gives an entry of the key-value state another expiry, and keeps its version. */
   public Entry prolong(Entry before, long dueAtMicros) {
     return entries.prolong(before, dueAtMicros);
   }
 
-  /** Removes the entry of a key, if it has one. */
   public void remove(EntryKey key) {
     entries.remove(key);
   }
@@ -148,7 +144,6 @@ public final class ParticipantContext {
     return partition == null ? null : partition.queue.key.name();
   }
 
-  /** Whether a queue exists and has {@code encryptionEnabled}. */
   public boolean isEncrypted(String queueName) {
     var queue = queue(queueName);
     return queue != null && queue.options().encryptionEnabled();
@@ -169,7 +164,6 @@ public final class ParticipantContext {
     return streamAcks.refusal(tenant, ack);
   }
 
-  /** Applies an acknowledgement that has no refusal. */
   public StreamAck.Done acknowledge(StreamAck ack) {
     return streamAcks.apply(tenant, ack);
   }
@@ -206,12 +200,10 @@ public final class ParticipantContext {
     return appends.isFull(queue(queueName));
   }
 
-  /** Whether the disk is too full for more of the tenant's data. */
   public boolean isDiskFull() {
     return appends.isDiskFull(tenant);
   }
 
-  /** Whether the tenant has used up its storage quota. */
   public boolean isStorageFull() {
     return appends.quota().isFull(tenant);
   }
@@ -276,12 +268,10 @@ public final class ParticipantContext {
     directory.queue(tenant, queueName);
   }
 
-  /** Creates a queue with {@code encryptionEnabled}, unless it exists. */
   public void createEncrypted(String queueName) {
     directory.queueForEncrypted(tenant, queueName);
   }
 
-  /** See {@link Appends#keptEncrypted}. */
   public PushItem keptEncrypted(PushItem opened) {
     return appends.keptEncrypted(tenant, opened);
   }
@@ -320,7 +310,6 @@ public final class ParticipantContext {
             encryption.movedHeaders(item.headers(), partition.queue.options())));
   }
 
-  /** A queue of the tenant, or null. */
   Queue queue(String name) {
     return directory.find(tenant, name);
   }

@@ -89,8 +89,6 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private final List<Destination> destinations = new ArrayList<>(0);
   private final List<EntryKey> entryKeys;
 
-  private Outcome refusal;
-
   /** Charges the dead letters to the tenant's response memory until the commit; or null. */
   private Share letters;
 
@@ -176,9 +174,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
         letterBytes += batch.acks().deadLetterBytes();
       }
     }
-    if (step == Step.REFUSED) {
-      finish(refusal);
-    } else if (step == Step.READY) {
+    if (step == Step.READY) {
       if (needsMargin) {
         useMargin(appends.quota());
       }
@@ -270,11 +266,15 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
         return Step.READING;
       }
       if (!participant.decide(context)) {
-        refusal = Outcome.refused(Reason.PARTICIPANT, null);
-        return Step.REFUSED;
+        return refused(Outcome.refused(Reason.PARTICIPANT, null));
       }
     }
     return Step.READY;
+  }
+
+  private Step refused(Outcome outcome) {
+    finish(outcome);
+    return Step.REFUSED;
   }
 
   private Step preparePushes(ParticipantContext context, Appends appends) {
@@ -284,14 +284,12 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
         continue;
       }
       if (queue.options().paused().pushes()) {
-        refusal = Outcome.refused(Reason.QUEUE_PAUSED, PushOutcome.QUEUE_PAUSED.text());
-        return Step.REFUSED;
+        return refused(Outcome.refused(Reason.QUEUE_PAUSED, PushOutcome.QUEUE_PAUSED.text()));
       }
       var problem = appends.refusal(queue);
       problem = problem == null ? queue.retention().delayRefusal(item.delaySeconds()) : problem;
       if (problem != null) {
-        refusal = Outcome.refused(Reason.DB_ERROR, problem);
-        return Step.REFUSED;
+        return refused(Outcome.refused(Reason.DB_ERROR, problem));
       }
     }
     var originals = appends.originals(this, Arrays.asList(items), keys);
@@ -304,8 +302,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
             "QDUP duplicate messages in queue \"%s\" partition \"%s\"; transaction rolled back"
                 .formatted(items[i].queue(), items[i].partition());
         var result = new Result(false, PushOutcome.UNKNOWN_ID, true, null, false, originals[i]);
-        refusal = new Outcome(Reason.DUPLICATE, error, i, List.of(result), null);
-        return Step.REFUSED;
+        return refused(new Outcome(Reason.DUPLICATE, error, i, List.of(result), null));
       }
     }
     context.requireCapacity(List.of(), pushes().toList());
@@ -322,8 +319,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
         var problem =
             DeliveryOptions.delayRefusal(queue == null ? null : queue.options(), items[i]);
         if (problem != null) {
-          refusal = new Outcome(Reason.BAD_REQUEST, problem, i, List.of(), null);
-          return Step.REFUSED;
+          return refused(new Outcome(Reason.BAD_REQUEST, problem, i, List.of(), null));
         }
       }
     }
@@ -335,7 +331,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     if (step == Step.REFUSED) {
       var code =
           batch.refusal().equals(AckOutcome.LEASE_INVALID) ? code(AckVerdict.NOT_HELD) : null;
-      refusal = rejected(batches.get(batch).getFirst(), batch.refusal(), code);
+      return refused(rejected(batches.get(batch).getFirst(), batch.refusal(), code));
     }
     for (int i = 0; i < batch.items.size() && step == Step.READY; i++) {
       var verdict = batch.acks().verdict(i);
@@ -360,8 +356,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     var error =
         "the dead letters of this transaction exceed %d bytes; send them in several transactions"
             .formatted(letterBytesMax);
-    refusal = rejected(batches.get(batch).getFirst(), error, null);
-    return Step.REFUSED;
+    return refused(rejected(batches.get(batch).getFirst(), error, null));
   }
 
   /** Refuses the transaction. One with a new acknowledgement in any partition is no repetition. */
@@ -379,8 +374,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
               && IntStream.range(0, batch.items.size())
                   .anyMatch(i -> batch.acks().verdict(i) == AckVerdict.DONE);
     }
-    refusal = rejected(index, error, hasNew ? null : code(verdict));
-    return Step.REFUSED;
+    return refused(rejected(index, error, hasNew ? null : code(verdict)));
   }
 
   private static String code(AckVerdict verdict) {
