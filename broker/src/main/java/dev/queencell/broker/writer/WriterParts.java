@@ -230,7 +230,7 @@ public final class WriterParts {
       new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
   public final Cursors cursors = newCursors();
   public final Handover handover =
-      new JobHandover(commit, reader, budget, timeouts, cursors, appends, deadLetters);
+      new JobHandover(commit, reader, budget, clock, cursors, appends, deadLetters);
   final Subscriptions subscriptions = new Subscriptions(commit, reader, cursors, handover);
   final Acknowledgements acks = new Acknowledgements(directory, cursors, reader, history);
   final AckByCount streamAcks = new AckByCount(directory, spanLeases, history);

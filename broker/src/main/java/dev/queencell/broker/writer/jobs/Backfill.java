@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.jobs;
 
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.jobs.CopyWalk.Copy;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.Group;
@@ -34,7 +35,7 @@ final class Backfill {
   private final OpenCommit commit;
   private final ColdReader reader;
   private final OpenBudget budget;
-  private final MessageTimeouts timeouts;
+  private final WriterClock clock;
   private final long sinceMicros;
   private final long skippedUntilMicros;
   private final Consumer<Boolean> then;
@@ -61,7 +62,7 @@ final class Backfill {
       OpenCommit commit,
       ColdReader reader,
       OpenBudget budget,
-      MessageTimeouts timeouts,
+      WriterClock clock,
       MessageCursor target,
       long sinceMicros,
       long skippedUntilMicros,
@@ -69,7 +70,7 @@ final class Backfill {
     this.commit = commit;
     this.reader = reader;
     this.budget = budget;
-    this.timeouts = timeouts;
+    this.clock = clock;
     this.target = target;
     this.skippedUntilMicros = skippedUntilMicros;
     this.sinceMicros = sinceMicros;
@@ -106,7 +107,8 @@ final class Backfill {
       walk = new CopyWalk(sources.remove());
     }
     if (budget.mayDefer(target.group) == OpenBudget.Deferral.LATER || awaitsCapacity()) {
-      timeouts.wakeupIn(OpenBudget.Deferral.LATER.pauseMicros, this::step);
+      var _ =
+          clock.atMicros(commit.nowMicros() + OpenBudget.Deferral.LATER.pauseMicros, this::step);
     } else if (isScanning()) {
       scan();
     } else {
@@ -150,34 +152,28 @@ final class Backfill {
         if (frame.delaySeconds() == 0 || dueMicros < sinceMicros || target.isOpen(offset)) {
           continue;
         }
-        if (awaitsCapacity()) {
-          scanFrom = offset;
-          target.settle();
-          step();
-          return;
-        }
         if (budget.isFull(target.group)) {
-          giveUp();
+          scanFrom = offset;
+          waitOrGiveUp();
           return;
         }
-        add(
-            new OpenMessage(offset, TransactionKey.of(frame), segment.createdAtMicros()),
-            frames.only(segment, offset));
+        var message = new OpenMessage(offset, TransactionKey.of(frame), segment.createdAtMicros());
+        add(message, frames.only(segment, offset));
       }
     }
     target.settle();
     step();
   }
 
-  private void add(OpenMessage message, Segment alone) {
-    if (target.dueMicros(alone) < skippedUntilMicros) {
+  private void add(OpenMessage message, Segment content) {
+    if (target.dueMicros(content) < skippedUntilMicros) {
       return;
     }
-    budget.chargeDeferral(target.group, alone.frames().length);
-    message.dueMicros = Math.max(target.dueMicros(alone), commit.nowMicros());
+    budget.chargeDeferral(target.group, content.frames().length);
+    message.dueMicros = Math.max(target.dueMicros(content), commit.nowMicros());
     // The cursor has passed the message, or else retention has deleted its segment.
     target.handedOut = Math.max(target.passed(), target.partition.firstOffset() - 1);
-    target.offloaded().addDeferred(message, alone);
+    target.offloaded().addDeferred(message, content);
     target.deferred.rewindTo(message.dueMicros);
     given.addLong(message.offset);
   }
@@ -202,28 +198,29 @@ final class Backfill {
       if (isCancelled() || row.createdAtMicros() < sinceMicros || !isMissing(row.offset())) {
         continue;
       }
-      if (awaitsCapacity()) {
-        walk = new CopyWalk(walk.cursor);
-        break;
-      }
       if (budget.isFull(target.group)) {
-        giveUp();
+        walk = new CopyWalk(walk.cursor);
+        waitOrGiveUp();
         return;
       }
-      var message =
-          new OpenMessage(
-              row.offset(), new TransactionKey(row.keyHigh(), row.keyLow()), row.createdAtMicros());
-      add(message, copy.content());
+      var key = new TransactionKey(row.keyHigh(), row.keyLow());
+      add(new OpenMessage(row.offset(), key, row.createdAtMicros()), copy.content());
     }
     target.settle();
     step();
   }
 
   /**
-   * Ends at a full quota or disk, since waiting would stop the group. The subscription then covers
-   * only later messages, so a {@link Requeue} does not take the missing ones for completed.
+   * At a full quota or disk, ends unless storage is about to be freed, since waiting would stop the
+   * group. The subscription then covers only later messages, so a {@link Requeue} does not take the
+   * missing ones for completed.
    */
-  private void giveUp() {
+  private void waitOrGiveUp() {
+    if (awaitsCapacity()) {
+      target.settle();
+      step();
+      return;
+    }
     var group = target.group;
     group.resubscribe(group.mode(), commit.nowMicros());
     if (!group.isSeeding()) {

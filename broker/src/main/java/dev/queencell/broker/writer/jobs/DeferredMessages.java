@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.jobs;
 
-import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.DeferredRows.DueKey;
 import dev.queencell.broker.store.Rows.OpenRow;
@@ -387,10 +386,9 @@ final class DeferredMessages {
     readAt(wanted, rows -> load(rows, then));
   }
 
-  /** Loads the first message of each transaction key into the cursor's memory. */
-  void loadByKeys(List<TransactionKey> keys, Runnable then) {
-    var highs = keys.stream().map(TransactionKey::high).toList();
-    var lows = keys.stream().map(TransactionKey::low).toList();
+  /** Loads the first message of each transaction key, given by its halves. */
+  void loadByKeys(List<Long> highs, List<Long> lows, Runnable then) {
+
     read(rows -> rows.byKeys(highs, lows), (read, rows) -> load(read.current(rows), then));
   }
 

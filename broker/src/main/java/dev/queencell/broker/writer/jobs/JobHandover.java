@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.jobs;
 
+import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.Handover;
@@ -26,7 +27,7 @@ public record JobHandover(
     OpenCommit commit,
     ColdReader reader,
     OpenBudget budget,
-    MessageTimeouts timeouts,
+    WriterClock clock,
     Cursors cursors,
     Appends appends,
     DeadLetterFiling deadLetters)
@@ -116,7 +117,7 @@ public record JobHandover(
               };
           if (cursors.need(partition, walk.group.name) instanceof MessageCursor target) {
             new Backfill(
-                    commit, reader, budget, timeouts, target, sinceMicros, skippedUntilMicros, end)
+                    commit, reader, budget, clock, target, sinceMicros, skippedUntilMicros, end)
                 .step();
           } else {
             done.run();

@@ -169,9 +169,9 @@ final class MessageCursor extends GroupCursor {
   }
 
   /** When a single message is due by its delay; a backoff does not count. */
-  long dueMicros(Segment alone) {
+  long dueMicros(Segment content) {
     return Visibility.dueMicros(
-        ageFrom(alone.createdAtMicros()), alone.frames(), 0, Visibility.delayMicros(options()));
+        ageFrom(content.createdAtMicros()), content.frames(), 0, Visibility.delayMicros(options()));
   }
 
   DueMessages due() {
@@ -374,15 +374,15 @@ final class MessageCursor extends GroupCursor {
   }
 
   /** Gives the row of a message in memory a copy, so that the message's segment may go. */
-  void copy(OpenMessage message, Segment alone) {
-    partition.queue.copied(alone.frames().length - message.copyBytes);
-    message.copyBytes = alone.frames().length;
-    writeCopy(message.offset, alone);
+  void copy(OpenMessage message, Segment content) {
+    partition.queue.copied(content.frames().length - message.copyBytes);
+    message.copyBytes = content.frames().length;
+    writeCopy(message.offset, content);
   }
 
-  void writeCopy(long offset, Segment alone) {
-    commit.rows().open.copies.add(new CopyRow(partition.id, group.id, offset, alone.frames()));
-    commit.countRow(partition.queue.key.tenant(), alone.frames().length);
+  void writeCopy(long offset, Segment content) {
+    commit.rows().open.copies.add(new CopyRow(partition.id, group.id, offset, content.frames()));
+    commit.countRow(partition.queue.key.tenant(), content.frames().length);
     markDirty();
   }
 

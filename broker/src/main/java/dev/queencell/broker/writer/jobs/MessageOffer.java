@@ -533,8 +533,8 @@ final class MessageOffer implements Basket.Offer {
             ? OpenBudget.Deferral.NO
             : budget.defers(cursor.group, frame.sizeBytes());
     if (deferral == OpenBudget.Deferral.NOW) {
-      var alone = new Segment(delayed.offset, 1, segment.createdAtMicros(), frame.alone());
-      toDefer.add(new Piece(delayed, alone, true));
+      var content = new Segment(delayed.offset, 1, segment.createdAtMicros(), frame.alone());
+      toDefer.add(new Piece(delayed, content, true));
     } else if (deferral == OpenBudget.Deferral.LATER) {
       headDueMicros = Math.min(delayed.dueMicros, now + deferral.pauseMicros);
     } else if (fitsMemory

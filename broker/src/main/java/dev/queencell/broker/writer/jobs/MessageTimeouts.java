@@ -68,11 +68,6 @@ public final class MessageTimeouts {
     return clock.at(clock.wakeupNanos(micros), cursor.partition.id, task);
   }
 
-  /** Runs a task after a pause, in no particular order among other wakeups. */
-  void wakeupIn(long micros, Runnable task) {
-    var _ = clock.atMicros(commit.nowMicros() + micros, task);
-  }
-
   /** When a cursor's next timeout is due; {@link Long#MAX_VALUE} for never. */
   static long due(MessageCursor cursor) {
     if (cursor.awaitsRead || cursor.open.size() == 0) {
@@ -202,9 +197,10 @@ public final class MessageTimeouts {
     }
     var due = new ArrayList<OpenMessage>();
     cursor.open.spent.stream().limit(ScatteredRead.MESSAGES_MAX).forEach(due::add);
-    BiConsumer<OpenMessage, Segment> action = (message, alone) -> giveUp(cursor, message, alone);
+    BiConsumer<OpenMessage, Segment> action =
+        (message, content) -> giveUp(cursor, message, content);
     if (due.isEmpty() && cursor.defers() && cursor.defersFromMicros <= now) {
-      action = (message, alone) -> defer(cursor, message, alone);
+      action = (message, content) -> defer(cursor, message, content);
       cursor.open.waiting.descendingSet().stream()
           .takeWhile(message -> MessageCursor.waitsLong(message, now))
           .limit(ScatteredRead.MESSAGES_MAX)
@@ -262,7 +258,7 @@ public final class MessageTimeouts {
         });
   }
 
-  private void giveUp(MessageCursor cursor, OpenMessage message, Segment alone) {
+  private void giveUp(MessageCursor cursor, OpenMessage message, Segment content) {
     var options = cursor.options();
     if (message.state() != State.SPENT) {
       return;
@@ -270,25 +266,25 @@ public final class MessageTimeouts {
     if (options.deadLetters()) {
       var cause = LeaseExpiry.cause(options, message.unanswered);
       int leases = LeaseExpiry.countedLeases(options, message.failures, message.unanswered);
-      deadLetters.file(cursor, alone, message.offset, cause, leases);
+      deadLetters.file(cursor, content, message.offset, cause, leases);
     }
     cursor.close(message);
   }
 
-  private void defer(MessageCursor cursor, OpenMessage message, Segment alone) {
+  private void defer(MessageCursor cursor, OpenMessage message, Segment content) {
     long now = commit.nowMicros();
     if (message.state() != State.WAITING
         || cursor.defersFromMicros > now
         || !MessageCursor.waitsLong(message, now)) {
       return;
     }
-    long pauseMicros = cursor.requestDeferral(alone.frames().length).pauseMicros;
+    long pauseMicros = cursor.requestDeferral(content.frames().length).pauseMicros;
     if (pauseMicros > 0) {
       cursor.defersFromMicros = now + pauseMicros;
       return;
     }
     if (message.copyBytes == 0) {
-      cursor.copy(message, alone);
+      cursor.copy(message, content);
     }
     cursor.release(message);
     cursor.offloaded().storeDeferred(message);
@@ -321,9 +317,9 @@ public final class MessageTimeouts {
       return false;
     }
     BiConsumer<OpenMessage, Segment> move =
-        (message, alone) -> {
+        (message, content) -> {
           if (message.state() == State.VISIBLE
-              && deadLetters.redrive(cursor, redrive, alone, message.offset)) {
+              && deadLetters.redrive(cursor, redrive, content, message.offset)) {
             cursor.close(message);
           }
         };

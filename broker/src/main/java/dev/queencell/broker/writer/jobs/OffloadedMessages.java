@@ -75,20 +75,23 @@ record OffloadedMessages(MessageCursor cursor) {
   }
 
   void loadByKeys(List<TransactionKey> keys, Runnable then) {
-    Runnable ofRedeliveries = () -> cursor.redeliveries().loadByKeys(keys, then);
+    var highs = keys.stream().map(TransactionKey::high).toList();
+    var lows = keys.stream().map(TransactionKey::low).toList();
+    Runnable ofRedeliveries = () -> cursor.redeliveries().loadByKeys(highs, lows, then);
     if (cursor.deferred.count == 0) {
       ofRedeliveries.run();
     } else {
-      cursor.deferred.loadByKeys(keys, cursor.redeliveries.count == 0 ? then : ofRedeliveries);
+      cursor.deferred.loadByKeys(
+          highs, lows, cursor.redeliveries.count == 0 ? then : ofRedeliveries);
     }
   }
 
   /** Opens a new message whose due time is set, and defers it. */
-  void addDeferred(OpenMessage message, Segment alone) {
+  void addDeferred(OpenMessage message, Segment content) {
     message.become(State.WAITING);
     message.openedAtMicros = cursor.nowMicros();
-    message.copyBytes = alone.frames().length;
-    cursor.writeCopy(message.offset, alone);
+    message.copyBytes = content.frames().length;
+    cursor.writeCopy(message.offset, content);
     storeDeferred(message);
   }
 

@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.jobs;
 
-import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.DeferredRows;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.ScatteredRead;
@@ -159,12 +158,11 @@ final class OffloadedRedeliveries {
     readAt(wanted, this::load, then);
   }
 
-  /** Loads the first message of each transaction key. */
-  void loadByKeys(List<TransactionKey> keys, Runnable then) {
+  /** Loads the first message of each transaction key, given by its halves. */
+  void loadByKeys(List<Long> highs, List<Long> lows, Runnable then) {
     var firsts = runs.from(0).map(Run::first).toList();
     var lasts = runs.from(0).map(Run::last).toList();
-    var highs = keys.stream().map(TransactionKey::high).toList();
-    var lows = keys.stream().map(TransactionKey::low).toList();
+
     read(rows -> rows.byKeysIn(highs, lows, firsts, lasts), rows -> visit(rows, this::load), then);
   }
 
@@ -302,21 +300,21 @@ final class OffloadedRedeliveries {
         found -> {
           // Another read under way would bring these rows without their copies.
           if (--reads == 0) {
-            found.stream().filter(alone -> contains(alone.base())).forEach(this::copy);
+            found.stream().filter(content -> contains(content.base())).forEach(this::copy);
           }
           openedMicros = withoutCopy().findAny().isEmpty() ? Long.MAX_VALUE : openedMicros;
           cursor.settle();
         });
   }
 
-  private void copy(Segment alone) {
-    if (alone.count() == 0) {
-      close(alone.base(), 0);
+  private void copy(Segment content) {
+    if (content.count() == 0) {
+      close(content.base(), 0);
       return;
     }
-    runs.add(alone.base(), true, runs.remove(alone.base()).returned());
-    charge(0, alone.frames().length);
-    cursor.writeCopy(alone.base(), alone);
+    runs.add(content.base(), true, runs.remove(content.base()).returned());
+    charge(0, content.frames().length);
+    cursor.writeCopy(content.base(), content);
   }
 
   void save(StateOutput out) {

@@ -33,11 +33,17 @@
  * MessageCursor.settle} recomputes the committed offset, the cursor's readiness for pops, and its
  * one <em>wakeup</em> (an in-memory deadline).
  *
+ * <p>A message that may have made a batch fail <em>comes alone</em>, in a pop of its own. A
+ * <em>target</em> is a URL that the proxy calls with each message; a call is <em>cut</em> if the
+ * proxy stops meanwhile. A <em>seek</em> moves a cursor on a user's request. A <em>detached</em>
+ * cursor was built from its rows only to be looked at, and is charged nothing until it is attached.
+ *
  * <h2>Where an open message is</h2>
  *
  * <p>{@code OpenBudget} bounds the open messages in memory, so one without a lease may be
  * <em>offloaded</em>: memory keeps its offset, and the rest is only in its row. A pop or an
- * acknowledgement <em>loads</em> it again.
+ * acknowledgement <em>loads</em> it again. A cursor that the budget holds back is <em>at the open
+ * limit</em>.
  *
  * <ul>
  *   <li>In a {@code shared} queue, a message that has long to wait is <em>deferred</em> ({@code
@@ -51,7 +57,7 @@
  * <p>One open message would keep all later segments from retention. So the row of a deferred
  * message, or of one that has been open for minutes (a <em>straggler</em>), gets a <em>copy</em> of
  * the message, and the committed offset passes it. Code handles a copy as a segment of one message,
- * often named {@code alone}. Once the original is deleted, only that group has the message. {@code
+ * named {@code content}. Once the original is deleted, only that group has the message. {@code
  * Backfill} gives such messages to a group that starts or seeks in the past, and {@code Requeue}
  * saves them before a group is deleted. If the deleted group was the queue's last, its jobs are
  * <em>orphaned</em>, and the next group <em>inherits</em> them.

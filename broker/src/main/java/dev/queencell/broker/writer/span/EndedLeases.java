@@ -101,8 +101,4 @@ public final class EndedLeases {
       }
     }
   }
-
-  void clear(GroupCursor cursor) {
-    of(cursor).forEach(lease -> remove(cursor, lease));
-  }
 }

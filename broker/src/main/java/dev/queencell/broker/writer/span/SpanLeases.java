@@ -142,7 +142,7 @@ public record SpanLeases(
 
   /** Forgets a cursor's ended leases: their messages come again, or the cursor is deleted. */
   void forgetEnded(SpanCursor cursor) {
-    ended.clear(cursor);
+    ended.of(cursor).forEach(lease -> ended.remove(cursor, lease));
   }
 
   /** Reads the keys of a lease that was loaded without them; its messages fit one response. */

@@ -9,6 +9,7 @@
  * only the faulty (<em>poison</em>) message becomes a dead letter. While a delay or a backoff runs,
  * the cursor is <em>suspended</em>. A group that <em>conflates</em> gets only a partition's newest
  * message. Messages are stored in batches (<em>segments</em>); those that are not cached are read
- * on another thread, and the request is then decided again.
+ * on another thread, and the request is then decided again. Memory finds a leased message by its
+ * <em>key</em>, a hash of its transaction id.
  */
 package dev.queencell.broker.writer.span;
