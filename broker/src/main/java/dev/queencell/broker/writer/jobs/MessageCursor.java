@@ -139,13 +139,38 @@ final class MessageCursor extends GroupCursor {
     return new StoredMessageCursor(this);
   }
 
-  @Override
-  public void followHead() {
-    if (options().delaysMessages()) {
-      settle();
-    } else {
-      markReady();
-    }
+  DueMessages due() {
+    return new DueMessages(this);
+  }
+
+  OffloadedMessages offloaded() {
+    return new OffloadedMessages(this);
+  }
+
+  /** Whether no message may overtake another, and no lease act after its deadline. */
+  boolean keepsOrder() {
+    return ordered;
+  }
+
+  /** Whether the messages of a failed batch come again one by one; SQS has no such rule. */
+  boolean singlesOut() {
+    return options().sqs() == null;
+  }
+
+  /**
+   * Whether messages that wait long are deferred: only in a {@code shared} queue that is no SQS
+   * queue. An {@code ordered} partition has few open messages.
+   */
+  boolean defers() {
+    return !keepsOrder() && options().sqs() == null;
+  }
+
+  /**
+   * Whether messages that stay open for long get copies. In order, nothing behind an open message
+   * is completed, so a copy would free no segment but the message's own.
+   */
+  boolean copiesStragglers() {
+    return !ordered && partition.queue.retention().completedSeconds() > 0;
   }
 
   /** The time of the open commit, by which open messages fall due. */
@@ -174,23 +199,13 @@ final class MessageCursor extends GroupCursor {
         ageFrom(content.createdAtMicros()), content.frames(), 0, Visibility.delayMicros(options()));
   }
 
-  DueMessages due() {
-    return new DueMessages(this);
+  /** When the first new message is due; 0 when no look-ahead has seen it. */
+  long firstNewDueMicros() {
+    return lookAhead == null ? 0 : lookAhead.headDueMicros();
   }
 
-  /** Whether new messages may follow, once those {@link DueMessages#inOrder} are taken. */
-  boolean admitsNew() {
-    return !offloaded().anyBeforeNew() && (!ordered || open.visible.size() == open.size());
-  }
-
-  /** Whether no message may overtake another, and no lease act after its deadline. */
-  boolean keepsOrder() {
-    return ordered;
-  }
-
-  /** Whether the messages of a failed batch come again one by one; SQS has no such rule. */
-  boolean singlesOut() {
-    return options().sqs() == null;
+  static boolean waitsLong(OpenMessage message, long nowMicros) {
+    return message.dueMicros > nowMicros + DeferredMessages.WAIT_MICROS_MIN;
   }
 
   @Override
@@ -220,51 +235,6 @@ final class MessageCursor extends GroupCursor {
     return open.size() + deferred.count + redeliveries.count;
   }
 
-  /**
-   * Whether messages that wait long are deferred: only in a {@code shared} queue that is no SQS
-   * queue. An {@code ordered} partition has few open messages.
-   */
-  boolean defers() {
-    return !keepsOrder() && options().sqs() == null;
-  }
-
-  OffloadedMessages offloaded() {
-    return new OffloadedMessages(this);
-  }
-
-  OffloadedRedeliveries redeliveries() {
-    if (redeliveries == OffloadedRedeliveries.NONE) {
-      redeliveries = new OffloadedRedeliveries(this, commit, reader);
-    }
-    return redeliveries;
-  }
-
-  /**
-   * Whether a call may lease a message again, or make it wait. Calls load offloaded redeliveries
-   * whatever the budget says, and only a visible message leaves memory again.
-   */
-  boolean mayHide(OpenMessage message) {
-    return message.state() != State.VISIBLE || !budget.isOverdrawn(group);
-  }
-
-  /** When the first new message is due; 0 when no look-ahead has seen it. */
-  long firstNewDueMicros() {
-    return lookAhead == null ? 0 : lookAhead.headDueMicros();
-  }
-
-  DeferredMessages deferred() {
-    if (deferred == DeferredMessages.NONE) {
-      deferred = new DeferredMessages(this);
-    }
-    return deferred;
-  }
-
-  @Override
-  protected void addCopiedOffsets(Roaring64NavigableMap offsets) {
-    open.below(partition.firstOffset()).forEach(offsets::addLong);
-    offloaded().addOffsetsTo(offsets);
-  }
-
   @Override
   public int waitingCount() {
     return open.waiting.size() + deferred.count - deferred.dueCount();
@@ -278,22 +248,6 @@ final class MessageCursor extends GroupCursor {
   @Override
   public boolean isPending(long offset) {
     return super.isPending(offset) || isOpen(offset);
-  }
-
-  /** Whether some open message is stored only as a copy. */
-  boolean outlivesSegments() {
-    var first = open.after(-1);
-    return (first != null && first.offset < partition.firstOffset())
-        || redeliveries.firstFrom(0) < partition.firstOffset()
-        || deferred.countBelow(partition.firstOffset()) > 0;
-  }
-
-  /**
-   * Whether messages that stay open for long get copies. In order, nothing behind an open message
-   * is completed, so a copy would free no segment but the message's own.
-   */
-  boolean copiesStragglers() {
-    return !ordered && partition.queue.retention().completedSeconds() > 0;
   }
 
   boolean isOpen(long offset) {
@@ -328,6 +282,11 @@ final class MessageCursor extends GroupCursor {
     return Math.min(messages, concurrencyLeft());
   }
 
+  /** Whether new messages may follow, once those {@link DueMessages#inOrder} are taken. */
+  boolean admitsNew() {
+    return !offloaded().anyBeforeNew() && (!ordered || open.visible.size() == open.size());
+  }
+
   /** How many more messages {@code partitionConcurrency} lets be leased. */
   int concurrencyLeft() {
     int limit = options().partitionConcurrency();
@@ -352,52 +311,24 @@ final class MessageCursor extends GroupCursor {
     }
   }
 
-  /** Opens a new message, as leased or waiting. */
-  void add(OpenMessage message, State state, UUID leaseId, long dueMicros) {
-    message.become(state);
-    message.leaseId = leaseId;
-    message.dueMicros = dueMicros;
-    message.openedAtMicros = nowMicros();
-    keep(message);
-    changed(message);
+  @Override
+  protected void suspendUntil(Suspension.Why why, long micros) {
+    leases.suspendUntil(this, why, micros);
   }
 
-  /** Whether a message of some bytes may be deferred; see {@link OpenBudget#defers}. */
-  OpenBudget.Deferral requestDeferral(int bytes) {
-    return budget.defers(group, bytes);
+  /** Whether a limit of the partition, or the bound of open messages, holds messages back. */
+  boolean isLimited() {
+    boolean usedUp = rate.permits(options(), nowMicros()) == 0;
+    return pending() > processing() && (lacksCapacity() || usedUp || concurrencyLeft() == 0);
   }
 
-  /** Counts stored bytes of deferred messages; fewer for a negative number. */
-  void chargeDeferred(long moreBytes) {
-    partition.queue.copied(moreBytes);
-    budget.deferred(this, moreBytes);
-  }
-
-  /** Gives the row of a message in memory a copy, so that the message's segment may go. */
-  void copy(OpenMessage message, Segment content) {
-    partition.queue.copied(content.frames().length - message.copyBytes);
-    message.copyBytes = content.frames().length;
-    writeCopy(message.offset, content);
-  }
-
-  void writeCopy(long offset, Segment content) {
-    commit.rows().open.copies.add(new CopyRow(partition.id, group.id, offset, content.frames()));
-    commit.countRow(partition.queue.key.tenant(), content.frames().length);
-    markDirty();
-  }
-
-  /** Completes a message that is in its row alone. */
-  void deleteRow(long offset) {
-    commit.rows().open.closed.add(new OpenKey(partition.id, group.id, offset));
-    markDirty();
-  }
-
-  void readRows(SqlFunction<DeferredRows, List<OpenRow>> query, Consumer<List<OpenRow>> then) {
-    reader.ask(tenant(), stored -> query.apply(stored.deferred(partition.id, group.id)), then);
-  }
-
-  void retryAtOpenLimit() {
-    budget.endWaitAtLimit(this);
+  /** Whether the bound of open messages holds messages back, also between two tries. */
+  private boolean lacksCapacity() {
+    return isAtOpenLimit()
+        || (headDueMicros != 0 && defers() && budget.isFull(group))
+        || (group.terms() != null
+            && undelivered() + deferred.dueCount() > 0
+            && budget.available(group, group.terms(), 0) == 0);
   }
 
   @Override
@@ -410,12 +341,30 @@ final class MessageCursor extends GroupCursor {
     isAtOpenLimit = waits;
   }
 
+  void retryAtOpenLimit() {
+    budget.endWaitAtLimit(this);
+  }
+
   boolean mayLoad() {
     return budget.capacityToLoad(group) > 0;
   }
 
-  boolean lacksStorageToDefer() {
-    return budget.lacksStorageToDefer(partition.queue);
+  /**
+   * Whether a call may lease a message again, or make it wait. Calls load offloaded redeliveries
+   * whatever the budget says, and only a visible message leaves memory again.
+   */
+  boolean mayHide(OpenMessage message) {
+    return message.state() != State.VISIBLE || !budget.isOverdrawn(group);
+  }
+
+  /** Opens a new message, as leased or waiting. */
+  void add(OpenMessage message, State state, UUID leaseId, long dueMicros) {
+    message.become(state);
+    message.leaseId = leaseId;
+    message.dueMicros = dueMicros;
+    message.openedAtMicros = nowMicros();
+    keep(message);
+    changed(message);
   }
 
   /** Takes a message into memory, without a change of its row. */
@@ -444,6 +393,13 @@ final class MessageCursor extends GroupCursor {
     changed(message);
   }
 
+  /** Makes a waiting message visible. Its row needs no update, since it has the due time. */
+  void show(OpenMessage waiting) {
+    unlist(waiting);
+    waiting.become(State.VISIBLE);
+    list(waiting);
+  }
+
   /**
    * Holds a leased message whose call a stopping proxy has cut. Its handler may run until the
    * call's time limit, so the lease ends then, and that expiry costs no retry. {@link
@@ -457,27 +413,10 @@ final class MessageCursor extends GroupCursor {
     changed(message);
   }
 
-  /** Makes a waiting message visible. Its row needs no update, since it has the due time. */
-  void show(OpenMessage waiting) {
-    unlist(waiting);
-    waiting.become(State.VISIBLE);
-    list(waiting);
-  }
-
   void close(OpenMessage message) {
     release(message);
     message.become(State.CLOSED);
     changed(message);
-  }
-
-  /** Completes the message at an offset and settles; false when that message is not open. */
-  boolean complete(long offset) {
-    var message = open.at(offset);
-    if (message != null) {
-      close(message);
-      settle();
-    }
-    return message != null;
   }
 
   /** Takes a message out of memory. */
@@ -527,6 +466,72 @@ final class MessageCursor extends GroupCursor {
     }
   }
 
+  DeferredMessages deferred() {
+    if (deferred == DeferredMessages.NONE) {
+      deferred = new DeferredMessages(this);
+    }
+    return deferred;
+  }
+
+  OffloadedRedeliveries redeliveries() {
+    if (redeliveries == OffloadedRedeliveries.NONE) {
+      redeliveries = new OffloadedRedeliveries(this, commit, reader);
+    }
+    return redeliveries;
+  }
+
+  /** Whether a message of some bytes may be deferred; see {@link OpenBudget#defers}. */
+  OpenBudget.Deferral requestDeferral(int bytes) {
+    return budget.defers(group, bytes);
+  }
+
+  boolean lacksStorageToDefer() {
+    return budget.lacksStorageToDefer(partition.queue);
+  }
+
+  /** Counts stored bytes of deferred messages; fewer for a negative number. */
+  void chargeDeferred(long moreBytes) {
+    partition.queue.copied(moreBytes);
+    budget.deferred(this, moreBytes);
+  }
+
+  /** Gives the row of a message in memory a copy, so that the message's segment may go. */
+  void copy(OpenMessage message, Segment content) {
+    partition.queue.copied(content.frames().length - message.copyBytes);
+    message.copyBytes = content.frames().length;
+    writeCopy(message.offset, content);
+  }
+
+  void writeCopy(long offset, Segment content) {
+    commit.rows().open.copies.add(new CopyRow(partition.id, group.id, offset, content.frames()));
+    commit.countRow(partition.queue.key.tenant(), content.frames().length);
+    markDirty();
+  }
+
+  /** Completes a message that is in its row alone. */
+  void deleteRow(long offset) {
+    commit.rows().open.closed.add(new OpenKey(partition.id, group.id, offset));
+    markDirty();
+  }
+
+  void readRows(SqlFunction<DeferredRows, List<OpenRow>> query, Consumer<List<OpenRow>> then) {
+    reader.ask(tenant(), stored -> query.apply(stored.deferred(partition.id, group.id)), then);
+  }
+
+  @Override
+  protected void addCopiedOffsets(Roaring64NavigableMap offsets) {
+    open.below(partition.firstOffset()).forEach(offsets::addLong);
+    offloaded().addOffsetsTo(offsets);
+  }
+
+  /** Whether some open message is stored only as a copy. */
+  boolean outlivesSegments() {
+    var first = open.after(-1);
+    return (first != null && first.offset < partition.firstOffset())
+        || redeliveries.firstFrom(0) < partition.firstOffset()
+        || deferred.countBelow(partition.firstOffset()) > 0;
+  }
+
   /** After open messages have changed: sets committed offset, charge, wakeup and readiness. */
   void settle() {
     if (gone()) {
@@ -547,6 +552,15 @@ final class MessageCursor extends GroupCursor {
   }
 
   @Override
+  public void followHead() {
+    if (options().delaysMessages()) {
+      settle();
+    } else {
+      markReady();
+    }
+  }
+
+  @Override
   public void endFetch() {
     super.endFetch();
     if (lookAhead != null) {
@@ -563,10 +577,6 @@ final class MessageCursor extends GroupCursor {
     int bytes = (int) heldBytes();
     partition.queue.charge.hold(bytes - chargedBytes);
     chargedBytes = bytes;
-  }
-
-  static boolean waitsLong(OpenMessage message, long nowMicros) {
-    return message.dueMicros > nowMicros + DeferredMessages.WAIT_MICROS_MIN;
   }
 
   private void cancelWakeup() {
@@ -633,6 +643,16 @@ final class MessageCursor extends GroupCursor {
     return !leased.isEmpty();
   }
 
+  /** Completes the message at an offset and settles; false when that message is not open. */
+  boolean complete(long offset) {
+    var message = open.at(offset);
+    if (message != null) {
+      close(message);
+      settle();
+    }
+    return message != null;
+  }
+
   void giveUp(long offset) {
     if (!complete(offset)) {
       headDueMicros = 0;
@@ -678,6 +698,17 @@ final class MessageCursor extends GroupCursor {
     return false;
   }
 
+  @Override
+  public void reconsider() {
+    var message = open.after(committed());
+    while (message != null && message.offset < partition.firstOffset()) {
+      close(message);
+      message = open.after(message.offset);
+    }
+    redeliveries.closeBetween(committed() + 1, partition.firstOffset());
+    lookAnew();
+  }
+
   private void lookAnew() {
     headDueMicros = 0;
     if (lookAhead != null) {
@@ -701,32 +732,6 @@ final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  public void reconsider() {
-    var message = open.after(committed());
-    while (message != null && message.offset < partition.firstOffset()) {
-      close(message);
-      message = open.after(message.offset);
-    }
-    redeliveries.closeBetween(committed() + 1, partition.firstOffset());
-    lookAnew();
-  }
-
-  /** Whether a limit of the partition, or the bound of open messages, holds messages back. */
-  boolean isLimited() {
-    boolean usedUp = rate.permits(options(), nowMicros()) == 0;
-    return pending() > processing() && (lacksCapacity() || usedUp || concurrencyLeft() == 0);
-  }
-
-  /** Whether the bound of open messages holds messages back, also between two tries. */
-  private boolean lacksCapacity() {
-    return isAtOpenLimit()
-        || (headDueMicros != 0 && defers() && budget.isFull(group))
-        || (group.terms() != null
-            && undelivered() + deferred.dueCount() > 0
-            && budget.available(group, group.terms(), 0) == 0);
-  }
-
-  @Override
   public CursorRow toRow() {
     long deferredAhead = beforeLookAhead == Long.MAX_VALUE ? -1 : beforeLookAhead + 1;
     var state = new MessageState(passed(), deferredAhead, turns);
@@ -741,10 +746,5 @@ final class MessageCursor extends GroupCursor {
       rate = rate.written();
       rows.open.rates.add(new RateRow(partition.id, group.id, rate.log().toBytes()));
     }
-  }
-
-  @Override
-  protected void suspendUntil(Suspension.Why why, long micros) {
-    leases.suspendUntil(this, why, micros);
   }
 }

@@ -207,73 +207,6 @@ final class MessageOffer implements Basket.Offer {
     return end == End.GO_ON && wantsMore() && loadsDeferredReturned() ? End.READING : end;
   }
 
-  /** Adds the open messages at some offsets, but for so many that the offer has already. */
-  private End addOpen(LongStream line, int added) {
-    var offsets = line.iterator();
-    for (int i = 0; i < added; i++) {
-      offsets.nextLong();
-    }
-    var walk = new Segment.Walk();
-    var end = End.GO_ON;
-    while (end == End.GO_ON && offsets.hasNext()) {
-      long offset = offsets.nextLong();
-      var message = cursor.open.at(offset);
-      end = message == null ? loadOffloaded(offset, offsets) : addAgain(message, walk);
-    }
-    tooOld.forEach(cursor::close);
-    tooOld.clear();
-    tooEarly.forEach((message, dueMicros) -> cursor.place(message, State.WAITING, null, dueMicros));
-    tooEarly.clear();
-    return end;
-  }
-
-  /** Loads deferred messages if the first is a returned one; true when the pop waits for that. */
-  private boolean loadsDeferredReturned() {
-    if (!due.isFirstDeferredReturned()) {
-      return false;
-    }
-    int available = available();
-    cannotLoad = cursor.isAtOpenLimit() || (available <= 0 && !autoAck);
-    if (cannotLoad || !readsMore()) {
-      return false;
-    }
-    load(due::loadDeferred, available);
-    return true;
-  }
-
-  /** Loads an offloaded message, and the offloaded ones that follow in its line. */
-  private End loadOffloaded(long first, PrimitiveIterator.OfLong following) {
-    int available = budget.capacityToLoad(cursor.group) - basket.opening();
-    cannotLoad = available <= 0 && !autoAck;
-    if (cannotLoad || !wantsMore() || !readsMore()) {
-      return End.STOP;
-    }
-    var known = cursor.redeliveries.first();
-    if (pieces.isEmpty() && known.offset == first) {
-      closeIfAlone(known);
-    }
-    load(
-        (messages, then) -> {
-          var offsets = new ArrayList<>(List.of(first));
-          while (offsets.size() < messages && following.hasNext()) {
-            offsets.add(following.nextLong());
-          }
-          offsets.removeIf(offset -> !cursor.redeliveries.contains(offset));
-          cursor.offloaded().loadAt(offsets, then);
-        },
-        available);
-    return End.READING;
-  }
-
-  /**
-   * Whether the offer may go on to messages that were never delivered. A pop by name tries its
-   * partition even if that is not ready; without this check two such pops would alternate reads for
-   * ever.
-   */
-  private boolean mayTakeNew() {
-    return cursor.admitsNew() && !cursor.isAtOpenLimit() && cursor.headDueMicros == 0;
-  }
-
   /** Hands the offer to the basket; an empty one still moves the cursor over what it set aside. */
   private void finish(End end) {
     // A cursor that waits at the open limit is not ready for its offloaded messages. The plan's
@@ -294,8 +227,24 @@ final class MessageOffer implements Basket.Offer {
     }
   }
 
-  private boolean wantsMore() {
-    return left > reserved && basket.hasCapacity();
+  /** Adds the open messages at some offsets, but for so many that the offer has already. */
+  private End addOpen(LongStream line, int added) {
+    var offsets = line.iterator();
+    for (int i = 0; i < added; i++) {
+      offsets.nextLong();
+    }
+    var walk = new Segment.Walk();
+    var end = End.GO_ON;
+    while (end == End.GO_ON && offsets.hasNext()) {
+      long offset = offsets.nextLong();
+      var message = cursor.open.at(offset);
+      end = message == null ? loadOffloaded(offset, offsets) : addAgain(message, walk);
+    }
+    tooOld.forEach(cursor::close);
+    tooOld.clear();
+    tooEarly.forEach((message, dueMicros) -> cursor.place(message, State.WAITING, null, dueMicros));
+    tooEarly.clear();
+    return end;
   }
 
   /** Adds an open message; {@code GO_ON} when the search may go on with the next one. */
@@ -359,33 +308,6 @@ final class MessageOffer implements Basket.Offer {
     }
   }
 
-  /** Ends the pop's search here, and leaves the partition at the front of the ready list. */
-  private void keepTurn() {
-    cursor.group.rotation.putFirst(cursor);
-    basket.close();
-  }
-
-  private void add(Piece piece) {
-    pieces.add(piece);
-    left--;
-  }
-
-  private Segment segmentAt(long offset) {
-    if (!seen.isEmpty() && seen.getLast().holds(offset)) {
-      return seen.getLast();
-    }
-    var segment = cursor.segmentAt(offset);
-    if (segment != null) {
-      seen.add(segment);
-    }
-    return segment;
-  }
-
-  /** Whether a missing message is read; if not, the pop makes do with the offer so far. */
-  private boolean readsMore() {
-    return pieces.isEmpty() || basket.waitsForReads();
-  }
-
   private End readVisible(OpenMessage first) {
     var offsets = new ArrayList<Long>();
     var message = first;
@@ -399,10 +321,18 @@ final class MessageOffer implements Basket.Offer {
     return End.READING;
   }
 
-  /** How many more messages the limit of open messages lets this pop open. */
-  private int available() {
-    return budget.available(cursor.group, basket.request.terms(), basket.redelivering())
-        - basket.opening();
+  /** Loads deferred messages if the first is a returned one; true when the pop waits for that. */
+  private boolean loadsDeferredReturned() {
+    if (!due.isFirstDeferredReturned()) {
+      return false;
+    }
+    int available = available();
+    cannotLoad = cursor.isAtOpenLimit() || (available <= 0 && !autoAck);
+    if (cannotLoad || !readsMore()) {
+      return false;
+    }
+    load(due::loadDeferred, available);
+    return true;
   }
 
   /** Loads due deferred messages, which the pop then finds among those in order. */
@@ -413,6 +343,30 @@ final class MessageOffer implements Basket.Offer {
       return End.STOP;
     }
     load(cursor.deferred()::loadDue, available);
+    return End.READING;
+  }
+
+  /** Loads an offloaded message, and the offloaded ones that follow in its line. */
+  private End loadOffloaded(long first, PrimitiveIterator.OfLong following) {
+    int available = budget.capacityToLoad(cursor.group) - basket.opening();
+    cannotLoad = available <= 0 && !autoAck;
+    if (cannotLoad || !wantsMore() || !readsMore()) {
+      return End.STOP;
+    }
+    var known = cursor.redeliveries.first();
+    if (pieces.isEmpty() && known.offset == first) {
+      closeIfAlone(known);
+    }
+    load(
+        (messages, then) -> {
+          var offsets = new ArrayList<>(List.of(first));
+          while (offsets.size() < messages && following.hasNext()) {
+            offsets.add(following.nextLong());
+          }
+          offsets.removeIf(offset -> !cursor.redeliveries.contains(offset));
+          cursor.offloaded().loadAt(offsets, then);
+        },
+        available);
     return End.READING;
   }
 
@@ -430,6 +384,15 @@ final class MessageOffer implements Basket.Offer {
           budget.loading(cursor, -messages);
           cursor.endFetch();
         });
+  }
+
+  /**
+   * Whether the offer may go on to messages that were never delivered. A pop by name tries its
+   * partition even if that is not ready; without this check two such pops would alternate reads for
+   * ever.
+   */
+  private boolean mayTakeNew() {
+    return cursor.admitsNew() && !cursor.isAtOpenLimit() && cursor.headDueMicros == 0;
   }
 
   private End addNew() {
@@ -467,23 +430,6 @@ final class MessageOffer implements Basket.Offer {
     return End.STOP;
   }
 
-  private boolean mayOpen() {
-    return openingsLeft > 0 || autoAck;
-  }
-
-  private End readNew() {
-    if (pieces.isEmpty()) {
-      seen.clear();
-    }
-    reader.fetch(basket.pop::isOver, cursor, seen, next, Math.max(left, READ_AHEAD_MESSAGES));
-    if (pieces.isEmpty()) {
-      // Advances the cursor, so that the delayed messages that were set aside are not read again.
-      // The read holds the cursor by now, so it keeps its turn.
-      pass();
-    }
-    return End.READING;
-  }
-
   private void addNew(Segment segment) {
     long hiddenMicros = visible.untilVisibleMicros(segment);
     if (hiddenMicros > 0) {
@@ -512,6 +458,23 @@ final class MessageOffer implements Basket.Offer {
         add(new Piece(message, segment, true));
       }
     }
+  }
+
+  private boolean mayOpen() {
+    return openingsLeft > 0 || autoAck;
+  }
+
+  private End readNew() {
+    if (pieces.isEmpty()) {
+      seen.clear();
+    }
+    reader.fetch(basket.pop::isOver, cursor, seen, next, Math.max(left, READ_AHEAD_MESSAGES));
+    if (pieces.isEmpty()) {
+      // Advances the cursor, so that the delayed messages that were set aside are not read again.
+      // The read holds the cursor by now, so it keeps its turn.
+      pass();
+    }
+    return End.READING;
   }
 
   /**
@@ -548,23 +511,41 @@ final class MessageOffer implements Basket.Offer {
     return headDueMicros == 0;
   }
 
-  /** Moves the cursor over the new messages that were offered, set aside or found expired. */
-  private void pass() {
-    setAside.forEach(message -> cursor.add(message, State.WAITING, null, message.dueMicros));
-    setAside.clear();
-    toDefer.forEach(piece -> cursor.offloaded().addDeferred(piece.message(), piece.segment()));
-    toDefer.clear();
-    if (next > cursor.nextWanted()) {
-      cursor.completeBelow(next);
+  private boolean wantsMore() {
+    return left > reserved && basket.hasCapacity();
+  }
+
+  /** Whether a missing message is read; if not, the pop makes do with the offer so far. */
+  private boolean readsMore() {
+    return pieces.isEmpty() || basket.waitsForReads();
+  }
+
+  /** How many more messages the limit of open messages lets this pop open. */
+  private int available() {
+    return budget.available(cursor.group, basket.request.terms(), basket.redelivering())
+        - basket.opening();
+  }
+
+  private void add(Piece piece) {
+    pieces.add(piece);
+    left--;
+  }
+
+  private Segment segmentAt(long offset) {
+    if (!seen.isEmpty() && seen.getLast().holds(offset)) {
+      return seen.getLast();
     }
-    if (headDueMicros != 0) {
-      cursor.headDueMicros = headDueMicros;
+    var segment = cursor.segmentAt(offset);
+    if (segment != null) {
+      seen.add(segment);
     }
-    if (isAtOpenLimit) {
-      budget.waitAtLimit(cursor);
-      basket.pop.markLimited();
-    }
-    cursor.settle();
+    return segment;
+  }
+
+  /** Ends the pop's search here, and leaves the partition at the front of the ready list. */
+  private void keepTurn() {
+    cursor.group.rotation.putFirst(cursor);
+    basket.close();
   }
 
   @Override
@@ -614,6 +595,25 @@ final class MessageOffer implements Basket.Offer {
     } else {
       cursor.place(message, State.LEASED, basket.leaseId, until);
     }
+  }
+
+  /** Moves the cursor over the new messages that were offered, set aside or found expired. */
+  private void pass() {
+    setAside.forEach(message -> cursor.add(message, State.WAITING, null, message.dueMicros));
+    setAside.clear();
+    toDefer.forEach(piece -> cursor.offloaded().addDeferred(piece.message(), piece.segment()));
+    toDefer.clear();
+    if (next > cursor.nextWanted()) {
+      cursor.completeBelow(next);
+    }
+    if (headDueMicros != 0) {
+      cursor.headDueMicros = headDueMicros;
+    }
+    if (isAtOpenLimit) {
+      budget.waitAtLimit(cursor);
+      basket.pop.markLimited();
+    }
+    cursor.settle();
   }
 
   /** Adds a message to the last run if it continues that run, else as a run of its own. */
