@@ -124,6 +124,8 @@ final class MessageCursor extends GroupCursor {
     this.timeouts = timeouts;
   }
 
+  // Views, and the rules that the queue's options select.
+
   @Override
   public CursorStatus status() {
     return new MessageStatus(this);
@@ -173,6 +175,8 @@ final class MessageCursor extends GroupCursor {
     return !ordered && partition.queue.retention().completedSeconds() > 0;
   }
 
+  // Times.
+
   /** The time of the open commit, by which open messages fall due. */
   long nowMicros() {
     return commit.nowMicros();
@@ -204,9 +208,12 @@ final class MessageCursor extends GroupCursor {
     return lookAhead == null ? 0 : lookAhead.headDueMicros();
   }
 
+  /** Whether a message waits long enough to be deferred. */
   static boolean waitsLong(OpenMessage message, long nowMicros) {
     return message.dueMicros > nowMicros + DeferredMessages.WAIT_MICROS_MIN;
   }
+
+  // Position and counts.
 
   @Override
   public long passed() {
@@ -270,6 +277,8 @@ final class MessageCursor extends GroupCursor {
   protected boolean isIdle(long nowMicros) {
     return openCount() == 0 && rate.isIdle(options(), nowMicros);
   }
+
+  // What a pop may take, and the limits on that.
 
   @Override
   public long deliverable() {
@@ -356,6 +365,8 @@ final class MessageCursor extends GroupCursor {
   boolean mayHide(OpenMessage message) {
     return message.state() != State.VISIBLE || !budget.isOverdrawn(group);
   }
+
+  // Changes of one message in memory. The caller settles.
 
   /** Opens a new message, as leased or waiting. */
   void add(OpenMessage message, State state, UUID leaseId, long dueMicros) {
@@ -466,6 +477,8 @@ final class MessageCursor extends GroupCursor {
     }
   }
 
+  // Offloaded messages and copies.
+
   DeferredMessages deferred() {
     if (deferred == DeferredMessages.NONE) {
       deferred = new DeferredMessages(this);
@@ -532,6 +545,8 @@ final class MessageCursor extends GroupCursor {
         || deferred.countBelow(partition.firstOffset()) > 0;
   }
 
+  // Settling, and the wakeup.
+
   /** After open messages have changed: sets committed offset, charge, wakeup and readiness. */
   void settle() {
     if (gone()) {
@@ -593,6 +608,8 @@ final class MessageCursor extends GroupCursor {
     new CursorSchedule(this).runDue(timeouts, reader);
     settle();
   }
+
+  // Calls of consumers and users.
 
   @Override
   public Renewal renew(UUID leaseId, int seconds) {
@@ -662,6 +679,8 @@ final class MessageCursor extends GroupCursor {
     }
   }
 
+  // Seeks, retention and deletion.
+
   @Override
   protected void reset(long newCommitted, Seek seek) {
     var move = CursorSeek.of(this, newCommitted, seek);
@@ -730,6 +749,8 @@ final class MessageCursor extends GroupCursor {
     charge();
     cancelWakeup();
   }
+
+  // Rows.
 
   @Override
   public CursorRow toRow() {

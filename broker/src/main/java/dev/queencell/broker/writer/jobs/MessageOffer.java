@@ -227,6 +227,8 @@ final class MessageOffer implements Basket.Offer {
     }
   }
 
+  // Open messages that are in memory.
+
   /** Adds the open messages at some offsets, but for so many that the offer has already. */
   private End addOpen(LongStream line, int added) {
     var offsets = line.iterator();
@@ -321,6 +323,8 @@ final class MessageOffer implements Basket.Offer {
     return End.READING;
   }
 
+  // Open messages that must first be loaded from their rows.
+
   /** Loads deferred messages if the first is a returned one; true when the pop waits for that. */
   private boolean loadsDeferredReturned() {
     if (!due.isFirstDeferredReturned()) {
@@ -385,6 +389,8 @@ final class MessageOffer implements Basket.Offer {
           cursor.endFetch();
         });
   }
+
+  // New messages.
 
   /**
    * Whether the offer may go on to messages that were never delivered. A pop by name tries its
@@ -511,6 +517,8 @@ final class MessageOffer implements Basket.Offer {
     return headDueMicros == 0;
   }
 
+  // What all steps share.
+
   private boolean wantsMore() {
     return left > reserved && basket.hasCapacity();
   }
@@ -547,6 +555,8 @@ final class MessageOffer implements Basket.Offer {
     cursor.group.rotation.putFirst(cursor);
     basket.close();
   }
+
+  // Taking the offer.
 
   @Override
   public GroupCursor cursor() {
