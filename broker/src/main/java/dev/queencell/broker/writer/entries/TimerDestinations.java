@@ -112,6 +112,18 @@ public final class TimerDestinations {
     return true;
   }
 
+  private long nowMicros() {
+    return clock.now();
+  }
+
+  private void readPage(Names names, String afterKey) {
+    var scope = names.scope;
+    reader.ask(
+        scope.tenant,
+        stored -> stored.timerNames(scope.tenant, scope.queue, afterKey, PAGE_ROWS),
+        names::take);
+  }
+
   private void trim() {
     for (var oldest = cached.values().iterator(); weight > NAMES_MAX && oldest.hasNext(); ) {
       var names = oldest.next();
@@ -151,7 +163,7 @@ public final class TimerDestinations {
       boolean isDue =
           isStale
               && readAtMicros < command.awaitedTimersAtMicros()
-              && clock.now() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
+              && nowMicros() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
       if (isDue) {
         await(command);
       }
@@ -170,22 +182,15 @@ public final class TimerDestinations {
     }
 
     private void await(WriterCommand<?> command) {
-      command.awaitTimers(clock.now());
+      command.awaitTimers(nowMicros());
       if (!isReading()) {
         weight -= size();
         hashes = new HashSet<>();
         isStale = false;
         fullPages = 0;
-        readPage("");
+        readPage(this, "");
       }
       waiting.add(command);
-    }
-
-    private void readPage(String afterKey) {
-      reader.ask(
-          scope.tenant,
-          stored -> stored.timerNames(scope.tenant, scope.queue, afterKey, PAGE_ROWS),
-          this::take);
     }
 
     private void take(List<TimerName> page) {
@@ -193,9 +198,9 @@ public final class TimerDestinations {
       trim();
       if (page.size() == PAGE_ROWS) {
         fullPages++;
-        readPage(page.getLast().key());
+        readPage(this, page.getLast().key());
       } else {
-        readAtMicros = clock.now();
+        readAtMicros = nowMicros();
         var resumed = List.copyOf(waiting);
         waiting.clear();
         resumed.forEach(WriterCommand::resumeInTime);
