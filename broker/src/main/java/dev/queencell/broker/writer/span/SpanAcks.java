@@ -56,12 +56,13 @@ final class SpanAcks implements Acks {
   SpanAcks(
       SpanCursor cursor,
       AckBatch batch,
+      SpanLeases leases,
       EndedLeases ended,
       QueueMinutes history,
       RecentErrors errors,
       DeadLetterFiling deadLetters) {
     this.cursor = cursor;
-    this.leases = cursor.leases;
+    this.leases = leases;
     this.ended = ended;
     this.history = history;
     this.errors = errors;

@@ -41,7 +41,7 @@ public final class SpanCursor extends GroupCursor {
   /** The cursor's row has a {@link RetryRow} that is not empty. */
   boolean hasStoredRetry;
 
-  final SpanLeases leases;
+  private final SpanLeases leases;
 
   public SpanCursor(SpanLeases leases, Group group, Partition partition, long committed) {
     super(group, partition, committed);
@@ -50,17 +50,17 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public CursorStatus status() {
-    return new SpanStatus(this);
+    return new SpanStatus(this, leases);
   }
 
   @Override
   public CursorTimes times() {
-    return new SpanStatus(this);
+    return new SpanStatus(this, leases);
   }
 
   @Override
   public StoredCursor stored() {
-    return new StoredSpan(this);
+    return new StoredSpan(this, leases);
   }
 
   @Override

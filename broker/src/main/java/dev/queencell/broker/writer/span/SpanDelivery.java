@@ -42,7 +42,7 @@ public record SpanDelivery(
 
   @Override
   public Acks acks(GroupCursor cursor, AckBatch batch) {
-    return new SpanAcks((SpanCursor) cursor, batch, ended, history, errors, deadLetters);
+    return new SpanAcks((SpanCursor) cursor, batch, leases, ended, history, errors, deadLetters);
   }
 
   @Override

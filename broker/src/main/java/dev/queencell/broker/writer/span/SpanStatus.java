@@ -10,11 +10,11 @@ import dev.queencell.broker.writer.queue.CursorTimes;
  * What a {@link SpanCursor} shows, and when it next changes: both follow from its one lease and its
  * suspension.
  */
-record SpanStatus(SpanCursor cursor) implements CursorStatus, CursorTimes {
+record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus, CursorTimes {
 
   @Override
   public Head head() {
-    long nanoTime = cursor.leases.nanoTime();
+    long nanoTime = leases.nanoTime();
 
     return new Head(
         cursor.nextWanted(),
@@ -35,9 +35,8 @@ record SpanStatus(SpanCursor cursor) implements CursorStatus, CursorTimes {
 
   @Override
   public ReadPosition position() {
-    long leftNanos =
-        cursor.lease == null ? 0 : cursor.lease.deadlineNanos - cursor.leases.nanoTime();
-    var expiresAt = cursor.leases.instantIn(leftNanos);
+    long leftNanos = cursor.lease == null ? 0 : cursor.lease.deadlineNanos - leases.nanoTime();
+    var expiresAt = leases.instantIn(leftNanos);
     return new ReadPosition.Span(
         cursor.group.name, cursor.committed(), leftNanos > 0 ? cursor.lease.end : -1, expiresAt);
   }
@@ -94,13 +93,11 @@ record SpanStatus(SpanCursor cursor) implements CursorStatus, CursorTimes {
 
   @Override
   public long wakeMicros() {
-    return cursor.lease == null
-        ? Long.MAX_VALUE
-        : cursor.leases.microsAt(cursor.lease.deadlineNanos);
+    return cursor.lease == null ? Long.MAX_VALUE : leases.microsAt(cursor.lease.deadlineNanos);
   }
 
   @Override
   public boolean needsMemory() {
-    return cursor.lease != null || cursor.leases.endedNeedMemory(cursor);
+    return cursor.lease != null || leases.endedNeedMemory(cursor);
   }
 }

@@ -10,10 +10,12 @@ import dev.queencell.broker.writer.queue.Suspension;
 /** Builds a {@link SpanCursor} from its rows, and saves its live and ended leases. */
 final class StoredSpan extends StoredCursor {
   private final SpanCursor cursor;
+  private final SpanLeases leases;
 
-  StoredSpan(SpanCursor cursor) {
+  StoredSpan(SpanCursor cursor, SpanLeases leases) {
     super(cursor);
     this.cursor = cursor;
+    this.leases = leases;
   }
 
   @Override
@@ -23,9 +25,9 @@ final class StoredSpan extends StoredCursor {
     cursor.attemptBase = state.attemptBase();
     cursor.retries = state.retries();
     if (state.leaseId() != null) {
-      long deadlineNanos = cursor.leases.deadlineNanos(state.leaseUntilMicros());
+      long deadlineNanos = leases.deadlineNanos(state.leaseUntilMicros());
       cursor.lease = new Lease(state.leaseId(), state.leaseEnd(), deadlineNanos);
-      cursor.leases.watch(cursor);
+      leases.watch(cursor);
     }
   }
 
@@ -34,7 +36,7 @@ final class StoredSpan extends StoredCursor {
     cursor.unanswered = row.unanswered();
     cursor.singlyUpTo = row.singlyUpTo();
     cursor.hasStoredRetry = true;
-    if (row.retryAtMicros() > cursor.leases.microsAt(cursor.leases.nanoTime())) {
+    if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) {
       cursor.suspendUntil(Suspension.Why.RETRY, row.retryAtMicros());
       if (cursor.partition.isDetached()) {
         cursor.suspension().wakeup().cancel();
@@ -52,19 +54,19 @@ final class StoredSpan extends StoredCursor {
 
   @Override
   public boolean hasStateToSave() {
-    return super.hasStateToSave() || cursor.lease != null || cursor.leases.hasEnded(cursor);
+    return super.hasStateToSave() || cursor.lease != null || leases.hasEnded(cursor);
   }
 
   @Override
   public void save(StateOutput out) {
     super.save(out);
-    cursor.leases.save(cursor, out);
+    leases.save(cursor, out);
   }
 
   @Override
   public void restore(StateInput in) {
     super.restore(in);
-    cursor.leases.restore(cursor, in);
+    leases.restore(cursor, in);
   }
 
   @Override
