@@ -3,6 +3,8 @@ package dev.queencell.broker.writer.residency;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.process.BudgetUse;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.UUID;
 
 /**
@@ -21,6 +23,9 @@ public final class LoadAdmission {
 
   private final Tenants tenants;
   private final MemoryAccounting accounting;
+
+  /** The free heap that a tenant's next load waits for, after one that found too little. */
+  private final Map<UUID, Long> neededBytes = new HashMap<>();
 
   /** The heap of the largest tenant that waits for memory; else 0. */
   private long lackingBytes;
@@ -81,7 +86,11 @@ public final class LoadAdmission {
 
   /** Makes a tenant's next load wait for twice the memory that was too little. */
   void raiseEstimate(UUID tenant, long triedBytes) {
-    tenants.find(tenant).awaitHeap(Math.min(neededBytesMax(), 2 * triedBytes + 1));
+    neededBytes.put(tenant, Math.min(neededBytesMax(), 2 * triedBytes + 1));
+  }
+
+  void forgetEstimate(UUID tenant) {
+    neededBytes.remove(tenant);
   }
 
   private long neededBytesMax() {
@@ -93,7 +102,7 @@ public final class LoadAdmission {
   }
 
   private long heapBytes(UUID tenant) {
-    return Math.max(tenants.summary(tenant).heapBytes(), tenants.find(tenant).neededBytes());
+    return Math.max(tenants.summary(tenant).heapBytes(), neededBytes.getOrDefault(tenant, 0L));
   }
 
   /** The use of memory, as if the largest tenant that waits for it were loaded. */

@@ -7,12 +7,12 @@ import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.admin.BacklogSamples;
+import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.inbox.Inbox;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.TenantHooks;
-import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenant.State;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.process.BudgetUse;
@@ -20,6 +20,8 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -102,14 +104,22 @@ public final class Residency {
   private final Lane sharedLane;
   private final Lane largeLane;
 
-  /** The unloaded tenants whose commands wait; oldest first. */
-  private final Set<UUID> wanted = new LinkedHashSet<>();
+  /** The unloaded tenants whose commands wait, and since when; oldest first. */
+  private final Map<UUID, Long> wanted = new LinkedHashMap<>();
 
   /** The unloaded tenants that are due for a background load. */
   private final Set<UUID> due = new LinkedHashSet<>();
 
   /** The large tenants that are wanted or due; oldest first. */
   private final Set<UUID> large = new LinkedHashSet<>();
+
+  /** The wakeups that make unloaded tenants due. */
+  private final Map<UUID, Wakeups.Wakeup<Runnable>> wakes = new HashMap<>();
+
+  /** The tenants whose load has failed, and which therefore share none with others. */
+  private final Set<UUID> loadedAlone = new HashSet<>();
+
+  private final Map<UUID, CompletableFuture<Void>> quickLoads = new HashMap<>();
 
   /** The next pass may be able to start a load. */
   private boolean news;
@@ -136,7 +146,7 @@ public final class Residency {
     }
   }
 
-  /** The result of a load's database read: the rows, or else the exception. */
+  /** The rows of a load, or else why they could not be read. */
   private record Read(TenantRows rows, Exception failure) {}
 
   public Residency(
@@ -202,31 +212,46 @@ public final class Residency {
   /** Schedules a background load of a tenant, if it is unloaded. */
   public void wakeAt(UUID id, long micros) {
     if (tenants.isUnloaded(id)) {
-      var tenant = tenants.find(id);
-      cancelWake(tenant);
+      cancelWake(id);
       if (micros != Long.MAX_VALUE) {
-        tenant.wakesUnless(clock.atMicros(micros, () -> enqueue(due, tenant.id))::cancel);
+        wakes.put(id, clock.atMicros(micros, () -> fallDue(id)));
       }
     }
   }
 
-  private void cancelWake(Tenant tenant) {
-    due.remove(tenant.id);
-    tenant.cancelWake();
+  private void cancelWake(UUID tenant) {
+    due.remove(tenant);
+    var wake = wakes.remove(tenant);
+    if (wake != null) {
+      wake.cancel();
+    }
+  }
+
+  private void fallDue(UUID tenant) {
+    noteIfLarge(tenant);
+    due.add(tenant);
+  }
+
+  private void noteIfLarge(UUID tenant) {
+    if (tenants.summary(tenant).heapBytes() > LARGE_BYTES) {
+      large.add(tenant);
+    }
   }
 
   /** Clears the state of a tenant's next load, and resumes its commands. */
   private void forget(UUID id) {
     var tenant = tenants.find(id);
     if (tenant != null) {
-      cancelWake(tenant);
-      tenant.forgetFailedLoads();
-      large.remove(id);
+      cancelWake(id);
+      loadedAlone.remove(id);
+      admission.forgetEstimate(id);
+      tenant.forgetRefusal();
       release(id);
     }
   }
 
   private void release(UUID tenant) {
+    large.remove(tenant);
     wanted.remove(tenant);
     inbox.resume(tenant);
     endQuickLoad(tenant);
@@ -240,11 +265,14 @@ public final class Residency {
     if (request(id) || large.contains(id) || !admission.isSmall(id)) {
       return CompletableFuture.completedFuture(null);
     }
-    return tenants.find(id).awaitQuickLoad();
+    return quickLoads.computeIfAbsent(id, _ -> new CompletableFuture<>());
   }
 
   private void endQuickLoad(UUID id) {
-    tenants.find(id).endQuickLoad();
+    var load = quickLoads.remove(id);
+    if (load != null) {
+      load.complete(null);
+    }
   }
 
   /**
@@ -261,10 +289,8 @@ public final class Residency {
     if (tenants.moveRefusal(tenant) != null || (refusal != null && now < refusal.untilMicros())) {
       return true;
     }
-    if (enqueue(wanted, tenant)) {
-      tenants.find(tenant).wanted(now);
-      news = true;
-    }
+    noteIfLarge(tenant);
+    news |= wanted.putIfAbsent(tenant, now) == null;
     return false;
   }
 
@@ -298,7 +324,7 @@ public final class Residency {
   }
 
   public boolean isAwaited(UUID tenant) {
-    return wanted.contains(tenant) || tenants.state(tenant) == State.DRAINING;
+    return wanted.containsKey(tenant) || tenants.state(tenant) == State.DRAINING;
   }
 
   /** Whether {@link #build} or {@link #loadNext} has something to do now. */
@@ -329,9 +355,10 @@ public final class Residency {
     if (sharedLane.batch.isEmpty()) {
 
       boolean rests = now < sharedLane.smallOnlyUntilMicros;
-      List<UUID> ids = rests ? List.of() : batch(wanted, BATCH_TENANTS_MAX, use);
+      List<UUID> ids = rests ? List.of() : batch(wanted.keySet(), BATCH_TENANTS_MAX, use);
       if (ids.isEmpty()) {
-        ids = batch(wanted.stream().filter(admission::isSmall).toList(), BATCH_TENANTS_MAX, use);
+        var small = wanted.keySet().stream().filter(admission::isSmall).toList();
+        ids = batch(small, BATCH_TENANTS_MAX, use);
       }
       boolean isSlow = ids.isEmpty() && Eviction.isShort(use);
       if (ids.isEmpty() && !rests && now >= sharedLane.backgroundAtMicros) {
@@ -347,9 +374,9 @@ public final class Residency {
 
   private void loadLarge(BudgetUse use, boolean ofBackgroundToo) {
     var waiting = new ArrayList<>(large);
-    waiting.sort(Comparator.comparing(tenant -> !wanted.contains(tenant)));
+    waiting.sort(Comparator.comparing(tenant -> !wanted.containsKey(tenant)));
     for (var tenant : waiting) {
-      if ((ofBackgroundToo || wanted.contains(tenant)) && checkCapacity(tenant, use)) {
+      if ((ofBackgroundToo || wanted.containsKey(tenant)) && checkCapacity(tenant, use)) {
         load(largeLane, List.of(tenant), LoadAdmission.availableBytes(use), 0);
         return;
       }
@@ -365,7 +392,7 @@ public final class Residency {
       forget(tenant);
       return false;
     }
-    if (admission.admit(tenant, wanted.contains(tenant), use)) {
+    if (admission.admit(tenant, wanted.containsKey(tenant), use)) {
       return true;
     }
     refuseIfOverdue(tenant);
@@ -381,8 +408,7 @@ public final class Residency {
   private void refuseIfOverdue(UUID tenant) {
     endQuickLoad(tenant);
     long now = commit.nowMicros();
-    if (wanted.contains(tenant)
-        && now - tenants.find(tenant).wantedMicros() >= CAPACITY_WAIT_MICROS_MAX
+    if (now - wanted.getOrDefault(tenant, now) >= CAPACITY_WAIT_MICROS_MAX
         && !isInTransit(tenant)) {
       refuse(tenant, EngineUnavailableException.noCapacityToLoad(), now + SECOND_MICROS);
     }
@@ -390,7 +416,6 @@ public final class Residency {
 
   private void refuse(UUID tenant, EngineUnavailableException why, long untilMicros) {
     tenants.find(tenant).refuse(why, untilMicros);
-    large.remove(tenant);
     release(tenant);
   }
 
@@ -406,7 +431,7 @@ public final class Residency {
         continue;
       }
       long heapBytes = tenants.summary(tenant).heapBytes();
-      bytes += tenants.find(tenant).loadsAlone() ? BATCH_BYTES_MAX + 1 : heapBytes;
+      bytes += loadedAlone.contains(tenant) ? BATCH_BYTES_MAX + 1 : heapBytes;
       if (!batch.isEmpty()
           && bytes > Math.min(BATCH_BYTES_MAX, LoadAdmission.availableBytes(use))) {
         break;
@@ -416,14 +441,6 @@ public final class Residency {
     return batch;
   }
 
-  /** Adds a tenant to the wanted or the due ones; a large one waits for its own lane. */
-  private boolean enqueue(Set<UUID> line, UUID tenant) {
-    if (tenants.summary(tenant).heapBytes() > LARGE_BYTES) {
-      large.add(tenant);
-    }
-    return line.add(tenant);
-  }
-
   private void load(Lane lane, List<UUID> ids, long bytesMax, long restMicrosMin) {
     if (ids.isEmpty()) {
       return;
@@ -431,15 +448,14 @@ public final class Residency {
     lane.batch = new LinkedHashMap<>();
     ids.forEach(tenant -> lane.batch.put(tenant, tenants.summary(tenant)));
     lane.batch.forEach((id, summary) -> tenants.become(id, State.LOADING, summary));
-    lane.isBackground = ids.stream().noneMatch(wanted::contains);
+    lane.isBackground = ids.stream().noneMatch(wanted::containsKey);
     lane.beginMicros = clock.now();
     lane.restMicrosMin = restMicrosMin;
     lane.bytesMax = bytesMax;
+    long openRowsMax = lane == sharedLane ? SHARED_OPEN_ROWS_MAX : Long.MAX_VALUE;
     lane.reader.ask(
         Payer.BROKER_ITSELF,
-        session ->
-            read(
-                session, ids, bytesMax, lane == sharedLane ? SHARED_OPEN_ROWS_MAX : Long.MAX_VALUE),
+        session -> read(session, ids, bytesMax, openRowsMax),
         read -> {
           if (read.failure == null) {
             commit.rows().savedQueuesGone.addAll(read.rows.savedIds);
@@ -480,9 +496,7 @@ public final class Residency {
       }
       if (!isWhole) {
         // From here on the queues count in the sums, and wakeups may change them.
-        lane.batch
-            .keySet()
-            .forEach(tenant -> replaceSummary(tenant, State.LOADING, TenantSummary.UNKNOWN));
+        lane.batch.keySet().forEach(id -> replaceSummary(id, State.LOADING, TenantSummary.UNKNOWN));
         return;
       }
     } catch (RuntimeException e) {
@@ -493,7 +507,7 @@ public final class Residency {
     }
     long now = commit.nowMicros();
     for (var tenant : lane.batch.keySet()) {
-      boolean isAsked = wanted.contains(tenant);
+      boolean isAsked = wanted.containsKey(tenant);
       forget(tenant);
       replaceSummary(tenant, unloader.hasQueues(tenant) ? State.LOADED : State.EMPTY, null);
       hooks.loaded(tenant);
@@ -517,7 +531,7 @@ public final class Residency {
     lane.batch.keySet().forEach(id -> tenants.become(id, State.UNLOADED, tenants.summary(id)));
     var tenant = lane.batch.keySet().iterator().next();
     if (lane.batch.size() > 1) {
-      lane.batch.keySet().forEach(id -> tenants.find(id).failedToLoad());
+      loadedAlone.addAll(lane.batch.keySet());
     } else if (lane == sharedLane && cause instanceof TenantRows.TooLargeException) {
       large.add(tenant);
       endQuickLoad(tenant);
@@ -533,7 +547,7 @@ public final class Residency {
       boolean mayBeTemporary = cause instanceof SQLException && !hasFailed(tenant);
       long restMicros = mayBeTemporary ? 0 : FAILURE_REST_FACTOR * (now - lane.beginMicros);
       long until = now + Math.max(FAILURE_REST_MICROS_MIN, restMicros);
-      tenants.find(tenant).failedToLoad();
+      loadedAlone.add(tenant);
       refuse(tenant, EngineUnavailableException.notLoaded(), until);
       wakeAt(tenant, until + FAILURE_WAKE_MICROS);
     }
@@ -569,9 +583,7 @@ public final class Residency {
 
   /** Closes the sessions, after the writer's thread has ended. */
   public void close() {
-    List.copyOf(wanted).forEach(this::endQuickLoad);
-    // The tenants outlive the term, and their wakeups would keep its memory.
-    tenants.all().forEach(this::cancelWake);
+    List.copyOf(quickLoads.keySet()).forEach(this::endQuickLoad);
     sharedLane.reader.close();
     largeLane.reader.close();
   }

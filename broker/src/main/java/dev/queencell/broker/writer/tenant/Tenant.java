@@ -5,7 +5,6 @@ import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.store.TenantSummary;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * The writer's record of one tenant: whether its queues are loaded, its plan's limits, and its
@@ -73,23 +72,8 @@ public final class Tenant {
   /** Backlog samples with lower numbers may lack the tenant's queues. */
   private int firstShownSample;
 
-  /** Since when requests wait for the tenant's load. */
-  private long wantedMicros;
-
   /** When the tenant's last load ended. */
   private long loadedMicros;
-
-  /** The free heap that the next load waits for, after one that found too little; else 0. */
-  private long neededBytes;
-
-  /** Cancels the wakeup for a load in the background; null without one. */
-  private Runnable cancelWake;
-
-  /** Completes when a caller that serves other tenants too may stop waiting; or null. */
-  private CompletableFuture<Void> quickLoad;
-
-  /** A load with this tenant has failed, so it shares none with other tenants. */
-  private boolean loadsAlone;
 
   /** Null unless the last load has failed or lacked memory. */
   private volatile Refusal refusal;
@@ -151,58 +135,12 @@ public final class Tenant {
         : new TenantTotals(sign * summary.groups(), sign * summary.deadLetters().bytes(), 0);
   }
 
-  // Loading.
-
-  /** Notes that requests begin to wait for the tenant's load. */
-  public void wanted(long nowMicros) {
-    wantedMicros = nowMicros;
-  }
-
-  /** Notes the wakeup of a load in the background, by the task that cancels it. */
-  public void wakesUnless(Runnable cancel) {
-    cancelWake = cancel;
-  }
-
-  public void cancelWake() {
-    if (cancelWake != null) {
-      cancelWake.run();
-      cancelWake = null;
-    }
-  }
-
-  /** Completes with {@link #endQuickLoad}. */
-  public CompletableFuture<Void> awaitQuickLoad() {
-    quickLoad = quickLoad == null ? new CompletableFuture<>() : quickLoad;
-    return quickLoad;
-  }
-
-  public void endQuickLoad() {
-    var load = quickLoad;
-    if (load != null) {
-      quickLoad = null;
-      load.complete(null);
-    }
-  }
-
-  /** Notes a failed load, after which the tenant shares none with others. */
-  public void failedToLoad() {
-    loadsAlone = true;
-  }
-
-  /** Makes the next load wait for this much free heap. */
-  public void awaitHeap(long bytes) {
-    neededBytes = bytes;
-  }
-
   /** Refuses the requests of the unloaded tenant until a time. */
   public void refuse(EngineUnavailableException why, long untilMicros) {
     refusal = new Refusal(why, untilMicros);
   }
 
-  /** Forgets how earlier loads have failed. */
-  public void forgetFailedLoads() {
-    loadsAlone = false;
-    neededBytes = 0;
+  public void forgetRefusal() {
     refusal = null;
   }
 
@@ -211,8 +149,6 @@ public final class Tenant {
     isUnasked = !isAsked;
     beginTurn(nowMicros);
   }
-
-  // Unloading.
 
   /** Begins a time in which the tenant is not drained for the sake of others. */
   public void beginTurn(long nowMicros) {
@@ -275,20 +211,8 @@ public final class Tenant {
     return firstShownSample;
   }
 
-  public long wantedMicros() {
-    return wantedMicros;
-  }
-
   public long loadedMicros() {
     return loadedMicros;
-  }
-
-  public long neededBytes() {
-    return neededBytes;
-  }
-
-  public boolean loadsAlone() {
-    return loadsAlone;
   }
 
   public Refusal refusal() {
