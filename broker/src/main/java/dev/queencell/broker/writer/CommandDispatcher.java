@@ -2,13 +2,16 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.OptionRefusedException;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.writer.dedup.DedupWindows;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.WaitingCommands;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.pop.PopCommand;
+import dev.queencell.broker.writer.queue.EngineCounters;
 import dev.queencell.broker.writer.queue.OpenCommit;
-import dev.queencell.broker.writer.residency.CommandAdmission;
+import dev.queencell.broker.writer.residency.Eviction;
+import dev.queencell.broker.writer.residency.Residency;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.HttpProblem;
@@ -16,13 +19,16 @@ import java.sql.SQLException;
 import java.util.function.Consumer;
 
 /**
- * Takes each command from its {@link CommandAdmission} to its handler, and resumes it after it has
- * waited for a database read or for free memory. Used by the writer thread.
+ * Takes each command to its handler, unless its tenant moves or can't be loaded, or the disk is
+ * full. Resumes a command after it has waited for a database read or for free memory.
  */
 record CommandDispatcher(
     OpenCommit commit,
     Tenants tenants,
-    CommandAdmission admission,
+    Residency residency,
+    Eviction eviction,
+    Disk disk,
+    EngineCounters counters,
     WaitingCommands waiting,
     Prefetch prefetch,
     DedupWindows dedup,
@@ -40,10 +46,9 @@ record CommandDispatcher(
   }
 
   void process(Command command) throws SQLException {
-    var refusal = admission.refusal(command);
+    var refusal = refusal(command);
     if (refusal != null) {
-      dedup.release(command);
-      command.refuse(refusal);
+      refuse(command, refusal);
       return;
     }
     if (prefetch.holds(command, this::resume)) {
@@ -67,19 +72,38 @@ record CommandDispatcher(
     }
   }
 
+  /** Why a command is refused before its handler sees it; null when it is not. */
+  private EngineUnavailableException refusal(Command command) {
+    var refusal = tenants.moveRefusal(command.tenant);
+    refusal = refusal == null ? residency.refusal(command.tenant) : refusal;
+    if (refusal != null && refusal.isForLoad() && !refusal.isForFailedLoad()) {
+      counters.loadRefusals.increment();
+    }
+    return refusal == null && command.lacksCapacity(disk)
+        ? EngineUnavailableException.diskFull()
+        : refusal;
+  }
+
+  private void refuse(Command command, EngineUnavailableException why) {
+    dedup.release(command);
+    command.refuse(why);
+  }
+
   /**
    * Holds a command that exceeds the memory budget until the next pass, before which idle tenants
    * are unloaded. The command is refused once no further tenant can be unloaded.
    */
   private void lacksMemory(Command command, EngineUnavailableException why) throws SQLException {
-    if (admission.mayWaitForMemory(command)) {
+    if (command.lackMemoryAt(eviction.steps())) {
       waiting.hold(command);
       commit.later(() -> processHeld(command));
-    } else if (command.settleForLess()) {
+      return;
+    }
+    counters.memoryRefusals.increment();
+    if (command.settleForLess()) {
       process(command);
     } else {
-      dedup.release(command);
-      command.refuse(why);
+      refuse(command, why);
     }
   }
 
@@ -103,8 +127,7 @@ record CommandDispatcher(
 
   @Override
   public void finished(WriterCommand<?> command) {
-    waiting.release(command);
-    dedup.release(command);
+    abandon(command);
     commit.respond(command);
   }
 

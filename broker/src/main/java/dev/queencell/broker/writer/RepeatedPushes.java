@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushItem;
@@ -10,8 +11,8 @@ import dev.queencell.broker.store.ReadAhead;
 import dev.queencell.broker.store.ReadAhead.Address;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.push.PushCommand;
-import dev.queencell.broker.writer.queue.QueueDirectory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,6 +26,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 
 /**
  * Makes the proxy's retries of a push, SQS send or transaction idempotent. Finds the messages that
@@ -54,8 +56,6 @@ public final class RepeatedPushes implements PushCommand.Attempts {
   private volatile boolean any;
 
   private record Line(ReentrantLock lock, ConcurrentLinkedQueue<Search> waiting) {}
-
-  private record Destination(String queue, String partition) {}
 
   private record Tail(SegmentReader.Source source, long end, long nowMicros, boolean isWhole) {
     Address last() {
@@ -138,13 +138,10 @@ public final class RepeatedPushes implements PushCommand.Attempts {
       }
     }
     // The writer responds after its commit, so all that it has appended can be read.
-    var tails =
-        calls.onPartitions(
-            tenant,
-            names ->
-                tags.keySet()
-                    .forEach(destination -> names.add(destination.queue, destination.partition)),
-            writer -> tails(writer.directory, writer.commit.nowMicros(), tenant, tags.keySet()));
+    var wanted = tags.keySet();
+    Consumer<PartitionNames> used =
+        names -> wanted.forEach(to -> names.add(to.queue(), to.partition()));
+    var tails = calls.onPartitions(tenant, used, writer -> tails(writer, tenant, wanted));
     long deadlineNanos = WriterCalls.deadlineNanos(calls.clock);
     var found = new HashMap<Long, UUID>();
     var unknown = new HashSet<Destination>();
@@ -157,10 +154,8 @@ public final class RepeatedPushes implements PushCommand.Attempts {
           }
         });
     for (var search : batch) {
-      if (search.items.stream()
-          .noneMatch(
-              item ->
-                  unknown.contains(destination(item)) && !found.containsKey(item.tag().value()))) {
+      var unfound = search.items.stream().filter(item -> !found.containsKey(item.tag().value()));
+      if (unfound.noneMatch(item -> unknown.contains(destination(item)))) {
         search.found = Optional.of(found);
       }
     }
@@ -173,10 +168,11 @@ public final class RepeatedPushes implements PushCommand.Attempts {
 
   /** A partition that does not exist holds no earlier attempt, and is left out. */
   private static Map<Destination, Tail> tails(
-      QueueDirectory directory, long now, UUID tenant, Set<Destination> destinations) {
+      WriterParts writer, UUID tenant, Set<Destination> destinations) {
+    long now = writer.commit.nowMicros();
     var tails = new HashMap<Destination, Tail>();
     for (var destination : destinations) {
-      var partition = directory.find(tenant, destination.queue, destination.partition);
+      var partition = writer.directory.find(tenant, destination.queue(), destination.partition());
       if (partition != null) {
         var queue = partition.queue;
         boolean isWhole =

@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -91,20 +92,14 @@ public final class TermRunner {
   /** Starts the loaded term's writer, and lets the waiting requests in. */
   public void serve() {
     int tenants = current.term.unloadedTenants();
-    repeated.handOver(current.term);
-    current.thread.start();
-    admitRequests();
+    serve(writer -> writer.thread.start());
     LOG.info("owner in epoch {}: {} tenants", current.term.epoch, tenants);
   }
 
-  /** The same without a thread, for a caller that steps the writer itself. */
-  WriterThread serveStepped() {
+  /** The same for a caller that starts the writer, or steps it itself. */
+  void serve(Consumer<WriterThread> start) {
     repeated.handOver(current.term);
-    admitRequests();
-    return current;
-  }
-
-  private void admitRequests() {
+    start.accept(current);
     terms.counters.takeovers.increment();
     terms.become(Role.OWNER, current.term, config.ownUrl());
   }

@@ -193,7 +193,11 @@ public final class Terms {
     synchronized (this) {
       now = state;
       if (now.role() == Role.LOADING && !closed) {
-        if (!tryTakePlace(request)) {
+        boolean hasPlace =
+            request.parked
+                ? waiting.size() < Limits.PARKED_CONSUMERS_MAX
+                : places.tryTake(request.tenant, 1);
+        if (!hasPlace) {
           return CompletableFuture.failedFuture(refusal(FULL));
         }
         waiting.add(request);
@@ -207,12 +211,6 @@ public final class Terms {
 
   BudgetUse waitingRequests() {
     return places.use();
-  }
-
-  private boolean tryTakePlace(Request request) {
-    return request.parked
-        ? waiting.size() < Limits.PARKED_CONSUMERS_MAX
-        : places.tryTake(request.tenant, 1);
   }
 
   private synchronized void leave(Request request) {

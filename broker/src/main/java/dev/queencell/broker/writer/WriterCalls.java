@@ -26,13 +26,17 @@ import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Lets request threads run commands on the writer thread and await their commit, or read the
@@ -293,5 +297,13 @@ public final class WriterCalls {
   public <T> Optional<T> onQueue(UUID tenant, String name, Function<Queue, T> view) {
     return onWriter(
         tenant, writer -> Optional.ofNullable(writer.directory.find(tenant, name)).map(view));
+  }
+
+  /** The same for each queue of a tenant, in no order; a null value is left out. */
+  public <T> Stream<T> onQueues(UUID tenant, BiFunction<WriterParts, Queue, T> view) {
+    WriterTask.Body<List<T>> views =
+        writer ->
+            writer.directory.queuesOf(tenant).stream().map(one -> view.apply(writer, one)).toList();
+    return onWriter(tenant, views).stream().filter(Objects::nonNull);
   }
 }

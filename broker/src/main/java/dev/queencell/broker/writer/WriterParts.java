@@ -88,7 +88,6 @@ import dev.queencell.broker.writer.queue.QueueIndex;
 import dev.queencell.broker.writer.queue.QueueMinutes;
 import dev.queencell.broker.writer.queue.StorageQuota;
 import dev.queencell.broker.writer.queue.TailCache;
-import dev.queencell.broker.writer.residency.CommandAdmission;
 import dev.queencell.broker.writer.residency.Eviction;
 import dev.queencell.broker.writer.residency.LoadAdmission;
 import dev.queencell.broker.writer.residency.Removals;
@@ -337,11 +336,18 @@ public final class WriterParts {
           parked,
           history,
           appendWatch);
-  private final CommandAdmission admission =
-      new CommandAdmission(tenants, residency, eviction, disk, counters);
   final CommandDispatcher dispatcher =
       new CommandDispatcher(
-          commit, tenants, admission, waiting, lookups::holds, dedup, this::handle);
+          commit,
+          tenants,
+          residency,
+          eviction,
+          disk,
+          counters,
+          waiting,
+          lookups::holds,
+          dedup,
+          this::handle);
 
   private QueueDirectory newDirectory() {
     var former = new FormerIds(clock, accounting);

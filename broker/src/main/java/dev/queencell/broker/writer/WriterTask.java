@@ -3,9 +3,12 @@ package dev.queencell.broker.writer;
 import static dev.queencell.broker.share.Payer.BROKER_ITSELF;
 
 import dev.queencell.broker.engine.CommandKind;
+import dev.queencell.broker.engine.Destination;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -31,6 +34,15 @@ public final class WriterTask<T> extends WriterCommand<T> {
 
   public static <T> WriterTask<T> of(UUID tenant, Body<T> body) {
     return new WriterTask<T>(tenant, (writer, command) -> command.finish(body.run(writer)));
+  }
+
+  /** Runs a function only if the tenant's plan allows some queues and partitions. */
+  public static <T> Steps<T> underCaps(QueueCaps caps, List<Destination> wanted, Body<T> body) {
+    return (writer, command) -> {
+      if (writer.capCheck.admit(command, caps, wanted)) {
+        command.finish(body.run(writer));
+      }
+    };
   }
 
   public WriterTask(UUID tenant, Steps<T> steps) {

@@ -23,7 +23,7 @@ final class SteppedOwner {
   /** Loads a term, settles the commits in doubt, and lets the waiting requests in. */
   Term begin(long epoch, Storage storage) throws SQLException {
     runner.load(epoch, storage);
-    thread = runner.serveStepped();
+    runner.serve(stepped -> thread = stepped);
     return thread.term;
   }
 

@@ -209,7 +209,7 @@ public final class BacklogRanking {
     if (count.group == null) {
       return count;
     }
-    var state = states.of(count.group, longest(count.group, cursors, cursorsMax));
+    var state = stateOf(count.group, cursors, cursorsMax);
     return new Count(
         count.queue,
         null,
@@ -320,18 +320,15 @@ public final class BacklogRanking {
 
   private GroupBacklog backlog(Count count, LaggingCursors cursors, int cursorsMax) {
     var key = count.queue;
-    var group =
-        count.group == null
-            ? null
-            : states.of(count.group, longest(count.group, cursors, cursorsMax));
+    var group = count.group == null ? null : stateOf(count.group, cursors, cursorsMax);
     if (count.copy != null) {
       group = count.copy.later(commit.timeline().instant(commit.nowMicros()), cursorsMax);
     }
     return new GroupBacklog(key.tenant(), planOf(key.tenant()), key.name(), count.messages, group);
   }
 
-  private static Collection<GroupCursor> longest(
-      Group group, LaggingCursors cursors, int cursorsMax) {
+  /** A group with the cursors that have the longest backlogs. */
+  private GroupState stateOf(Group group, LaggingCursors cursors, int cursorsMax) {
     var longest = new PriorityQueue<>(Comparator.comparingLong(GroupCursor::pending));
     if (cursorsMax > 0) {
       for (var cursor : cursors.of(group).cursors()) {
@@ -341,6 +338,6 @@ public final class BacklogRanking {
         }
       }
     }
-    return longest;
+    return states.of(group, longest);
   }
 }

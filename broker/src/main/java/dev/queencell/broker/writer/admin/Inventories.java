@@ -144,8 +144,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
 
   /** The same, unless the tenant has no summary and is not loaded yet. */
   public long knownBytesOf(UUID tenant) {
-    var summary = tenants.summary(tenant);
-    return summary == null || summary.isKnown() ? bytesOf(tenant) : DiskUsage.UNKNOWN_BYTES;
+    return tenants.lacksFigures(tenant) ? DiskUsage.UNKNOWN_BYTES : bytesOf(tenant);
   }
 
   public long fingerprint(UUID tenant) {

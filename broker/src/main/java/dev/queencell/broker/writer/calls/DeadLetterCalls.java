@@ -10,8 +10,8 @@ import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.push.ReplayCommand;
-import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.transaction.ParticipantContext;
 import dev.queencell.broker.writer.transaction.TransactionParticipant;
 import java.util.List;
@@ -38,15 +38,15 @@ public record DeadLetterCalls(Term term) {
 
   /** Removes rows of one queue; returns how many. */
   public int remove(UUID tenant, List<Row> rows) {
-    return rows.isEmpty() ? 0 : term.call(tenant, writer -> remove(writer.directory, rows));
-  }
-
-  private int remove(QueueDirectory directory, List<Row> rows) {
-    if (!hasQueue(rows.getFirst().queueId())) {
-      return 0;
-    }
-    rows.forEach(directory::remove);
-    return rows.size();
+    WriterTask.Body<Integer> removal =
+        writer -> {
+          if (!hasQueue(rows.getFirst().queueId())) {
+            return 0;
+          }
+          rows.forEach(writer.directory::remove);
+          return rows.size();
+        };
+    return rows.isEmpty() ? 0 : term.call(tenant, removal);
   }
 
   /**

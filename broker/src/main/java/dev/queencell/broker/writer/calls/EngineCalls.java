@@ -135,18 +135,8 @@ public abstract class EngineCalls implements Engine {
   @Override
   public CompletableFuture<Void> startCapCheck(
       UUID tenant, List<Destination> destinations, QueueCaps caps) {
-    var check = new WriterTask<Void>(tenant, underCaps(caps, destinations, _ -> null));
+    var check = new WriterTask<Void>(tenant, WriterTask.underCaps(caps, destinations, _ -> null));
     return terms.required().start(check.using(names -> CapCheck.name(caps, destinations, names)));
-  }
-
-  /** Runs a function on the writer's thread, if the plan allows some queues and partitions. */
-  private static <T> WriterTask.Steps<T> underCaps(
-      QueueCaps caps, List<Destination> destinations, WriterTask.Body<T> body) {
-    return (writer, command) -> {
-      if (writer.capCheck.admit(command, caps, destinations)) {
-        command.finish(body.run(writer));
-      }
-    };
   }
 
   @Override
@@ -319,7 +309,8 @@ public abstract class EngineCalls implements Engine {
                   && !found.storedSize().equals(size));
           return view;
         };
-    var view = calls.inSteps(tenant, underCaps(caps, settings.destinations(), configure));
+    var view =
+        calls.inSteps(tenant, WriterTask.underCaps(caps, settings.destinations(), configure));
     if (resizes.get()) {
       wait.untilCounted(settings.queue());
     }
@@ -330,7 +321,7 @@ public abstract class EngineCalls implements Engine {
   public Declared declare(UUID tenant, QueueSettings settings, Declarer declarer, QueueCaps caps) {
     WriterTask.Body<Declared> declare =
         writer -> writer.queueAdmin.declare(tenant, settings, declarer);
-    return calls.inSteps(tenant, underCaps(caps, settings.destinations(), declare));
+    return calls.inSteps(tenant, WriterTask.underCaps(caps, settings.destinations(), declare));
   }
 
   @Override
@@ -354,14 +345,8 @@ public abstract class EngineCalls implements Engine {
 
   @Override
   public List<QueueView> queues(UUID tenant) {
-    var views =
-        calls.onWriter(
-            tenant,
-            writer ->
-                writer.directory.queuesOf(tenant).stream()
-                    .map(queue -> QueueViews.of(queue, timeline()))
-                    .toList());
-    return views.stream().sorted(Comparator.comparing(QueueView::name)).toList();
+    var views = calls.onQueues(tenant, (_, queue) -> QueueViews.of(queue, timeline()));
+    return views.sorted(Comparator.comparing(QueueView::name)).toList();
   }
 
   @Override

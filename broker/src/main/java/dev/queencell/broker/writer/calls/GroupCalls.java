@@ -28,6 +28,7 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -182,12 +183,9 @@ public record GroupCalls(WriterCalls calls) {
    */
   public int seek(CursorKey key, Instant from, int groupsMax) {
     long since = from == null ? Long.MAX_VALUE : Subscriptions.micros(from, calls.timeline());
-    return new Seeks(calls)
-        .seek(
-            key,
-            since,
-            groupsMax,
-            ids -> calls.readSegments(reader -> reader.firstOffsetsSince(ids, since)));
+    Function<long[], Map<Long, Long>> offsets =
+        ids -> calls.readSegments(reader -> reader.firstOffsetsSince(ids, since));
+    return new Seeks(calls).seek(key, since, groupsMax, offsets);
   }
 
   /**

@@ -16,11 +16,10 @@ import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.WriterParts;
 import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.admin.QueueViews;
-import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Queue;
-import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -45,11 +44,11 @@ public record HistoryCalls(WriterCalls calls) {
 
   /** Each queue of a scope, with its consumers. */
   public List<Activity> activity(Scope scope) {
-    return ofEach(scope, (_, queue) -> activity(queue));
-  }
-
-  private Activity activity(Queue queue) {
-    return new Activity(QueueViews.of(queue, calls.timeline()), queue.leases(), queue.parkedPops());
+    return ofEach(
+        scope,
+        (_, queue) ->
+            new Activity(
+                QueueViews.of(queue, calls.timeline()), queue.leases(), queue.parkedPops()));
   }
 
   /** How recently the partitions of each queue of a scope were written. */
@@ -120,14 +119,14 @@ public record HistoryCalls(WriterCalls calls) {
           }
           var queue = writer.directory.find(tenant, place.queue());
           long queueId = queue == null ? 0 : queue.id;
-          return Optional.of(write(writer.commit, term.tenants, tenant, trace, queueId));
+          return Optional.of(write(writer, tenant, trace, queueId));
         };
     return WriterCalls.joined(
         term.start(WriterTask.of(tenant, store).using(names -> names.add(owned ? place : null))));
   }
 
-  private static UUID write(
-      OpenCommit commit, Tenants tenants, UUID tenant, Trace trace, long queueId) {
+  private static UUID write(WriterParts writer, UUID tenant, Trace trace, long queueId) {
+    var commit = writer.commit;
     var key = TransactionKey.of(trace.transactionId());
     var row =
         new TraceRow(
@@ -144,7 +143,7 @@ public record HistoryCalls(WriterCalls calls) {
             commit.nowMicros());
     commit.rows().traces.add(row);
     commit.countRow(tenant, row.storedBytes());
-    tenants.addTraceBytes(tenant, row.storedBytes());
+    writer.tenants.addTraceBytes(tenant, row.storedBytes());
     return row.id();
   }
 }

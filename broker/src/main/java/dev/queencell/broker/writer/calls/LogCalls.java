@@ -19,6 +19,7 @@ import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterParts;
+import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.paging.BuiltPartition;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.push.AppendWatch;
@@ -122,10 +123,8 @@ public record LogCalls(WriterCalls calls) {
       if (name == null) {
         newest.addPagedOut(lists);
       } else {
-        var _ =
-            lists
-                .of(new PartitionFilter(name, 0), null, (_, _, page) -> newest.addAll(page))
-                .toList();
+        var filter = new PartitionFilter(name, 0);
+        var _ = lists.of(filter, null, (_, _, page) -> newest.addAll(page)).toList();
       }
     }
     var listed = List.copyOf(newest.byEnd.descendingMap().values());
@@ -134,14 +133,11 @@ public record LogCalls(WriterCalls calls) {
 
   /** The queues of a scope from a name on, by name. */
   public List<StoredQueue> storedQueues(Scope scope, String firstName) {
-    return calls.onWriter(
-        scope.tenant(),
-        writer ->
-            writer.directory.queuesOf(scope.tenant()).stream()
-                .filter(queue -> queue.isIn(scope) && queue.key.name().compareTo(firstName) >= 0)
-                .map(LogCalls::stored)
-                .sorted(Comparator.comparing(StoredQueue::name))
-                .toList());
+    return calls
+        .onQueues(scope.tenant(), (_, queue) -> queue.isIn(scope) ? stored(queue) : null)
+        .filter(queue -> queue.name().compareTo(firstName) >= 0)
+        .sorted(Comparator.comparing(StoredQueue::name))
+        .toList();
   }
 
   private static StoredQueue stored(Queue queue) {
@@ -203,8 +199,7 @@ public record LogCalls(WriterCalls calls) {
   }
 
   public boolean exists(UUID tenant, PartitionId id) {
-    return calls.onPartitions(
-        tenant, used -> used.add(id), writer -> writer.directory.find(tenant, id) != null);
+    return !ofEach(tenant, List.of(id), (_, found) -> found.id).isEmpty();
   }
 
   /** The readers of partitions by their numbers; a partition that is gone is left out. */
@@ -219,23 +214,21 @@ public record LogCalls(WriterCalls calls) {
    * @throws HttpProblem 400 for an SQS queue
    */
   public Optional<StoredLog> ofJobs(UUID tenant, String queueName, String name) {
-    record Found(boolean isSqs, Optional<StoredLog> log) {}
-    var found =
-        calls.onPartitions(
-            tenant,
-            used -> used.add(queueName, name),
-            writer -> {
-              var queue = writer.directory.find(tenant, queueName);
-              var partition = Optional.ofNullable(writer.directory.find(tenant, queueName, name));
-              return new Found(
-                  queue != null && queue.options().sqs() != null, partition.map(LogCalls::logOf));
-            });
+    record Found(boolean isSqs, StoredLog log) {}
+    WriterTask.Body<Found> find =
+        writer -> {
+          var queue = writer.directory.find(tenant, queueName);
+          var one = writer.directory.find(tenant, queueName, name);
+          return new Found(
+              queue != null && queue.options().sqs() != null, one == null ? null : logOf(one));
+        };
+    var found = calls.onPartitions(tenant, used -> used.add(queueName, name), find);
     if (found.isSqs) {
       throw HttpProblem.badRequest(
           "queue '%s' is an SQS queue; only the jobs of other queues can be looked up"
               .formatted(queueName));
     }
-    return found.log;
+    return Optional.ofNullable(found.log);
   }
 
   private static StoredLog logOf(Partition partition) {
@@ -256,18 +249,13 @@ public record LogCalls(WriterCalls calls) {
         Visibility.of(partition.queue.options(), writer.commit.timeline(), now)
             .dueAfterDelays(job.createdAtMicros(), job.delaySeconds());
     var undelivered = JobState.undelivered(dueMicros, now);
-    var groups =
-        writer
-            .cursors
-            .views(partition)
-            .map(
-                cursor ->
-                    new JobState.OfGroup(
-                        cursor.group.id,
-                        cursor.group.name,
-                        cursor.status().stateAt(job.offset(), undelivered, now)));
+    var groups = new ArrayList<JobState.OfGroup>();
+    for (var cursor : writer.cursors.views(partition).toList()) {
+      var state = cursor.status().stateAt(job.offset(), undelivered, now);
+      groups.add(new JobState.OfGroup(cursor.group.id, cursor.group.name, state));
+    }
     boolean hasSegment = job.offset() >= partition.firstOffset();
-    return new JobState.Snapshot(now, hasSegment, undelivered, groups.toList());
+    return new JobState.Snapshot(now, hasSegment, undelivered, List.copyOf(groups));
   }
 
   private static PartitionState stateOf(Partition partition) {
@@ -417,10 +405,8 @@ public record LogCalls(WriterCalls calls) {
     var rows = new TreeMap<SortKey, PartitionWrite>();
     for (var partition : partitions) {
       long written = timeline.ascendingMicros(partition.writtenMicros());
-      var place =
-          new SortKey(
-              sinceMicros == PartitionWrite.BY_NAME ? PartitionWrite.BY_NAME : written,
-              partition.name);
+      boolean isByName = sinceMicros == PartitionWrite.BY_NAME;
+      var place = new SortKey(isByName ? PartitionWrite.BY_NAME : written, partition.name);
       if (written >= sinceMicros
           && place.compareTo(after) > 0
           && (rows.size() < count || place.compareTo(rows.lastKey()) < 0)) {

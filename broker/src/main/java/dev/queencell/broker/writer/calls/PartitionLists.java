@@ -6,6 +6,7 @@ import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterParts;
+import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.PagedReads;
 import dev.queencell.broker.writer.queue.Group;
@@ -80,16 +81,13 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
    */
   public <T> Stream<T> of(PartitionFilter filter, String group, Copier<T> copier) {
     if (filter.name() != null) {
+      WriterTask.Body<T> copy =
+          writer -> {
+            var one = writer.directory.find(tenant, queueName, filter.name());
+            return one == null ? null : copier.copy(writer, one.queue, List.of(one));
+          };
       return Stream.ofNullable(
-          calls.onPartitions(
-              tenant,
-              names -> names.add(queueName, filter.name()),
-              writer -> {
-                var partition = writer.directory.find(tenant, queueName, filter.name());
-                return partition == null
-                    ? null
-                    : copier.copy(writer, partition.queue, List.of(partition));
-              }));
+          calls.onPartitions(tenant, names -> names.add(queueName, filter.name()), copy));
     }
     return filter.limit() == 0
         ? pages(Order.NAME, Position.START, copier)

@@ -17,7 +17,6 @@ import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.Seek;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -148,13 +147,7 @@ public record QueueCalls(WriterCalls calls) {
 
   /** Loads the tenants that have no summary, if that is quick. */
   private static void loadUnknown(Term term, List<UUID> tenants) {
-    var unloaded = new ArrayList<UUID>();
-    for (var tenant : tenants) {
-      var summary = term.tenants.summary(tenant);
-      if (summary != null && !summary.isKnown()) {
-        unloaded.add(tenant);
-      }
-    }
+    var unloaded = tenants.stream().filter(term.tenants::lacksFigures).toList();
     if (!unloaded.isEmpty()) {
       var loads =
           term.call(null, writer -> unloaded.stream().map(writer.residency::loadIfQuick).toList());

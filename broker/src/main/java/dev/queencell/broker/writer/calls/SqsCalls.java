@@ -64,13 +64,9 @@ public record SqsCalls(WriterCalls calls) {
 
   /** A tenant's queues, in no order. */
   public List<SqsQueue> list(UUID tenant) {
-    return calls.onWriter(
-        tenant,
-        writer ->
-            writer.directory.queuesOf(tenant).stream()
-                .filter(queue -> queue.options().sqs() != null)
-                .map(queue -> writer.queues.sqs(tenant, queue.key.name()))
-                .toList());
+    return calls
+        .onQueues(tenant, (writer, one) -> writer.queues.sqs(tenant, one.key.name()))
+        .toList();
   }
 
   /**

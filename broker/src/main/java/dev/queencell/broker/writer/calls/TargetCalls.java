@@ -9,6 +9,7 @@ import dev.queencell.broker.engine.TargetCommands.Due;
 import dev.queencell.broker.engine.TargetCommands.View;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterParts;
+import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.platform.HttpProblem;
 import java.util.Comparator;
 import java.util.List;
@@ -32,14 +33,8 @@ public record TargetCalls(WriterCalls calls) {
    */
   public Changed putTarget(UUID tenant, Change change, QueueCaps caps) {
     var destinations = List.of(new Destination(change.queue(), null));
-    Attempt attempt =
-        calls.inSteps(
-            tenant,
-            (writer, command) -> {
-              if (writer.capCheck.admit(command, caps, destinations)) {
-                command.finish(tryPut(writer, tenant, change));
-              }
-            });
+    WriterTask.Body<Attempt> put = writer -> tryPut(writer, tenant, change);
+    var attempt = calls.inSteps(tenant, WriterTask.underCaps(caps, destinations, put));
     if (attempt.refusal != null) {
       throw attempt.refusal;
     }
@@ -61,14 +56,8 @@ public record TargetCalls(WriterCalls calls) {
 
   /** A tenant's targets, by the names of their queues. */
   public List<View> targets(UUID tenant) {
-    List<View> views =
-        calls.onWriter(
-            tenant,
-            writer ->
-                writer.directory.queuesOf(tenant).stream()
-                    .flatMap(queue -> writer.targetAdmin.view(queue).stream())
-                    .toList());
-    return views.stream().sorted(Comparator.comparing(View::queue)).toList();
+    var views = calls.onQueues(tenant, (writer, one) -> writer.targetAdmin.view(one).orElse(null));
+    return views.sorted(Comparator.comparing(View::queue)).toList();
   }
 
   /** Removes a target; false without one. */
@@ -96,16 +85,8 @@ public record TargetCalls(WriterCalls calls) {
    */
   public CompletableFuture<List<Due>> awaitDueTargets() {
     var poll = new CompletableFuture<List<Due>>();
-    var _ =
-        calls
-            .term()
-            .tell(null, writer -> writer.dueTargets.await(poll))
-            .whenComplete(
-                (_, refusal) -> {
-                  if (refusal != null) {
-                    poll.complete(List.of());
-                  }
-                });
+    var added = calls.term().tell(null, writer -> writer.dueTargets.await(poll));
+    var _ = added.handle((_, refusal) -> refusal != null && poll.complete(List.of()));
     return poll;
   }
 }

@@ -94,19 +94,18 @@ public final class GroupPops implements Group.Consumers {
   void park(PopCommand pop) {
     hooks.parked(pop.request, group);
     touched.add(this);
-    if (pop.request.partition() == null) {
+    var name = pop.request.partition();
+    if (name == null) {
       parked.add(pop);
       if (!pop.waits) {
         shortPolls.add(pop);
       }
     } else {
-      byName.computeIfAbsent(pop.request.partition(), key -> new LinkedHashSet<>(2)).add(pop);
-      markedNames.add(pop.request.partition());
-      group.queue.awaitedPartitions.add(pop.request.partition(), group);
+      byName.computeIfAbsent(name, key -> new LinkedHashSet<>(2)).add(pop);
+      markedNames.add(name);
+      group.queue.awaitedPartitions.add(name, group);
       if (!pop.waits) {
-        shortPollsByName
-            .computeIfAbsent(pop.request.partition(), _ -> new LinkedHashSet<>(2))
-            .add(pop);
+        shortPollsByName.computeIfAbsent(name, _ -> new LinkedHashSet<>(2)).add(pop);
       }
     }
   }

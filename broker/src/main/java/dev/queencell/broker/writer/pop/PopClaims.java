@@ -84,23 +84,23 @@ final class PopClaims {
 
   /** The partitions that the pop may claim in all, when it reads this group. */
   private int partitionsMax(Group group) {
-    var request = pop.request;
-    int sent = request.batch().partitions() <= 0 ? Integer.MAX_VALUE : request.batch().partitions();
+    var batch = pop.request.batch();
+    int sent = batch.partitions() <= 0 ? Integer.MAX_VALUE : batch.partitions();
     if (group.conflation()) {
       // A batch of one message per partition.
-      int wide = request.batch().width() == Width.SENT ? sent : request.batch().messages();
+      int wide = batch.width() == Width.SENT ? sent : batch.messages();
       return Math.min(wide, Limits.CONFLATED_PARTITIONS_MAX);
     }
-    if (request.batch().width() != Width.AUTOPILOT && request.batch().width() != Width.SHADOW) {
+    if (batch.width() != Width.AUTOPILOT && batch.width() != Width.SHADOW) {
       return sent;
     }
     // The ready list may have only a few of the partitions that need a turn.
     int share =
         group.rotation.hasMore()
-            ? request.batch().messages()
+            ? batch.messages()
             : Math.ceilDiv(group.rotation.size(), Math.max(1, GroupPops.of(group).parked.size()));
     // An earlier round may have taken partitions without due messages out of the ready list.
-    width = Math.clamp(Math.max(share, pop.reads.width(group)), 1, request.batch().messages());
+    width = Math.clamp(Math.max(share, pop.reads.width(group)), 1, batch.messages());
     widths.put(group, width);
     return isShadow() ? sent : width;
   }

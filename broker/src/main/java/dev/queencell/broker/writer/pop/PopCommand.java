@@ -123,6 +123,9 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   /** Whether the groups that the pop has asked conflate, which its response reports. */
   volatile PopResult.Policy policy = PopResult.Policy.PLAIN;
 
+  /** The bound of open messages has kept messages from the pop. */
+  volatile boolean limited;
+
   private PopResult served;
 
   /** The messages' share of the tenant's heap budget; null until the pop is served. */
@@ -186,9 +189,6 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
     inDoubt = true;
   }
 
-  /** The bound of open messages has kept messages from the pop. */
-  volatile boolean limited;
-
   /** Notes a group's conflation policy and whether it is at its limit, for the pop's response. */
   void asks(Group asked) {
     policy = policy.and(asked.conflation(), request);
@@ -238,11 +238,9 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
 
   /** The most partitions that the pop can take. */
   int widthMax() {
-    boolean isBound =
-        request.batch().width() != PopRequest.Width.AUTOPILOT && request.batch().partitions() > 0;
-    return isBound
-        ? Math.min(request.batch().messages(), request.batch().partitions())
-        : request.batch().messages();
+    var batch = request.batch();
+    boolean isBound = batch.width() != PopRequest.Width.AUTOPILOT && batch.partitions() > 0;
+    return isBound ? Math.min(batch.messages(), batch.partitions()) : batch.messages();
   }
 
   @Override

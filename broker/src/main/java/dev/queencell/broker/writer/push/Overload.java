@@ -12,9 +12,11 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Throttles producers when pushes saturate the broker, so that deliveries keep up. Producers have
@@ -127,14 +129,14 @@ public final class Overload {
     double seconds = (now - reviewedAtNanos) / 1e9;
     reviewedAtNanos = now;
     boolean full = load.wasFull();
-    var shares = new PushShares(weights);
+    var heavy = heavyQueues(weights);
     weights = new HashMap<>();
     var freed = new ArrayList<CompletableFuture<Void>>();
     watched.forEach(
         (queue, flow) -> {
           boolean wasSlowed = flow.isSlowed();
           boolean holding = wasSlowed && holds.isHolding(queue.key.tenant(), queue.key.name());
-          flow.review(seconds, now, full, shares.fillsCell(queue), holding);
+          flow.review(seconds, now, full, heavy.contains(queue), holding);
           if (flow.isSlowed()) {
             holds.slow(queue.key.tenant(), queue.key.name(), flow.limit, holdNanosMax, now);
           } else if (wasSlowed) {
@@ -173,28 +175,19 @@ public final class Overload {
     }
   }
 
-  /** The share of each tenant and queue in the bytes that were appended between two reviews. */
-  private static final class PushShares {
-    private final Map<Queue, Long> ofQueue;
-    private final Map<UUID, Long> heaviestQueue = new HashMap<>();
-    private final Map<UUID, Long> ofTenant = new HashMap<>();
-    private long heaviestTenant;
-
-    PushShares(Map<Queue, Long> weights) {
-      ofQueue = weights;
-      weights.forEach(
-          (queue, weight) -> {
-            heaviestQueue.merge(queue.key.tenant(), weight, Math::max);
-            long sum = ofTenant.merge(queue.key.tenant(), weight, Long::sum);
-            heaviestTenant = Math.max(heaviestTenant, sum);
-          });
-    }
-
-    boolean fillsCell(Queue queue) {
-      var weight = ofQueue.get(queue);
-      return weight != null
-          && weight >= QUEUE_SHARE_MIN * heaviestQueue.get(queue.key.tenant())
-          && ofTenant.get(queue.key.tenant()) >= TENANT_SHARE_MIN * heaviestTenant;
-    }
+  /** The queues that have caused a large share of the load, by the weights of their appends. */
+  private static Set<Queue> heavyQueues(Map<Queue, Long> weights) {
+    var heaviestQueue = new HashMap<UUID, Long>();
+    var ofTenant = new HashMap<UUID, Long>();
+    weights.forEach(
+        (queue, weight) -> {
+          heaviestQueue.merge(queue.key.tenant(), weight, Math::max);
+          ofTenant.merge(queue.key.tenant(), weight, Long::sum);
+        });
+    long heaviestTenant = ofTenant.values().stream().reduce(0L, Math::max);
+    return weights.keySet().stream()
+        .filter(one -> weights.get(one) >= QUEUE_SHARE_MIN * heaviestQueue.get(one.key.tenant()))
+        .filter(one -> ofTenant.get(one.key.tenant()) >= TENANT_SHARE_MIN * heaviestTenant)
+        .collect(Collectors.toSet());
   }
 }

@@ -136,6 +136,9 @@ public record TargetAdmin(
     var secrets = secrets(sent, whole.substring(url.length()), isOnHost(old, url) ? stored : null);
     boolean isSameUrl = stored != null && whole.equals(old.url() + stored.query());
     boolean isSameCall = isSameUrl && secrets.equals(stored);
+    int timeoutSeconds =
+        old == null ? TargetCommands.TIMEOUT_SECONDS_DEFAULT : old.timeoutSeconds();
+    int concurrency = old == null ? TargetCommands.CONCURRENCY_DEFAULT : old.concurrency();
     var settings =
         new Target.Settings(
             url,
@@ -143,11 +146,8 @@ public record TargetAdmin(
             secrets.signing().size(),
             secrets.headers().keySet().stream().sorted().toList(),
             isSameCall ? old.sealed() : secrets.seal(cipher),
-            sent.timeoutSeconds()
-                .orElse(
-                    old == null ? TargetCommands.TIMEOUT_SECONDS_DEFAULT : old.timeoutSeconds()),
-            sent.concurrency()
-                .orElse(old == null ? TargetCommands.CONCURRENCY_DEFAULT : old.concurrency()));
+            sent.timeoutSeconds().orElse(timeoutSeconds),
+            sent.concurrency().orElse(concurrency));
     if (before == null) {
       return new Target(settings, now, false, TargetRules.fresh(now, null));
     }

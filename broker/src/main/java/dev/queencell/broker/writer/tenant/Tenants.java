@@ -104,6 +104,12 @@ public final class Tenants {
     return summary(id) != null;
   }
 
+  /** Whether a tenant is unloaded, and its summary has no figures yet. */
+  public boolean lacksFigures(UUID id) {
+    var summary = summary(id);
+    return summary != null && !summary.isKnown();
+  }
+
   /** The summaries of those tenants. */
   public Stream<TenantSummary> summaries() {
     return all().stream().map(Tenant::summary).filter(Objects::nonNull);
