@@ -205,7 +205,6 @@ public final class Term {
     return timeline().instant(nowMicros());
   }
 
-  /** How broker time relates to the wall clock. */
   public Timeline timeline() {
     return parts.clock.time.timeline();
   }
@@ -269,12 +268,11 @@ public final class Term {
     return (int) tenants.summaries().count();
   }
 
-  /** The number of tenants whose last load has failed. */
+  /** The tenants whose last load has failed. */
   public long unloadableTenants() {
     return tenants.all().stream().filter(Tenant::hasFailedToLoad).count();
   }
 
-  /** The sum of a figure over the unloaded tenants. */
   public long ofUnloaded(ToLongFunction<TenantSummary> figure) {
     return tenants.summaries().mapToLong(figure).sum();
   }

@@ -171,11 +171,7 @@ public final class Terms {
     return now.term();
   }
 
-  /**
-   * The term that serves now, or the next one.
-   *
-   * @param deadlineNanos when the request has waited for long enough
-   */
+  /** The term that serves now, or the next one; fails if none has begun by the deadline. */
   public CompletableFuture<Term> serving(UUID tenant, long deadlineNanos) {
     var next = enter(new Request(tenant, false, new CompletableFuture<>()));
     WriterCalls.whenLate(

@@ -142,11 +142,7 @@ public final class WriterCalls {
     return new BudgetUse(terms.counters.parked.sum(), Limits.PARKED_CONSUMERS_MAX);
   }
 
-  /**
-   * Refuses a request of a tenant that moves or has moved; else notes its limits. Does not block.
-   *
-   * @param limits null when the request names none
-   */
+  /** Refuses a tenant that moves or has moved; else notes any limits. Does not block. */
   public void admit(UUID tenant, TenantLimits limits) {
     var refusal = terms.tenants().moveRefusal(tenant);
     if (refusal != null) {

@@ -17,7 +17,8 @@ import java.util.function.Consumer;
  * changes are durable.
  */
 public final class WriterTask<T> extends WriterCommand<T> {
-  /** A function that runs once on the writer thread, with access to the writer's components. */
+
+  /** A function that runs once on the writer thread. */
   public interface Body<T> {
     T run(WriterParts writer) throws SQLException;
   }

@@ -33,11 +33,7 @@ final class WriterThread {
   private volatile boolean refusal;
   private volatile Doubt doubt;
 
-  /**
-   * A commit that may or may not have happened, with the commands that wait for its outcome.
-   *
-   * @param sinceNanos when it was sent, at the latest
-   */
+  /** A commit of unknown outcome, the commands that wait for it, and since when at the latest. */
   record Doubt(Commit commit, List<Command> responses, long sinceNanos) {
     Doubt {
       for (var command : responses) {

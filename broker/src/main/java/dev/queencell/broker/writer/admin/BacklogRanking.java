@@ -110,14 +110,10 @@ public final class BacklogRanking {
     }
   }
 
-  /** A class of groups in the round robin for metrics series: same plan, same consumer state. */
+  /** The groups of one plan and one consumer state share their turns. */
   private record Lane(String plan, Consumer consumer) {}
 
-  /**
-   * The backlogs of all tenants.
-   *
-   * @param all lists every group, dormant ones too
-   */
+  /** The backlogs of all tenants; with {@code all}, every group is listed, also if dormant. */
   public ListedBacklogs list(boolean all) {
     long nowMicros = commit.nowMicros();
     var counts = new ArrayList<Count>();
@@ -252,7 +248,6 @@ public final class BacklogRanking {
     return sum(counts.stream()) == lag.backlog() ? Optional.of(groups.toList()) : Optional.empty();
   }
 
-  /** The backlogs of a resident tenant. */
   public Lag lag(UUID tenant) {
     return lag(lagging(directory.queuesOf(tenant)));
   }

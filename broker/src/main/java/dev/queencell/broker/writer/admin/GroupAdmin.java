@@ -90,9 +90,7 @@ public record GroupAdmin(
     return partition == null ? null : cursors.need(partition, key.group());
   }
 
-  /**
-   * Changes the start time of a group's subscriptions, and returns their number. Moves no cursor.
-   */
+  /** Changes the start time of a group's subscriptions, and returns their number. */
   public int resubscribe(UUID tenant, String name, Instant from) {
     var subscribed =
         directory.groupsOf(tenant, name).filter(group -> group.isRegistered()).toList();

@@ -114,7 +114,7 @@ public abstract class EngineCalls implements Engine {
     return term.parts.inbox::endBurst;
   }
 
-  /** Starts a push. If its commit takes too long, its items fail as in doubt. */
+  /** If the commit takes too long, the items fail as in doubt. */
   @Override
   public CompletableFuture<List<PushOutcome>> startPush(
       UUID tenant, List<PushItem> items, QueueCaps caps) {
@@ -175,7 +175,7 @@ public abstract class EngineCalls implements Engine {
     return terms.repeatedPushes.findStored(calls, tenant, items);
   }
 
-  /** Starts a pop. Between terms it waits for the next one. */
+  /** Between terms, the pop waits for the next one. */
   @Override
   public PopTicket pop(PopRequest request) {
     terms.counters.popRequests.increment();
@@ -203,7 +203,7 @@ public abstract class EngineCalls implements Engine {
         tenant, term -> term.ask(tenant, writer -> writer.leases.renew(tenant, id, bounded)));
   }
 
-  /** Starts acknowledgements. Those of one partition and lease form one command. */
+  /** The acknowledgements of one partition and lease form one command. */
   @Override
   public CompletableFuture<List<AckOutcome>> startAck(
       UUID tenant, Grants grants, String group, List<AckItem> items) {

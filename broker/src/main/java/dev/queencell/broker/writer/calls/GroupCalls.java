@@ -97,7 +97,7 @@ public record GroupCalls(WriterCalls calls) {
         });
   }
 
-  /** For the metrics page; see {@code BacklogRanking.list}. */
+  /** For the metrics page. */
   public static ListedBacklogs listedBacklogs(Term term, boolean all) {
     return term.call(null, writer -> writer.backlogs.list(all));
   }
@@ -152,22 +152,13 @@ public record GroupCalls(WriterCalls calls) {
         key.tenant(), () -> new WriterTask<>(key.tenant(), steps).using(partitionOf(key)));
   }
 
-  /**
-   * Ends a lease without counting a failure; its messages are delivered again at once.
-   *
-   * @param leaseId null for whichever lease there is
-   */
+  /** Ends a lease, or for null any, without counting a failure; its messages are due at once. */
   public Outcome endLease(CursorKey key, UUID leaseId) {
     return calls.onPartitions(
         key.tenant(), partitionOf(key), writer -> writer.groupAdmin.endLease(key, leaseId));
   }
 
-  /**
-   * Changes since when a group wants messages, on every queue that it subscribed to. Its cursors
-   * stay where they are.
-   *
-   * @return the number of queues
-   */
+  /** Changes since when a group wants messages; returns on how many queues. Moves no cursor. */
   public int resubscribe(UUID tenant, String name, Instant from) {
     return calls.onWriter(tenant, writer -> writer.groupAdmin.resubscribe(tenant, name, from));
   }

@@ -35,7 +35,7 @@ final class LivenessCount {
   private long inWeek;
   private long createdInDay;
 
-  /** The counts of one batch of partitions, and the position at which the next batch begins. */
+  /** The counts of one batch of partitions, and where the next batch begins. */
   private record Step(
       long micros,
       String name,

@@ -108,11 +108,7 @@ public record LogCalls(WriterCalls calls) {
   /** The partitions that a listing found in memory, and the queues with paged-out ones to read. */
   private record Candidates(Newest newest, List<String> pagedQueues, Readers.Mode mode) {}
 
-  /**
-   * The partitions of a scope that were written last.
-   *
-   * @param name of the partitions; null for all
-   */
+  /** The partitions of a scope that were written last; those of one name, or for null all. */
   public PartitionState.Listing partitions(Scope scope, String name, int partitionsMax) {
     var tenant = scope.tenant();
     var found =

@@ -26,11 +26,7 @@ import java.util.UUID;
 public record MoveCalls(Term term) {
   private static final long RETRY_MS = 10;
 
-  /**
-   * Refuses a tenant's commands from now on, and commits all its state in memory.
-   *
-   * @param gone whether the tenant has moved away for good
-   */
+  /** Refuses a tenant's commands, for good if it is {@code gone}, and commits all its state. */
   public void shut(UUID tenant, boolean gone) {
     term.call(
         null,
@@ -59,10 +55,7 @@ public record MoveCalls(Term term) {
     repeat(writer -> writer.removals.unload(tenant));
   }
 
-  /**
-   * Like {@link #unload}, before the tenant's rows are deleted: first cancels its backfills and
-   * requeues.
-   */
+  /** Like {@link #unload}, before its rows are deleted; cancels its backfills and requeues. */
   public void discard(UUID tenant) {
     repeat(writer -> writer.removals.discard(tenant));
   }
@@ -88,7 +81,7 @@ public record MoveCalls(Term term) {
         .sum();
   }
 
-  /** Deletes the queues of a tenant that is shut. */
+  /** Deletes the queues of a shut tenant. */
   public void deleteQueues(UUID tenant) {
     repeat(writer -> writer.removals.discard(tenant) && writer.removals.deleteStoredQueues(tenant));
   }

@@ -74,11 +74,7 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
     }
   }
 
-  /**
-   * The pages of a filter; none without the queue.
-   *
-   * @param group whose backlog comes first; null for the slowest group's
-   */
+  /** The pages of a filter, ranked by a group's backlog, or for null by the slowest group's. */
   public <T> Stream<T> of(PartitionFilter filter, String group, Copier<T> copier) {
     if (filter.name() != null) {
       WriterTask.Body<T> copy =

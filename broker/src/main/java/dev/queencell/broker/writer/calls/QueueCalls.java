@@ -48,11 +48,7 @@ public record QueueCalls(WriterCalls calls) {
     return calls.onQueue(tenant, queue, found -> found.id);
   }
 
-  /**
-   * A queue's partitions, read page by page as the stream is.
-   *
-   * @param group counts the backlog of this group alone; null for the slowest
-   */
+  /** A queue's partitions, read as the stream is; a null group stands for the slowest. */
   public Stream<PartitionView> partitions(
       UUID tenant, String queue, String group, PartitionFilter filter) {
     PartitionLists.Copier<List<PartitionView>> views =

@@ -50,10 +50,7 @@ public final class RetentionCalls {
     return term.parts.retention.nextMicros() <= micros;
   }
 
-  /**
-   * Whether more due partitions have been announced since the last call, so that the next round
-   * should begin soon.
-   */
+  /** Whether more partitions have fallen due since the last call, so a round should follow. */
   public boolean takeMoreFollow() {
     return term.parts.retention.moreFollow.getAndSet(false);
   }
@@ -72,11 +69,7 @@ public final class RetentionCalls {
     return due.starts();
   }
 
-  /**
-   * Moves the first offsets of the round's partitions past their expired segments.
-   *
-   * @param heads the oldest segments of each partition, by its number
-   */
+  /** Moves first offsets past expired segments, given the oldest ones by partition number. */
   public Expired expire(Map<Long, List<Head>> heads) {
     var partitions = taken;
     var decided =
@@ -149,9 +142,7 @@ public final class RetentionCalls {
     term.queues.rowsLeft.set(true);
   }
 
-  /**
-   * Removes the stream state of deleted partitions, except entries changed since they were read.
-   */
+  /** Removes the stream state of deleted partitions, unless it has changed since it was read. */
   public void removeEntries(List<Entry> read) {
     WriterCalls.joined(TransactionCalls.start(term, null, TransactionParticipant.removing(read)));
   }
@@ -174,7 +165,6 @@ public final class RetentionCalls {
     }
   }
 
-  /** Whether the current slot of a ring has rows. */
   public boolean isSlotWritten(Ring ring) {
     return term.call(null, writer -> writer.slots.isWritten(ring));
   }

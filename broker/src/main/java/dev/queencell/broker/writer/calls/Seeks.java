@@ -27,8 +27,9 @@ import java.util.stream.Stream;
 
 /**
  * Moves a consumer group's read positions to a point in time, for {@link GroupCalls#seek}: finds
- * out whether the seek goes back or forward, and then moves them in commits of bounded size.
- * Thread-safe; throws like {@link Engine}.
+ * out whether the seek goes back or forward, and then moves them in commits of bounded size. A
+ * partition that is <em>paged out</em> exists only in the database, and a <em>deferred</em> message
+ * waits in a row of its own. Thread-safe; throws like {@link Engine}.
  */
 public record Seeks(WriterCalls calls) {
   /** A seek over more partitions, or over many open messages, is several commits. */
@@ -163,9 +164,7 @@ public record Seeks(WriterCalls calls) {
     return moved;
   }
 
-  /**
-   * For a seek by time, the cursors to sweep in partitions that were paged out since its survey.
-   */
+  /** For a seek by time, the cursors to sweep in partitions paged out since its survey. */
   private static Stream<DeferredSweep.SweptCursor> pagedOutSince(
       Queue queue, String group, Map<Long, Long> starts, Seek seek) {
     if (!seek.isByTime() || !queue.pagedOut().hasDeferred()) {

@@ -96,11 +96,7 @@ public record SqsCalls(WriterCalls calls) {
     return calls.clock.wallMicros();
   }
 
-  /**
-   * Creates a queue.
-   *
-   * @param queuesMax the queues that the tenant may have, native ones included
-   */
+  /** Creates a queue, if the tenant has fewer than {@code queuesMax}, native ones included. */
   public Creation create(UUID tenant, String name, Change change, int queuesMax) {
     var options = OptionsJson.ofNewSqsQueue(change.options(), change.sqs());
     return calls.inSteps(
@@ -185,9 +181,7 @@ public record SqsCalls(WriterCalls calls) {
         .thenCompose(stored -> send(queue, sends, groupsMax, caps, stored));
   }
 
-  /**
-   * Appends the messages, except those in {@code stored}: an earlier attempt's message ids by tag.
-   */
+  /** The same without the messages that an earlier attempt has {@code stored}, by their tags. */
   private CompletableFuture<List<Sent>> send(
       SqsQueue queue, List<Send> sends, int groupsMax, QueueCaps caps, Map<Long, UUID> stored) {
     var sent =

@@ -131,11 +131,7 @@ public record TransactionCalls(WriterCalls calls) {
         .thenApply(TransactionCalls::isApplied);
   }
 
-  /**
-   * Starts the same in a term.
-   *
-   * @param tenant whose turn it takes; null: the broker's own
-   */
+  /** Starts the same in a term; a null tenant takes the broker's own turn. */
   public static CompletableFuture<Boolean> start(
       Term term, UUID tenant, TransactionParticipant participant) {
     return term.start(alone(tenant, participant, QueueCaps.NONE))

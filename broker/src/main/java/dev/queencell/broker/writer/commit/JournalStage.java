@@ -44,11 +44,7 @@ public final class JournalStage implements AutoCloseable {
    */
   public record Closed(Commit rows, List<Command> responses, int messages) {}
 
-  /**
-   * A commit that has been written, with its timing.
-   *
-   * @param cpuNanos of the thread that wrote it
-   */
+  /** A commit that has been written, with its times, and the CPU time of the writing thread. */
   public record Written(Closed commit, long startNanos, long endNanos, long cpuNanos) {
     public void reportTo(CommitPace pace, EngineCounters counters) {
       pace.committed(startNanos, endNanos, cpuNanos, commit.responses(), commit.messages());
@@ -71,7 +67,7 @@ public final class JournalStage implements AutoCloseable {
     executor = host.newJournalExecutor().orElse(null);
   }
 
-  /** Whether the host has a thread that writes commits beside the writer. */
+  /** Whether another thread writes commits beside the writer. */
   public boolean hasThread() {
     return executor != null;
   }

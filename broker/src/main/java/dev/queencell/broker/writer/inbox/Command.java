@@ -53,7 +53,6 @@ public abstract class Command {
    */
   public void namePartitions(PartitionNames names) {}
 
-  /** Notes that a term has looked up the partitions that the command names. */
   public void lookedUpBy(Object term) {
     lookedUpIn = term;
   }
@@ -70,7 +69,6 @@ public abstract class Command {
     return isNew;
   }
 
-  /** Notes that the command waits for the destinations of timers. */
   public void awaitTimers(long nowMicros) {
     awaitedTimersAtMicros = Math.min(awaitedTimersAtMicros, nowMicros);
   }

@@ -95,9 +95,7 @@ public final class Inbox {
     void close();
   }
 
-  /**
-   * @param hasJournalThread whether another thread than the writer's can write a commit
-   */
+  /** With a journal thread, a tenant that is alone gets larger commits. */
   public Inbox(
       Clock clock, CommandMeters meters, Predicate<UUID> admits, boolean hasJournalThread) {
     this.clock = clock;

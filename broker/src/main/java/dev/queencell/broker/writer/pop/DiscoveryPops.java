@@ -143,7 +143,6 @@ public final class DiscoveryPops {
     mark(pop);
   }
 
-  /** How many discovery pops wait for a group. */
   public int waitingFor(Group group) {
     int count = 0;
     for (var pop : waiting.getOrDefault(group.queue.key.tenant(), Set.of())) {
@@ -180,7 +179,6 @@ public final class DiscoveryPops {
     mark(queue.key.tenant(), changes -> changes.queues.add(queue));
   }
 
-  /** Marks a group that may have a ready partition for the next match. */
   void mark(Group group) {
     mark(group.queue.key.tenant(), changes -> changes.groups.add(group));
   }

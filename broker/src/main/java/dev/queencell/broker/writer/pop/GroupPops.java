@@ -110,7 +110,6 @@ public final class GroupPops implements Group.Consumers {
     }
   }
 
-  /** Returns and clears the partitions that are marked for the match. */
   List<String> takeMarkedNames() {
     if (markedNames.isEmpty()) {
       return List.of();

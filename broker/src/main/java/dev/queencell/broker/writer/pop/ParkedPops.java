@@ -72,11 +72,7 @@ public final class ParkedPops {
     this.counters = counters;
   }
 
-  /**
-   * Parks a pop. A short poll stays only until the end of this pass.
-   *
-   * @param group null for a discovery pop
-   */
+  /** Parks a pop; the group is null for a discovery pop. A short poll stays for this pass. */
   void park(PopCommand pop, Group group) {
     if (group == null) {
       discovery.arrive(pop);
@@ -163,10 +159,7 @@ public final class ParkedPops {
     }
   }
 
-  /**
-   * A short poll ends in the pass in which it arrived, unless it waits for a read or for response
-   * memory.
-   */
+  /** Ends a short poll, unless it waits for a read or for response memory. */
   void endIfShortPoll(PopCommand pop, boolean readUnderWay) {
     if (pop.waits || readUnderWay || pop.isOver() || awaitsCapacity(pop)) {
       return;

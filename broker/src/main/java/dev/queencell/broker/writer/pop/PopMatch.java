@@ -49,9 +49,7 @@ public record PopMatch(
     discovery.match(parked, server, nanoTime);
   }
 
-  /**
-   * Serves a group's pops by name on the marked partitions, and ends the short polls that are left.
-   */
+  /** Serves a group's pops by name on the marked partitions, and ends the other short polls. */
   private void matchByName(GroupPops pops, long nanoTime) {
     var group = pops.group;
     for (var name : pops.takeMarkedNames()) {
@@ -147,9 +145,7 @@ public record PopMatch(
     }
   }
 
-  /**
-   * Tries to serve a pop from its group's ready partitions; one that has to wait goes to the end.
-   */
+  /** Tries to serve a pop from its group's ready partitions; one that waits goes to the end. */
   private void serveFromRotation(GroupPops pops, PopCommand pop, long nanoTime) {
     if (pop.reads.areUnderWay()) {
       moveToEnd(pops, pop);

@@ -28,9 +28,7 @@ final class PopReads implements Rotation.Reads {
   /** For each group, the width that autopilot chose before the pop had to wait. */
   private Map<Group, Integer> widths = Map.of();
 
-  /**
-   * The groups that were being seeded, or at the open limit, when a discovery pop began its reads.
-   */
+  /** The groups that were seeding or at the open limit when a discovery pop began its reads. */
   List<Group> skipped = List.of();
 
   /** The broker time of the first round. */

@@ -26,6 +26,7 @@ public record PopServer(
     EngineCounters counters,
     Overload overload,
     PopHooks hooks) {
+
   /** Begins the claims of a pop that the writer has {@linkplain PopCommand#take taken}. */
   PopClaims claims(PopCommand pop, long nanoTime) {
     var chosen = pop.request.lease().id();

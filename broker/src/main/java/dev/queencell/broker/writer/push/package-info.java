@@ -1,7 +1,12 @@
 /**
  * Decides whether a new message is appended to its partition (deduplication, limits, quotas), and
- * which producers are throttled under overload. Every way to add a message ends in {@code Appends}.
- * A <em>spooled</em> message was accepted while the database was unavailable, and so is refused
- * less readily.
+ * which producers are throttled under overload. Begin with {@code PushCommand}; every way to add a
+ * message ends in {@code Appends}.
+ *
+ * <p>A message's <em>key</em> is the hash of its transaction id, and its <em>original</em> is an
+ * earlier message with that key in the partition's deduplication <em>window</em>. <em>Caps</em> are
+ * the limits of the tenant's plan. A <em>spooled</em> message was accepted while the database was
+ * unavailable, and so is refused less readily. A producer is throttled by <em>holding</em> the
+ * responses to its committed pushes.
  */
 package dev.queencell.broker.writer.push;

@@ -221,9 +221,7 @@ public final class Eviction {
     return true;
   }
 
-  /**
-   * The busy tenant that is to give way to a waiting load, or to end an overdraft; null for none.
-   */
+  /** The busy tenant that must give way to a waiting load, or end an overdraft; or null. */
   private Tenant largestInTheWay(long now) {
     long bytesMin = accounting.isExceeded() ? 0 : residency.admission.givesWayFromBytes;
     if (bytesMin == Long.MAX_VALUE || (tenants.loaded().size() == 1 && !residency.isAwaited())) {
@@ -315,9 +313,7 @@ public final class Eviction {
     return true;
   }
 
-  /**
-   * @param summary null for a tenant without queues
-   */
+  /** The summary is null for a tenant without queues. */
   private void noteLeft(UUID tenant, TenantSummary summary) {
     if (unloader.hasQueues(tenant)) {
       residency.leaveInPart(tenant, summary);

@@ -42,9 +42,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A load reads the rows on a thread and a database session of its own, and the writer then
  * builds the objects in steps. Tenants that arrive meanwhile share the next load, which takes the
- * same few statements for any number of them. Large tenants are loaded one by one by a second
- * loader, so that no smaller one waits for them. After a tenant that is not small, the shared
- * loader loads only small ones for a while, so tenants that keep displacing each other take a
+ * same few statements for any number of them. Large tenants are loaded one by one in a second
+ * <em>lane</em>, so that no smaller one waits for them. After a tenant that is not small, the
+ * shared lane loads only small ones for a while, so tenants that keep displacing each other take a
  * bounded part of the CPU. If a load of several tenants fails, each is tried alone. The commands of
  * a tenant that fails alone are refused until its next try.
  */
@@ -124,7 +124,7 @@ public final class Residency {
   /** The next pass may be able to start a load. */
   private boolean news;
 
-  /** Runs tenant loads one after another on its own reader, and holds the current one's state. */
+  /** Runs loads one after another on its own reader, and holds the state of the current one. */
   private static final class Lane {
     final ColdReader reader;
 
@@ -332,11 +332,7 @@ public final class Residency {
     return news || isBuilding();
   }
 
-  /**
-   * Starts the next loads, if some are due; between two commits.
-   *
-   * @param whenDurable runs a task once all earlier commits are durable
-   */
+  /** Starts the loads that are due, between two commits; they read once those are durable. */
   public void loadNext(Executor whenDurable) {
     askNext();
     sharedLane.reader.start(whenDurable);

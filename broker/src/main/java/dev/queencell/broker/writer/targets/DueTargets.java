@@ -52,6 +52,8 @@ public final class DueTargets implements TenantHooks {
   private final WriterClock clock;
   private final Tenants tenants;
   private final QueueDirectory directory;
+
+  /** Starts the load of a tenant. */
   private final Consumer<UUID> load;
 
   private final ArrayDeque<CompletableFuture<List<Due>>> polls = new ArrayDeque<>();
@@ -92,11 +94,6 @@ public final class DueTargets implements TenantHooks {
     }
   }
 
-  /**
-   * Begins without targets.
-   *
-   * @param load starts the load of a tenant
-   */
   public DueTargets(
       WriterClock clock, Tenants tenants, QueueDirectory directory, Consumer<UUID> load) {
     this.clock = clock;
@@ -140,9 +137,7 @@ public final class DueTargets implements TenantHooks {
     }
   }
 
-  /**
-   * Notes that a target has got a message, has ended a call or has changed, so no backoff holds.
-   */
+  /** Ends the backoff of a target that has got a message, has ended a call or has changed. */
   public void advanced(Queue queue) {
     forget(queue.key);
     marked.add(queue.key);

@@ -163,9 +163,7 @@ public record TargetAdmin(
         && URI.create(settings.url()).getHost().equalsIgnoreCase(URI.create(url).getHost());
   }
 
-  /**
-   * @param kept null when nothing may be kept: one host's credentials never go to another
-   */
+  /** Nothing is {@code kept} (null) on another host: one host's credentials never go there. */
   private static TargetSecrets secrets(Change sent, String query, TargetSecrets kept) {
     if (sent.secrets() == null && kept == null) {
       throw HttpProblem.badRequest(

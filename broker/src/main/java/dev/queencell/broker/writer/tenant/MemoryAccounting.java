@@ -37,7 +37,10 @@ public final class MemoryAccounting {
 
   private final Budget<UUID> budget;
   private final long reserveBytes;
+
+  /** Whether a tenant's plan caps its partitions. */
   private final Predicate<UUID> isCapped;
+
   private boolean lacked;
 
   /** Each tenant's potential heap; none for 0. */
@@ -49,9 +52,6 @@ public final class MemoryAccounting {
   /** The potential heap of the tenant that was last refused. */
   private long lackingPotentialBytes;
 
-  /**
-   * @param isCapped whether a tenant's plan caps its partitions
-   */
   public MemoryAccounting(long capacityBytes, Predicate<UUID> isCapped) {
     this.reserveBytes = capacityBytes / RESERVE_PARTS;
     this.budget = new Budget<>(capacityBytes - reserveBytes);

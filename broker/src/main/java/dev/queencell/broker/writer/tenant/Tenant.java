@@ -135,7 +135,6 @@ public final class Tenant {
         : new TenantTotals(sign * summary.groups(), sign * summary.deadLetters().bytes(), 0);
   }
 
-  /** Refuses the requests of the unloaded tenant until a time. */
   public void refuse(EngineUnavailableException why, long untilMicros) {
     refusal = new Refusal(why, untilMicros);
   }
@@ -155,22 +154,18 @@ public final class Tenant {
     loadedMicros = nowMicros;
   }
 
-  /** Keeps the tenant loaded until a time however idle it is, unless memory is short. */
   public void stayUntil(long micros) {
     staysUntilMicros = micros;
   }
 
-  /** Notes that the tenant has something due before a time. */
   public void expectWorkUntil(long micros) {
     dueUntilMicros = micros;
   }
 
-  /** Notes that the backlog samples from a number on may lack the tenant's queues. */
   public void missSamplesFrom(int number) {
     firstMissedSample = number;
   }
 
-  /** Hides the backlog samples before a number, which can't be filled in. */
   public void hideSamplesBefore(int number) {
     firstShownSample = number;
   }

@@ -78,7 +78,6 @@ public final class Tenants {
     return tenant == null ? State.EMPTY : tenant.state();
   }
 
-  /** See {@link Tenant#become}. */
   public void become(UUID id, State next, TenantSummary summary) {
     change(
         id,
@@ -164,7 +163,6 @@ public final class Tenants {
     return tenant == null ? TenantTotals.NONE : tenant.sums;
   }
 
-  /** The sums of all tenants together. */
   public TenantTotals total() {
     return all().stream().map(one -> one.sums).reduce(TenantTotals.NONE, TenantTotals::plus);
   }
