@@ -1,6 +1,5 @@
 package dev.queencell.loader.run;
 
-import dev.queencell.client.PushBatch;
 import dev.queencell.client.QueenClient;
 import dev.queencell.client.RetryOn429;
 import dev.queencell.loader.account.Column;
@@ -24,13 +23,15 @@ public abstract class Load {
   private final int retries;
   private final List<QueenClient> clients;
   private final ConcurrentLinkedQueue<Sender> idle = new ConcurrentLinkedQueue<>();
-  private final ConcurrentLinkedQueue<PushBatch> bodies = new ConcurrentLinkedQueue<>();
+  private final PushBodies bodies;
 
   /** Prepares a load whose pushes get this many retries after any failure. */
   Load(Bench bench, int retries) {
     this.bench = bench;
     this.retries = retries;
     var retry = new RetryOn429(bench.options.get(RunOptions.RETRY429_ATTEMPTS, 1));
+    int payloadBytes = bench.options.get(RunOptions.PAYLOAD, 1);
+    bodies = new PushBodies(bench.batch, payloadBytes, retry.attemptsMax() > 1);
     clients = bench.members.stream().map(member -> member.pushClient().retrying(retry)).toList();
   }
 
