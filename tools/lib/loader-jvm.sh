@@ -5,8 +5,9 @@ SMALL_MACHINE_CPUS=4
 LOADER_TRAINING_S_MIN=20
 # The optimising compiler takes about 3 s of CPU. A load of so many messages, or of so many seconds, repays that.
 LONG_LOAD_MESSAGES=5000000 LONG_LOAD_S=300
-# It compiles in half the time when it inlines little.
-LEAN_COMPILER=(-XX:MaxInlineLevel=6 -XX:FreqInlineSize=80 -XX:InlineSmallCode=500 -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0)
+# For a long load or a crowd. The compiler takes half the time when it inlines little.
+HEAVY_LOAD_JVM=(-XX:MaxInlineLevel=6 -XX:FreqInlineSize=80 -XX:InlineSmallCode=500 -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0
+  -XX:MetaspaceSize=128m -XX:+UseCompactObjectHeaders -XX:+UseTransparentHugePages -Xlog:pagesize=off)
 
 # choose_loader_flags LOADER-OPTION…: sets LOADER_JVM.
 choose_loader_flags() {
@@ -25,13 +26,13 @@ choose_loader_flags() {
   fi
 }
 
-# add_small_machine_flags LOADER-OPTION…: the young generation starts large enough to keep collections out of p99.
-# Fresh pages are costly, so it grows only when collections take 5% of the time.
+# add_small_machine_flags LOADER-OPTION…: the young generation is large enough to keep collections out of p99, and then fixed,
+# since fresh pages are costly. A push that waits for seconds leaves it early, and is not copied by every collection.
 add_small_machine_flags() {
-  local young_mib=48
-  if has_gib 4; then young_mib=320; fi
-  LOADER_JVM+=("-XX:NewSize=${young_mib}m" -XX:GCTimeRatio=19)
-  if is_long_load "$@"; then LOADER_JVM+=("${LEAN_COMPILER[@]}"); else LOADER_JVM+=(-XX:TieredStopAtLevel=1); fi
+  local young=-XX:NewSize=48m
+  if has_gib 4; then young=-Xmn320m; fi
+  LOADER_JVM+=("$young" -XX:GCTimeRatio=19 -XX:MaxTenuringThreshold=1)
+  if is_long_load "$@"; then LOADER_JVM+=("${HEAVY_LOAD_JVM[@]}"); else LOADER_JVM+=(-XX:TieredStopAtLevel=1); fi
 }
 
 # is_long_load LOADER-OPTION…: a load without -duration counts as short. The loader refuses what is no number.
@@ -55,9 +56,7 @@ has_gib() {
 # at its full size, of which only the pages in use take memory. Many small requests repay the optimising compiler.
 # A platform thread that polls the sockets (pollerMode) is cheaper than the default virtual one.
 add_crowd_flags() {
-  LOADER_JVM+=(-XX:InitialRAMPercentage=25 -XX:MetaspaceSize=128m -XX:+UseCompactObjectHeaders)
-  LOADER_JVM+=(-XX:+UseTransparentHugePages -Xlog:pagesize=off -Djdk.pollerMode=1)
-  LOADER_JVM+=("${LEAN_COMPILER[@]}")
+  LOADER_JVM+=(-XX:InitialRAMPercentage=25 -Djdk.pollerMode=1 "${HEAVY_LOAD_JVM[@]}")
   # A user's flags may conflict with a cache.
   if [[ ${QUEENCELL_AOT:-1} != 0 && -z ${LOADER_JAVA_OPTS:-} ]] && can_write_cache; then add_loader_cache "$@"; fi
 }
