@@ -254,11 +254,6 @@ public final class Term {
     return parts.reader.waiting();
   }
 
-  /** Partitions in memory, as of the writer's last pass. */
-  public long partitionCount() {
-    return parts.gauges.partitionCount();
-  }
-
   /** The partitions of all tenants, counted from memory and from summaries. */
   public long storedPartitionCount() {
     return parts.gauges.allPartitionCount() + ofUnloaded(TenantSummary::partitions);

@@ -99,17 +99,7 @@ final class Writer {
     }
   }
 
-  /** How long the writer has nothing to do, unless a command arrives; between two steps. */
-  long idleNanos() {
-    return !parts.checkpoints.rollsForward()
-            && parts.waiting.nextRepeated(tenant -> !parts.residency.isAwaited(tenant)) == null
-            && parts.inbox.isEmpty()
-            && !parts.stage.isWritten()
-        ? untilWakeupNanos()
-        : 0;
-  }
-
-  private long untilWakeupNanos() {
+  long untilWakeupNanos() {
     long now = parts.clock.nanoTime();
     return parts.residency.hasNews() || parts.pager.isDue() || parts.dueTargets.hasNews()
         ? 0

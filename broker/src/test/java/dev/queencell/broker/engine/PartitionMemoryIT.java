@@ -85,7 +85,9 @@ class PartitionMemoryIT {
       popFromEveryPartition(cell, PARTITIONS);
       Await.until(
           "the partitions are paged out",
-          () -> cell.engine.calls().term().partitionCount() < 1_100);
+          () ->
+              cell.engine.calls().onWriter(null, writer -> writer.directory.partitionCount())
+                  < 1_100);
       long busy = usedAfterCollection();
       cell.engine.close();
       long perConsumedPartition = (busy - usedAfterCollection()) / PARTITIONS;

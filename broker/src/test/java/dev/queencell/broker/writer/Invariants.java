@@ -9,6 +9,7 @@ import dev.queencell.broker.writer.jobs.JobInvariants;
 import dev.queencell.broker.writer.paging.Lap;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.PartitionsInStorage;
+import dev.queencell.broker.writer.pop.ParkedPop;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.Partition;
@@ -191,37 +192,38 @@ final class Invariants {
   /** Checks a writer that has no work, no read under way and no alarm that is due. */
   static void checkAtRest(WriterParts writer) {
     for (var pop : writer.parkedPops()) {
-      if (pop.group() == null || pop.isOver() || writer.parked.awaitsCapacity(pop)) {
+      var group = ParkedPop.groupOf(pop);
+      if (group == null || pop.isOver() || writer.parked.awaitsCapacity(pop)) {
         continue;
       }
       if (pop.request.terms().isForTarget()
-          && TargetGroup.slots(pop.group().queue, writer.clock.now()) == 0) {
+          && TargetGroup.slots(group.queue, writer.clock.now()) == 0) {
         continue;
       }
-      if (pop.group().cursorsAtOpenLimit() > 0 && pop.group().rotation.hasMore()) {
+      if (group.cursorsAtOpenLimit() > 0 && group.rotation.hasMore()) {
         // A lap goes no further while its window waits for the limit of open messages.
         continue;
       }
       var named = pop.request.partition();
       require(
           named != null
-              || pop.group().rotation.size() > 0
-              || pop.group().queue.options().paused().pops()
-              || PagedQueue.of(pop.group().queue).isReading()
-              || pop.group().isSeeding()
-              || pop.group().queue.pagedOut().isCounting()
-              || isReplayLimited(pop.group(), writer.clock.now())
-              || pop.group().queue.pagedOut().totals().backlogOf(pop.group()).messages() == 0,
+              || group.rotation.size() > 0
+              || group.queue.options().paused().pops()
+              || PagedQueue.of(group.queue).isReading()
+              || group.isSeeding()
+              || group.queue.pagedOut().isCounting()
+              || isReplayLimited(group, writer.clock.now())
+              || group.queue.pagedOut().totals().backlogOf(group).messages() == 0,
           "no pop waits beside a paged-out backlog",
-          pop.group().name);
-      for (var partition : pop.group().queue.partitions.values()) {
-        var cursor = partition.cursor(pop.group());
+          group.name);
+      for (var partition : group.queue.partitions.values()) {
+        var cursor = partition.cursor(group);
         boolean wanted =
             named == null
                 ? partition.queue.options().minPopWaitTime() == 0
                 : named.equals(partition.name);
         require(
-            !wanted || !(cursor == null ? isOffered(pop.group(), partition) : isReady(cursor)),
+            !wanted || !(cursor == null ? isOffered(group, partition) : isReady(cursor)),
             "no pop waits beside a ready partition",
             partition);
       }
@@ -379,7 +381,7 @@ final class Invariants {
         partitions == storedPartitions.size(),
         "a partition is in memory unless it is paged out",
         partitions);
-    require(partitions == writer.gauges.partitionCount(), "partitions add up", partitions);
+    require(partitions == writer.directory.partitionCount(), "partitions add up", partitions);
     require(
         writer.gauges.cacheBytes() >= 0 && writer.inbox.bytes() >= 0,
         "no budget is overpaid",

@@ -97,7 +97,11 @@ class JournalStageTest {
   void aDuplicateAndAReadShowNothingOfACommitThatIsLost() {
     var duplicate = push("first");
     var read =
-        simulation.engine().calls().termNow().ask(TENANT, writer -> writer.gauges.partitionCount());
+        simulation
+            .engine()
+            .calls()
+            .termNow()
+            .ask(TENANT, writer -> writer.directory.partitionCount());
     simulation.failNextCommit(Fault.KILLED_BEFORE_COMMIT);
 
     simulation.stepWriter();

@@ -134,7 +134,7 @@ class PagedBacklogTest {
 
   private void checkPagedOut() {
     simulation.pass(Duration.ofMinutes(1));
-    long inMemory = simulation.engine().calls().term().partitionCount();
+    long inMemory = simulation.engine().calls().term().parts.directory.partitionCount();
     assertTrue(inMemory <= IN_MEMORY_MAX, inMemory + " partitions are in memory");
     assertEquals(left(), queue.view().pending());
   }

@@ -142,7 +142,7 @@ abstract class PagingFixture {
   }
 
   long inMemory() {
-    return simulation.engine().calls().term().partitionCount();
+    return simulation.engine().calls().term().parts.directory.partitionCount();
   }
 
   long lag(String group) {

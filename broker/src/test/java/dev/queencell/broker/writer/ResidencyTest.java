@@ -228,7 +228,7 @@ class ResidencyTest {
       var pushed = start(queue(tenant), "one more");
       simulation.pass(Duration.ofSeconds(2));
       assertTrue(pushed.isDone() && !pushed.isCompletedExceptionally());
-      assertTrue(term().partitionCount() <= 14 * PARTITIONS);
+      assertTrue(term().parts.directory.partitionCount() <= 14 * PARTITIONS);
     }
     assertEquals(40 * (PARTITIONS + 1), simulation.engine().stats().partitions());
   }
@@ -487,7 +487,7 @@ class ResidencyTest {
     assertTrue(refusalOf(start(broken, "a")).isForFailedLoad());
     assertEquals(PARTITIONS, queues.getFirst().view().pending());
     assertEquals(PARTITIONS, queues.getLast().view().pending());
-    assertEquals(2 * PARTITIONS, term().partitionCount());
+    assertEquals(2 * PARTITIONS, term().parts.directory.partitionCount());
 
     storeOptions(broken, "{}");
     simulation.pass(Duration.ofSeconds(11));

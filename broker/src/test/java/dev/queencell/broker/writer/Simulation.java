@@ -280,10 +280,21 @@ public final class Simulation implements AutoCloseable {
       settle();
       // A seek's backfill may pause, and its caller blocks, so nobody else can move the clock.
       while (seeks && !term.parts.waiting.all().isEmpty()) {
-        clock.advance(term.writer.idleNanos());
+        clock.advance(idleNanos());
         settle();
       }
     }
+  }
+
+  /** How long the writer has nothing to do, unless a command arrives; between two steps. */
+  private long idleNanos() {
+    var parts = term.parts;
+    boolean hasWork =
+        parts.checkpoints.rollsForward()
+            || parts.waiting.nextRepeated(tenant -> !parts.residency.isAwaited(tenant)) != null
+            || !parts.inbox.isEmpty()
+            || parts.stage.isWritten();
+    return hasWork ? 0 : term.writer.untilWakeupNanos();
   }
 
   /** Steps until a term serves and has nothing to do; waits for the database if that is away. */
@@ -306,7 +317,7 @@ public final class Simulation implements AutoCloseable {
       if (term == null) {
         return beginTerm();
       }
-      boolean writerHasWork = term.writer.idleNanos() == 0;
+      boolean writerHasWork = idleNanos() == 0;
       if (!host.commits.isEmpty() && (!writerHasWork || host.random.nextInt(3) == 0)) {
         host.commits.remove().run();
       } else if (!readsHeld
@@ -484,7 +495,7 @@ public final class Simulation implements AutoCloseable {
     boolean checks = checksPasses;
     for (int alarm = 0; end - clock.nanoTime() > 0; alarm++) {
       checksPasses = checks && (alarm < ALARMS_PER_CHECK || alarm % ALARMS_PER_CHECK == 0);
-      clock.advance(Math.min(end - clock.nanoTime(), term.writer.idleNanos()));
+      clock.advance(Math.min(end - clock.nanoTime(), idleNanos()));
       settle();
     }
     checksPasses = checks;

@@ -19,8 +19,6 @@ public final class MemoryGauges {
 
   private volatile long cacheBytes;
 
-  private volatile long partitionCount;
-
   private volatile long allPartitionCount;
 
   public MemoryGauges(
@@ -38,7 +36,7 @@ public final class MemoryGauges {
 
   void publish() {
     cacheBytes = cache.bytes();
-    partitionCount = directory.partitionCount();
+
     allPartitionCount = directory.allPartitionCount();
     shares.ledgerHolds(accounting.use().used());
     shares.timerNameBytes.set(entries.timerDestinations.heapBytes());
@@ -46,11 +44,6 @@ public final class MemoryGauges {
 
   public long cacheBytes() {
     return cacheBytes;
-  }
-
-  /** The partitions in memory. */
-  public long partitionCount() {
-    return partitionCount;
   }
 
   /** All partitions of the queues in memory. */

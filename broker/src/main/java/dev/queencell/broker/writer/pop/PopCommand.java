@@ -376,8 +376,4 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   public void namePartitions(PartitionNames names) {
     names.add(request.queue(), request.partition());
   }
-
-  public Group group() {
-    return group;
-  }
 }
