@@ -256,7 +256,7 @@ public final class Term {
 
   /** The partitions of all tenants, counted from memory and from summaries. */
   public long storedPartitionCount() {
-    return parts.gauges.allPartitionCount() + ofUnloaded(TenantSummary::partitions);
+    return queues.partitionsAtCommit.get() + ofUnloaded(TenantSummary::partitions);
   }
 
   public int unloadedTenants() {

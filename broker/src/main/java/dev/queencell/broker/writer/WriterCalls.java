@@ -104,7 +104,7 @@ public final class WriterCalls {
     return terms.counters.snapshot(
         now.queues.all().size() + now.ofUnloaded(TenantSummary::queues),
         now.storedPartitionCount(),
-        writer.gauges.cacheBytes(),
+        writer.cache.bytesAtCommit.get(),
         writer.inbox.bytes());
   }
 

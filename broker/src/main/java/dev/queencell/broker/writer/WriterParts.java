@@ -27,7 +27,6 @@ import dev.queencell.broker.writer.commit.BetweenCommits;
 import dev.queencell.broker.writer.commit.Checkpoints;
 import dev.queencell.broker.writer.commit.Committer;
 import dev.queencell.broker.writer.commit.JournalStage;
-import dev.queencell.broker.writer.commit.MemoryGauges;
 import dev.queencell.broker.writer.commit.SegmentSealer;
 import dev.queencell.broker.writer.dedup.DedupWindows;
 import dev.queencell.broker.writer.delivery.Cursors;
@@ -317,10 +316,20 @@ public final class WriterParts {
       new SegmentSealer(
           commit, packer, slots, cache, retention, overload, cursors, discovery, appendWatch);
   final Checkpoints checkpoints = new Checkpoints(clock, commit, cursorWrites, disk, retention);
-  final MemoryGauges gauges = new MemoryGauges(cache, directory, accounting, entries, shares);
   private final BetweenCommits between =
       new BetweenCommits(
-          clock, commit, stage, gauges, dedup.budget, entries, reader, queues, inbox);
+          clock,
+          commit,
+          stage,
+          cache,
+          directory,
+          accounting,
+          shares,
+          dedup.budget,
+          entries,
+          reader,
+          queues,
+          inbox);
   public final Committer committer =
       new Committer(clock, commit, sealer, checkpoints, stage, between, config.responding());
   public final Removals removals =

@@ -383,9 +383,9 @@ final class Invariants {
         partitions);
     require(partitions == writer.directory.partitionCount(), "partitions add up", partitions);
     require(
-        writer.gauges.cacheBytes() >= 0 && writer.inbox.bytes() >= 0,
+        writer.cache.bytesAtCommit.get() >= 0 && writer.inbox.bytes() >= 0,
         "no budget is overpaid",
-        writer.gauges.cacheBytes());
+        writer.cache.bytesAtCommit.get());
     require(
         !writer.inbox.isEmpty() || writer.inbox.bytes() == 0, "an empty inbox holds no bytes", "");
   }

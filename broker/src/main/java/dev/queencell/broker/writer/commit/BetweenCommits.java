@@ -1,13 +1,17 @@
 package dev.queencell.broker.writer.commit;
 
 import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.Inbox;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.queue.QueueIndex;
+import dev.queencell.broker.writer.queue.TailCache;
+import dev.queencell.broker.writer.tenant.MemoryAccounting;
 
 /**
  * The work between two commits: trims caches, and starts the reads that commands wait for. Effects
@@ -17,7 +21,10 @@ public record BetweenCommits(
     WriterClock clock,
     OpenCommit commit,
     JournalStage stage,
-    MemoryGauges gauges,
+    TailCache cache,
+    QueueDirectory directory,
+    MemoryAccounting accounting,
+    Shares shares,
     DedupBudget dedupBudget,
     Entries entries,
     ColdReader reader,
@@ -26,7 +33,7 @@ public record BetweenCommits(
 
   /** Follows the commit of these rows, which may still be in flight. */
   void run(Commit rows) {
-    gauges.publish();
+    publishGauges();
     dedupBudget.trim();
     entries.closed(stage::whenDurable);
     reader.start(stage::whenDurable);
@@ -35,5 +42,13 @@ public record BetweenCommits(
     }
     inbox.expedite(commit.behind, clock.nanoTime());
     commit.behind.clear();
+  }
+
+  /** Shows other threads what memory holds, for metrics and the heap's budgets. */
+  private void publishGauges() {
+    cache.bytesAtCommit.set(cache.bytes());
+    queues.partitionsAtCommit.set(directory.allPartitionCount());
+    shares.ledgerHolds(accounting.use().used());
+    shares.timerNameBytes.set(entries.timerDestinations.heapBytes());
   }
 }

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A concurrent index of the queues in memory, for threads other than the writer's. Any thread may
@@ -14,6 +15,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class QueueIndex {
   /** A queue, a group or a partition is gone, and its rows are left. */
   public final AtomicBoolean rowsLeft = new AtomicBoolean(true);
+
+  /** All partitions of these queues, as of the last commit. */
+  public final AtomicLong partitionsAtCommit = new AtomicLong();
 
   private final Map<Long, Queue> byId = new ConcurrentHashMap<>();
   private final Map<Queue.Key, SqsQueue> sqs = new ConcurrentHashMap<>();

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -63,6 +64,9 @@ public final class TailCache {
       return partition.cursors().length > 0 && !partition.isUnread();
     }
   }
+
+  /** The {@link #bytes} as of the last commit; for any thread. */
+  public final AtomicLong bytesAtCommit = new AtomicLong();
 
   private final ArrayDeque<Entry> young = new ArrayDeque<>();
   private final ArrayDeque<Entry> old = new ArrayDeque<>();
