@@ -11,7 +11,7 @@ import dev.queencell.broker.store.ReadAhead;
 import dev.queencell.broker.store.ReadAhead.Address;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
-import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.inbox.Command.PartitionNames;
 import dev.queencell.broker.writer.push.PushCommand;
 import java.util.ArrayList;
 import java.util.HashMap;

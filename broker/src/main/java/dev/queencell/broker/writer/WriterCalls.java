@@ -18,7 +18,7 @@ import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.store.Timeline;
-import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.inbox.Command.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.platform.process.BudgetUse;

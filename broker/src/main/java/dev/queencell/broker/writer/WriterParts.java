@@ -66,7 +66,6 @@ import dev.queencell.broker.writer.pop.PopCommand;
 import dev.queencell.broker.writer.pop.PopHooks;
 import dev.queencell.broker.writer.pop.PopMatch;
 import dev.queencell.broker.writer.pop.PopServer;
-import dev.queencell.broker.writer.pop.PopsByName;
 import dev.queencell.broker.writer.push.AppendWatch;
 import dev.queencell.broker.writer.push.Appends;
 import dev.queencell.broker.writer.push.CapCheck;
@@ -239,10 +238,9 @@ public final class WriterParts {
   public final ParkedPops parked =
       new ParkedPops(
           clock, commit, reader, directory, discovery, shares.responses, history, counters);
-  private final PopsByName byName =
-      new PopsByName(commit, directory, growth, appends.quota(), disk, subscriptions);
   private final PopArrival arrival =
-      new PopArrival(directory, growth, subscriptions, byName, discovery, parked, hooks);
+      new PopArrival(
+          directory, growth, subscriptions, appends.quota(), disk, discovery, parked, hooks);
   private final PopServer server =
       new PopServer(
           commit, reader, cursors, parked, shares.responses, history, counters, overload, hooks);

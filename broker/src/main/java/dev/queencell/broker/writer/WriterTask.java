@@ -5,7 +5,6 @@ import static dev.queencell.broker.share.Payer.BROKER_ITSELF;
 import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.QueueCaps;
-import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import java.sql.SQLException;
 import java.util.List;

@@ -7,7 +7,6 @@ import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
-import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.FormerIds;
 import java.util.Arrays;

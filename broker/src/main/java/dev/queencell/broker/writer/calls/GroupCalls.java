@@ -16,7 +16,7 @@ import dev.queencell.broker.writer.admin.GroupStates;
 import dev.queencell.broker.writer.admin.GroupStates.Detail;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.Subscriptions;
-import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.inbox.Command.PartitionNames;
 import dev.queencell.broker.writer.queue.QueueTotals;
 import dev.queencell.broker.writer.targets.TargetAdmin;
 import dev.queencell.platform.HttpProblem;

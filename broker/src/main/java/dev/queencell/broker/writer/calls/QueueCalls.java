@@ -10,7 +10,7 @@ import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.admin.QueueViews;
-import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.inbox.Command.PartitionNames;
 import dev.queencell.broker.writer.jobs.DeferredSweep;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;

@@ -2,6 +2,8 @@ package dev.queencell.broker.writer.inbox;
 
 import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.store.Disk;
 import java.util.UUID;
 
@@ -31,7 +33,7 @@ public abstract class Command {
   /** When the writer took the command from the inbox. */
   long admittedNanos;
 
-  /** The {@link CommitRounds rounds} of the batch in which the writer took the command. */
+  /** The {@linkplain Inbox rounds} of the batch in which the writer took the command. */
   int batchRounds = 1;
 
   final CommandKind kind;
@@ -41,6 +43,25 @@ public abstract class Command {
 
   /** The heap of the waiting command in bytes, which limits the size of a commit. */
   protected long bytes;
+
+  /**
+   * Collects the names of the partitions that a command uses, so that those only in the database
+   * are loaded before it runs. The partitions need not exist.
+   */
+  public interface PartitionNames {
+    /** Names nothing if either name is null. */
+    void add(String queue, String partition);
+
+    /** Names nothing for null. */
+    void add(PartitionId id);
+
+    /** Names nothing for null. */
+    default void addOf(PushItem item) {
+      if (item != null) {
+        add(item.queue(), item.partition());
+      }
+    }
+  }
 
   public Command(UUID tenant, CommandKind kind) {
     this.tenant = tenant;

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.inbox;
 
 import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.share.Payer;
 import dev.queencell.platform.Counts;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -23,8 +24,8 @@ import java.util.function.Predicate;
  * consumer.
  *
  * <p>A <i>round</i> of turns ends when it has about one large request body, and a batch usually has
- * one round ({@link CommitRounds}). The batch then takes the small commands of every tenant too, so
- * these wait for one commit, however many tenants send large bodies. The commands of an unloaded
+ * one round ({@link #roundsAllowed}). The batch then takes the small commands of every tenant too,
+ * so these wait for one commit, however many tenants send large bodies. The commands of an unloaded
  * tenant stay here, in order, until the tenant is loaded.
  *
  * <p>This is not a {@code FairQueue}, because a turn takes many commands, a tenant's commands may
@@ -39,6 +40,11 @@ public final class Inbox {
 
   /** Further bodies would save little by sharing the commit, and lengthen everybody's wait. */
   private static final long ROUND_BYTES = 1024 * 1024;
+
+  private static final int ROUNDS_ALONE = 4;
+
+  /** A tenant is alone once no other has sent a command for so long. */
+  private static final long ALONE_AFTER_NANOS = 10_000_000_000L;
 
   /** What each tenant may add to a commit that is full of other bodies. */
   private static final long SMALL_BYTES = 16 * 1024;
@@ -56,7 +62,7 @@ public final class Inbox {
 
   private final Clock clock;
   private final CommandMeters meters;
-  private final CommitRounds rounds;
+  private final boolean hasJournalThread;
 
   /** Tested before each turn: whether the writer can take the tenant's commands now. */
   private final Predicate<UUID> admits;
@@ -73,6 +79,10 @@ public final class Inbox {
   /** For each lagging tenant: until when its pops and acknowledgements end a pause early. */
   private final Map<UUID, Long> expedited = new HashMap<>();
 
+  /** The sender of the latest command; null before the first. */
+  private UUID lastTenant;
+
+  private long aloneFromNanos;
   private int commands;
   private long bytes;
   private long lastWriteNanos;
@@ -95,13 +105,13 @@ public final class Inbox {
     void close();
   }
 
-  /** With a journal thread, a tenant that is alone gets larger commits. */
   public Inbox(
       Clock clock, CommandMeters meters, Predicate<UUID> admits, boolean hasJournalThread) {
     this.clock = clock;
     this.admits = admits;
     this.meters = meters;
-    this.rounds = new CommitRounds(hasJournalThread, clock.nanoTime());
+    this.hasJournalThread = hasJournalThread;
+    this.aloneFromNanos = clock.nanoTime();
   }
 
   /** Appends a command to its tenant's queue; false once the inbox is closed. */
@@ -111,7 +121,7 @@ public final class Inbox {
         return false;
       }
       meters.arrived(command, clock.nanoTime());
-      rounds.arrived(command);
+      noteSender(command);
       if (!held.isEmpty() && held.containsKey(command.tenant)) {
         held.get(command.tenant).add(command);
         return true;
@@ -136,6 +146,16 @@ public final class Inbox {
   private Unlock locked() {
     lock.lock();
     return unlock;
+  }
+
+  private void noteSender(Command command) {
+    if (command.tenant.equals(lastTenant) || command.tenant.equals(Payer.BROKER_ITSELF)) {
+      return;
+    }
+    if (lastTenant != null) {
+      aloneFromNanos = command.arrivedNanos + ALONE_AFTER_NANOS;
+    }
+    lastTenant = command.tenant;
   }
 
   private void note(Command command) {
@@ -267,7 +287,7 @@ public final class Inbox {
       awaitUntil(() -> !turns.isEmpty() || closed || woken, waitNanos);
       woken = false;
       long now = clock.nanoTime();
-      long roundsBytesMax = rounds.allowed(now) * ROUND_BYTES;
+      long roundsBytesMax = roundsAllowed(now) * ROUND_BYTES;
       long taken = 0;
       int batchRounds = 0;
       while (canTakeTurn(into, commandsMax) && taken < roundsBytesMax) {
@@ -286,6 +306,15 @@ public final class Inbox {
     } finally {
       lock.unlock();
     }
+  }
+
+  /**
+   * A larger commit raises throughput where the writer decides the next commit meanwhile, but
+   * everybody waits longer for it. So only a tenant that is alone in the cell gets more than one
+   * round.
+   */
+  private int roundsAllowed(long nanoTime) {
+    return hasJournalThread && nanoTime - aloneFromNanos >= 0 ? ROUNDS_ALONE : 1;
   }
 
   private boolean canTakeTurn(List<Command> into, int commandsMax) {

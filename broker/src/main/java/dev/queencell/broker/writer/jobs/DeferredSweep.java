@@ -4,7 +4,6 @@ import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Partition;

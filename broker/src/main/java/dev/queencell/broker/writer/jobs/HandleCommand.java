@@ -7,7 +7,6 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received.Handle;
 import dev.queencell.broker.engine.Received.VisibilityChange;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
-import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
 import dev.queencell.broker.writer.queue.GroupCursor;

@@ -5,7 +5,7 @@ import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.writer.inbox.Command;
-import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.inbox.Command.PartitionNames;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;

@@ -4,14 +4,17 @@ import dev.queencell.api.grant.Grants;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.GroupCommands;
+import dev.queencell.broker.engine.NameShape;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
+import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueCharge;
 import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.StorageQuota;
 import dev.queencell.platform.HttpProblem;
 
 /**
@@ -23,10 +26,14 @@ public record PopArrival(
     QueueDirectory directory,
     GrowthLimits growth,
     Subscriptions subscriptions,
-    PopsByName byName,
+    StorageQuota quota,
+    Disk disk,
     DiscoveryPops discovery,
     ParkedPops parked,
     PopHooks hooks) {
+  /** Pops add no rows that count as storage beyond this share of a quota; pushes need the rest. */
+  private static final double QUOTA_SHARE_MAX = 0.75;
+
   /** Subscribes the group of a new pop, and parks the pop for the next match. */
   public void arrive(PopCommand pop) {
     var request = pop.request;
@@ -66,7 +73,7 @@ public record PopArrival(
     if (request.subscribes()) {
       subscriptions.register(group, request);
     } else {
-      byName.record(group, request);
+      recordByName(group, request);
     }
     parked.park(pop, group);
   }
@@ -116,5 +123,38 @@ public record PopArrival(
     return request.queue() == null
         ? discovery.admitsGroup(request)
         : growth.admitsGroup(directory.findPopped(request.tenant(), request.queue()), request);
+  }
+
+  /**
+   * Records which partitions a consumer group reads that has no subscription: each pop of one
+   * partition leaves a cursor there, and creates the partition if need be. Only that cursor makes
+   * retention wait for the group, and gives it a lag. Where a limit leaves no room for a new
+   * partition, the pop records nothing, and goes on.
+   */
+  private void recordByName(Group group, PopRequest request) {
+    if (group.subscribes()) {
+      return;
+    }
+    var partition = group.queue.partitions.get(request.partition());
+    if (partition == null && mayCreate(group, request.partition())) {
+      partition = directory.partition(group.queue, request.partition());
+    }
+    if (partition != null) {
+      partition.usedAt(group.nowMicros());
+      subscriptions.seedByName(group, partition, request);
+    }
+  }
+
+  private boolean mayCreate(Group group, String name) {
+    var queue = group.queue;
+    var tenant = queue.key.tenant();
+    long heapBytes = QueueCharge.ofPartition(queue, name) + queue.charge.ofCursors(group.name, 1);
+    return !queue.awaited()
+        && queue.options().sqs() == null
+        && NameShape.problemOf(name) == null
+        && !disk.refuses(tenant)
+        && growth.hasCapacity(tenant, heapBytes)
+        && growth.isBelowPartitionCap(queue)
+        && (growth.includesAnotherPartition(queue) || !quota.isAbove(tenant, QUOTA_SHARE_MAX));
   }
 }

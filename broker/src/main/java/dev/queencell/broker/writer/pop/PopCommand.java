@@ -10,7 +10,6 @@ import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.delivery.Basket;
 import dev.queencell.broker.writer.inbox.Command;
-import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.queue.Group;
 import java.util.List;
 import java.util.UUID;

@@ -14,7 +14,6 @@ import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.entries.Entries;
-import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.push.Appends;
 import dev.queencell.broker.writer.push.PushCommand;

@@ -29,7 +29,6 @@ import dev.queencell.broker.writer.ack.AckBatch;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.ack.Acknowledgements;
 import dev.queencell.broker.writer.entries.Entries;
-import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.push.Appends;
 import dev.queencell.broker.writer.push.CapCheck;
