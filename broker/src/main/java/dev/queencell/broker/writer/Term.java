@@ -18,7 +18,6 @@ import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.EngineCounters;
-import dev.queencell.broker.writer.queue.ProcessSampler;
 import dev.queencell.broker.writer.queue.QueueIndex;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenants;
@@ -56,8 +55,6 @@ public final class Term {
   /** Lets one caller at a time remove a tenant's dead letters. */
   public final Permits deadLetterTurns = Permits.oneForEachTenant();
 
-  final ProcessSampler sampler;
-
   final EngineConfig config;
   private final CountDownLatch ended = new CountDownLatch(1);
 
@@ -84,7 +81,6 @@ public final class Term {
       Journal journal) {
     this.epoch = epoch;
     this.clock = config.clock();
-    this.sampler = new ProcessSampler(clock, this::sessions);
     this.config = config;
     this.disk = isScratch() ? config.database().scratchDisk() : config.database().disk();
     this.counters = counters;

@@ -81,6 +81,7 @@ import dev.queencell.broker.writer.queue.EngineCounters;
 import dev.queencell.broker.writer.queue.FormerIds;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.OpenCommit;
+import dev.queencell.broker.writer.queue.ProcessSampler;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.queue.QueueIndex;
 import dev.queencell.broker.writer.queue.QueueMinutes;
@@ -182,7 +183,8 @@ public final class WriterParts {
           shares.heap.ledgerBytes(), id -> this.tenants.limits(id).capsPartitions());
   private final PagedQueues paged = new PagedQueues(host.pagingSizes());
   public final QueueIndex queues = new QueueIndex();
-  public final QueueMinutes history = new QueueMinutes(clock, commit, counters, term.sampler);
+  public final QueueMinutes history =
+      new QueueMinutes(clock, commit, counters, new ProcessSampler(term.clock, term::sessions));
   public final QueueDirectory directory = newDirectory();
   public final GrowthLimits growth = new GrowthLimits(directory, tenants, accounting);
   final TailCache cache = newCache(config.tailCacheBytes());
@@ -254,7 +256,7 @@ public final class WriterParts {
       new RetentionSchedule(
           commit, directory, history, dedup.budget, config.retention().partitionCleanupDays());
   public final QueueAdmin queueAdmin =
-      new QueueAdmin(directory, growth, encryption, cursors, discovery, retention);
+      new QueueAdmin(commit, directory, growth, encryption, cursors, discovery, retention);
   public final GroupAdmin groupAdmin =
       new GroupAdmin(
           directory,

@@ -128,7 +128,7 @@ abstract class TotalsFixture {
       return;
     }
     var all = storedPartitions();
-    var timeline = writer.directory.timeline();
+    var timeline = writer.commit.timeline();
     if (found.pagedOut().isCounting()) {
       for (var group : Arrays.asList(null, "billing", "audit", "search")) {
         long pending =

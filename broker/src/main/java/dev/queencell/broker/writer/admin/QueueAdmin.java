@@ -25,6 +25,7 @@ import java.util.UUID;
 
 /** Applies management requests to queues: creates, configures and purges them. */
 public record QueueAdmin(
+    OpenCommit commit,
     QueueDirectory directory,
     GrowthLimits growth,
     Encryption encryption,
@@ -48,7 +49,7 @@ public record QueueAdmin(
       requireCapacity(tenant, sent.queue(), newNamespace, newTask, options);
       change(queue, newNamespace, newTask, options);
     }
-    return QueueViews.of(queue, directory.timeline());
+    return QueueViews.of(queue, commit.timeline());
   }
 
   /** Configures a queue as far as the {@link DeclareRules} allow: wholly, or not at all. */
@@ -68,7 +69,7 @@ public record QueueAdmin(
       return new Declared.Accepted(configure(tenant, sent));
     }
     return differing.isEmpty()
-        ? new Declared.Accepted(QueueViews.of(queue, directory.timeline()))
+        ? new Declared.Accepted(QueueViews.of(queue, commit.timeline()))
         : new Declared.Refused(differing);
   }
 

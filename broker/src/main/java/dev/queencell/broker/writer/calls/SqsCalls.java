@@ -141,7 +141,7 @@ public record SqsCalls(WriterCalls calls) {
     try {
       counts = countInMemory(queue);
     } finally {
-      permit.end(counts == null ? 0 : counts.partitions() * COUNTED_PARTITION_NANOS);
+      permit.end(counts == null ? 0 : counts.partitions * COUNTED_PARTITION_NANOS);
     }
     return counts.finish(calls::readSegments);
   }

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.clock;
 
 import java.util.PriorityQueue;
-import java.util.function.Predicate;
 
 /**
  * A queue of deadlines: holds objects, each with a time, and returns them earliest first once they
@@ -49,15 +48,10 @@ public final class Wakeups<T> {
 
   public void add(Wakeup<T> wakeup) {
     if (heap.size() > sweepSize) {
-      removeIf(any -> false);
+      heap.removeIf(old -> old.subject == null);
+      sweepSize = SWEEP_MIN + 2 * heap.size();
     }
     heap.add(wakeup);
-  }
-
-  /** Removes the wakeups of some subjects, and all cancelled ones. */
-  public void removeIf(Predicate<T> gone) {
-    heap.removeIf(wakeup -> wakeup.subject == null || gone.test(wakeup.subject));
-    sweepSize = SWEEP_MIN + 2 * heap.size();
   }
 
   /** The time until the next wakeup, at most {@code max}; 0 when one is due. */

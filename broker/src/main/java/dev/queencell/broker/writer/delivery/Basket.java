@@ -14,6 +14,7 @@ import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.ReadBatch;
+import dev.queencell.broker.writer.queue.Rotation;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -79,13 +80,7 @@ public final class Basket {
 
     boolean isOver();
 
-    boolean mayWaitForReads();
-
-    /** Whether an earlier try has started reads. */
-    boolean hasRead();
-
-    /** When the pop would have been served without its reads. */
-    long firstTryMicros(long nowMicros);
+    Rotation.Reads reads();
 
     /** Notes that the limit of open messages has kept messages from the pop. */
     void markLimited();
@@ -112,7 +107,7 @@ public final class Basket {
     this.nowMicros = commit.nowMicros();
     this.timeline = commit.timeline();
     this.nanoTime = nanoTime;
-    this.mayWaitForReads = pop.mayWaitForReads();
+    this.mayWaitForReads = pop.reads().mayGoOn();
   }
 
   public Visibility visibility(GroupCursor cursor) {
@@ -121,7 +116,7 @@ public final class Basket {
 
   /** The same at the time when the pop began its reads. */
   Visibility visibilityBeforeReads(GroupCursor cursor) {
-    return Visibility.of(cursor.options(), timeline, pop.firstTryMicros(nowMicros));
+    return Visibility.of(cursor.options(), timeline, pop.reads().sinceMicros(nowMicros));
   }
 
   /** The messages that the pop still wants, beside those that its reads will bring. */

@@ -170,7 +170,7 @@ public record JobHandover(
   @Override
   public long orphanedAtMicros(Group last) {
     if (last.isBeingDeleted()) {
-      return firstTryMicros(last, last.deletion().startedAtMicros());
+      return firstTryMicros(last, last.deletion().startedAtMicros);
     }
     boolean hasBacklog =
         last.unread() > 0

@@ -37,7 +37,7 @@ final class Requeue {
   private final ColdReader reader;
   private final Appends appends;
   private final DeadLetterFiling deadLetters;
-  private final Group.Deletion deletion = new Group.Deletion();
+  private final Group.Deletion deletion;
   private final ArrayDeque<Group> groupsLeft = new ArrayDeque<>();
 
   /** The groups whose deletion began before this one, and which so keep no message. */
@@ -49,6 +49,7 @@ final class Requeue {
 
     this.appends = appends;
     this.deadLetters = deadLetters;
+    this.deletion = new Group.Deletion(commit.nowMicros());
   }
 
   static boolean hasCopies(Group group, Partition partition) {
@@ -65,7 +66,6 @@ final class Requeue {
     if (running.isPresent()) {
       return;
     }
-    deletion.begin(commit.nowMicros());
     for (var group : groups) {
       group.beginDeletion(deletion);
       group.queue.groups.values().stream()

@@ -98,7 +98,7 @@ public final class Lap extends Rotation {
 
   @Override
   public long waitEndMicros(int width) {
-    return refill().holdsPop(width) ? refill().refillWaitEndMicros() : 0;
+    return refill().waitEndMicros(width);
   }
 
   @Override

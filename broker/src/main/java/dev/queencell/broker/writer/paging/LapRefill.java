@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  *
  * <p>A refill admits partitions from memory up to the first id at which a paged-out one may have a
  * backlog. It then requests pages from the pager, which hands them to {@link #admit}. Pops wait for
- * those pages for a while ({@link #holdsPop}).
+ * those pages for a while ({@link #waitEndMicros}).
  */
 record LapRefill(Lap lap, Cursors cursors, Group group) {
 
@@ -109,17 +109,16 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     }
   }
 
-  long refillWaitEndMicros() {
-    return PagedQueue.of(group.queue).groups.get(group).askedMicros + REFILL_WAIT_MICROS;
-  }
-
-  /** Whether a pop for {@code width} partitions must wait for the next page. */
-  boolean holdsPop(int width) {
+  /** Until when a pop for {@code width} partitions must wait for the next page; else 0. */
+  long waitEndMicros(int width) {
     var paged = PagedQueue.of(group.queue);
-    return paged.pagesInFor(group)
-        && (group.nowMicros() < refillWaitEndMicros()
-            || (lap.size() < Math.min(width, PagingSizes.USUAL.windowStep())
-                && !paged.groups.get(group).foundNothing));
+    if (!paged.pagesInFor(group)) {
+      return 0;
+    }
+    var own = paged.of(group);
+    long endMicros = own.askedMicros + REFILL_WAIT_MICROS;
+    boolean isShort = lap.size() < Math.min(width, PagingSizes.USUAL.windowStep());
+    return group.nowMicros() < endMicros || (isShort && !own.foundNothing) ? endMicros : 0;
   }
 
   private boolean admitsPage() {

@@ -2,8 +2,6 @@ package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest.Width;
-import dev.queencell.broker.engine.PopResult;
-import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Pressure;
 import dev.queencell.broker.store.Segment;
@@ -13,7 +11,6 @@ import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
@@ -140,9 +137,5 @@ final class PopClaims {
   /** Whether only its tenant's budget for responses keeps messages from the pop. */
   boolean awaitsCapacity() {
     return lacksCapacity && basket.reading.isEmpty();
-  }
-
-  PopResult result(List<Claim> taken) {
-    return new PopResult(basket.leaseId, taken, pop.policy, isShadow() ? 0 : width, basket.bytes());
   }
 }

@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.delivery.Basket;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.queue.Group;
+import dev.queencell.broker.writer.queue.Rotation;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -206,18 +207,8 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   }
 
   @Override
-  public boolean mayWaitForReads() {
-    return reads.mayGoOn();
-  }
-
-  @Override
-  public boolean hasRead() {
-    return reads.haveBegun();
-  }
-
-  @Override
-  public long firstTryMicros(long nowMicros) {
-    return reads.sinceMicros(nowMicros);
+  public Rotation.Reads reads() {
+    return reads;
   }
 
   @Override

@@ -45,8 +45,8 @@ final class PopReads implements Rotation.Reads {
   /** The pop has had its last call. */
   private boolean over;
 
-  /** Whether the pop may wait for another round. */
-  boolean mayGoOn() {
+  @Override
+  public boolean mayGoOn() {
     return rounds < ROUNDS_MAX && !over;
   }
 
@@ -80,8 +80,8 @@ final class PopReads implements Rotation.Reads {
     return haveBegun() && cursors.stream().noneMatch(cursor -> cursor.fetching());
   }
 
-  /** When the pop would have been served without its reads. */
-  long sinceMicros(long nowMicros) {
+  @Override
+  public long sinceMicros(long nowMicros) {
     return haveBegun() ? sinceMicros : nowMicros;
   }
 

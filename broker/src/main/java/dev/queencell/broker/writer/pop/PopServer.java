@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.pop;
 
+import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.share.TenantShares;
@@ -54,7 +55,9 @@ public record PopServer(
     for (var offer : claims.basket.offers) {
       taken.add(take(claims, offer));
     }
-    var result = claims.result(taken);
+    int width = claims.isShadow() ? 0 : claims.width;
+    var result =
+        new PopResult(claims.basket.leaseId, taken, pop.policy, width, claims.basket.bytes());
     if (result.sharedBytes() > 0) {
       var share = responses.open(pop.tenant);
       share.resize(result.sharedBytes());

@@ -65,17 +65,7 @@ public record Encryption(PayloadCipher cipher) {
     return cipher.opened(stored);
   }
 
-  /** A value that belongs to no queue, as it is stored: sealed if there is a general key. */
-  public byte[] storedWithoutQueue(Slice value) {
-    return (cipher.hasGeneralKey() ? sealed(value) : value).toBytes();
-  }
-
-  /** A timer's or a stream's value of an encrypted queue, as it is stored. */
-  public byte[] sealedIfPossible(Slice value) {
-    return (cipher.loaded() ? sealed(value) : value).toBytes();
-  }
-
-  private Slice sealed(Slice payload) {
+  public Slice sealed(Slice payload) {
     return Slice.of(cipher.seal(payload.array(), payload.offset(), payload.length()));
   }
 }

@@ -7,7 +7,6 @@ import dev.queencell.platform.Counts;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.Function;
 
 /**
  * A consumer group of one queue, in memory: its subscription, its cursors, its {@link Rotation}
@@ -123,14 +122,14 @@ public final class Group {
    * ({@code Requeue}). It expires, in case the deletion is never finished.
    */
   public static final class Deletion {
-    private long startedAtMicros;
+    public final long startedAtMicros;
     private long expiresAtMicros;
     private boolean requeued;
 
     /** The requests that go on when the requeue has ended: the first one, and its retries. */
     public final List<Runnable> waiting = new ArrayList<>(1);
 
-    public void begin(long nowMicros) {
+    public Deletion(long nowMicros) {
       startedAtMicros = nowMicros;
     }
 
@@ -142,10 +141,6 @@ public final class Group {
       requeued = true;
       List.copyOf(waiting).forEach(Runnable::run);
       waiting.clear();
-    }
-
-    public long startedAtMicros() {
-      return startedAtMicros;
     }
 
     public boolean requeued() {
@@ -173,12 +168,7 @@ public final class Group {
     void touchAll();
   }
 
-  Group(
-      Queue queue,
-      GroupRow row,
-      OpenCommit commit,
-      Function<Group, Rotation> newRotation,
-      Function<Group, Consumers> newConsumers) {
+  Group(Queue queue, GroupRow row, OpenCommit commit, QueueDirectory.Features features) {
     this.commit = commit;
     this.queue = queue;
     this.id = row.id();
@@ -189,8 +179,8 @@ public final class Group {
     this.subscribedFromMicros = row.subscribedFromMicros();
     this.conflation = row.conflation();
 
-    this.rotation = newRotation.apply(this);
-    this.consumers = newConsumers.apply(this);
+    this.rotation = features.rotation().apply(this);
+    this.consumers = features.consumers().apply(this);
   }
 
   public GroupRow toRow() {

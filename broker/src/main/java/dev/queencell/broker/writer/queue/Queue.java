@@ -11,13 +11,13 @@ import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.SlotRange;
 import dev.queencell.broker.store.StoredSize;
+import dev.queencell.broker.writer.queue.QueueDirectory.Features;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -94,10 +94,9 @@ public final class Queue {
       Key key,
       TenantMeters.Counters meters,
       MemoryAccounting accounting,
-      Function<Queue, Activity> newActivity,
-      PagedOut unpaged) {
-    this.pagedOut = unpaged;
-    this.activity = newActivity.apply(this);
+      Features features) {
+    this.pagedOut = features.unpaged();
+    this.activity = features.activity().apply(this);
     this.id = id;
     this.key = key;
     this.meters = meters;

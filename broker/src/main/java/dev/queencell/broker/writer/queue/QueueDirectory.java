@@ -16,7 +16,6 @@ import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HighestIds;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
-import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenants;
@@ -297,7 +296,7 @@ public final class QueueDirectory {
       tenants.use(tenant, commit.nowMicros());
     }
     var key = new Queue.Key(tenant, name);
-    return new Queue(id, key, meters.of(tenant), accounting, features.activity, features.unpaged);
+    return new Queue(id, key, meters.of(tenant), accounting, features);
   }
 
   /** Puts a queue's row, as it is now, into the open commit. */
@@ -459,7 +458,7 @@ public final class QueueDirectory {
   }
 
   public Group add(Queue queue, GroupRow row) {
-    var group = new Group(queue, row, commit, features.rotation, features.consumers);
+    var group = new Group(queue, row, commit, features);
     queue.groups.put(row.name(), group);
     queue.charge.count(group, 1);
     if (group.subscribes()) {
@@ -532,9 +531,5 @@ public final class QueueDirectory {
     var parts = name.split("\\.", 3);
     // Without a dot there is neither namespace nor task in a name.
     return parts.length == 1 ? "" : parts[index];
-  }
-
-  public Timeline timeline() {
-    return commit.timeline();
   }
 }

@@ -19,6 +19,12 @@ public abstract class Rotation {
 
   /** How far a pop has come with the reads of its messages. */
   public interface Reads {
+    /** Whether the pop may wait for another round of reads. */
+    boolean mayGoOn();
+
+    /** When the pop would have been served without its reads. */
+    long sinceMicros(long nowMicros);
+
     boolean haveBegun();
 
     boolean areUnderWay();

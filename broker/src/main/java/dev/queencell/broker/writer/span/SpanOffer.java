@@ -87,7 +87,7 @@ final class SpanOffer implements Basket.Offer {
       }
     }
     if (missing && (found.isEmpty() || basket.waitsForReads())) {
-      boolean readsAhead = visible.ttlMicros() > 0 && basket.pop.hasRead();
+      boolean readsAhead = visible.ttlMicros() > 0 && basket.pop.reads().haveBegun();
       reader.fetch(
           basket.pop::isOver,
           cursor,

@@ -28,8 +28,10 @@ public final class SqsCounts {
   private static final Pattern DELAY_PARTITION =
       Pattern.compile(DelayPartitions.PREFIX + "([0-9]{1,3})");
 
+  /** The partitions that the writer has visited: all that the queue has in memory. */
+  public final int partitions;
+
   private final List<Tail> tails = new ArrayList<>();
-  private final int partitions;
   private long waiting;
   private long inFlight;
   private long delayed;
@@ -63,11 +65,6 @@ public final class SqsCounts {
         addDelayed(partition, from, nowMicros - delayMicros);
       }
     }
-  }
-
-  /** The partitions that the writer has visited: all that the queue has in memory. */
-  public int partitions() {
-    return partitions;
   }
 
   private static long delayMicros(Partition partition) {

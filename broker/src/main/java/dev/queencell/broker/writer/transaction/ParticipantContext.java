@@ -125,12 +125,12 @@ public final class ParticipantContext {
 
   /** A value that belongs to no queue, as it is stored: encrypted if there is a general key. */
   public byte[] stored(Slice value) {
-    return encryption.storedWithoutQueue(value);
+    return (encryption.cipher().hasGeneralKey() ? encryption.sealed(value) : value).toBytes();
   }
 
   /** A value of an encrypted queue, as it is stored: encrypted whenever this broker has a key. */
   public byte[] sealed(Slice value) {
-    return encryption.sealedIfPossible(value);
+    return (encryption.cipher().loaded() ? encryption.sealed(value) : value).toBytes();
   }
 
   /** A stored value as its client sent it. */

@@ -18,6 +18,9 @@ import org.junit.jupiter.api.Test;
 
 class TailCacheTest {
   private static final long BUDGET_BYTES = 80_000;
+
+  private static final QueueDirectory.Features NO_FEATURES =
+      new QueueDirectory.Features(_ -> null, null, _ -> null, _ -> null);
   private static final int FRAME_BYTES = 856;
   private static final int SEGMENTS = 200;
   private final AtomicLong planned = new AtomicLong(BUDGET_BYTES);
@@ -40,8 +43,7 @@ class TailCacheTest {
             new Queue.Key(UUID.randomUUID(), "q"),
             null,
             new MemoryAccounting(0, _ -> false),
-            _ -> null,
-            null);
+            NO_FEATURES);
     return new Partition(queue, 1, "p", 0, Contents.NONE);
   }
 
@@ -50,8 +52,7 @@ class TailCacheTest {
         partition.queue,
         new GroupRow(id, 1, "g" + id, true, "all", 0, false, true, 0),
         null,
-        _ -> null,
-        _ -> null);
+        NO_FEATURES);
   }
 
   private static Segment segment(int base) {
