@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Sums up what tenants store, for their quotas and bills. */
 public record Inventories(QueueDirectory directory, Tenants tenants, Entries entries) {
@@ -126,11 +127,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
   }
 
   private long entryBytes(UUID tenant, EntryKey.Kind... kinds) {
-    long bytes = 0;
-    for (var kind : kinds) {
-      bytes += entries.sum(tenant, kind).storedBytes(kind);
-    }
-    return bytes;
+    return Stream.of(kinds).mapToLong(kind -> entries.sum(tenant, kind).storedBytes(kind)).sum();
   }
 
   public long bytesOf(UUID tenant) {

@@ -34,6 +34,8 @@ public record DeadLetterFiling(
     QueueMinutes history,
     Appends appends) {
   private static final int CAUSE_CHARS_MAX = 4_096;
+  private static final String LAST_LEASE_EXPIRED =
+      "Retries exhausted: the lease of the last delivery expired without an acknowledgement";
 
   /** The fetch of one message, from the cache or PostgreSQL, that becomes a dead letter. */
   public static final class Lookup {
@@ -125,6 +127,17 @@ public record DeadLetterFiling(
     commit.copied(letter.storedBytes());
     appends.quota().copied(partition.queue.key.tenant(), letter.storedBytes());
     directory.file(partition, letter);
+  }
+
+  /** Files a message that its expired leases have given up; see {@link LeaseExpiry}. */
+  public void fileExpired(
+      GroupCursor cursor, Segment segment, long offset, int retries, int unanswered) {
+    if (cursor.options().countsDeliveries()) {
+      file(cursor, segment, offset, LAST_LEASE_EXPIRED, retries + 1);
+    } else {
+      var cause = "%d leases in a row expired without an acknowledgement".formatted(unanswered + 1);
+      file(cursor, segment, offset, cause, Math.max(retries, unanswered) + 1);
+    }
   }
 
   /**

@@ -45,16 +45,4 @@ public record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean
     boolean isLastTry = options.countsDeliveries() && retries >= options.retryLimit();
     return expiries >= (isLastTry ? 1 : SUSPECT_EXPIRIES);
   }
-
-  /** The retry count of a dead letter that its expired leases have made. */
-  public static int countedLeases(QueueOptions options, int retries, int unanswered) {
-    return (options.countsDeliveries() ? retries : Math.max(retries, unanswered)) + 1;
-  }
-
-  /** The error of a dead letter that its expired leases have made. */
-  public static String cause(QueueOptions options, int unanswered) {
-    return options.countsDeliveries()
-        ? "Retries exhausted: the lease of the last delivery expired without an acknowledgement"
-        : "%d leases in a row expired without an acknowledgement".formatted(unanswered + 1);
-  }
 }

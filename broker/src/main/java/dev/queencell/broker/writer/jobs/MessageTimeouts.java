@@ -259,14 +259,12 @@ public final class MessageTimeouts {
   }
 
   private void giveUp(MessageCursor cursor, OpenMessage message, Segment content) {
-    var options = cursor.options();
     if (message.state() != State.SPENT) {
       return;
     }
-    if (options.deadLetters()) {
-      var cause = LeaseExpiry.cause(options, message.unanswered);
-      int leases = LeaseExpiry.countedLeases(options, message.failures, message.unanswered);
-      deadLetters.file(cursor, content, message.offset, cause, leases);
+    if (cursor.options().deadLetters()) {
+      deadLetters.fileExpired(
+          cursor, content, message.offset, message.failures, message.unanswered);
     }
     cursor.close(message);
   }

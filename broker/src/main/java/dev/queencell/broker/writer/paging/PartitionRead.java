@@ -71,7 +71,7 @@ final class PartitionRead {
   private final Map<CursorId, CursorRow> cursorRows = new HashMap<>();
 
   /** By partition id, the groups that have a row in {@link #cursorRows}. */
-  private final Map<Long, List<Long>> groupIdsByPartition = new HashMap<>();
+  private final Map<Long, List<Group>> groupsByPartition = new HashMap<>();
 
   /** The recent deliveries of the cursors under a {@code partitionRate}. */
   private final Map<CursorId, RateRow> rates = new HashMap<>();
@@ -307,19 +307,16 @@ final class PartitionRead {
   /** The groups with a row in a partition, and those that a placement may give a cursor there. */
   private Collection<Group> groupsThatMayHaveCursors(Partition partition) {
     var groups = new LinkedHashSet<>(groupsWithPlacements);
-    for (long id : groupIdsByPartition.getOrDefault(partition.id, List.of())) {
-      if (groupsById.containsKey(id)) {
-        groups.add(groupsById.get(id));
-      }
-    }
+    groups.addAll(groupsByPartition.getOrDefault(partition.id, List.of()));
     return groups;
   }
 
   private void addCursorRow(CursorRow row) {
     cursorRows.put(new CursorId(row.partitionId(), row.groupId()), row);
-    groupIdsByPartition
-        .computeIfAbsent(row.partitionId(), _ -> new ArrayList<>(1))
-        .add(row.groupId());
+    var group = groupsById.get(row.groupId());
+    if (group != null) {
+      groupsByPartition.computeIfAbsent(row.partitionId(), _ -> new ArrayList<>(1)).add(group);
+    }
   }
 
   /**

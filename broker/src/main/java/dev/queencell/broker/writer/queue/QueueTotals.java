@@ -20,11 +20,8 @@ public record QueueTotals(Queue queue) {
 
   /** What the messages of all partitions count towards the tenant's storage. */
   public long retainedBytes() {
-    long bytes = bytesBesidePartitions();
-    for (var partition : queue.partitions.values()) {
-      bytes += partition.storedBytes();
-    }
-    return bytes;
+    return bytesBesidePartitions()
+        + queue.partitions.values().stream().mapToLong(Partition::storedBytes).sum();
   }
 
   /** The part of {@link #retainedBytes} that no partition in memory has. */

@@ -4,6 +4,7 @@ import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Rows.OpenRow;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -47,9 +48,7 @@ public final class StateOutput {
 
   public StateOutput numbers(long[] values) {
     number(values.length);
-    for (long value : values) {
-      number(value);
-    }
+    Arrays.stream(values).forEach(this::number);
     return this;
   }
 

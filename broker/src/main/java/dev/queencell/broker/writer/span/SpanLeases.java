@@ -118,9 +118,8 @@ public record SpanLeases(
     if (!files) {
       cursor.pass(lease.end);
     } else if (poison.holds(lease.end)) {
-      int leases = LeaseExpiry.countedLeases(cursor.options(), cursor.retries, cursor.unanswered);
-      var cause = LeaseExpiry.cause(cursor.options(), cursor.unanswered);
-      deadLetters.file(cursor, poison.segment(), lease.end, cause, leases);
+      deadLetters.fileExpired(
+          cursor, poison.segment(), lease.end, cursor.retries, cursor.unanswered);
       cursor.pass(lease.end);
     }
     release(cursor);
