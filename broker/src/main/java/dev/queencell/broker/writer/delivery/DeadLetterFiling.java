@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.engine.MessageLimits.Redrive;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.RedriveHistory;
+import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.push.Appends;
@@ -220,7 +221,7 @@ public record DeadLetterFiling(
     var item = redrive.moved().apply(received(cursor, segment, offset));
     appends.move(source, target, item.id(), item);
     commit.copied(item.contentBytes());
-    history.deadLettered(source);
+    history.add(source, QueueCount.DEAD_LETTERS, 1);
     return true;
   }
 

@@ -17,12 +17,7 @@ public final class BuiltPartition extends Partition {
       long lastDueMicros,
       long usedMicros,
       long deadLetters) {
-    super(
-        queue,
-        row.identity().id(),
-        row.identity().name(),
-        row.identity().createdAtMicros(),
-        contents);
+    super(queue, row.identity(), contents);
     this.row = row;
     copyOfRows(lastDueMicros, usedMicros, deadLetters);
   }

@@ -2,17 +2,14 @@ package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest.Width;
-import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Pressure;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.Basket;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
-import dev.queencell.broker.writer.queue.OpenCommit;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.UUID;
 
 /**
  * Fills the {@link Basket} of one try of a pop: chooses how many of a group's partitions to try,
@@ -20,7 +17,7 @@ import java.util.UUID;
  */
 final class PopClaims {
   /** A response ends with the message that exceeds this, or its tenant's allowance. */
-  private static final long RESPONSE_BYTES_MAX = 32L * 1024 * 1024;
+  static final long RESPONSE_BYTES_MAX = 32L * 1024 * 1024;
 
   final PopCommand pop;
 
@@ -37,21 +34,11 @@ final class PopClaims {
 
   private boolean lacksCapacity;
 
-  PopClaims(
-      Cursors cursors,
-      PopCommand pop,
-      UUID leaseId,
-      int batchMax,
-      TenantShares responses,
-      OpenCommit commit,
-      long nanoTime) {
+  PopClaims(Cursors cursors, PopCommand pop, Basket basket, Pressure pressure) {
     this.cursors = cursors;
     this.pop = pop;
-    this.pressure = responses.pressure(pop.tenant);
-    int batch = pressure == Pressure.OVERDRAWN ? 1 : pop.request.batch().messages();
-
-    long allowance = Math.min(RESPONSE_BYTES_MAX, responses.popAllowance(pop.tenant));
-    this.basket = new Basket(pop, leaseId, Math.min(batch, batchMax), allowance, commit, nanoTime);
+    this.basket = basket;
+    this.pressure = pressure;
   }
 
   /** Collects offers from a group's ready partitions; true when they added messages. */

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.share.TenantShares.Pressure;
 import dev.queencell.broker.writer.delivery.Basket;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.push.Overload;
@@ -32,8 +33,12 @@ public record PopServer(
   PopClaims claims(PopCommand pop, long nanoTime) {
     var chosen = pop.request.lease().id();
     var leaseId = pop.request.autoAck() ? null : chosen == null ? commit.mint() : chosen;
-    return new PopClaims(
-        cursors, pop, leaseId, hooks.batchMax(pop.request, pop.group), responses, commit, nanoTime);
+    int batchMax = hooks.batchMax(pop.request, pop.group);
+    var pressure = responses.pressure(pop.tenant);
+    int batch = pressure == Pressure.OVERDRAWN ? 1 : pop.request.batch().messages();
+    long allowance = Math.min(PopClaims.RESPONSE_BYTES_MAX, responses.popAllowance(pop.tenant));
+    var basket = new Basket(pop, leaseId, Math.min(batch, batchMax), allowance, commit, nanoTime);
+    return new PopClaims(cursors, pop, basket, pressure);
   }
 
   /** Serves the pop with its offers. False when there are none, or the pop waits for its reads. */

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.platform.Counts;
@@ -86,11 +87,11 @@ public class Partition extends FilledPartitions.Entry {
   private Part retentionPart;
   private short activityBits;
 
-  public Partition(Queue queue, long id, String name, long createdAtMicros, Contents contents) {
+  public Partition(Queue queue, PartitionRow row, Contents contents) {
     this.queue = queue;
-    this.id = id;
-    this.name = name;
-    this.createdAtMicros = createdAtMicros;
+    this.id = row.id();
+    this.name = row.name();
+    this.createdAtMicros = row.createdAtMicros();
     this.firstOffset = contents.firstOffset();
     this.nextOffset = contents.nextOffset();
     this.segmentCount = contents.segments();

@@ -12,6 +12,7 @@ import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.SlotRange;
 import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.queue.QueueDirectory.Features;
+import dev.queencell.broker.writer.queue.TenantMeters.Counters;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.HashMap;
 import java.util.List;
@@ -86,15 +87,10 @@ public final class Queue {
   QueueCounts minuteCounts;
 
   /** The counters of the queue's tenant, over all its queues. */
-  final TenantMeters.Counters meters;
+  final Counters meters;
 
   /** Makes a queue without options; call {@link #change} before any other use. */
-  Queue(
-      long id,
-      Key key,
-      TenantMeters.Counters meters,
-      MemoryAccounting accounting,
-      Features features) {
+  Queue(long id, Key key, Counters meters, MemoryAccounting accounting, Features features) {
     this.pagedOut = features.unpaged();
     this.activity = features.activity().apply(this);
     this.id = id;

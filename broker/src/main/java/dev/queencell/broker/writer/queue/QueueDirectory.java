@@ -157,9 +157,10 @@ public final class QueueDirectory {
     return queues.find(tenant, name);
   }
 
-  /** A tenant's queue by number, or null. */
+  /** A tenant's queue by number; null also for another tenant's. */
   public Queue find(UUID tenant, long id) {
-    return all.find(tenant, id);
+    var queue = all.find(id);
+    return queue != null && queue.key.tenant().equals(tenant) ? queue : null;
   }
 
   /** The queue of a snapshot; null when that queue is gone. */
@@ -176,7 +177,7 @@ public final class QueueDirectory {
 
   /** A tenant's partition by its id; null when the tenant has no such partition. */
   public Partition find(UUID tenant, PartitionId id) {
-    var queue = all.find(tenant, id.queue());
+    var queue = find(tenant, id.queue());
     return queue == null ? null : queue.partitionsById.get(id.partition());
   }
 
@@ -374,14 +375,14 @@ public final class QueueDirectory {
   }
 
   private Partition create(Queue queue, String name) {
-    long createdAt = commit.nowMicros();
-    var partition = new Partition(queue, ++partitionId, name, createdAt, Contents.NONE);
+    var row = new PartitionRow(++partitionId, queue.id, name, commit.nowMicros());
+    var partition = new Partition(queue, row, Contents.NONE);
     partition.setDedupPart(Partition.NOTHING_STORED);
     add(partition);
     queue.activity.add(partition);
     commit.created.add(partition);
     history.add(queue, QueueCount.PARTITIONS_CREATED, 1);
-    commit.rows().partitions.add(new PartitionRow(partition.id, queue.id, name, createdAt));
+    commit.rows().partitions.add(row);
     noteCap(queue);
     return partition;
   }
@@ -487,7 +488,7 @@ public final class QueueDirectory {
     commit.countRow(partition.queue.key.tenant(), letter.storedBytes());
     partition.addDeadLetters(1);
     addDeadLetterBytes(partition.queue, letter.storedBytes());
-    history.deadLettered(partition.queue);
+    history.add(partition.queue, QueueCount.DEAD_LETTERS, 1);
   }
 
   /** Removes the row of a dead letter whose queue exists. */

@@ -28,12 +28,6 @@ public final class QueueIndex {
     return byId.get(id);
   }
 
-  /** A tenant's queue by number; null also for another tenant's. */
-  public Queue find(UUID tenant, long id) {
-    var queue = byId.get(id);
-    return queue != null && queue.key.tenant().equals(tenant) ? queue : null;
-  }
-
   public Collection<Queue> all() {
     return byId.values();
   }

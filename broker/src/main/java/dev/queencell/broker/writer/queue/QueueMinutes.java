@@ -106,10 +106,6 @@ public final class QueueMinutes {
     counters.leasesExpired.increment();
   }
 
-  public void deadLettered(Queue queue) {
-    add(queue, QueueCount.DEAD_LETTERS, 1);
-  }
-
   public void add(Queue queue, QueueCount what, long number) {
     counts(queue).add(what, number);
     queue.meters.add(what, number);

@@ -152,8 +152,7 @@ public final class TenantLoader {
     if (queue == null || queue.awaited()) {
       return;
     }
-    var partition =
-        new Partition(queue, row.id(), row.name(), row.createdAtMicros(), stored.contents());
+    var partition = new Partition(queue, row, stored.contents());
     new DueTimes(partition).load(stored.lastDueMicros());
     directory.add(partition);
     queue.activity.load(partition, stored.idleOffset());

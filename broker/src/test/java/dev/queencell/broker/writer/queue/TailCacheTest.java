@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.span.SpanCursor;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
@@ -44,7 +45,7 @@ class TailCacheTest {
             null,
             new MemoryAccounting(0, _ -> false),
             NO_FEATURES);
-    return new Partition(queue, 1, "p", 0, Contents.NONE);
+    return new Partition(queue, new PartitionRow(1, 1, "p", 0), Contents.NONE);
   }
 
   private Group group(long id) {
