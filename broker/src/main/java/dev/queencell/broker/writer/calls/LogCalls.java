@@ -43,7 +43,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Gives read-only snapshots of partitions to requests that read messages without consuming them:
@@ -174,11 +173,7 @@ public record LogCalls(WriterCalls calls) {
     for (var queue : directory.queuesOf(scope.tenant())) {
       if (queue.isIn(scope)) {
         groups.addAll(queue.groups.keySet());
-        var partitions =
-            name == null
-                ? queue.partitions.values()
-                : Stream.ofNullable(queue.partitions.get(name)).toList();
-        newest.addAll(partitions);
+        newest.addAll(queue.partitionsNamed(name).toList());
         if (queue.pagedOut().totals().retained() > 0) {
           pagedQueues.add(queue.key.name());
         }

@@ -236,10 +236,6 @@ public record Seeks(WriterCalls calls) {
       return new Survey(0, List.of(), 0, null);
     }
     boolean isWhole = key.partition() == null;
-    var partitions =
-        isWhole
-            ? queue.partitions.values().stream()
-            : Stream.ofNullable(queue.partitions.get(key.partition()));
     var group = queue.groups.get(key.group());
     // A cursor that leases spans goes to the seek's time in either direction.
     boolean needsSearch =
@@ -248,7 +244,7 @@ public record Seeks(WriterCalls calls) {
             && PagedQueue.of(queue).mayHavePassed(group, since);
     return new Survey(
         queue.id,
-        movesOf(partitions, key.group(), since),
+        movesOf(queue.partitionsNamed(key.partition()), key.group(), since),
         isWhole ? queue.partitionCount() - queue.partitions.size() : 0,
         needsSearch ? PagedQueue.of(queue).notPassed(group, since) : null);
   }

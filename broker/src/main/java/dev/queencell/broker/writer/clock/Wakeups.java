@@ -46,6 +46,13 @@ public final class Wakeups<T> {
     return wakeup;
   }
 
+  /** Cancels a wakeup, unless it is null. */
+  public static void cancel(Wakeup<?> wakeup) {
+    if (wakeup != null) {
+      wakeup.cancel();
+    }
+  }
+
   public void add(Wakeup<T> wakeup) {
     if (heap.size() > sweepSize) {
       heap.removeIf(old -> old.subject == null);

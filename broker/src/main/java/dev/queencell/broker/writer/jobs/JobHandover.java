@@ -92,13 +92,8 @@ public record JobHandover(
 
   @Override
   public void backfill(Group group, String partition, long sinceMicros, Runnable then) {
-    var queue = group.queue;
-    var moved =
-        partition == null
-            ? queue.partitions.values().stream()
-            : Stream.ofNullable(queue.partitions.get(partition));
     Predicate<Partition> isWanted = one -> needsBackfillSince(group, one, sinceMicros);
-    var walk = walk(group, moved.filter(isWanted), isWanted);
+    var walk = walk(group, group.queue.partitionsNamed(partition).filter(isWanted), isWanted);
     if (partition == null && mayHavePagedSources(group, sinceMicros)) {
       walk.addPagedOut(_ -> true);
     }

@@ -556,7 +556,7 @@ final class MessageCursor extends GroupCursor {
     charge();
     long at = new CursorSchedule(this).planNext();
     if (at < wakeupMicros) {
-      cancelWakeup();
+      Wakeups.cancel(wakeup);
       wakeupMicros = at;
       wakeup = timeouts.wakeupAt(at, this, this::onWakeup);
     }
@@ -592,14 +592,6 @@ final class MessageCursor extends GroupCursor {
     int bytes = (int) heldBytes();
     partition.queue.charge.hold(bytes - chargedBytes);
     chargedBytes = bytes;
-  }
-
-  private void cancelWakeup() {
-    if (wakeup != null) {
-      wakeup.cancel();
-      wakeup = null;
-      wakeupMicros = Long.MAX_VALUE;
-    }
   }
 
   private void onWakeup() {
@@ -747,7 +739,9 @@ final class MessageCursor extends GroupCursor {
     offloaded().clear();
     rate = PartitionRate.UNUSED;
     charge();
-    cancelWakeup();
+    Wakeups.cancel(wakeup);
+    wakeup = null;
+    wakeupMicros = Long.MAX_VALUE;
   }
 
   // Rows.

@@ -113,7 +113,8 @@ public final class IdlePartitions implements Activity {
 
   @Override
   public void release() {
-    cancelWakeup();
+    Wakeups.cancel(wakeup);
+    wakeup = null;
     all.withDeferred.remove(queue);
   }
 
@@ -499,7 +500,7 @@ public final class IdlePartitions implements Activity {
   /** Schedules a visit of the pager at a time, or earlier. */
   void wakeAt(long micros) {
     if (micros != Long.MAX_VALUE && (wakeup == null || micros < wakeupMicros)) {
-      cancelWakeup();
+      Wakeups.cancel(wakeup);
       wakeupMicros = micros;
       wakeup =
           clock.atMicros(
@@ -508,13 +509,6 @@ public final class IdlePartitions implements Activity {
                 wakeup = null;
                 review();
               });
-    }
-  }
-
-  private void cancelWakeup() {
-    if (wakeup != null) {
-      wakeup.cancel();
-      wakeup = null;
     }
   }
 

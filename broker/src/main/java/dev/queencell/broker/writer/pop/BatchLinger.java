@@ -66,10 +66,8 @@ final class BatchLinger {
   /** Ends the hold; the next pop starts a new one. */
   void end() {
     awaitsRead = false;
-    if (wakeup != null) {
-      wakeup.cancel();
-      wakeup = null;
-    }
+    Wakeups.cancel(wakeup);
+    wakeup = null;
   }
 
   /** Messages that the pop would get now, counted no further than its batch. */

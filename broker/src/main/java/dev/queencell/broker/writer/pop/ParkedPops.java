@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.pop;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.EngineCounters;
@@ -91,9 +92,7 @@ public final class ParkedPops {
   }
 
   void endAt(PopCommand pop, long nanoTime) {
-    if (pop.wakeup != null) {
-      pop.wakeup.cancel();
-    }
+    Wakeups.cancel(pop.wakeup);
     pop.wakeup = clock.at(nanoTime, () -> timedOut(pop));
   }
 
@@ -154,9 +153,7 @@ public final class ParkedPops {
       pop.group.popped();
       counters.parked.decrement();
     }
-    if (pop.wakeup != null) {
-      pop.wakeup.cancel();
-    }
+    Wakeups.cancel(pop.wakeup);
   }
 
   /** Ends a short poll, unless it waits for a read or for response memory. */

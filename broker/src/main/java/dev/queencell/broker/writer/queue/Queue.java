@@ -209,6 +209,11 @@ public final class Queue {
     return partition != null && partition.nextOffset > 0;
   }
 
+  /** The partition of a name if it is in memory, or for null all that are. */
+  public Stream<Partition> partitionsNamed(String name) {
+    return name == null ? partitions.values().stream() : Stream.ofNullable(partitions.get(name));
+  }
+
   /** All partitions, in memory or paged out. */
   public int partitionCount() {
     return (int) Math.min(Integer.MAX_VALUE, partitions.size() + pagedOut.count());

@@ -221,10 +221,7 @@ public final class Residency {
 
   private void cancelWake(UUID tenant) {
     due.remove(tenant);
-    var wake = wakes.remove(tenant);
-    if (wake != null) {
-      wake.cancel();
-    }
+    Wakeups.cancel(wakes.remove(tenant));
   }
 
   private void fallDue(UUID tenant) {

@@ -236,9 +236,7 @@ public final class DueTargets implements TenantHooks {
     if (watch.wakeup != null && watch.wakeupMicros == micros) {
       return;
     }
-    if (watch.wakeup != null) {
-      watch.wakeup.cancel();
-    }
+    Wakeups.cancel(watch.wakeup);
     watch.wakeupMicros = micros;
     watch.wakeup =
         clock.atMicros(
@@ -279,10 +277,7 @@ public final class DueTargets implements TenantHooks {
   /** Sets when an unloaded tenant has a due target; {@code Long.MAX_VALUE} for never. */
   private void loadAt(UUID tenant, long dueMicros) {
     dueTenants.remove(tenant);
-    var before = wakes.remove(tenant);
-    if (before != null) {
-      before.cancel();
-    }
+    Wakeups.cancel(wakes.remove(tenant));
     if (dueMicros != Long.MAX_VALUE) {
       wakes.put(tenant, clock.atMicros(dueMicros, () -> dueTenants.add(tenant)));
     }
