@@ -9,6 +9,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.SqsOptions;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.Simulation;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.LogCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
@@ -421,7 +422,9 @@ final class ComparedClient {
         var request = new Transactions.Request(TENANT, acks.toList(), List.of());
         call(
             "transaction" + subject,
-            () -> new TransactionCalls(engine().calls()).execute(request, List.of()));
+            () ->
+                WriterCalls.joined(
+                    new TransactionCalls(engine().calls()).submit(request, List.of())));
       }
       default ->
           call("ack" + subject, () -> EngineResults.await(engine().startAck(TENANT, group, items)));

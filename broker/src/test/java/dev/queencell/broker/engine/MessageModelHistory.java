@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.queencell.broker.browse.SimulatedJobs;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.platform.Json;
 import java.time.Duration;
@@ -286,7 +287,8 @@ final class MessageModelHistory {
     var acks =
         items.stream().<Transactions.Operation>map(item -> new Transactions.Ack(GROUP, item));
     var request = new Transactions.Request(TENANT, acks.toList(), List.of());
-    var outcome = new TransactionCalls(cell.engine.calls()).execute(request, List.of());
+    var outcome =
+        WriterCalls.joined(new TransactionCalls(cell.engine.calls()).submit(request, List.of()));
     steps.add("in a transaction: " + outcome);
     return outcome.reason() == null;
   }

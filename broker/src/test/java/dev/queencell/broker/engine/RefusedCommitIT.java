@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
@@ -160,9 +161,11 @@ class RefusedCommitIT {
 
   private static Transactions.Outcome transact(String queue) {
     var item = new PushItem(queue, "p", null, null, Slice.utf8("\"t\""));
-    return new TransactionCalls(cell.engine.calls())
-        .execute(
-            new Transactions.Request(TENANT, List.of(new Push(item, null)), List.of()), List.of());
+    return WriterCalls.joined(
+        new TransactionCalls(cell.engine.calls())
+            .submit(
+                new Transactions.Request(TENANT, List.of(new Push(item, null)), List.of()),
+                List.of()));
   }
 
   private static <T> Future<T> submit(Callable<T> call) {

@@ -18,6 +18,7 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.timers.Firing;
 import dev.queencell.broker.timers.SkippingSchedules;
 import dev.queencell.broker.timers.TimerBatch;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
@@ -81,11 +82,12 @@ final class StateModel {
             true);
     var timer = timer(cancels ? "cancel" : "schedule", key, 3_600_000, cancels ? null : "p");
     var outcome =
-        new TransactionCalls(engine.calls())
-            .execute(
-                new Transactions.Request(
-                    TENANT, List.of(new Transactions.Push(message, null)), List.of()),
-                List.of(kv, timer));
+        WriterCalls.joined(
+            new TransactionCalls(engine.calls())
+                .submit(
+                    new Transactions.Request(
+                        TENANT, List.of(new Transactions.Push(message, null)), List.of()),
+                    List.of(kv, timer)));
     assertEquals(applies || !required, outcome.reason() == null, change.toString());
     if (outcome.reason() != null) {
       return false;

@@ -70,7 +70,9 @@ class AckTargetTest {
             queue.tenant(),
             List.of(new Transactions.Ack(PopRequest.QUEUE_MODE, item)),
             List.of(requiredLease.toString()));
-    return new TransactionCalls(simulation.engine().calls()).execute(request, List.of()).reason();
+    return WriterCalls.joined(
+            new TransactionCalls(simulation.engine().calls()).submit(request, List.of()))
+        .reason();
   }
 
   /** Pushes more single messages than a search reads. */
@@ -226,7 +228,9 @@ class AckTargetTest {
             .<Transactions.Operation>map(item -> new Transactions.Ack(PopRequest.QUEUE_MODE, item));
     var request = new Transactions.Request(queue.tenant(), acks.toList(), List.of());
 
-    var outcome = new TransactionCalls(simulation.engine().calls()).execute(request, List.of());
+    var outcome =
+        WriterCalls.joined(
+            new TransactionCalls(simulation.engine().calls()).submit(request, List.of()));
 
     assertEquals(Transactions.Reason.ACK_REJECTED, outcome.reason());
     assertEquals(3, queue.view().pending());

@@ -151,8 +151,9 @@ class DeferredMessagesTest {
               -1);
       acks.add(new Transactions.Ack(PopRequest.QUEUE_MODE, item));
     }
-    new TransactionCalls(simulation.engine().calls())
-        .execute(new Transactions.Request(queue.tenant(), acks, List.of()), List.of());
+    WriterCalls.joined(
+        new TransactionCalls(simulation.engine().calls())
+            .submit(new Transactions.Request(queue.tenant(), acks, List.of()), List.of()));
 
     assertEquals(0, queue.view().pending());
   }
@@ -285,7 +286,8 @@ class DeferredMessagesTest {
     var request =
         new Transactions.Request(
             queue.tenant(), List.of(new Transactions.Push(item, null)), List.of());
-    new TransactionCalls(simulation.engine().calls()).execute(request, List.of());
+    WriterCalls.joined(
+        new TransactionCalls(simulation.engine().calls()).submit(request, List.of()));
 
     assertEquals(List.of(), drain());
     simulation.passBeyond(3_600);

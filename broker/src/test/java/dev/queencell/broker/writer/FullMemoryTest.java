@@ -154,11 +154,12 @@ class FullMemoryTest {
 
     assertRefused(
         () ->
-            transactions.execute(
-                new Transactions.Request(tenant, operations, List.of()), List.of()));
+            WriterCalls.joined(
+                transactions.submit(
+                    new Transactions.Request(tenant, operations, List.of()), List.of())));
 
     var rest = new Transactions.Request(tenant, operations.subList(0, 2), List.of());
-    assertNull(transactions.execute(rest, List.of()).reason());
+    assertNull(WriterCalls.joined(transactions.submit(rest, List.of())).reason());
     assertEquals(List.of("m"), texts(jobs.pop(10)));
   }
 

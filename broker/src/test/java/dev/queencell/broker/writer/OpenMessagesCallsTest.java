@@ -52,7 +52,9 @@ class OpenMessagesCallsTest extends SharedQueueCase {
     var request = new Transactions.Request(queue.tenant(), acks, List.of());
 
     assertNull(
-        new TransactionCalls(simulation.engine().calls()).execute(request, List.of()).reason());
+        WriterCalls.joined(
+                new TransactionCalls(simulation.engine().calls()).submit(request, List.of()))
+            .reason());
     assertEquals(0, queue.view().pending());
   }
 

@@ -120,7 +120,8 @@ class StorageQuotaTest {
         List.<Transactions.Operation>of(
             new Transactions.Ack(PopRequest.QUEUE_MODE, ack), new Transactions.Push(result, null));
     var request = new Transactions.Request(queue.tenant(), operations, List.of(), CAPS);
-    return new TransactionCalls(simulation.engine().calls()).execute(request, List.of());
+    return WriterCalls.joined(
+        new TransactionCalls(simulation.engine().calls()).submit(request, List.of()));
   }
 
   @ParameterizedTest

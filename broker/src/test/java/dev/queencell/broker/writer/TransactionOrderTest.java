@@ -56,7 +56,8 @@ class TransactionOrderTest {
         List.<Transactions.Operation>of(
             new Transactions.Ack(PopRequest.QUEUE_MODE, ack), new Transactions.Push(output, null));
     var request = new Transactions.Request(in.tenant(), operations, List.of());
-    return new TransactionCalls(simulation.engine().calls()).execute(request, List.of());
+    return WriterCalls.joined(
+        new TransactionCalls(simulation.engine().calls()).submit(request, List.of()));
   }
 
   @ParameterizedTest
@@ -111,7 +112,9 @@ class TransactionOrderTest {
               .<Transactions.Operation>map(
                   item -> new Transactions.Ack(PopRequest.QUEUE_MODE, item));
       var request = new Transactions.Request(in.tenant(), acks.toList(), List.of());
-      var refusal = new TransactionCalls(simulation.engine().calls()).execute(request, List.of());
+      var refusal =
+          WriterCalls.joined(
+              new TransactionCalls(simulation.engine().calls()).submit(request, List.of()));
 
       assertEquals(Transactions.Reason.ACK_REJECTED, refusal.reason());
       assertNull(refusal.code(), both.toString());

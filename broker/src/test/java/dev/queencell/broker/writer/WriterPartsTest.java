@@ -178,12 +178,12 @@ class WriterPartsTest {
   @Test
   void wakeupsFireInOrderAndCancelledOnesNever() {
     var wakeups = new Wakeups<String>();
-    wakeups.at(30, "late");
-    wakeups.at(20, "cancelled").cancel();
-    wakeups.at(10, "early");
+    wakeups.at(30, 0, "late");
+    wakeups.at(20, 0, "cancelled").cancel();
+    wakeups.at(10, 0, "early");
     // Enough of them for several sweeps.
     for (int i = 0; i < 5_000; i++) {
-      wakeups.at(i, "cancelled").cancel();
+      wakeups.at(i, 0, "cancelled").cancel();
     }
     assertEquals(10, wakeups.untilNext(0, 100));
     assertEquals("early", wakeups.takeDue(25));

@@ -58,11 +58,6 @@ public record TransactionCalls(WriterCalls calls) {
         .thenApply(outcome -> counted(request, outcome, calls.terms.counters));
   }
 
-  /** Like {@link #submit}, and waits for the outcome. */
-  public Outcome execute(Request request, List<TransactionParticipant> participants) {
-    return WriterCalls.joined(submit(request, participants));
-  }
-
   /** Does a transaction in a term. */
   static Outcome execute(Request request, TransactionParticipant participant, Term term) {
     var outcome = WriterCalls.joined(post(request, List.of(participant), term, null));

@@ -34,12 +34,8 @@ public final class Wakeups<T> {
     }
   }
 
-  public Wakeup<T> at(long instant, T subject) {
-    return at(instant, 0, subject);
-  }
-
   /** Of the wakeups of one instant, the one with the lowest rank comes first. */
-  Wakeup<T> at(long instant, int rank, T subject) {
+  public Wakeup<T> at(long instant, int rank, T subject) {
     var wakeup = new Wakeup<>(instant, subject);
     wakeup.rank = rank;
     add(wakeup);

@@ -53,7 +53,7 @@ public final class WriterClock {
 
   /** Runs a task with the first pass at or after a monotonic instant. */
   public Wakeups.Wakeup<Runnable> at(long nanoTime, Runnable task) {
-    return wakeups.at(nanoTime, task);
+    return at(nanoTime, 0, task);
   }
 
   /** The same with a rank: of the wakeups of one instant, the lowest runs first. */
