@@ -10,20 +10,14 @@ import java.util.concurrent.locks.LockSupport;
  * Lets one request wait, by polling until a deadline, for background work on its tenant's
  * partitions that are only in the database, such as the recount of a queue's totals.
  */
-final class BackgroundWait {
+record BackgroundWait(WriterCalls calls, UUID tenant, long deadlineNanos) {
   /** Ends before the deadlines of the proxy and of published clients. */
   private static final long WAIT_NANOS_MAX = 25_000_000_000L;
 
   private static final long POLL_NANOS = 50_000_000;
 
-  private final WriterCalls calls;
-  private final UUID tenant;
-  private final long deadlineNanos;
-
   BackgroundWait(WriterCalls calls, UUID tenant) {
-    this.calls = calls;
-    this.tenant = tenant;
-    deadlineNanos = calls.clock.nanoTime() + WAIT_NANOS_MAX;
+    this(calls, tenant, calls.clock.nanoTime() + WAIT_NANOS_MAX);
   }
 
   /** Waits before the next attempt; false once the request's time is up. */

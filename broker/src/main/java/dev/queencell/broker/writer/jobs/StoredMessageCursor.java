@@ -20,14 +20,7 @@ import java.util.List;
  * survive a crash, and the saved state of an unloaded queue. The order of the values in {@link
  * #save} is a stored format.
  */
-final class StoredMessageCursor extends StoredCursor {
-  private final MessageCursor cursor;
-
-  StoredMessageCursor(MessageCursor cursor) {
-    super(cursor);
-    this.cursor = cursor;
-  }
-
+record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
   @Override
   public void load(CursorRow row) {
     var state = row.messageState();
@@ -109,7 +102,7 @@ final class StoredMessageCursor extends StoredCursor {
 
   @Override
   public void attach() {
-    super.attach();
+    StoredCursor.super.attach();
     if (cursor.deferred != DeferredMessages.NONE) {
       cursor.deferred.attach();
     }
@@ -142,7 +135,7 @@ final class StoredMessageCursor extends StoredCursor {
 
   @Override
   public boolean hasStateToSave() {
-    return super.hasStateToSave()
+    return StoredCursor.super.hasStateToSave()
         || cursor.openCount() > 0
         || cursor.headDueMicros != 0
         || (cursor.lookAhead != null && cursor.wasDelivered())
@@ -151,7 +144,7 @@ final class StoredMessageCursor extends StoredCursor {
 
   @Override
   public void save(StateOutput out) {
-    super.save(out);
+    StoredCursor.super.save(out);
     out.each(
         cursor.open.all(),
         message ->
@@ -169,7 +162,7 @@ final class StoredMessageCursor extends StoredCursor {
 
   @Override
   public void restore(StateInput in) {
-    super.restore(in);
+    StoredCursor.super.restore(in);
     var holders = new HashMap<Caller, Caller>();
     in.each(
         () -> {

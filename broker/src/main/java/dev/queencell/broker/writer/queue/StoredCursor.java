@@ -14,37 +14,31 @@ import java.util.List;
  * <p>The cursor of a {@linkplain Partition#isDetached detached} partition may only be looked at, so
  * it sets no wakeup and takes no budget before {@link #attach}.
  */
-public abstract class StoredCursor {
-  private static final List<Suspension.Why> REASONS = List.of(Suspension.Why.values());
+public interface StoredCursor {
+  GroupCursor cursor();
 
-  private final GroupCursor cursor;
-
-  protected StoredCursor(GroupCursor cursor) {
-    this.cursor = cursor;
+  default boolean hasRow() {
+    return cursor().revision > 0;
   }
 
-  public final boolean hasRow() {
-    return cursor.revision > 0;
-  }
-
-  public final void builtFrom(CursorRow row) {
-    cursor.revision = row.revision();
+  default void builtFrom(CursorRow row) {
+    cursor().revision = row.revision();
   }
 
   /** Restores the lease and the counts of the cursor's own row. */
-  public abstract void load(CursorRow row);
+  void load(CursorRow row);
 
   /** Restores what failed deliveries have left. */
-  public void load(RetryRow row) {}
+  default void load(RetryRow row) {}
 
   /** Restores the recent deliveries under a {@code partitionRate}. */
-  public void load(RateRow row, long nowMicros) {}
+  default void load(RateRow row, long nowMicros) {}
 
-  public void load(OpenRow row, long nowMicros) {}
+  default void load(OpenRow row, long nowMicros) {}
 
   /** Computes readiness and wakeups once a tenant's rows, or its saved state, are in memory. */
-  public void loaded(boolean wasSaved) {
-    cursor.reconsider();
+  default void loaded(boolean wasSaved) {
+    cursor().reconsider();
   }
 
   /**
@@ -53,51 +47,51 @@ public abstract class StoredCursor {
    * @param ended those that a seek or a purge has ended, and whose rows are still there
    * @param waitingFromMicros those that fall due before count as due
    */
-  public void loadDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {}
+  default void loadDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {}
 
   /** Applies a seek or a purge that the row of a detached cursor does not show yet. */
-  public void moveDetached(long passed) {
-    cursor.pass(passed);
+  default void moveDetached(long passed) {
+    cursor().pass(passed);
     outdate();
   }
 
   /** Notes that a detached cursor differs from its row. */
-  public final void outdate() {
-    cursor.dirty = true;
+  default void outdate() {
+    cursor().dirty = true;
   }
 
   /** Sets the wakeups and takes the budgets of a cursor whose partition has joined its queue. */
-  public void attach() {
-    if (cursor.dirty) {
-      cursor.dirty = false;
-      cursor.partition.withoutUse(cursor::markDirty);
+  default void attach() {
+    if (cursor().dirty) {
+      cursor().dirty = false;
+      cursor().partition.withoutUse(cursor()::markDirty);
     }
   }
 
   /** What the rows of the open messages count towards the storage quota while detached. */
-  public long deferredBytes() {
+  default long deferredBytes() {
     return 0;
   }
 
   /** Has the open commit write a lease that is only in memory so far. */
-  public void writeLease() {}
+  default void writeLease() {}
 
-  public boolean hasStateToSave() {
-    return cursor.suspension().isOn() || cursor.skipTo > cursor.partition.firstOffset;
+  default boolean hasStateToSave() {
+    return cursor().suspension().isOn() || cursor().skipTo > cursor().partition.firstOffset;
   }
 
-  public void save(StateOutput out) {
-    var suspension = cursor.suspension();
-    out.number(cursor.skipTo).flag(suspension.isOn());
+  default void save(StateOutput out) {
+    var suspension = cursor().suspension();
+    out.number(cursor().skipTo).flag(suspension.isOn());
     if (suspension.isOn()) {
-      out.number(REASONS.indexOf(suspension.why())).number(suspension.untilMicros());
+      out.number(Suspension.REASONS.indexOf(suspension.why())).number(suspension.untilMicros());
     }
   }
 
-  public void restore(StateInput in) {
-    cursor.skipTo = in.number();
+  default void restore(StateInput in) {
+    cursor().skipTo = in.number();
     if (in.flag()) {
-      cursor.suspendUntil(REASONS.get(in.integer()), in.number());
+      cursor().suspendUntil(Suspension.REASONS.get(in.integer()), in.number());
     }
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.writer.clock.Wakeups;
+import java.util.List;
 
 /**
  * A pause in a partition's delivery to a group, until a deadline. After a crash the partition is
@@ -13,6 +14,9 @@ public record Suspension(Why why, Wakeups.Wakeup<Runnable> wakeup, long untilMic
   public static final int WINDOW_MESSAGES = 100;
 
   static final Suspension NONE = new Suspension(null, null, 0);
+
+  /** A saved state names a reason by its index here. */
+  static final List<Why> REASONS = List.of(Why.values());
 
   public enum Why {
     /** The partition's next message is not due yet. */

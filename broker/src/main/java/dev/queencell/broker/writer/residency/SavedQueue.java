@@ -24,8 +24,11 @@ import java.util.Map;
  *
  * <p>It also includes the in-memory state of the uncompleted messages, so that a load reads none of
  * their rows. An instance restores one state; call its methods in their declared order.
+ *
+ * @param filledOrder the ids of the partitions with messages, in the order in which they got their
+ *     first
  */
-final class SavedQueue {
+record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRotation) {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
   private static final int FORMAT = 9;
 
@@ -48,21 +51,6 @@ final class SavedQueue {
   }
 
   private static final List<Entry> ENTRIES = List.of(Entry.values());
-
-  final long queueId;
-
-  /** The ids of the partitions with messages, in the order in which they got their first. */
-  final long[] filledOrder;
-
-  private final StateInput in;
-  private final boolean hasRotation;
-
-  private SavedQueue(long queueId, StateInput in, boolean hasRotation) {
-    this.hasRotation = hasRotation;
-    this.queueId = queueId;
-    this.in = in;
-    filledOrder = in.numbers();
-  }
 
   /** Adds a queue's state to a commit. No read of the queue may be under way. */
   static void save(Queue queue, Commit rows) {
@@ -131,7 +119,7 @@ final class SavedQueue {
     return format == FORMAT
             || format == FORMAT_WITHOUT_RETURNED
             || format == FORMAT_WITHOUT_ROTATION
-        ? new SavedQueue(queueId, in, format != FORMAT_WITHOUT_ROTATION)
+        ? new SavedQueue(queueId, in.numbers(), in, format != FORMAT_WITHOUT_ROTATION)
         : null;
   }
 

@@ -105,7 +105,7 @@ public final class TenantLoader {
 
   private boolean restoreSavedEntries() {
     for (; stepRowsLeft > 0 && !saved.isEmpty(); stepRowsLeft--) {
-      if (!saved.element().restoreNext(queues.get(saved.element().queueId), groups, cursors)) {
+      if (!saved.element().restoreNext(queues.get(saved.element().queueId()), groups, cursors)) {
         saved.remove();
       }
     }

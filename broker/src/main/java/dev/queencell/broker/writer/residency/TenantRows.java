@@ -122,7 +122,7 @@ public final class TenantRows {
     var ids = Stream.of(byId).mapToLong(one -> one.row().id()).toArray();
     partitions.clear();
     for (var queue : saved.values()) {
-      for (long id : queue.filledOrder) {
+      for (long id : queue.filledOrder()) {
         int at = Arrays.binarySearch(ids, id);
         if (at >= 0) {
           partitions.add(byId[at]);

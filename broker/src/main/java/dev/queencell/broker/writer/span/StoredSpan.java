@@ -8,16 +8,7 @@ import dev.queencell.broker.writer.queue.StoredCursor;
 import dev.queencell.broker.writer.queue.Suspension;
 
 /** Builds a {@link SpanCursor} from its rows, and saves its live and ended leases. */
-final class StoredSpan extends StoredCursor {
-  private final SpanCursor cursor;
-  private final SpanLeases leases;
-
-  StoredSpan(SpanCursor cursor, SpanLeases leases) {
-    super(cursor);
-    this.cursor = cursor;
-    this.leases = leases;
-  }
-
+record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor {
   @Override
   public void load(CursorRow row) {
     var state = row.spanState();
@@ -46,7 +37,7 @@ final class StoredSpan extends StoredCursor {
 
   @Override
   public void attach() {
-    super.attach();
+    StoredCursor.super.attach();
     if (cursor.suspension().isOn()) {
       cursor.suspendUntil(cursor.suspension().why(), cursor.suspension().untilMicros());
     }
@@ -54,25 +45,25 @@ final class StoredSpan extends StoredCursor {
 
   @Override
   public boolean hasStateToSave() {
-    return super.hasStateToSave() || cursor.lease != null || leases.hasEnded(cursor);
+    return StoredCursor.super.hasStateToSave() || cursor.lease != null || leases.hasEnded(cursor);
   }
 
   @Override
   public void save(StateOutput out) {
-    super.save(out);
+    StoredCursor.super.save(out);
     leases.save(cursor, out);
   }
 
   @Override
   public void restore(StateInput in) {
-    super.restore(in);
+    StoredCursor.super.restore(in);
     leases.restore(cursor, in);
   }
 
   @Override
   public void moveDetached(long passed) {
     cursor.singlyUpTo = -1;
-    super.moveDetached(passed);
+    StoredCursor.super.moveDetached(passed);
   }
 
   @Override
