@@ -111,18 +111,14 @@ public record DeadLetterCalls(Term term) {
             .orElseThrow(
                 () ->
                     new EngineUnavailableException("too many dead letters are being moved", null));
-    boolean settled = false;
     try {
       var value = action.get();
-      settled = true;
+      turn.end();
       return value;
-    } finally {
-      if (settled) {
-        turn.end();
-      } else {
-        // A command that failed may still be queued: the next turn begins after it.
-        var _ = term.ask(tenant, writer -> true).whenComplete((done, failure) -> turn.end());
-      }
+    } catch (RuntimeException | Error e) {
+      // A command that failed may still be queued: the next turn begins after it.
+      var _ = term.ask(tenant, writer -> true).whenComplete((done, failure) -> turn.end());
+      throw e;
     }
   }
 }

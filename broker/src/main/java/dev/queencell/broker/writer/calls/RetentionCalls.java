@@ -37,7 +37,11 @@ public final class RetentionCalls {
   /** Those of them whose expired rows the caller must delete before {@link #swept}. */
   private List<RetentionSchedule.Dead> dead = List.of();
 
-  private record Due(List<Partition> partitions, List<Start> starts) {}
+  private record Due(List<Partition> partitions, List<Start> starts) {
+    static Due of(List<Partition> partitions) {
+      return new Due(partitions, partitions.stream().map(RetentionSchedule::start).toList());
+    }
+  }
 
   private record Decided(List<RetentionSchedule.Dead> dead, int segments, long nanos) {}
 
@@ -57,14 +61,7 @@ public final class RetentionCalls {
 
   /** Begins a round with partitions that have a segment old enough to go. */
   public List<Start> takeDue(int partitionsMax) {
-    var due =
-        term.call(
-            null,
-            writer -> {
-              var partitions = writer.retention.take(partitionsMax);
-              return new Due(
-                  partitions, partitions.stream().map(RetentionSchedule::start).toList());
-            });
+    var due = term.call(null, writer -> Due.of(writer.retention.take(partitionsMax)));
     taken = due.partitions();
     return due.starts();
   }

@@ -13,6 +13,7 @@ import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
+import dev.queencell.broker.writer.queue.StoredCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -119,16 +120,14 @@ public final class TenantLoader {
     }
     while (!rows.openMessages.isEmpty()) {
       var row = rows.openMessages.remove();
-      withCursor(
-          row.partitionId(), row.groupId(), cursor -> cursor.stored().load(row, clock.now()));
+      withStored(row.partitionId(), row.groupId(), stored -> stored.load(row, clock.now()));
     }
     rows.deferred.forEach((id, stored) -> stored.restoreTo(cursor(id.partitionId(), id.groupId())));
     for (var row : rows.retries) {
-      withCursor(row.partitionId(), row.groupId(), cursor -> cursor.stored().load(row));
+      withStored(row.partitionId(), row.groupId(), stored -> stored.load(row));
     }
     for (var row : rows.rates) {
-      withCursor(
-          row.partitionId(), row.groupId(), cursor -> cursor.stored().load(row, clock.now()));
+      withStored(row.partitionId(), row.groupId(), stored -> stored.load(row, clock.now()));
     }
     rows.saved.forEach((id, state) -> state.restoreCursors(queues.get(id), groups));
     rows.deadLetters.forEach(this::addDeadLetters);
@@ -196,10 +195,10 @@ public final class TenantLoader {
     return group == null || partition == null ? null : partition.cursor(group);
   }
 
-  private void withCursor(long partitionId, long groupId, Consumer<GroupCursor> action) {
+  private void withStored(long partitionId, long groupId, Consumer<StoredCursor> action) {
     var cursor = cursor(partitionId, groupId);
     if (cursor != null) {
-      action.accept(cursor);
+      action.accept(cursor.stored());
     }
   }
 
