@@ -109,11 +109,7 @@ public final class Term {
     return command.future;
   }
 
-  /**
-   * Runs a function on the writer's thread; the value comes once what it changed is durable.
-   *
-   * @param tenant whose turn it takes; null: the broker's own
-   */
+  /** Runs a function in a tenant's turn (null: the broker's); its value comes after the commit. */
   public <T> CompletableFuture<T> ask(UUID tenant, WriterTask.Body<T> body) {
     return start(WriterTask.of(tenant, body));
   }

@@ -169,11 +169,7 @@ public final class BacklogRanking {
     return counts;
   }
 
-  /**
-   * Copies the series of some queues that leave memory.
-   *
-   * @return the backlogs of those queues
-   */
+  /** Copies the series of some queues that leave memory, and returns their backlogs. */
   public Lag leave(UUID tenant, Collection<Queue> queues) {
     long nowMicros = commit.nowMicros();
     unloadedGroups.expire(nowMicros);

@@ -53,10 +53,8 @@ public record GroupStates(
   public record Name(String group, String queue) {}
 
   /**
-   * The names of a tenant's groups, ordered by group and queue, in parts that each take one short
-   * step of {@link #of(UUID, List, Detail)}.
-   *
-   * @param name null for all
+   * The names of a tenant's groups of one name, or for null all, ordered by group and queue, in
+   * parts that each take one short step of {@link #of(UUID, List, Detail)}.
    */
   public List<List<Name>> steps(UUID tenant, String name, Detail detail) {
     Comparator<Group> byName = Comparator.comparing(group -> group.name);

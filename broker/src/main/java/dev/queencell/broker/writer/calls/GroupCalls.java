@@ -38,11 +38,10 @@ import java.util.stream.Stream;
  */
 public record GroupCalls(WriterCalls calls) {
   /**
-   * A tenant's groups, once for each queue that they read, ordered by name and queue. Groups times
-   * partitions can be millions of cursors, so the writer copies them in short steps, as the stream
-   * is read. Each list is one step, and is charged to the tenant's pace for background work.
-   *
-   * @param name null for all
+   * A tenant's groups of a name (null: all), once for each queue that they read, ordered by name
+   * and queue. Groups times partitions can be millions of cursors, so the writer copies them in
+   * short steps, as the stream is read. Each list is one step, and is charged to the tenant's pace
+   * for background work.
    */
   public Stream<List<GroupState>> list(UUID tenant, String name) {
     return list(tenant, name, Detail.ALL_CURSORS);

@@ -100,11 +100,7 @@ public record HistoryCalls(WriterCalls calls) {
     WriterCalls.joined(term.tell(null, writer -> writer.backlogSamples.take()));
   }
 
-  /**
-   * Stores a trace, and returns its id.
-   *
-   * @param owned the partition must exist and be the tenant's; else the result is empty
-   */
+  /** Stores a trace, and returns its id; if {@code owned}, only in a partition of the tenant. */
   public Optional<UUID> record(UUID tenant, Trace trace, boolean owned, QueueCaps caps) {
     var place = PartitionId.parse(trace.partitionId());
     var term = calls.term();

@@ -338,10 +338,8 @@ public record LogCalls(WriterCalls calls) {
   }
 
   /**
-   * The first partitions of a queue after a place, of those written since an instant; empty without
-   * such a queue.
-   *
-   * @param sinceMicros or {@link PartitionWrite#BY_NAME}
+   * The first partitions of a queue after a place, of those written since an instant or {@link
+   * PartitionWrite#BY_NAME}; empty without such a queue.
    */
   public Optional<List<PartitionWrite>> writtenSince(
       UUID tenant, String queue, long sinceMicros, SortKey after, int count) {

@@ -97,11 +97,7 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
     cursor.move(committed, seek);
   }
 
-  /**
-   * Makes a partition with new messages ready for every group that reads it.
-   *
-   * @param isFirst these are the partition's first messages ever
-   */
+  /** Makes a partition with new messages, perhaps its first ever, ready for all its readers. */
   public void appended(Partition partition, boolean isFirst) {
     if (partition.isUnread()) {
       placeNew(partition.queue.filled.subscribers(), partition, isFirst);

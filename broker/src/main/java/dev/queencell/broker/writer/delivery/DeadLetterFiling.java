@@ -178,9 +178,7 @@ public record DeadLetterFiling(
   /**
    * Call this before {@link #file}, which can't redrive to a partition that needs a lookup. True
    * when that partition must be looked up, after which {@code then} runs. Creates a missing
-   * partition, to spare a second lookup.
-   *
-   * @param redrive null for none
+   * partition, to spare a second lookup. The redrive may be null.
    */
   public boolean looksUpTarget(GroupCursor cursor, Redrive redrive, Runnable then) {
     var queue = redrive != null && needsLookup(cursor, redrive) ? target(cursor, redrive) : null;
@@ -207,11 +205,7 @@ public record DeadLetterFiling(
     return RedriveHistory.partitionAfterMove(from.queue.key.name(), from.name);
   }
 
-  /**
-   * Appends a message to the queue of a redrive; the caller completes it in its source.
-   *
-   * @return false when that queue takes no message
-   */
+  /** Appends a message to a redrive's queue, for the caller to complete; false if it is refused. */
   public boolean redrive(GroupCursor cursor, Redrive redrive, Segment segment, long offset) {
     var target = target(cursor, redrive);
     if (target == null || needsLookup(cursor, redrive)) {

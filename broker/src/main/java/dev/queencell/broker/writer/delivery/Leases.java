@@ -64,11 +64,7 @@ public final class Leases {
     suspend(cursor, why, clock.time.nanosAt(micros));
   }
 
-  /**
-   * Indexes a cursor under a lease that holds some of its messages.
-   *
-   * @param holder null for a lease that was loaded
-   */
+  /** Indexes a cursor under a lease on some of its messages; a loaded lease has a null holder. */
   public void add(UUID leaseId, Caller holder, GroupCursor cursor) {
     var covered = byId.get(leaseId);
     if (covered == null) {

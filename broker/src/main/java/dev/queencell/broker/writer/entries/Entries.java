@@ -229,11 +229,7 @@ public final class Entries {
     return schedulesVersions.getOrDefault(tenant, 0L);
   }
 
-  /**
-   * Schedules the entries of the commit that has just closed, and trims the cache.
-   *
-   * @param whenDurable runs a task once that commit is durable
-   */
+  /** Trims the cache, and schedules the entries of the closed commit once that is durable. */
   public void closed(Executor whenDurable) {
     if (!dueInCommit.isEmpty()) {
       dueInCommit.forEach(

@@ -18,11 +18,7 @@ import java.util.stream.Stream;
  * other thread sleeps until the earliest time of all, and then reads the due rows. Thread-safe.
  */
 public final class EntrySchedule {
-  /**
-   * A tenant's next due time.
-   *
-   * @param leftBehind the tenant still had due entries after its last turn
-   */
+  /** A tenant's next due time, and whether it still had due entries after its last turn. */
   private record Slot(long atMicros, UUID tenant, boolean leftBehind) {}
 
   private static final UUID LAST_TENANT = new UUID(Long.MAX_VALUE, Long.MAX_VALUE);

@@ -149,11 +149,7 @@ public record JobHandover(
     new Requeue(commit, reader, appends, deadLetters).start(groups, then);
   }
 
-  /**
-   * A walk over the partitions in which a group has copies.
-   *
-   * @param isWorthReading selects among those that are not in memory
-   */
+  /** A walk over the partitions with a group's copies; the filter selects those to be read. */
   static PartitionWalk walkOfCopies(Group group, Predicate<Partition> isWorthReading) {
     var walk = walk(group, withCopies(group), one -> Requeue.hasCopies(group, one));
     if (mayHavePagedCopies(group)) {

@@ -289,10 +289,8 @@ public final class MessageTimeouts {
   }
 
   /**
-   * Begins to move those of a pop's next messages that have had all their deliveries; false when
-   * there are none. The cursor is held meanwhile, so the pop's response follows the move.
-   *
-   * @param redrive null for none
+   * Begins to move those of a pop's next messages that have had all their deliveries; false without
+   * any, or for a null redrive. The cursor is held, so the pop's response follows the move.
    */
   boolean redrives(MessageCursor cursor, Redrive redrive, int messagesMax) {
     if (redrive == null || cursor.open.visible.isEmpty()) {

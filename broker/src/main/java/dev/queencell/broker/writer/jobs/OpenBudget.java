@@ -133,11 +133,7 @@ public final class OpenBudget {
     return (int) open.held(group.queue.key.tenant());
   }
 
-  /**
-   * How many more messages a group may open.
-   *
-   * @param redelivering the open messages that are about to be leased again
-   */
+  /** How many more messages a group may open, while some open ones are about to be leased again. */
   public int available(Group group, MessageLimits terms, int redelivering) {
     var tenant = group.queue.key.tenant();
     var account = accounts.get(tenant);

@@ -18,11 +18,7 @@ final class RedeliveryRuns {
   private static final int COPIED = 1;
   private static final int RETURNED = 2;
 
-  /**
-   * A range of consecutive offsets of messages of one kind.
-   *
-   * @param copied their rows have copies, so they keep no segment
-   */
+  /** Consecutive offsets of messages of one kind. Those whose rows have copies keep no segment. */
   record Run(long first, long last, boolean copied, boolean returned) {
     LongStream offsets() {
       return LongStream.rangeClosed(first, last);

@@ -107,11 +107,7 @@ record PagedChanges(PagedQueue paged) {
     paged.readersChanged();
   }
 
-  /**
-   * Updates the queue's backlog after that of one group has changed, by a recount if need be.
-   *
-   * @param isKnown the group's new backlog is exact, and not an upper bound
-   */
+  /** Updates the queue's backlog after a group's, which is known or only an upper bound. */
   private void followBacklogOfGroup(boolean isKnown, boolean hadDeferred) {
     var sums = paged.sums;
     boolean isDerived = isKnown && (!hadDeferred || sums.deriveOutliving()) && sums.deriveBacklog();

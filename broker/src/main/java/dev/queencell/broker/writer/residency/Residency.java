@@ -272,11 +272,7 @@ public final class Residency {
     }
   }
 
-  /**
-   * Records a request of a tenant, and starts its load if necessary.
-   *
-   * @return whether its commands can be processed or refused now
-   */
+  /** Records a tenant's request, and starts any load; true if its commands need not wait. */
   public boolean request(UUID tenant) {
     long now = clock.now();
     if (!tenants.isUnloaded(tenant)) {

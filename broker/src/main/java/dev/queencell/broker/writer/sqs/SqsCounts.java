@@ -39,11 +39,7 @@ public final class SqsCounts {
   /** A partition's range of offsets, in which messages since {@code sinceMicros} are delayed. */
   private record Tail(SegmentReader.Source source, long from, long to, long sinceMicros) {}
 
-  /**
-   * Takes the counts that memory has.
-   *
-   * @param queue null for one that is gone
-   */
+  /** Takes the counts that memory has; the queue is null if it is gone. */
   public SqsCounts(Queue queue, long nowMicros) {
     partitions = queue == null ? 0 : queue.partitions.size();
     if (queue == null) {

@@ -406,11 +406,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     return "ack of \"%s\" can't be done: %s".formatted(begin, why);
   }
 
-  /**
-   * The refusal of an acknowledgement, which is that of the whole.
-   *
-   * @param index of the operation
-   */
+  /** The refusal of the acknowledgement at an operation's index, which is that of the whole. */
   public static Outcome rejected(int index, String error, String code) {
     return new Outcome(
         Reason.ACK_REJECTED, "QTXN " + error + "; transaction rolled back", index, List.of(), code);
