@@ -63,7 +63,6 @@ import dev.queencell.broker.writer.pop.GroupPops;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.pop.PopArrival;
 import dev.queencell.broker.writer.pop.PopCommand;
-import dev.queencell.broker.writer.pop.PopHooks;
 import dev.queencell.broker.writer.pop.PopMatch;
 import dev.queencell.broker.writer.pop.PopServer;
 import dev.queencell.broker.writer.push.AppendWatch;
@@ -106,7 +105,6 @@ import dev.queencell.broker.writer.sqs.SqsSendCommand;
 import dev.queencell.broker.writer.targets.DueTargets;
 import dev.queencell.broker.writer.targets.TargetAdmin;
 import dev.queencell.broker.writer.targets.TargetOutcomes;
-import dev.queencell.broker.writer.targets.TargetPops;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.broker.writer.transaction.ParticipantContext;
@@ -236,16 +234,23 @@ public final class WriterParts {
 
   // Pops.
   final DiscoveryPops discovery = new DiscoveryPops(clock, directory, growth, subscriptions);
-  private final PopHooks hooks = new TargetPops(commit, directory, dueTargets);
   public final ParkedPops parked =
       new ParkedPops(
           clock, commit, reader, directory, discovery, shares.responses, history, counters);
   private final PopArrival arrival =
       new PopArrival(
-          directory, growth, subscriptions, appends.quota(), disk, discovery, parked, hooks);
+          directory, growth, subscriptions, appends.quota(), disk, discovery, parked, dueTargets);
   private final PopServer server =
       new PopServer(
-          commit, reader, cursors, parked, shares.responses, history, counters, overload, hooks);
+          commit,
+          reader,
+          cursors,
+          parked,
+          shares.responses,
+          history,
+          counters,
+          overload,
+          dueTargets);
   private final Set<GroupPops> touched = new LinkedHashSet<>();
   private final long pollHoldNanos = config.pace().pollHoldMs() * 1_000_000L;
   final PopMatch match =
@@ -365,7 +370,7 @@ public final class WriterParts {
             queue -> new IdlePartitions(queue, commit, clock, paged),
             PagedQueue.NONE,
             group -> new Lap(group, cursors, directory),
-            group -> new GroupPops(group, touched, discovery, hooks));
+            group -> new GroupPops(group, touched, discovery, dueTargets));
     return new QueueDirectory(
         queues, ids, tenants, accounting, former, commit, history, counters.tenants, features);
   }

@@ -102,7 +102,7 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
     if (partition.isUnread()) {
       placeNew(partition.queue.filled.subscribers(), partition, isFirst);
     }
-    placeNew(partition.queue.awaitedPartitions.groupsAt(partition.name), partition, isFirst);
+    placeNew(partition.queue.groupsAwaiting(partition.name), partition, isFirst);
     for (var cursor : partition.cursors()) {
       cursor.group.rotation.pushed(cursor);
       if (cursor.suspension().isGathering() && cursor.pending() >= Suspension.WINDOW_MESSAGES) {

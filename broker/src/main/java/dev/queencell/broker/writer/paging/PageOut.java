@@ -176,7 +176,7 @@ public record PageOut(
         && !IdlePartitions.of(partition.queue).isHeld(partition)
         && !hasDelayedSqsMessages(partition)
         && retention.wakeMicros(partition) > commit.nowMicros() + Walks.EXPIRY_LEAD_MICROS
-        && partition.queue.awaitedPartitions.groupsAt(partition.name).isEmpty()
+        && partition.queue.groupsAwaiting(partition.name).isEmpty()
         && Stream.of(partition.cursors()).noneMatch(cursor -> Lap.of(cursor.group).needs(cursor));
   }
 

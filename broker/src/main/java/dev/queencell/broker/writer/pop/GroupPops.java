@@ -103,7 +103,7 @@ public final class GroupPops implements Group.Consumers {
     } else {
       byName.computeIfAbsent(name, key -> new LinkedHashSet<>(2)).add(pop);
       markedNames.add(name);
-      group.queue.awaitedPartitions.add(name, group);
+      group.queue.addAwaiting(name, group);
       if (!pop.waits) {
         shortPollsByName.computeIfAbsent(name, _ -> new LinkedHashSet<>(2)).add(pop);
       }
@@ -138,7 +138,7 @@ public final class GroupPops implements Group.Consumers {
     if (waited && waiting.isEmpty()) {
       byName.remove(partition);
       markedNames.remove(partition);
-      group.queue.awaitedPartitions.remove(partition, group);
+      group.queue.removeAwaiting(partition, group);
     }
     return waited;
   }

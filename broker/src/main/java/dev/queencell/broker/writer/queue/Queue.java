@@ -15,8 +15,10 @@ import dev.queencell.broker.writer.queue.QueueDirectory.Features;
 import dev.queencell.broker.writer.queue.TenantMeters.Counters;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -48,7 +50,10 @@ public final class Queue {
   QueueOptions options;
 
   public final FilledPartitions filled = new FilledPartitions();
-  public final AwaitedPartitions awaitedPartitions = new AwaitedPartitions();
+
+  /** The groups with pops parked on a partition, by its name. So nobody has to ask every group. */
+  private Map<String, Set<Group>> awaiting = Map.of();
+
   public final QueueSize size = new QueueSize(this::pending);
   public final QueueCharge charge;
   public final Activity activity;
@@ -147,6 +152,20 @@ public final class Queue {
 
   public int parkedPops() {
     return groups.values().stream().mapToInt(group -> group.consumers.count()).sum();
+  }
+
+  public void addAwaiting(String partition, Group group) {
+    awaiting = awaiting.isEmpty() ? new HashMap<>(2) : awaiting;
+    awaiting.computeIfAbsent(partition, _ -> new LinkedHashSet<>(2)).add(group);
+  }
+
+  public void removeAwaiting(String partition, Group group) {
+    awaiting.computeIfPresent(
+        partition, (_, all) -> all.remove(group) && all.isEmpty() ? null : all);
+  }
+
+  public Set<Group> groupsAwaiting(String partition) {
+    return awaiting.getOrDefault(partition, Set.of());
   }
 
   /** Whether the queue has more partitions than its plan includes, which empty ones may cause. */

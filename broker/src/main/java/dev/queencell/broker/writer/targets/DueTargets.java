@@ -1,9 +1,12 @@
 package dev.queencell.broker.writer.targets;
 
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.TargetCommands.Due;
+import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.clock.WriterClock;
+import dev.queencell.broker.writer.pop.PopHooks;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
@@ -34,7 +37,7 @@ import java.util.function.Consumer;
  * <p>An unloaded tenant's summary says when one of its targets is next due. From then on the tenant
  * is loaded as for a request, but only while a poll waits: a cell without a deliverer loads nobody.
  */
-public final class DueTargets implements TenantHooks {
+public final class DueTargets implements PopHooks, TenantHooks {
   private static final int LISTED_MAX = 256;
 
   private static final long REPEAT_MICROS_MIN = TimeUnit.SECONDS.toMicros(1);
@@ -123,15 +126,44 @@ public final class DueTargets implements TenantHooks {
   }
 
   /** Has a group reviewed in this pass, if a target reads as it. */
-  public void mark(Group group) {
+  @Override
+  public void changed(Group group) {
     if (TargetGroup.is(group)) {
       marked.add(group.queue.key);
     }
   }
 
-  /** Notes that a pop of the deliverer has come. */
-  public void popped(Queue queue) {
-    var watch = watches.get(queue.key);
+  /** The deliverer must pop for the target that its queue has now. */
+  @Override
+  public boolean admits(PopRequest request) {
+    return !request.terms().isForTarget()
+        || TargetGroup.isCurrent(
+            directory.find(request.tenant(), request.queue()), request.terms().targetRevision());
+  }
+
+  @Override
+  public int batchMax(PopRequest request, Group group) {
+    return request.terms().isForTarget()
+        ? TargetGroup.slots(group.queue, group.nowMicros())
+        : Integer.MAX_VALUE;
+  }
+
+  @Override
+  public boolean popsFor(Group group) {
+    return group.isQueueMode()
+        && TargetRules.restUntilMicros(group.queue.options()) != Long.MAX_VALUE;
+  }
+
+  @Override
+  public void served(PopRequest request, Group group) {
+    if (request.terms().isForTarget()) {
+      advanced(group.queue);
+    }
+  }
+
+  @Override
+  public void parked(PopRequest request, Group group) {
+    var watch = request.terms().isForTarget() ? watches.get(group.queue.key) : null;
     if (watch != null) {
       watch.isPopped = true;
     }
