@@ -1,6 +1,7 @@
 package dev.queencell.broker;
 
 import dev.queencell.broker.engine.TenantTotals;
+import dev.queencell.broker.engine.TermBudgets;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.writer.Term;
@@ -31,11 +32,11 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     meters.gauge(
         "queencell.open.messages",
         "Messages of shared and ordered queues that are tracked individually",
-        ofTerm(term -> term.openMessages().used()));
+        ofTerm(term -> term.budgets().openMessages().used()));
     meters.gauge(
         "queencell.ledger.reserved.bytes",
         "Memory reserved for cursors that don't exist yet",
-        ofTerm(Term::prepaidBytes));
+        ofTerm(term -> term.budgets().prepaidBytes()));
     meters.gauge(
         "queencell.slowed.queues",
         "Queues whose producers are throttled because the cell is full",
@@ -46,10 +47,12 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     waiting("bodies", bodies.shares::waiting);
     waiting(
         "answers",
-        () -> shares.responses.waiting() + ofTerm(Term::popsWithoutCapacity).getAsDouble());
+        () ->
+            shares.responses.waiting()
+                + ofTerm(term -> term.budgets().popsWithoutCapacity()).getAsDouble());
     waiting("sessions", shares.sessions::waiting);
     waiting("listings", shares.listings::waiting);
-    waiting("cold_reads", ofTerm(Term::coldReadsWaiting));
+    waiting("cold_reads", ofTerm(term -> term.budgets().coldReadsWaiting()));
     refusals("answers", shares.responses::refusals);
     refusals("sessions", shares.sessions::refusals);
     refusals("listings", shares.listings::refusals);
@@ -84,18 +87,23 @@ record ShareMeters(Meters meters, WriterCalls calls) {
 
     meters.budget("parked_pops", calls::parkedPops);
     meters.budget("load_waits", calls::waitingRequests);
-    budgetOfTerm("ledger_bytes", Term::accounting);
-    budgetOfTerm("open_messages", Term::openMessages);
-    budgetOfTerm("ended_lease_bytes", Term::endedLeases);
-    budgetOfTerm("cursor_log", Term::cursorLog);
+    budgetOfTerm("ledger_bytes", TermBudgets::accounting);
+    budgetOfTerm("open_messages", TermBudgets::openMessages);
+    budgetOfTerm("ended_lease_bytes", TermBudgets::endedLeases);
+    budgetOfTerm("cursor_log", TermBudgets::cursorLog);
     nameCache("timers", shares.timerNameBytes::get);
     nameCache("spool", shares.spooledNameBytes::get);
   }
 
   /** Between terms such a budget has no capacity. */
-  private void budgetOfTerm(String name, Function<Term, BudgetUse> use) {
+  private void budgetOfTerm(String name, Function<TermBudgets, BudgetUse> use) {
     meters.budget(
-        name, () -> Optional.ofNullable(calls.termNow()).map(use).orElse(new BudgetUse(0, 0)));
+        name,
+        () ->
+            Optional.ofNullable(calls.termNow())
+                .map(Term::budgets)
+                .map(use)
+                .orElse(new BudgetUse(0, 0)));
   }
 
   private void nameCache(String cache, DoubleSupplier bytes) {

@@ -151,7 +151,8 @@ class SharesIT {
             "Accept: */*");
       }
       var term = cell.engine.calls().termNow();
-      Await.until("all but one pop wait for room", () -> term.popsWithoutCapacity() == 49);
+      Await.until(
+          "all but one pop wait for room", () -> term.budgets().popsWithoutCapacity() == 49);
       quiet.push("q", "p", "hello");
       assertEquals(List.of("hello"), Message.texts(quiet.pop("q", "")));
       assertEquals(200, quiet.get("messages").status());

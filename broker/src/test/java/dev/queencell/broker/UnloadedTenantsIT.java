@@ -211,7 +211,7 @@ class UnloadedTenantsIT extends StateCase {
     client.push("jobs", "p", "a", "b");
     // The lease keeps the tenant in memory.
     var leased = client.pop("jobs", "batch=1&leaseSeconds=600").getFirst();
-    var accounting = cell.engine.calls().term().accounting();
+    var accounting = cell.engine.calls().term().budgets().accounting();
     long ballast = accounting.capacity() - accounting.capacity() / 100;
     var item = "{'queue':'jobs','partition':'%s','payload':1}";
     var fresh = item.formatted("new");

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TenantTotals;
+import dev.queencell.broker.engine.TermBudgets;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.journal.ScratchStorage;
@@ -21,7 +22,6 @@ import dev.queencell.broker.writer.queue.EngineCounters;
 import dev.queencell.broker.writer.queue.QueueIndex;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenants;
-import dev.queencell.platform.process.BudgetUse;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -211,39 +211,15 @@ public final class Term {
     return parts.journal.commitUnderWay();
   }
 
-  /** The pops that wait for memory for their response. */
-  public int popsWithoutCapacity() {
-    return parts.parked.countWithoutCapacity();
-  }
-
-  /** The open messages of all tenants. */
-  public BudgetUse openMessages() {
-    return parts.budget.use();
-  }
-
-  /** The heap that all tenants' queues, groups and partitions are charged. */
-  public BudgetUse accounting() {
-    return parts.accounting.use();
-  }
-
-  /** The bytes that are charged in advance for cursors that don't exist yet. */
-  public long prepaidBytes() {
-    return parts.accounting.prepaidBytes.get();
-  }
-
-  /** The heap of the leases that are kept after their end. */
-  public BudgetUse endedLeases() {
-    return parts.ended.use();
-  }
-
-  /** The changes of cursors that wait in the cursor log for the checkpoint. */
-  public BudgetUse cursorLog() {
-    return parts.cursorWrites.logUse();
-  }
-
-  /** Reads of the writer that wait for their turn. */
-  public int coldReadsWaiting() {
-    return parts.reader.waiting();
+  public TermBudgets budgets() {
+    return new TermBudgets(
+        parts.accounting.use(),
+        parts.accounting.prepaidBytes.get(),
+        parts.budget.use(),
+        parts.ended.use(),
+        parts.cursorWrites.logUse(),
+        parts.parked.countWithoutCapacity(),
+        parts.reader.waiting());
   }
 
   /** The partitions of all tenants, counted from memory and from summaries. */

@@ -160,7 +160,7 @@ class PartitionMemoryIT {
           "the messages have come back and are shelved",
           () -> {
             cell.pass(6_000);
-            return cell.engine.calls().term().openMessages().used() == 0;
+            return cell.engine.calls().term().budgets().openMessages().used() == 0;
           });
       var returned = Weight.of(cell).less(before);
       cell.engine.deleteQueue(TENANT, "open");
@@ -219,7 +219,8 @@ class PartitionMemoryIT {
 
   private record Weight(long heapBytes, long ledgerBytes) {
     static Weight of(EngineFixture cell) {
-      return new Weight(usedAfterCollection(), cell.engine.calls().term().accounting().used());
+      return new Weight(
+          usedAfterCollection(), cell.engine.calls().term().budgets().accounting().used());
     }
 
     Weight less(Weight before) {

@@ -89,10 +89,10 @@ class FullMemoryTest {
   }
 
   private void assertRefused(Executable call) {
-    long usedBytes = calls().term().accounting().used();
+    long usedBytes = calls().term().budgets().accounting().used();
     long refusals = calls().memoryRefusals();
     assertTrue(assertThrows(EngineUnavailableException.class, call).isForMemory());
-    assertEquals(usedBytes, calls().term().accounting().used());
+    assertEquals(usedBytes, calls().term().budgets().accounting().used());
     assertEquals(refusals + 1, calls().memoryRefusals());
   }
 
@@ -208,7 +208,7 @@ class FullMemoryTest {
 
     assertEquals(PushOutcome.Status.QUEUED, outcomes.getFirst().status());
     assertEquals(PushOutcome.MEMORY_FULL, outcomes.getLast().failure());
-    var use = calls().term().accounting();
+    var use = calls().term().budgets().accounting();
     assertEquals(1.1, (double) use.used() / use.capacity(), 0.01);
   }
 
@@ -220,7 +220,8 @@ class FullMemoryTest {
     other.push("a");
     var leases = new ArrayList<List<Received>>();
     var term = calls().term();
-    while (term.accounting().used() < 1.1 * term.accounting().capacity() && leases.size() < 19) {
+    while (term.budgets().accounting().used() < 1.1 * term.budgets().accounting().capacity()
+        && leases.size() < 19) {
       leases.add(jobs.pop(texts.length));
     }
 
@@ -236,17 +237,17 @@ class FullMemoryTest {
     jobs.configure("'delivery':'shared','partitionRate':100,'partitionRateSeconds':16000");
     jobs.push(Collections.nCopies(11, "m").toArray(String[]::new));
     jobs.ack(jobs.pop(1), AckStatus.COMPLETED);
-    long withOneEntry = calls().term().accounting().used();
+    long withOneEntry = calls().term().budgets().accounting().used();
     for (int i = 0; i < 10; i++) {
       simulation.pass(Duration.ofSeconds(1_000));
       jobs.ack(jobs.pop(1), AckStatus.COMPLETED);
     }
 
     long expected = withOneEntry + 10L * 2 * Long.BYTES;
-    assertEquals(expected, calls().term().accounting().used());
+    assertEquals(expected, calls().term().budgets().accounting().used());
     simulation.restartWithLedger(LEDGER_BYTES);
     jobs.view();
-    assertEquals(expected, calls().term().accounting().used());
+    assertEquals(expected, calls().term().budgets().accounting().used());
   }
 
   @Test

@@ -120,16 +120,17 @@ class UnreadPartitionsTest {
     var term = simulation.engine().calls().term();
     take("g", 1);
     push("a", "b");
-    long used = term.accounting().used();
-    long reserved = term.prepaidBytes();
+    long used = term.budgets().accounting().used();
+    long reserved = term.budgets().prepaidBytes();
 
     take("g", 1);
 
     assertEquals(
-        List.of(used, reserved), List.of(term.accounting().used(), 2 * term.prepaidBytes()));
+        List.of(used, reserved),
+        List.of(term.budgets().accounting().used(), 2 * term.budgets().prepaidBytes()));
     assertTrue(reserved > 0);
     start("pinned", "a", 1, 0, null).join();
-    assertEquals(0, term.prepaidBytes());
+    assertEquals(0, term.budgets().prepaidBytes());
   }
 
   @Test
@@ -137,11 +138,12 @@ class UnreadPartitionsTest {
     var term = simulation.engine().calls().term();
     push(IntStream.range(0, 100).mapToObj(i -> "p" + i).toArray(String[]::new));
     take("first", 1);
-    long used = term.accounting().used();
+    long used = term.budgets().accounting().used();
 
     take("second", 1);
 
-    assertEquals(QueueCharge.GROUP_BYTES + "second".length(), term.accounting().used() - used);
+    assertEquals(
+        QueueCharge.GROUP_BYTES + "second".length(), term.budgets().accounting().used() - used);
   }
 
   @Test
