@@ -37,7 +37,7 @@ public final class FilledPartitions {
 
   /** Lists a partition that has got messages, and unlists one that has lost all. */
   public void follow(Partition partition) {
-    boolean isFilled = !partition.isDetached && partition.firstOffset < partition.sealedEnd();
+    boolean isFilled = !partition.isDetached() && partition.firstOffset < partition.sealedEnd();
     if (isFilled == partition.isFilled()) {
       return;
     }

@@ -166,8 +166,8 @@ public final class OpenCommit {
 
   /** Marks a partition for the next checkpoint: its row lags its segments. */
   public void checkpointDue(Partition partition) {
-    if (!partition.checkpointDue) {
-      partition.checkpointDue = true;
+    if (partition.state == Partition.State.CURRENT) {
+      partition.state = Partition.State.CHECKPOINT_DUE;
       checkpointDue.add(partition);
     }
   }
@@ -186,7 +186,7 @@ public final class OpenCommit {
     boolean all = checkpointDue.size() <= rowsMax;
     var some = all ? checkpointDue : checkpointDue.subList(0, rowsMax);
     for (var partition : some) {
-      partition.checkpointDue = false;
+      partition.state = Partition.State.CURRENT;
       if (!willWrite(partition)) {
         rows.contents(partition.id, partition.contents());
       }
@@ -219,11 +219,11 @@ public final class OpenCommit {
   }
 
   public void dropDetached() {
-    checkpointDue.removeIf(partition -> partition.isDetached);
+    checkpointDue.removeIf(Partition::isDetached);
   }
 
   public void drop(Partition partition) {
-    if (partition.checkpointDue) {
+    if (partition.state == Partition.State.CHECKPOINT_DUE) {
       checkpointDue.remove(partition);
     }
   }

@@ -29,6 +29,15 @@ public class Partition extends FilledPartitions.Entry {
   /** Stands for a part of a newly created partition, for which the database has nothing. */
   public static final Part NOTHING_STORED = new Part() {};
 
+  /** How the object stands to its queue and its row. */
+  enum State {
+    CURRENT,
+    /** The row lags the segments, so the {@link OpenCommit} lists the object for a checkpoint. */
+    CHECKPOINT_DUE,
+    /** Not in its queue: it has left memory, or is a copy of rows to be looked at. */
+    DETACHED
+  }
+
   private static final GroupCursor[] NO_CURSORS = {};
 
   public final Queue queue;
@@ -47,10 +56,7 @@ public class Partition extends FilledPartitions.Entry {
   /** Rows of {@code dead_letters} that came from here; see {@link #addDeadLetters}. */
   private long deadLetters;
 
-  boolean checkpointDue;
-
-  /** The object is not in its queue: it has left memory, or is a copy of rows to be looked at. */
-  boolean isDetached;
+  State state = State.CURRENT;
 
   /** Rows below {@link #firstOffset} may still be in the database. */
   private boolean sweepDue;
@@ -178,7 +184,7 @@ public class Partition extends FilledPartitions.Entry {
 
   /** Marks a new object as a detached copy of stored rows. */
   protected final void copyOfRows(long lastDue, long usedMicros, long letters) {
-    isDetached = true;
+    state = State.DETACHED;
     lastDueMicros = lastDue;
     usedAt(usedMicros);
     deadLetters = letters;
@@ -358,7 +364,7 @@ public class Partition extends FilledPartitions.Entry {
     System.arraycopy(cursors, at, grown, at + 1, cursors.length - at);
     grown[at] = cursor;
     cursors = grown;
-    if (!isDetached) {
+    if (!isDetached()) {
       queue.charge.addCursors(cursor.group, 1);
       cursor.group.list(cursor);
     }
@@ -467,7 +473,7 @@ public class Partition extends FilledPartitions.Entry {
 
   /** The open messages whose segments are gone. */
   public long outliving() {
-    if (firstOffset == 0 || (isDetached ? openCount() : queue.copyBytes) == 0) {
+    if (firstOffset == 0 || (isDetached() ? openCount() : queue.copyBytes) == 0) {
       return 0;
     }
     var copied = new Roaring64NavigableMap(false, false);
@@ -505,7 +511,7 @@ public class Partition extends FilledPartitions.Entry {
   }
 
   public boolean isDetached() {
-    return isDetached;
+    return state == State.DETACHED;
   }
 
   public boolean sweepDue() {

@@ -422,7 +422,7 @@ public final class QueueDirectory {
 
   /** Takes an idle partition out of memory; its queue's sums go on counting it. */
   public void detach(Partition partition) {
-    partition.isDetached = true;
+    partition.state = Partition.State.DETACHED;
     partition.queue.filled.follow(partition);
     remove(partition);
     pagedOutCount++;
@@ -435,7 +435,7 @@ public final class QueueDirectory {
 
   /** Takes a partition into memory that was built from its paged-out rows. */
   public void attach(Partition partition) {
-    partition.isDetached = false;
+    partition.state = Partition.State.CURRENT;
     add(partition);
     pagedOutCount = Counts.add(pagedOutCount, -1, "paged-out partitions");
   }

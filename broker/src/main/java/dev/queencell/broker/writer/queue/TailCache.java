@@ -53,7 +53,7 @@ public final class TailCache {
     }
 
     boolean isCompleted() {
-      if (partition.isDetached) {
+      if (partition.isDetached()) {
         return true;
       }
       for (var cursor : partition.cursors()) {
@@ -151,7 +151,7 @@ public final class TailCache {
     detached += partitions;
     if (detached > (young.size() + old.size()) / SWEEP_PARTS) {
       detached = 0;
-      dropIf(partition -> partition.isDetached);
+      dropIf(Partition::isDetached);
     }
   }
 
