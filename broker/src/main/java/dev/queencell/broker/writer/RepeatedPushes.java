@@ -49,14 +49,18 @@ public final class RepeatedPushes implements PushCommand.Attempts {
   private static final long PAGE_BYTES = 2L * 1024 * 1024;
   private static final int REPEATS_MAX = 10_000;
 
-  /** By tenant and name, the latest attempt of each retried push. Guarded by this. */
+  /** The latest attempt of each retried push, by {@code key}. Guarded by this. */
   private final SequencedMap<Long, Object> latest = new LinkedHashMap<>();
 
   private final Map<UUID, Line> lines = new ConcurrentHashMap<>();
+
+  /** Whether any push was ever retried; until then no push takes the lock. */
   private volatile boolean any;
 
+  /** A tenant's waiting searches. The holder of the lock does them all at once. */
   private record Line(ReentrantLock lock, ConcurrentLinkedQueue<Search> waiting) {}
 
+  /** A partition's end; {@code isWhole} if retention can't have deleted from its last minute. */
   private record Tail(SegmentReader.Source source, long end, long nowMicros, boolean isWhole) {
     Address last() {
       return new Address(source.partitionId(), end - 1);

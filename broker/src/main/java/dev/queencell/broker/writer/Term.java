@@ -177,7 +177,6 @@ public final class Term {
     ended.await();
   }
 
-  /** Whether the term ends within that time. */
   public boolean awaitEnd(long waitMs) throws InterruptedException {
     return ended.await(waitMs, TimeUnit.MILLISECONDS);
   }

@@ -43,9 +43,7 @@ public final class Terms {
   private static final String FULL = "too many requests are waiting for the broker";
 
   final Clock clock;
-
   public final EngineCounters counters = new EngineCounters();
-
   public final RepeatedPushes repeatedPushes = new RepeatedPushes();
 
   /** Guarded by this; oldest first. */

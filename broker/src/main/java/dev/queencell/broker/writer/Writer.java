@@ -27,7 +27,6 @@ final class Writer {
   private static final long COMMIT_BYTES_MAX = 8L * 1024 * 1024;
 
   private final WriterParts parts;
-
   private final List<Command> gathered = new ArrayList<>();
 
   /** Index of the gathered command that is being processed; the list's size once all are done. */

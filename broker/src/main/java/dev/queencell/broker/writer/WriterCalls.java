@@ -217,12 +217,12 @@ public final class WriterCalls {
     return run(tenant, () -> WriterTask.of(tenant, body).using(used));
   }
 
-  /** The same without a value. */
+  /** Like {@code onWriter}, without a value; waits for the commit too. */
   public void tell(UUID tenant, Consumer<WriterParts> action) {
     joined(start(tenant, term -> term.tell(tenant, action)));
   }
 
-  /** The same for a function that may wait for reads. */
+  /** Like {@code onWriter}, for a function that reruns after each read until it finishes. */
   public <T> T inSteps(UUID tenant, WriterTask.Steps<T> steps) {
     return run(tenant, () -> new WriterTask<>(tenant, steps));
   }

@@ -25,12 +25,13 @@ final class WriterThread {
   private static final long JOIN_MS = 3_000;
 
   final Term term;
-
   private final RepeatedCommands repeated;
   final Thread thread = Thread.ofPlatform().name("writer").unstarted(this::run);
   private final Set<PopCommand> leftPops = Collections.synchronizedSet(new LinkedHashSet<>());
 
+  /** PostgreSQL has rejected the last commit's rows, so the waiting commands are kept. */
   private volatile boolean refusal;
+
   private volatile Doubt doubt;
 
   /** A commit of unknown outcome, the commands that wait for it, and since when at the latest. */

@@ -13,7 +13,7 @@
  *
  * <p>All state belongs to one <em>term</em>, a period in which this broker owns the database. A
  * failed commit ends the term, and is <em>in doubt</em> if its outcome is unknown; the next term
- * loads the state anew, and finds out.
+ * loads the state anew, and finds out. A tenant <em>moves</em> when its rows go to another broker.
  *
  * <p>Other code calls the subpackage {@code calls}, which reaches the loop through {@link
  * dev.queencell.broker.writer.WriterCalls}.

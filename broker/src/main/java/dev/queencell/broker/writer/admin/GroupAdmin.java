@@ -110,8 +110,8 @@ public record GroupAdmin(
    * Deletes a group on a queue, or for null on all.
    *
    * @param deleteMetadata deletes its subscription too; else that decides where it starts anew
-   * @return how many partitions the group was reading; empty when a {@code Requeue} has to come
-   *     first
+   * @return how many partitions the group was reading; empty, with nothing deleted, while messages
+   *     that only it holds must first be appended again
    */
   public OptionalInt delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
     var groups = beginDeletion(tenant, name, queue, deleteMetadata);

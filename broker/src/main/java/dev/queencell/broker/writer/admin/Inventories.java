@@ -144,6 +144,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
     return tenants.lacksFigures(tenant) ? DiskUsage.UNKNOWN_BYTES : bytesOf(tenant);
   }
 
+  /** A hash of a tenant's inventory, by which a caller sees whether that has changed. */
   public long fingerprint(UUID tenant) {
     var summary = tenants.summary(tenant);
     long ofQueues =

@@ -101,7 +101,7 @@ public record QueueAdmin(
         tenant, QueueCharge.ofConfiguring(known, name, namespace, task, options));
   }
 
-  /** Gives a queue other options. Applications send the same ones at every start. */
+  /** Changes a queue's settings; unchanged ones, as sent at each client's start, cost nothing. */
   public void change(Queue queue, String namespace, String task, QueueOptions options) {
     var before = queue.options();
     if (options.equals(before)

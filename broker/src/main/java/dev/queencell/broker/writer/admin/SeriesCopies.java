@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * category keep at least one value; further values share a fixed {@link Budget}. Thread-safe.
  */
 final class SeriesCopies<T> {
-  /** At some hundred bytes each. */
+  /** The shared budget. A place is some hundred bytes; a tenant's first one is free. */
   private static final int PLACES = 5_000;
 
   /** Four times the groups that the page shows; it prefers those that lost their consumer last. */

@@ -87,7 +87,7 @@ public record DeadLetterCalls(Term term) {
     return step(job, List.of()).job();
   }
 
-  /** Returns when every turn that is under way now has ended. */
+  /** Returns when every action that is now {@code inTurn} has ended. */
   public void awaitTurns() {
     term.deadLetterTurns.holders().forEach(tenant -> inTurn(tenant, () -> true));
   }

@@ -51,7 +51,7 @@ public record EntryCalls(Term term) {
     return tenants.stream().filter(term.tenants::isUnloaded).collect(Collectors.toSet());
   }
 
-  /** Notes when a tenant that has had its turn may have a due entry again. */
+  /** Puts a tenant from {@code awaitDue} back on the schedule, for its next due entry. */
   public void schedule(EntryKey.Kind kind, UUID tenant, long atMicros) {
     term.parts.entries.schedule(kind).again(tenant, atMicros);
   }

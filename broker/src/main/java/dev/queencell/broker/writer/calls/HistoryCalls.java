@@ -95,7 +95,6 @@ public record HistoryCalls(WriterCalls calls) {
     return calls.onWriter(scope.tenant(), writer -> writer.backlogSamples.chart(scope));
   }
 
-  /** Samples the backlogs of the loaded tenants. */
   public static void sampleBacklogs(Term term) {
     WriterCalls.joined(term.tell(null, writer -> writer.backlogSamples.take()));
   }

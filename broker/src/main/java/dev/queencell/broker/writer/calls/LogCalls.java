@@ -61,6 +61,8 @@ public record LogCalls(WriterCalls calls) {
     private final int partitionsMax;
     private final Set<Long> ids = new HashSet<>();
     private final TreeMap<MessageOrder, PartitionState> byEnd = new TreeMap<>();
+
+    /** Partitions last written before this may be missing from the result. */
     private MessageOrder horizon = MessageOrder.FIRST;
 
     Newest(int partitionsMax) {

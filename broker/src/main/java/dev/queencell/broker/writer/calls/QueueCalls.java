@@ -175,7 +175,6 @@ public record QueueCalls(WriterCalls calls) {
     return calls.inOneTerm(QueueCalls::storedBytes);
   }
 
-  /** The same in one term. */
   public static Map<UUID, Long> storedBytes(Term term) {
     var bytes = new HashMap<UUID, Long>();
     for (var some :

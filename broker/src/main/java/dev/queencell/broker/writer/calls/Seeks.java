@@ -35,7 +35,7 @@ public record Seeks(WriterCalls calls) {
   /** A seek over more partitions, or over many open messages, is several commits. */
   private static final int PARTITIONS_PER_MOVE = 1_000;
 
-  /** Seeks to a time; {@code offsets} reads the first offsets of partitions since then. */
+  /** Seeks to a time (MAX_VALUE: the end); {@code offsets} reads the first offsets since then. */
   public int seek(
       CursorKey key, long since, int groupsMax, Function<long[], Map<Long, Long>> offsets) {
     var tenant = key.tenant();
@@ -189,7 +189,7 @@ public record Seeks(WriterCalls calls) {
   /**
    * Ends deferred messages before a seek or a purge, in one commit for each {@link DeferredSweep}.
    *
-   * @param end sweeps the deferred messages below this offset
+   * @param end sweeps the deferred messages below this offset, from the highest down
    * @return the messages that are gone by this, since only their copies were stored
    */
   public long sweepDeferred(
@@ -223,8 +223,7 @@ public record Seeks(WriterCalls calls) {
   private record Move(long partition, long passed, long start, boolean needsRead) {}
 
   /**
-   * The partitions that a seek affects: a move for each in memory, and the number of paged-out
-   * ones.
+   * The partitions that a seek affects: a move for each in memory, and a count of the others.
    *
    * @param skipped what a search for the seek's direction may skip; null if no search is needed
    */

@@ -58,7 +58,6 @@ public record TransactionCalls(WriterCalls calls) {
         .thenApply(outcome -> counted(request, outcome, calls.terms.counters));
   }
 
-  /** Does a transaction in a term. */
   static Outcome execute(Request request, TransactionParticipant participant, Term term) {
     var outcome = WriterCalls.joined(post(request, List.of(participant), term, null));
     return counted(request, outcome, term.counters);

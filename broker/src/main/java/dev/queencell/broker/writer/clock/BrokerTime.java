@@ -69,8 +69,8 @@ public final class BrokerTime {
   }
 
   /**
-   * The present time by two clocks. One that is behind the stored times is wrong. If both are
-   * possible, the earlier one counts, since it makes nothing expire too soon.
+   * The broker time after an outage, by two wall clocks. One that is behind the stored times is
+   * wrong. If both are possible, the earlier one counts, since it makes nothing expire too soon.
    */
   private long estimate(long byBroker, long byDatabase) {
     boolean trustsDatabase =

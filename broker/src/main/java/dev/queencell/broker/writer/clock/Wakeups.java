@@ -42,7 +42,6 @@ public final class Wakeups<T> {
     return wakeup;
   }
 
-  /** Cancels a wakeup, unless it is null. */
   public static void cancel(Wakeup<?> wakeup) {
     if (wakeup != null) {
       wakeup.cancel();

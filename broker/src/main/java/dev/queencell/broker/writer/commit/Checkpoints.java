@@ -39,7 +39,6 @@ public final class Checkpoints {
   private final SequencedMap<Long, Contents> rolledForward = new LinkedHashMap<>();
 
   private long nextCheckpointNanos;
-
   private boolean stopping;
 
   public Checkpoints(
@@ -66,7 +65,6 @@ public final class Checkpoints {
     return !rolledForward.isEmpty() || cursorWrites.isRestoring();
   }
 
-  /** Adds the next rolled-forward partitions to the open commit. */
   void addRolledForward() {
     for (int i = 0; i < CHECKPOINT_ROWS_MAX && !rolledForward.isEmpty(); i++) {
       var row = rolledForward.pollFirstEntry();
@@ -83,6 +81,7 @@ public final class Checkpoints {
     boolean isDue = !rollsForward() && untilDueNanos(nanoTime) == 0;
     // The log takes new pages, and an update of a cursor's row does not.
     boolean mayLog = !isDue && !stopping && disk.marksPassed() == 0;
+    // A stamp of 0 writes the cursors to their rows instead of the log.
     long logStamp = mayLog ? commit.nowMicros() : 0;
     cursorWrites.close(commit.rows(), logStamp, retention::completed);
     if (isDue) {

@@ -67,7 +67,6 @@ public final class JournalStage implements AutoCloseable {
     executor = host.newJournalExecutor().orElse(null);
   }
 
-  /** Whether another thread writes commits beside the writer. */
   public boolean hasThread() {
     return executor != null;
   }

@@ -18,7 +18,7 @@ public abstract class Command {
   /** The number of commits with this command that the database has refused. */
   private int strikes;
 
-  /** The eviction step at which the command last lacked memory; negative for never. */
+  /** How often tenants had been unloaded when the command last lacked memory; -1 for never. */
   private long lackedAtStep = -1;
 
   /** When the command first waited for the destinations of timers, in broker time. */
@@ -83,7 +83,7 @@ public abstract class Command {
     return ++strikes;
   }
 
-  /** Notes that the command lacks memory; false if it did so at this eviction step before. */
+  /** Notes that the command lacks memory; false if no unloading came since the last time. */
   public boolean lackMemoryAt(long evictionStep) {
     boolean isNew = lackedAtStep != evictionStep;
     lackedAtStep = evictionStep;

@@ -57,7 +57,7 @@ public final class Inbox {
   /** The fewest commands to decide during a commit; any later command waits a commit longer. */
   private static final int OVERLAP_COMMANDS_MIN = 16;
 
-  /** How long a lagging tenant ends pauses; a slower consumer loses little by a paced commit. */
+  /** How long a lagging tenant's pops and acks end pauses; a slower consumer gains little. */
   private static final long EXPEDITE_NANOS = 20_000_000;
 
   private final Clock clock;

@@ -37,7 +37,7 @@ final class TenantCommands {
 
   /**
    * Takes commands of at most so many bytes together, and returns their bytes. Only pops and
-   * acknowledgements pass a body that does not fit: an empty task may wait for all before it.
+   * acknowledgements pass a body that does not fit: other commands may rely on all before them.
    */
   long pollSmall(List<Command> into, int commandsMax, long bytesMax) {
     long taken = 0;

@@ -20,10 +20,13 @@ public abstract class WriterCommand<T> extends Command {
 
   /** The callbacks by which a command has the writer finish, resume or abandon it. */
   public interface Processor {
+    /** The command is decided, and gets its response after the open commit. */
     void finished(WriterCommand<?> command);
 
+    /** Processes a waiting command again from its start. */
     void resume(Command command);
 
+    /** Forgets a waiting command, and sends no response. */
     void abandon(WriterCommand<?> command);
   }
 

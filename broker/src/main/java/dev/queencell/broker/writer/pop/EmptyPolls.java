@@ -16,7 +16,6 @@ final class EmptyPolls {
 
   private long servedNanos;
 
-  /** Notes that a pop of the group has got messages. */
   void served(long nanoTime) {
     if (responses == null) {
       responses = new Throttle(RESPONSES_PER_SECOND, RESPONSES_BURST, nanoTime);

@@ -23,7 +23,7 @@ public final class GroupPops implements Group.Consumers {
   /** Pops on one partition, by its name. */
   final Map<String, SequencedSet<PopCommand>> byName = new HashMap<>();
 
-  /** The short polls among them. */
+  /** The short polls among {@code byName}. */
   final Map<String, Set<PopCommand>> shortPollsByName = new HashMap<>();
 
   /** The partitions whose pops by name the next match must try. */
@@ -33,14 +33,12 @@ public final class GroupPops implements Group.Consumers {
   final Set<PopCommand> shortPolls = new LinkedHashSet<>();
 
   final BatchLinger linger = new BatchLinger();
-
   final EmptyPolls polls = new EmptyPolls();
 
-  /** The groups that the next match looks at; shared by all groups. */
+  /** The marked groups: one set for the whole writer, which the next match empties. */
   private final Set<GroupPops> touched;
 
   private final DiscoveryPops discovery;
-
   private final PopHooks hooks;
 
   public GroupPops(Group group, Set<GroupPops> touched, DiscoveryPops discovery, PopHooks hooks) {
@@ -82,6 +80,7 @@ public final class GroupPops implements Group.Consumers {
   @Override
   public void touchAll() {
     markedNames.addAll(byName.keySet());
+    // Null names no partition: this marks only the group itself.
     touch(null);
   }
 
@@ -103,6 +102,7 @@ public final class GroupPops implements Group.Consumers {
     } else {
       byName.computeIfAbsent(name, key -> new LinkedHashSet<>(2)).add(pop);
       markedNames.add(name);
+      // So the queue knows who waits for this name, even before the partition exists.
       group.queue.addAwaiting(name, group);
       if (!pop.waits) {
         shortPollsByName.computeIfAbsent(name, _ -> new LinkedHashSet<>(2)).add(pop);

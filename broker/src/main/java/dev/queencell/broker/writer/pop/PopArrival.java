@@ -34,7 +34,6 @@ public record PopArrival(
   /** Pops add no rows that count as storage beyond this share of a quota; pushes need the rest. */
   private static final double QUOTA_SHARE_MAX = 0.75;
 
-  /** Subscribes the group of a new pop, and parks the pop for the next match. */
   public void arrive(PopCommand pop) {
     var request = pop.request;
     if (pop.isOver()) {
@@ -85,9 +84,9 @@ public record PopArrival(
   }
 
   /**
-   * A pop's group, created if need be. If a deletion of it once began and never ended, that is
-   * forgotten: the group still pops, so it completes the messages that the deletion has requeued,
-   * and no later group need inherit them.
+   * A pop's group, created if need be. If a deletion of it once began and never ended, the queue's
+   * note of that is cleared (time 0): the group still pops, so it completes the messages that the
+   * deletion has requeued, and no later group need inherit them.
    */
   static Group groupOf(QueueDirectory directory, Queue queue, PopRequest request) {
     var group = directory.group(queue, request.group());

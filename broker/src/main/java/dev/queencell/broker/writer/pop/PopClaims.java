@@ -20,7 +20,6 @@ final class PopClaims {
   static final long RESPONSE_BYTES_MAX = 32L * 1024 * 1024;
 
   final PopCommand pop;
-
   final Basket basket;
   private final Cursors cursors;
 

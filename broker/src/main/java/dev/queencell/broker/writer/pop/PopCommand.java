@@ -105,7 +105,6 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   boolean metLargeMessage;
 
   public final PopReads reads = new PopReads();
-
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
   private final Calls calls;
   private volatile boolean cancelled;
@@ -123,7 +122,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   /** Whether the groups that the pop has asked conflate, which its response reports. */
   volatile PopResult.Policy policy = PopResult.Policy.PLAIN;
 
-  /** The bound of open messages has kept messages from the pop. */
+  /** A cursor at the open limit has kept messages from the pop; its empty response says so. */
   volatile boolean limited;
 
   private PopResult served;

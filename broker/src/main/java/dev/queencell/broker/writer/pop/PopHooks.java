@@ -3,7 +3,7 @@ package dev.queencell.broker.writer.pop;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.writer.queue.Group;
 
-/** Lets a feature that pops for others follow and limit its own pops. {@code targets} does. */
+/** Lets {@code targets} follow and limit the deliverer's pops. It is called for every pop. */
 public interface PopHooks {
   /** False ends a new pop without messages. */
   boolean admits(PopRequest request);
@@ -14,8 +14,10 @@ public interface PopHooks {
   /** Whether the feature will pop for a group as soon as a message is due. */
   boolean popsFor(Group group);
 
+  /** Notes that an admitted pop begins to wait in a group; not called for a discovery pop. */
   void parked(PopRequest request, Group group);
 
+  /** Notes that a pop has taken messages, once for each partition and before their commit. */
   void served(PopRequest request, Group group);
 
   /** Notes that a group may have a message ready, or has lost a parked pop. */

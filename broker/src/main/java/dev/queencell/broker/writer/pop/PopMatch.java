@@ -36,7 +36,6 @@ public record PopMatch(
     ParkedPops parked,
     PopServer server) {
 
-  /** Serves the parked pops of every group that was marked since the last pass. */
   public void run(long nanoTime) {
     if (!touched.isEmpty()) {
       var groups = new ArrayList<>(touched);

@@ -42,7 +42,7 @@ final class PopReads implements Rotation.Reads {
 
   private int rounds;
 
-  /** The pop has had its last call. */
+  /** The pop's deadline has come (its last call), so it waits for no further read. */
   private boolean over;
 
   @Override
@@ -50,7 +50,7 @@ final class PopReads implements Rotation.Reads {
     return rounds < ROUNDS_MAX && !over;
   }
 
-  /** Notes a rotation's answer: 0, or when to ask again. True if the pop waits. */
+  /** True if the pop waits for its rotation, until {@code untilMicros}; 0 means no wait. */
   boolean awaitRotation(Group group, long untilMicros, WriterClock clock) {
     awaitsRotation = untilMicros != 0 && mayGoOn();
     if (awaitsRotation && wakeupMicros != untilMicros) {

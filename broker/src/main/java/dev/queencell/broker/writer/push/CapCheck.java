@@ -137,6 +137,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
     if (timers == 0) {
       return CapVerdict.EXCEEDS;
     }
+    // The destinations of pending timers; null while they are being read.
     var promised = entries.timerDestinations.of(command, queue);
     if (promised == null) {
       return CapVerdict.READING;

@@ -142,7 +142,7 @@ final class QueueFlow {
     return limit != UNLIMITED;
   }
 
-  /** Whether nothing is left to watch. */
+  /** Whether no group is late and no limit is set, so that the queue needs no more reviews. */
   boolean isCalm() {
     return readers.isEmpty() && !isSlowed();
   }

@@ -92,7 +92,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
     return new Destination(job.order().destination(), partitions.findAny().orElse(null));
   }
 
-  /** Moves letters as far as the destination takes them; true when the job has advanced. */
+  /** Moves letters until one meets an obstacle ({@code waitsFor}); true if the job advanced. */
   private boolean append(
       Appends appends,
       QueueDirectory directory,

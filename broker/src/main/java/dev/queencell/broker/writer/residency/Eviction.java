@@ -49,12 +49,12 @@ public final class Eviction {
   private static final long SILENCE_MICROS = TimeUnit.HOURS.toMicros(1);
 
   /**
-   * The same while memory is short. Also the least time between the unloading of a tenant and its
-   * next load in the background.
+   * The idle time while memory is short. Also the least time between the unloading of a tenant and
+   * its next load in the background.
    */
   private static final long SHORT_SILENCE_MICROS = TimeUnit.SECONDS.toMicros(10);
 
-  /** The same while memory is nearly full. */
+  /** The idle time while memory is nearly full. */
   private static final long FULL_SILENCE_MICROS = TimeUnit.SECONDS.toMicros(1);
 
   /** A larger tenant loads more slowly, so it must be idle for longer: 35 minutes for a GiB. */
@@ -84,7 +84,7 @@ public final class Eviction {
   private final TenantUnloader unloader;
   private final Residency residency;
 
-  /** See {@code Host.unloadsAtOnce}. */
+  /** For tests and the warm-up: every tenant is unloaded as soon as it is not in use. */
   private final boolean atOnce;
 
   /** The tenants that have been chosen, each with the sizes of its queues that have left. */
@@ -97,7 +97,7 @@ public final class Eviction {
   private boolean wasExceeded;
   private long reviewAtMicros;
 
-  /** The number of reviews that have unloaded a tenant, or have left some for the next review. */
+  /** Counts the reviews that made progress; a command that lacks memory retries while it rises. */
   private long steps;
 
   public Eviction(
@@ -313,7 +313,7 @@ public final class Eviction {
     return true;
   }
 
-  /** The summary is null for a tenant without queues. */
+  /** Records a tenant as partly or wholly unloaded; the summary is null if it has no queues. */
   private void noteLeft(UUID tenant, TenantSummary summary) {
     if (unloader.hasQueues(tenant)) {
       residency.leaveInPart(tenant, summary);

@@ -9,7 +9,7 @@ import java.util.UUID;
 
 /**
  * Decides whether a tenant that is to be loaded fits in memory. It records the size of the largest
- * one that did not fit in the last round of loads, so that {@link Eviction} makes room for it.
+ * one that did not fit when loads were last considered, so that {@link Eviction} makes room for it.
  */
 public final class LoadAdmission {
   /** A tenant of up to this much heap is <em>small</em>, and so is one without a summary. */
@@ -17,7 +17,8 @@ public final class LoadAdmission {
 
   /**
    * A load may overdraw the memory for tenants by this fraction, so that a tenant that once fitted
-   * can be loaded again. The second half is reserved for the requests of small tenants.
+   * can be loaded again. Half of that is a reserve, for wanted small tenants and for tenants larger
+   * than the whole capacity.
    */
   private static final double OVERDRAFT = 0.1;
 
@@ -54,7 +55,7 @@ public final class LoadAdmission {
 
   /**
    * Admits a tenant's load, or else notes the memory that it lacks. A tenant that can never fit is
-   * admitted too, since waiting would not help it.
+   * admitted too, since waiting would not help: its read then exceeds its bound, and it is refused.
    *
    * @param isWanted requests wait for the tenant
    */
@@ -73,12 +74,12 @@ public final class LoadAdmission {
     return false;
   }
 
-  /** The most heap that a load may take. */
+  /** The free heap with the overdraft. A load's read is aborted beyond this bound. */
   static long availableBytes(BudgetUse use) {
     return (long) (use.capacity() * (1 + OVERDRAFT)) - use.used();
   }
 
-  /** Whether a tenant that has outgrown the bound of its load may fit once others have left. */
+  /** After a read that exceeded {@code triedBytes}: whether unloading others may make room. */
   boolean mayFitLater(UUID tenant, long triedBytes) {
     long mostBytes = neededBytesMax();
     return triedBytes < mostBytes && heapBytes(tenant) < mostBytes;

@@ -87,7 +87,7 @@ public record Removals(
     return true;
   }
 
-  /** The same before a tenant's rows are deleted; cancels its backfills and requeues. */
+  /** Unloads a tenant whose rows are to be deleted, after cancelling its background work. */
   public boolean discard(UUID tenant) throws SQLException {
     directory.queuesOf(tenant).forEach(queue -> queue.activity.cancelWalks());
     directory.groupsOf(tenant, null).forEach(Group::cancelDeletion);

@@ -61,7 +61,7 @@ public final class Residency {
   /** A tenant that takes more heap is <em>large</em>. */
   private static final long LARGE_BYTES = 8L << 20;
 
-  /** So is a tenant whose load has to read more rows of open messages, as after a crash. */
+  /** A tenant is large too if its load reads more rows of uncompleted messages than this. */
   private static final int SHARED_OPEN_ROWS_MAX = 5_000;
 
   /**
@@ -73,14 +73,14 @@ public final class Residency {
   /** The pause after a load, in multiples of the load's duration. */
   private static final int REST_FACTOR = 2;
 
-  /** The same after a failed load, with its least length. */
+  /** How long a failed tenant is refused, in multiples of its load's duration, and at least. */
   private static final int FAILURE_REST_FACTOR = 20;
 
   private static final long FAILURE_REST_MICROS_MIN = 10 * SECOND_MICROS;
 
   /**
-   * The same after a load in the background, with its longest length. Most of these follow a start,
-   * when the compiler needs the CPU too, and a cell at its cap holds up every request.
+   * The pause after a background load, with its longest length. Most of these follow a start, when
+   * the compiler needs the CPU too, and a cell at its cap holds up every request.
    */
   private static final int BACKGROUND_REST_FACTOR = 8;
 
@@ -272,7 +272,7 @@ public final class Residency {
     }
   }
 
-  /** Records a tenant's request, and starts any load; true if its commands need not wait. */
+  /** Notes a request, and asks for its tenant's load; true if it can be served or refused now. */
   public boolean request(UUID tenant) {
     long now = clock.now();
     if (!tenants.isUnloaded(tenant)) {
@@ -287,7 +287,7 @@ public final class Residency {
     return false;
   }
 
-  /** The refusal of an admitted command; null unless its tenant is unloaded. */
+  /** Why a command that {@code request} let pass is refused; null if its tenant is in memory. */
   public EngineUnavailableException refusal(UUID tenant) {
     if (!tenants.isUnloaded(tenant)) {
       return null;

@@ -23,7 +23,7 @@ import java.util.Map;
  * size, when the broker stops. A crash loses it, so no delivery guarantee may depend on it.
  *
  * <p>It also includes the in-memory state of the uncompleted messages, so that a load reads none of
- * their rows. An instance restores one state; call its methods in their declared order.
+ * their rows. To restore: {@code open}, {@code restoreNext} until false, {@code restoreCursors}.
  *
  * @param filledOrder the ids of the partitions with messages, in the order in which they got their
  *     first

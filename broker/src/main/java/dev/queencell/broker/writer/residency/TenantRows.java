@@ -41,7 +41,7 @@ import java.util.stream.Stream;
  * exhaust it.
  */
 public final class TenantRows {
-  /** Most unleased open messages are offloaded, so only their rows take heap, for a while. */
+  /** Most uncompleted messages without a lease get no object: only their rows count, briefly. */
   private static final int OPEN_ROW_BYTES = 160;
 
   // These may be millions, so the loader takes each row out as it makes the object.
@@ -67,7 +67,6 @@ public final class TenantRows {
   final Map<Long, SavedQueue> saved = new LinkedHashMap<>();
 
   final List<Long> savedIds = new ArrayList<>();
-
   private long bytesLeft;
   private long openRowsLeft;
 
@@ -113,7 +112,7 @@ public final class TenantRows {
     }
   }
 
-  /** Unread partitions take turns in the order in which they are built. */
+  /** Puts the partitions in their saved order: pops first visit them as they were built. */
   private void sortPartitions() {
     var byId =
         partitions.stream()

@@ -196,7 +196,7 @@ public record TenantUnloader(
     windows.remove(partition);
   }
 
-  /** From when the metrics page needs no series of the tenant's groups. */
+  /** From when the tenant's lagging groups have been idle too long for the metrics page. */
   long dormantMicros(UUID tenant) {
     return backlogs.lag(tenant).dormantAtMicros();
   }

@@ -9,6 +9,7 @@
  * steps. {@code Eviction} chooses the tenants that leave, usually by their <em>silence</em>, the
  * time since they were last used. A busy tenant is first <em>drained</em>: its new requests wait,
  * while those under way end. {@code TenantUnloader} then makes the summary, and a {@code
- * SavedQueue} with what the other rows lack.
+ * SavedQueue} with what the other rows lack. A tenant <em>moves</em> when its rows are copied to
+ * another broker; its requests are refused meanwhile.
  */
 package dev.queencell.broker.writer.residency;

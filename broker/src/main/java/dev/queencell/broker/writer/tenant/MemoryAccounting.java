@@ -92,7 +92,7 @@ public final class MemoryAccounting {
     return budget.free() < -budget.capacity() / OVERDRAFT_PARTS - reserveBytes;
   }
 
-  /** Whether some bytes fit the overdraft for spooled pushes and leases, a tenth of the whole. */
+  /** Whether bytes fit with a tenth overdrawn, as leases and already accepted pushes may. */
   public boolean admitsOverdraft(long bytes) {
     return noted(bytes <= 0 || bytes <= budget.free() + budget.capacity() / OVERDRAFT_PARTS);
   }
@@ -142,7 +142,7 @@ public final class MemoryAccounting {
     return budget.free() - potentialBytes(tenant) < budget.capacity() / 2;
   }
 
-  /** The heap that is left for open messages. */
+  /** The heap that is left for uncompleted messages, with their reserve. */
   public long openMessageBytes() {
     return Math.max(0, budget.free()) + reserveBytes;
   }

@@ -42,7 +42,7 @@ public final class Tenant {
     }
   }
 
-  /** How far a tenant's move to or from another cell has come. */
+  /** How far the transfer of a tenant's rows to or from another cell has come. */
   public enum Move {
     NONE,
     UNDER_WAY,
@@ -80,13 +80,14 @@ public final class Tenant {
 
   volatile Move move = Move.NONE;
   volatile TenantTotals sums = TenantTotals.NONE;
+
+  /** Whether the storage quota was used up at its last check. */
   volatile boolean wasFull;
 
   /** The limits that the last request named; null before the first. */
   volatile TenantLimits namedLimits;
 
   volatile TenantLimits storedLimits = TenantLimits.UNKNOWN;
-
   private volatile State state = State.EMPTY;
   private volatile TenantSummary summary;
 

@@ -38,7 +38,6 @@ public final class Tenants {
   private final Map<TenantLimits, TenantLimits> sharedLimits = new ConcurrentHashMap<>();
 
   private final Map<UUID, Tenant> byId = new ConcurrentHashMap<>();
-
   private final SequencedSet<Tenant> loaded = new LinkedHashSet<>();
 
   /** Reads limits, sums and moves, before the term serves. */
@@ -109,7 +108,7 @@ public final class Tenants {
     return summary != null && !summary.isKnown();
   }
 
-  /** The summaries of those tenants. */
+  /** The summaries of all unloaded tenants. */
   public Stream<TenantSummary> summaries() {
     return all().stream().map(Tenant::summary).filter(Objects::nonNull);
   }
@@ -191,7 +190,7 @@ public final class Tenants {
     change(id, tenant -> tenant.sums = tenant.sums.plus(more));
   }
 
-  /** The storage quota's last result for a tenant, which the spool uses between two terms. */
+  /** Whether its storage quota was last found used up; decides on pushes between two terms. */
   public boolean wasFull(UUID id) {
     var tenant = find(id);
     return tenant != null && tenant.wasFull;
