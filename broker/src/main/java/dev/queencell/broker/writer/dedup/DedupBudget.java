@@ -47,7 +47,7 @@ public final class DedupBudget {
     this.forgot = forgot;
   }
 
-  /** Keys of a window that may be read whole. */
+  /** The most keys that a window may have to be read whole. */
   long readKeysMax() {
     return Math.min(share.getAsLong() / 2, WINDOW_BYTES_MAX) / DedupWindow.ENTRY_BYTES;
   }

@@ -75,7 +75,7 @@ final class DedupRead {
 
   DedupWindow window;
 
-  /** The most keys of a window that waits for {@link #planMeasured}; 0 for any other. */
+  /** The size in keys, at most, of a window left for {@link #planMeasured} to read; else 0. */
   long measuredKeys;
 
   private StoredKeys keys;
@@ -110,7 +110,7 @@ final class DedupRead {
    * @param indexes the index grows too, so that later searches read less
    */
   void planSearch(Set<TransactionKey> asked, long below, boolean indexes) {
-    // First, before a later survey stores ranges that begin behind this read's instant.
+    // First, before a later survey stores ranges that begin after this read's sinceMicros.
     steps.addFirst(() -> search(asked, below, indexes));
   }
 
@@ -118,7 +118,7 @@ final class DedupRead {
   void planMinted(TransactionKey key) {
     steps.add(() -> findMinted(key, 0));
     if (timeShift != null) {
-      // An id from before a move holds the broker time of the former cell.
+      // An id from before the tenant moved here holds the broker time of its former cell.
       steps.add(() -> findMinted(key, timeShift.latestMicros()));
     }
   }
@@ -184,7 +184,6 @@ final class DedupRead {
 
   private void readWhole(long first) {
     window = new DedupWindow(sinceMicros);
-
     planPages(first, nextOffset, (from, to) -> keys.each(from, to, into(window)));
   }
 

@@ -34,7 +34,7 @@ public final class DedupWindows {
   /** A window's ranges are brought up to date whenever it has forgotten so many offsets. */
   private static final int SURVEY_OFFSETS = 65_536;
 
-  /** Searches for UUIDv7 between two surveys that pass as retries and build no index. */
+  /** So many searches for UUIDv7 between two surveys count as clients' retries: no index grows. */
   private static final int RETRIES_MAX = 16;
 
   private final OpenCommit commit;
@@ -112,7 +112,6 @@ public final class DedupWindows {
 
   private DedupWindow window(Partition partition) {
     if (Partition.NOTHING_STORED.equals(partition.dedupPart())) {
-
       budget.admit(partition, new DedupWindow(Long.MIN_VALUE));
     }
     return PartitionKeys.of(partition).window;
@@ -157,7 +156,7 @@ public final class DedupWindows {
     }
   }
 
-  /** A partition without a window gets no keys, so the read misses none. */
+  /** Drops the window and reads it anew. No key is added without one, so the read misses none. */
   private void readWindow(Partition partition) {
     budget.remove(partition);
     var read = new DedupRead(partition, since(partition));
@@ -232,6 +231,7 @@ public final class DedupWindows {
     readNext(partition);
   }
 
+  /** Starts a survey if an eviction from an offset on has crossed a multiple of SURVEY_OFFSETS. */
   private void forgot(Partition partition, long from) {
     var window = PartitionKeys.of(partition).window;
     if (from / SURVEY_OFFSETS != window.forgottenBelow() / SURVEY_OFFSETS) {
@@ -242,7 +242,7 @@ public final class DedupWindows {
     }
   }
 
-  /** Other reads take their turns between the turns of this one. */
+  /** Runs a read to its end, a few steps at a time, so that other reads get turns in between. */
   private void run(DedupRead read, Runnable then) {
     reader.ask(
         read.tenant,

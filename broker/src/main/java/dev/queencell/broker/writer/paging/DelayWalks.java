@@ -61,6 +61,7 @@ public record DelayWalks(
   private void takeDueBacklog(PartitionRead read, PagedReads.Page page) {
     var paged = PagedQueue.of(read.queue);
     paged.isDuePageAwaited = false;
+    // Has each group's waiting pops served again; null singles out no partition.
     read.queue.groups.values().forEach(group -> group.consumers.touch(null));
     for (int i = 0; i < read.rows.size(); i++) {
       long dueMicros = read.rows.get(i).dueMicros();

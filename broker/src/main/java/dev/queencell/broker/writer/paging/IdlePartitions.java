@@ -53,7 +53,7 @@ public final class IdlePartitions implements Activity {
   /** Longest idle first. A listed partition may have work again, or be resident or deleted. */
   private final ArrayDeque<Partition> recent = new ArrayDeque<>(0);
 
-  /** The same for partitions that have had work more than once, and so are likely to again. */
+  /** Like {@link #recent}, for partitions that have had work repeatedly, and likely will again. */
   private final ArrayDeque<Partition> recurring = new ArrayDeque<>(0);
 
   // How many partitions of each list the review under way has yet to visit.
@@ -247,7 +247,7 @@ public final class IdlePartitions implements Activity {
     }
   }
 
-  /** Whether one of the queue's many groups pops a partition by name, and few others. */
+  /** Whether, in a queue of many groups, one pops this partition by name and only few others. */
   private boolean belongsToSmallGroup(Partition partition) {
     int few = all.sizes.kept();
     if (queue.groups.size() <= few) {
@@ -343,7 +343,7 @@ public final class IdlePartitions implements Activity {
     return Math.min(count(), recent.size() + recurring.size()) > all.sizes.kept() * 3 / 2;
   }
 
-  /** How many partitions have to leave before their time. */
+  /** How many idle partitions exceed the bound, and so must leave early; may be negative. */
   private int excess() {
     if (count() <= all.shortSizes.waiting()) {
       return 0;
@@ -361,6 +361,7 @@ public final class IdlePartitions implements Activity {
 
   /** Whether all idle partitions exceed that bound, with the recurring ones. */
   @Override
+  /** Whether the idle partitions, recurring ones included, exceed their bound plus the slack. */
   public boolean isCrowded() {
     return count() > sizes().waiting() + sizes().slack();
   }
@@ -449,6 +450,7 @@ public final class IdlePartitions implements Activity {
     return removed;
   }
 
+  /** Offers the oldest partitions during an excess, but leaves {@code floor} idle ones. */
   private void trim(int floor, Predicate<Partition> evicts) {
     boolean takesRecurring = !sizes().keepsRecurring();
     for (var list : takesRecurring ? List.of(recurring, recent) : List.of(recent)) {

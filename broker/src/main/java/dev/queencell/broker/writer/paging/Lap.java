@@ -57,15 +57,16 @@ public final class Lap extends Rotation {
   /** In the order of admission. Cursors that had nothing due stay until {@link #dropUnserved}. */
   private SequencedSet<GroupCursor> window = Collections.emptyNavigableSet();
 
-  /** The lap has passed the partitions up to this id. */
+  /** The lap has passed the partitions up to this id; {@link #NOT_BEGUN} without a lap. */
   private long atId = NOT_BEGUN;
 
   /** The lap ends here, so that a stream of new partitions can't prolong it for ever. */
   private long endId;
 
+  /** {@link #endId} was raised once in this lap, to cover partitions created meanwhile. */
   private boolean isExtended;
 
-  /** Whether the lap has skipped ids, or has passed some before its tenant was loaded. */
+  /** The lap skipped ids or was reloaded, so its end can't narrow the bounds of the backlog. */
   private boolean hasGap;
 
   final Samples samples = new Samples();
@@ -198,7 +199,7 @@ public final class Lap extends Rotation {
     }
   }
 
-  /** Fills the window up to a size; true if a paged-out partition may be next before that. */
+  /** Fills the window up to a size; true if it stops short since a page must be read first. */
   boolean fillFromMemory(int size) {
     var own = PagedQueue.of(group.queue).groups.getOrDefault(group, new PagedGroup());
     long lastId = directory.lastPartitionId();

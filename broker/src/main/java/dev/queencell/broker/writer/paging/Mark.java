@@ -4,7 +4,7 @@ import dev.queencell.broker.writer.queue.Partition;
 
 /** What {@link IdlePartitions} knows of a partition, packed into its {@code activityBits}. */
 enum Mark {
-  /** See {@code Activity}. */
+  /** Some group has yet to complete a pushed message, so the plan's cap counts the partition. */
   HAS_WORK(1),
   /** A recent push keeps the partition in memory. */
   FRESH(2),

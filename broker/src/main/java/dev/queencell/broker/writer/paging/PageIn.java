@@ -67,7 +67,6 @@ public record PageIn(
         },
         _ -> {
           if (end(read)) {
-
             boolean isLast = read.rows.size() < rowsMax && read.leftOut.isEmpty();
             var next = isLast ? null : read.rows.getLast().positionIn(order);
             then.accept(read, new PagedReads.Page(read.partitions(cursors), next));
@@ -174,7 +173,6 @@ public record PageIn(
       cursor.stored().attach();
       cursor.reconsider();
     }
-
     for (var group : partition.queue.filled.subscribers()) {
       if (partition.cursor(group) == null && partition.pendingFor(group) > 0) {
         cursors.addIfNeeded(group, partition);

@@ -45,13 +45,10 @@ public record PageOut(
     if (idle.sheddingDueMicros() <= commit.nowMicros()) {
       shed(queue);
     }
-
     int rowsEach = 1 + PagedQueue.cursorsEach(queue);
     var beginning =
         queue.filled.subscribers().stream().filter(one -> Lap.of(one).needsUnread()).toList();
-
     boolean isSettled = queue.filled.subscribers().stream().noneMatch(Group::isPlacingCursors);
-
     int removed =
         idle.evict(
             Math.ceilDiv(rowsMax, rowsEach),
@@ -60,13 +57,11 @@ public record PageOut(
     if (removed > 0) {
       commit.dropDetached();
       cache.detached(removed);
-
       queue.groups.values().forEach(group -> Lap.of(group).dropPagedOut());
       if (PagedQueue.of(queue).sums.backlog().messages() > 0) {
         commit.later(PagedQueue.of(queue)::touchLaggingGroups);
       }
     }
-
     return removed * rowsEach;
   }
 
@@ -180,7 +175,7 @@ public record PageOut(
         && Stream.of(partition.cursors()).noneMatch(cursor -> Lap.of(cursor.group).needs(cursor));
   }
 
-  /** A backoff or a rate limit stays unless the queue is crowded, so that the status shows it. */
+  /** A cursor in a backoff or rate limit stays for its status, unless the queue is crowded. */
   private static boolean needsMemory(GroupCursor cursor) {
     var suspension = cursor.suspension();
     boolean mayEndSuspension =

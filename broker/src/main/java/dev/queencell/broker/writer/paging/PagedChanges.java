@@ -83,7 +83,7 @@ record PagedChanges(PagedQueue paged) {
         : readsAll(placement) && paged.sums.outliving() == 0;
   }
 
-  /** Whether a placement rewinds every cursor to its partition's first segment. */
+  /** Whether a seek is to before the oldest paged-out message, and so rewinds every cursor. */
   private boolean readsAll(Placement placement) {
     return placement.isSeek()
         && placement.sinceMicros() != Long.MAX_VALUE

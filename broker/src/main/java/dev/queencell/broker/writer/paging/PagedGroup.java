@@ -70,16 +70,16 @@ final class PagedGroup {
   /** The bounds of what was paged out during this lap. The lap pages in all the rest. */
   private Bounds readySinceLap = Bounds.NONE;
 
-  /** Up to here, by last writes, no partition was paged out whose next message was not due. */
+  /** Up to here, in the order of last writes, no partition has a backlog that was not yet due. */
   Position delayedAfter = Position.END;
 
-  /** Up to here, by due times, no partition has a waiting deferred message of the group. */
+  /** Up to here, in the order of due times, no partition has a waiting message of the group. */
   Position waitingAfter = Position.START;
 
   /** How far the search for the group's next due message has come, in the same order. */
   Position nextDueSearchedUpTo = Position.END;
 
-  /** The group has passed no message that was written at this time or later. */
+  /** The group's cursors are past no message that was written at this time or later. */
   long passedBeforeMicros;
 
   /** The group has completed a message that was delivered from one of the partitions. */
@@ -152,8 +152,8 @@ final class PagedGroup {
   }
 
   /**
-   * With {@code hasOutdatedRows}, earlier placements may have ended deferred messages whose rows
-   * are still stored, so a seek by time does not replace those placements.
+   * Records a placement. A seek replaces the earlier ones, unless it is by time and {@code
+   * hasOutdatedRows}: they may have ended deferred messages whose rows are still stored.
    */
   void add(Placement next, boolean hasOutdatedRows) {
     long sinceMicros = next.sinceMicros;

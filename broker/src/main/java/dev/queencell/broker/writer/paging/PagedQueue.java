@@ -75,10 +75,10 @@ public final class PagedQueue implements PagedOut {
   /** A pop waits for the page after {@link #dueAfter}. */
   boolean isDuePageAwaited;
 
-  /** Up to here, by last due times, no group's next message is a job that has to be deferred. */
+  /** Up to here, in the order of last due times, no group's next job has yet to be deferred. */
   Position undeferredAfter = Position.END;
 
-  /** Up to here, by last due times, no row of a deferred message is outdated. */
+  /** Up to here, in the order of last due times, no row of a deferred message is outdated. */
   Position outdatedAfter = Position.END;
 
   /** The number of the last change of the whole queue; a partition is paged out under it. */
@@ -90,12 +90,12 @@ public final class PagedQueue implements PagedOut {
   /** The time of that purge; 0 once retention has seen all its partitions. */
   long purgedAtMicros;
 
-  /** A change of the options has ended the backoffs of spans in earlier epochs. */
+  /** New options have ended the retry backoffs in the partitions of earlier epochs. */
   long resumedEpoch;
 
   long newestMicros;
 
-  /** The partitions that have left since the last {@link PagedRows#countLoaded}. */
+  /** Page-outs since {@link PagedRows#countLoaded} last ran, a scan that keeps loads quick. */
   int unscanned;
 
   /** The greatest name, by length and then by text. So ascending ids as names need no lookup. */
@@ -225,7 +225,7 @@ public final class PagedQueue implements PagedOut {
   }
 
   /**
-   * Forgets the groups that pop by name, and have all their partitions in memory. Every read and
+   * Forgets the groups without a subscription that read no paged-out partition. Every read and
    * every stored state would pay for them. Call this only between reads.
    */
   void forgetResidentGroups() {
@@ -265,7 +265,7 @@ public final class PagedQueue implements PagedOut {
     return placements.isEmpty() ? 0 : placements.getLast().epoch();
   }
 
-  /** Whether a group may have passed a message that was written since a time. */
+  /** Whether a group's cursors may be past a message that was written since a time. */
   public boolean mayHavePassed(Group group, long sinceMicros) {
     return sinceMicros < Math.min(peek(group).passedBeforeMicros, newestMicros + 1);
   }
@@ -273,6 +273,7 @@ public final class PagedQueue implements PagedOut {
   /** Selects the partitions where the group's last seek left every message since a time unread. */
   public PagedRows.Summable notPassed(Group group, long sinceMicros) {
     var seek = of(group).lastSeek();
+    // Without a seek, no partition qualifies: none was paged out before epoch 0.
     return seek == null
         ? new PagedRows.Summable(purgedEpoch, 0, 0)
         : new PagedRows.Summable(
@@ -314,7 +315,7 @@ public final class PagedQueue implements PagedOut {
     changed();
   }
 
-  /** Whether a group's next seek by time must wait for the deletion of outdated rows. */
+  /** Whether a seek by time must wait: placements are at the limit, and outdated rows remain. */
   public boolean awaitsCleanup(Group group) {
     return hasOutdatedRows() && peek(group).isFull();
   }
@@ -330,7 +331,7 @@ public final class PagedQueue implements PagedOut {
   @Override
   public void searchJobsToDefer() {
     if (count() > 0 && queue.defersJobs()) {
-      // An outage that a wrong wall clock has overstated prolongs the delays that began before it.
+      // If a wrong wall clock made an outage seem longer, earlier delays end later by that excess.
       long excessMicros = LongStream.of(commit.timeline().excesses()).max().orElse(0);
       undeferredAfter = Position.before(nowMicros() - excessMicros);
       discardRead();
@@ -479,6 +480,7 @@ public final class PagedQueue implements PagedOut {
           own.addBacklog(cursor.partition, cursor.times().blockedUntilMicros() > nowMicros());
     }
     if (cursor.waitingCount() > 0) {
+      // Waiting messages are a delayed backlog (true), which no lap has to visit.
       own.addBacklog(cursor.partition, true);
       own.waitingAfter = own.waitingAfter.rewoundTo(partitionDueMicros);
       Lap.of(cursor.group).samples.pagedOutUntil(cursor.times().nextWaitingDueMicros());
@@ -489,7 +491,7 @@ public final class PagedQueue implements PagedOut {
   /** Starts a new search and a recount if the sums have a backlog that no search has found. */
   void searchAgainIfMissed(Group group) {
     if (hasBegun() && isCaughtUp(group) && !isCounting() && sums.backlogOf(group).messages() > 0) {
-      // A move can reorder times that lie around a step of the clock.
+      // A tenant's move to another cell shifts times, and can reorder those around a clock step.
       of(group).addWrittenSince(0);
       beginRecount(Recount.Scope.BACKLOGS);
     }
@@ -517,6 +519,7 @@ public final class PagedQueue implements PagedOut {
   }
 
   void touchLaggingGroups() {
+    // Has each group's waiting pops served again; null singles out no partition.
     laggingGroups().forEach(group -> group.consumers.touch(null));
   }
 }

@@ -48,7 +48,7 @@ public final class PagedQueues {
     return bytes;
   }
 
-  /** Whether those bytes are only an upper bound. */
+  /** Whether a recount is under way, so that {@link #deferredBytes} is only an upper bound. */
   public boolean isCountingDeferred(UUID tenant) {
     return withDeferred.of(tenant).stream().anyMatch(queue -> queue.pagedOut().isCounting());
   }

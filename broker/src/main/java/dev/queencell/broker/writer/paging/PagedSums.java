@@ -120,7 +120,6 @@ final class PagedSums implements PagedOut.Totals {
     var copies = new Outliving(partition.retained() - messages, messages == 0 ? 1 : 0);
     stored = stored.plus(own, sign);
     outliving = outliving.plus(copies, sign);
-
     var readers = partition.readers();
     long pending = 0;
     long ready = 0;
@@ -149,7 +148,7 @@ final class PagedSums implements PagedOut.Totals {
             readers.isEmpty() ? own.unread() : backlogIn(own, pending, waiting, waiting, 0), sign);
   }
 
-  /** The backlog in one partition that stores a tally, of which some messages are pending. */
+  /** The backlog in one partition, from what it stores and how many messages are pending. */
   private static Tally backlogIn(
       Tally partition, long pending, long open, long waiting, long openBytes) {
     if (pending == 0) {

@@ -72,7 +72,7 @@ public record Pager(
     return Math.min(dueMicros, paged.expiryMicros(retention));
   }
 
-  /** Returns the rows that were paged out. */
+  /** Pages out what is due, and starts a read or sets a wakeup; returns the rows paged out. */
   private int visit(Queue queue, int rowsMax) {
     var tenant = queue.key.tenant();
     long now = commit.nowMicros();
@@ -80,11 +80,9 @@ public record Pager(
       endWaits(queue);
       return 0;
     }
-
     // A tenant that is to be unloaded or moved gets only the reads that its requests wait for.
     boolean isLoaded =
         tenants.state(tenant) == Tenant.State.LOADED && tenants.moveRefusal(tenant) == null;
-
     // A task that holds partitions, such as a backfill, goes on paging in meanwhile, so the
     // partitions that it has finished must be able to leave.
     boolean pagesOut = isLoaded || queue.activity.isWalked();
@@ -115,7 +113,6 @@ public record Pager(
       return false;
     }
     PagedQueue.of(queue).forgetResidentGroups();
-
     List<Predicate<Queue>> kinds =
         List.of(
             walks::list,
@@ -130,7 +127,6 @@ public record Pager(
     if (turn % 2 == 0 && lookups.start(queue)) {
       return true;
     }
-
     for (int i = 0; i < kinds.size(); i++) {
       if (kinds.get(Math.floorMod(turn / 2 + i, kinds.size())).test(queue)) {
         return true;

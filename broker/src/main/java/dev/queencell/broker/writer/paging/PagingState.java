@@ -161,8 +161,8 @@ final class PagingState {
   }
 
   /**
-   * The same for the earlier format. The sums of release 0.7 count a group that pops by name as a
-   * reader of all younger partitions, so they need that recount.
+   * Reads the earlier format in place of {@code restoreReaders}. Release 0.7 summed a group that
+   * pops by name as a reader of all younger partitions, so such sums need a recount.
    */
   private static boolean skipReaders(PagedQueue paged, StateInput in) {
     paged.cursorsMax = paged.queue.groups.size();
@@ -192,7 +192,6 @@ final class PagingState {
   private static void restoreDeferred(PagedQueue paged, StateInput in) {
     var sums = paged.sums;
     sums.outliving = PagedSums.Outliving.restore(in);
-
     sums.backlog = sums.backlog.with(Tally.Open.restore(in));
     for (var group : paged.groups.keySet()) {
       sums.outlivingByGroup.put(group, PagedSums.Outliving.restore(in));

@@ -95,7 +95,6 @@ final class PartitionRead {
   PartitionRead(Queue queue, boolean withCursors) {
     this.queue = queue;
     paged = PagedQueue.of(queue);
-
     readsCursors = withCursors && !queue.groups.isEmpty();
     countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
     paged.groups.forEach(

@@ -92,7 +92,6 @@ public final class PartitionWalk {
       ToLongFunction<Partition> work) {
     this.group = group;
     this.queue = group.queue;
-
     this.isWanted = isWanted;
     this.work = work;
     inMemory.forEach(one -> waiting.put(one, 0L));

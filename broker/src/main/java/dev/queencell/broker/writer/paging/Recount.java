@@ -53,6 +53,7 @@ final class Recount {
     var lagging = paged.laggingGroups();
     boolean isRead = paged.sums.hasReaderOfAll();
     boolean maySum = scope != Scope.READERS && (isRead || paged.sums.isUnread());
+    // SQL sums only partitions paged out before this epoch, so 0 selects none.
     long beforeEpoch = maySum ? Long.MAX_VALUE : 0;
     long sinceMicros = 0;
     for (var group : lagging) {

@@ -23,7 +23,7 @@ final class Samples {
     return lagging == null || lagging.gone() || lagging.isWaiting();
   }
 
-  /** Null if that cursor is not known, or has changed. */
+  /** The cursor that is due next; null if unknown, gone, or its due time has changed. */
   GroupCursor nextDue() {
     return nextDue == null
             || nextDue.gone()

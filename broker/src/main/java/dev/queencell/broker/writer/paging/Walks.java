@@ -116,6 +116,7 @@ public record Walks(
           if (!Lap.of(group).refill().needsPage(own.wantedSize)) {
             own.wantedSize = 0;
           }
+          // Has the group's waiting pops served again; null singles out no partition.
           group.consumers.touch(null);
         });
   }
@@ -142,6 +143,7 @@ public record Walks(
       return false;
     }
     if (cursor != null && cursor.isWaiting()) {
+      // Notes the backlog as delayed (true), and so returns false.
       return PagedQueue.of(group.queue).of(group).addBacklog(partition, true);
     }
     pageIn.take(partition);
@@ -218,7 +220,7 @@ public record Walks(
         > retention.cleanupMicros(partition.queue, false);
   }
 
-  /** Keeps loads quick, see {@link PagedRows#countLoaded}. May run beside the queue's read. */
+  /** Keeps tenant loads quick, see {@link PagedRows#countLoaded}. May overlap the queue's read. */
   void scanLoaded(Queue queue) {
     if (PagedQueue.of(queue).unscanned >= Math.max(UNSCANNED_MAX, queue.partitions.size())) {
       PagedQueue.of(queue).unscanned = 0;

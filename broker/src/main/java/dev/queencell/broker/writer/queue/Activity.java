@@ -9,15 +9,14 @@ package dev.queencell.broker.writer.queue;
  * that. Without work it is <em>idle</em>.
  */
 public interface Activity {
-  /** The partitions that count against the plan's cap. */
+  /** The partitions that have work, in memory or not; the tenant's plan limits their number. */
   int withWork();
 
-  /** Those of them that are in memory. */
+  /** The partitions in memory that have work. */
   int withWorkInMemory();
 
   boolean hasWork(Partition partition);
 
-  /** Takes a new partition as idle. */
   void add(Partition partition);
 
   /** Takes a loaded partition. Unless stored as idle, it has work until it is found finished. */
@@ -29,7 +28,7 @@ public interface Activity {
   /** Notes that a partition is about to get a message. */
   void appended(Partition partition);
 
-  /** The same for a requeued message, which leaves an idle partition idle. */
+  /** Notes that a partition is about to get a requeued message, which leaves it idle if it is. */
   void requeued(Partition partition);
 
   /** Reclassifies a partition after a change of its cursors or messages. */
@@ -49,7 +48,7 @@ public interface Activity {
    */
   void storeIfIdleWithBacklog(Partition partition);
 
-  /** The same for all partitions in memory, a bounded number with each commit. */
+  /** Does {@code storeIfIdleWithBacklog} for all partitions in memory, some with each commit. */
   void storeAllIdleWithBacklog();
 
   /** Has the idle partitions looked at before the open commit closes. */
@@ -58,7 +57,7 @@ public interface Activity {
   /** Whether the queue has more idle partitions in memory than it is granted. */
   boolean isCrowded();
 
-  /** Whether even those that are not expected to get work again are too many. */
+  /** Whether the idle partitions are too many even without those expected to get work again. */
   boolean isOverfull();
 
   /** Whether a partition may take state that will keep it in memory for long. */

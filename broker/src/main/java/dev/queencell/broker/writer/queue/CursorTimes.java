@@ -9,7 +9,7 @@ public interface CursorTimes {
   /** No message can be delivered before this time; 0 if nothing is known. */
   long blockedUntilMicros();
 
-  /** The same for new messages. */
+  /** No new (never delivered) message is due before this time; 0 if nothing is known. */
   long delayedUntilMicros();
 
   /** Whether the next new message is known not to be due yet. */

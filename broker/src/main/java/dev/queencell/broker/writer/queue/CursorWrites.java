@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * cursor log, as one entry, and their rows lag until the next checkpoint. A busy cursor then costs
  * PostgreSQL one update every few seconds, not one per commit.
  *
- * <p>The log is read only when a broker starts or takes over. Tenant loads and moves read the
- * cursors' rows, so a tenant's rows are brought up to date before it is unloaded or moved. Wakeups
+ * <p>The log is read only when a broker starts or takes over. A load, or a move to another cell,
+ * reads the rows, so a tenant's rows are brought up to date before it is unloaded or moved. Wakeups
  * still change the cursors of a moving tenant, and those changes are never logged.
  */
 public final class CursorWrites {
@@ -61,7 +61,6 @@ public final class CursorWrites {
    */
   public CursorWrites(Tenants tenants, int loggedMin, LongAdder faults) {
     this.faults = faults;
-
     this.tenants = tenants;
     this.loggedMin = loggedMin;
   }
@@ -124,7 +123,7 @@ public final class CursorWrites {
     loggedAtClose = logged;
   }
 
-  /** Fails a test. A cell goes on, since to end the term would stop all tenants for one cursor. */
+  /** Logs a faulty position, and throws only in tests: ending the term would stop all tenants. */
   private void check(GroupCursor cursor) {
     var fault = cursor.takeFault();
     if (fault != null) {
@@ -190,7 +189,7 @@ public final class CursorWrites {
     }
   }
 
-  /** Writes the row of an unchanged cursor if it lags, or is missing and not implied. */
+  /** Writes a lagging or missing row now. A subscriber at its partition's start needs no row. */
   void writeNow(Commit rows, GroupCursor cursor) {
     boolean isImplied =
         cursor.group.subscribes() && cursor.committed() == cursor.partition.firstOffset - 1;

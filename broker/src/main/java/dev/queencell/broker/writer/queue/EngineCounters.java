@@ -7,7 +7,8 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The queue engine's metrics counters since the process started, such as pushes, pops and commits.
- * They outlive a change of database ownership. Thread-safe.
+ * They outlive a term. {@code coldReads} counts database reads for what memory lacks, and {@code
+ * parked} is a gauge of the pops that wait now. Thread-safe.
  */
 public final class EngineCounters {
   public final LongAdder pushRequests = new LongAdder();
@@ -21,13 +22,12 @@ public final class EngineCounters {
   final LongAdder leasesExpired = new LongAdder();
   public final LongAdder redeliveries = new LongAdder();
   public final LongAdder coldReads = new LongAdder();
-
   public final LongAdder memoryRefusals = new LongAdder();
 
   /** Commands that were refused because there was no memory to load their tenant. */
   public final LongAdder loadRefusals = new LongAdder();
 
-  /** Cursors that were committed with a position that no rule explains. */
+  /** Cursors committed outside their partition, or moved back without a seek: always a bug. */
   public final LongAdder cursorFaults = new LongAdder();
 
   public final LongAdder takeovers = new LongAdder();
@@ -40,7 +40,7 @@ public final class EngineCounters {
   private final LongAdder commitMessages = new LongAdder();
   private final LongAdder commitNanos = new LongAdder();
 
-  /** Counts the pops whose width in partitions the broker chose, and sums those widths. */
+  /** Sums the partitions per pop that the broker chose ("on"), or would have chosen ("shadow"). */
   public static final class Widths {
     private final LongAdder pops = new LongAdder();
     private final LongAdder partitions = new LongAdder();

@@ -57,7 +57,7 @@ public final class Group {
   /** In no order. */
   private final List<GroupCursor> cursors = new ArrayList<>(0);
 
-  /** The number of unread {@link FilledPartitions}, and the first of them or null. */
+  /** How many filled partitions the subscriber has no cursor in, and the first of them or null. */
   int unread;
 
   Partition firstUnread;
@@ -72,13 +72,13 @@ public final class Group {
 
   private int leasedMessages;
 
-  /** The leased messages whose calls of a target were cut. */
+  /** The leased messages whose call of a target (an endpoint that gets them) was cut short. */
   private int cutMessages;
 
   /** Cursors that wait for capacity in the {@code OpenBudget}. */
   int cursorsAtOpenLimit;
 
-  /** The limits of the group's last pop; null for unknown. */
+  /** The limits on open messages and deferred bytes of the last pop; null for unknown. */
   private MessageLimits terms;
 
   private long defersFromMicros;
@@ -178,7 +178,6 @@ public final class Group {
     this.mode = row.mode();
     this.subscribedFromMicros = row.subscribedFromMicros();
     this.conflation = row.conflation();
-
     this.rotation = features.rotation().apply(this);
     this.consumers = features.consumers().apply(this);
   }
@@ -211,7 +210,7 @@ public final class Group {
     subscription = next;
   }
 
-  /** Gives a group without a subscription its terms. */
+  /** Records a first subscription: its mode, its start, and whether it conflates. */
   public void register(String newMode, long fromMicros, boolean conflates) {
     become(Subscription.UNPLACED);
     mode = newMode;
@@ -226,7 +225,7 @@ public final class Group {
     subscribedFromMicros = fromMicros;
   }
 
-  /** Makes a registered group a reader of all partitions. */
+  /** Makes a group whose subscription is recorded a reader of all partitions. */
   public void subscribe() {
     become(Subscription.ACTIVE);
     queue.subscribe(this);
@@ -330,7 +329,7 @@ public final class Group {
   }
 
   /**
-   * Whether the group only pops partitions by name, and is older than this one or its stored
+   * Whether the group only pops partitions by name, and is older than a partition or its stored
    * messages. Its first pop there gets them all.
    */
   public boolean predates(Partition partition) {
@@ -383,7 +382,7 @@ public final class Group {
     terms = limits;
   }
 
-  /** Records a delivery that the open commit responds to, with the time that its head was due. */
+  /** Records a delivery, with how long its first message had been due. */
   public void served(long lagMicros) {
     behind = lagMicros > BEHIND_MICROS;
     reportLag();

@@ -50,7 +50,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   /** Segments that were read for the next delivery; kept here even if the cache evicts them. */
   List<Segment> fetched = List.of();
 
-  /** The open commit will write or log the cursor. */
+  /** The open commit will store the cursor, in its row or in the log of cursor changes. */
   boolean dirty;
 
   /** Counts seeks and purges; a read that began before one of them is discarded. */
@@ -87,7 +87,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     group.changed(this);
   }
 
-  /** Notes that the cursor is deleted or leaves memory. */
   protected final void retire() {
     gone = true;
   }
@@ -100,7 +99,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     }
   }
 
-  /** The same after the first new message may have changed. */
+  /** Queues the cursor for a turn after its first undelivered message may have changed. */
   public void followHead() {
     markReady();
   }
@@ -191,7 +190,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
         && passed() + 1 < partition.nextOffset;
   }
 
-  /** Moves such a cursor to the end: its messages are gone for good, and its row says so then. */
+  /** Moves the cursor to the end if retention has emptied the partition ahead of it. */
   public void skipGap() {
     if (isBehindGap()) {
       completeBelow(partition.nextOffset);
@@ -219,12 +218,12 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     committed = offset;
   }
 
-  /** Whether the cursor's start is still open: no commit has it, and it is not deleted. */
+  /** Whether the cursor's start is undecided: no commit has it, and it is not deleted. */
   public boolean isUnplaced() {
     return revision == 0 && !dirty && !gone;
   }
 
-  /** Gives a cursor that {@link #isUnplaced} the start that a read has found. */
+  /** Starts a cursor that {@link #isUnplaced} just after an offset, which a read has found. */
   public void startBehind(long offset) {
     seekTo(offset);
   }
@@ -317,7 +316,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     markDirty();
   }
 
-  /** Ends all leases and counts, and starts behind an offset. */
+  /** Ends all leases and counts, and starts just after an offset. */
   protected abstract void reset(long newCommitted, Seek seek);
 
   /** Recomputes readiness and wakeups after a load, new options, or an expiry of segments. */

@@ -69,7 +69,6 @@ public final class OpenCommit {
 
   public OpenCommit(Executor later, IdMint mint, CursorWrites cursors, Disk disk) {
     this.disk = disk;
-
     this.mint = mint;
     this.cursors = cursors;
     this.later = later;
@@ -150,7 +149,6 @@ public final class OpenCommit {
 
   public void closeContents() {
     for (var partition : contentsChanged) {
-
       partition.queue.activity.follow(partition);
       rows.contents(partition.id, partition.contents());
     }

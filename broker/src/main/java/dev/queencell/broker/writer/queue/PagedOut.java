@@ -17,7 +17,7 @@ public interface PagedOut {
     return totals().stored().partitions();
   }
 
-  /** How many of the partitions count against the plan's cap, see {@link Activity}. */
+  /** How many of the partitions have work, which the tenant's plan limits; see {@link Activity}. */
   int withWork();
 
   Totals totals();
@@ -33,7 +33,7 @@ public interface PagedOut {
     return totals().deferredBytes() > 0;
   }
 
-  /** Whether some of those messages belong to a group. */
+  /** Whether some of the partitions have deferred messages of a group. */
   default boolean hasDeferred(Group group) {
     return totals().backlogOf(group).open().messages() > 0;
   }
@@ -41,10 +41,10 @@ public interface PagedOut {
   /** The time of the newest message that was ever paged out. */
   long newestMicros();
 
-  /** Up to here, by last writes, no partition has a backlog of a group, which may be null. */
+  /** Where a group's backlog begins, in the order of last writes; END for none or a null group. */
   Position backlogAfter(Group group);
 
-  /** Whether a partition may be paged out, so that it needs a lookup. PostgreSQL stores no NUL. */
+  /** Whether a name may be paged out, and so needs a lookup. No stored name contains a NUL. */
   boolean mayHold(String name);
 
   /** Pages in some partitions, as far as they exist, and runs a task while they are in memory. */
@@ -53,14 +53,16 @@ public interface PagedOut {
   /** Notes that a dead letter of a paged-out partition is deleted, which outdates a read of it. */
   void lostDeadLetter(long partitionId);
 
+  /** Subscribes a group to the partitions from its start time; each gets its cursor when read. */
   void subscribe(Group group);
 
+  /** Takes a deleted group out of the totals, and lets retention free what it has kept. */
   void forget(Group group);
 
   /** Restarts retention's search for completed messages, and discards a read that is under way. */
   void readersChanged();
 
-  /** Starts the pager's search for delayed jobs that are pending again for some group. */
+  /** Has delayed jobs found and deferred again, as when a seek back has made them undelivered. */
   void searchJobsToDefer();
 
   /** Whether a read is under way, or waits for its turn. */

@@ -29,7 +29,7 @@ public class Partition extends FilledPartitions.Entry {
   /** Stands for a part of a newly created partition, for which the database has nothing. */
   public static final Part NOTHING_STORED = new Part() {};
 
-  /** How the object stands to its queue and its row. */
+  /** Whether the object is in its queue, and whether its row is up to date. */
   enum State {
     CURRENT,
     /** The row lags the segments, so the {@link OpenCommit} lists the object for a checkpoint. */
@@ -58,7 +58,7 @@ public class Partition extends FilledPartitions.Entry {
 
   State state = State.CURRENT;
 
-  /** Rows below {@link #firstOffset} may still be in the database. */
+  /** Rows below {@link #firstOffset} may still await their deletion (sweep) by retention. */
   private boolean sweepDue;
 
   /**
@@ -229,7 +229,7 @@ public class Partition extends FilledPartitions.Entry {
     return readers;
   }
 
-  /** Whether a group pops the partition by name. Only its cursor makes retention wait for it. */
+  /** Whether a group without a subscription has a cursor here, its only claim on the partition. */
   public boolean isReadByName() {
     return Stream.of(cursors).anyMatch(cursor -> !cursor.group.subscribes());
   }

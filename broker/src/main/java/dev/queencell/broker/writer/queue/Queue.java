@@ -64,17 +64,17 @@ public final class Queue {
 
   private boolean isShortOfStorage;
 
-  /** The serial number of the last discovery pop that the queue served. */
+  /** The serial number of the last discovery pop (by namespace or task) that the queue served. */
   private long served;
 
   private RetentionPolicy retention;
 
-  /** The rings of table slots for new segments and keys; null for the never truncated slot. */
+  /** The rings of tables, truncated in turn, for new segments and keys; null: never truncated. */
   private Ring segmentRing;
 
   private Ring hashRing;
 
-  /** The slots that rows of this queue may be in. */
+  /** The table slots (physical tables) that may hold the queue's segments, and below its keys. */
   SlotRange slots = SlotRange.NONE;
 
   SlotRange hashSlots = SlotRange.NONE;
@@ -291,7 +291,7 @@ public final class Queue {
     pagedOut.readersChanged();
   }
 
-  /** Starts a search for delayed jobs that are pending again for some group. */
+  /** Starts a search for delayed jobs that some group has to defer again, as after a seek back. */
   public void reconsiderDelayed() {
     pagedOut.searchJobsToDefer();
   }

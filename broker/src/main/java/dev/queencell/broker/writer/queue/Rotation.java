@@ -62,7 +62,7 @@ public abstract class Rotation {
   /** When a partition outside the ready list next falls due; {@code Long.MAX_VALUE} for never. */
   public abstract long dueMicros();
 
-  /** The same, if a deferred message is among those that wait there. */
+  /** Like {@link #dueMicros}, if the group has a deferred message there; else never. */
   public abstract long deferredDueMicros();
 
   /** The length of the ready list. Some of its cursors may have nothing to deliver any more. */

@@ -11,8 +11,10 @@ import java.util.List;
  * unloaded. Each way of delivery takes the kinds of rows that it writes, and ignores the others.
  * The order of the values in {@link #save} is a stored format.
  *
- * <p>The cursor of a {@linkplain Partition#isDetached detached} partition may only be looked at, so
- * it sets no wakeup and takes no budget before {@link #attach}.
+ * <p>A tenant's load calls {@code builtFrom}, {@code load} for each row, {@code restore} if a state
+ * was saved, and {@code loaded}. A {@linkplain Partition#isDetached detached} partition gets {@code
+ * builtFrom}, {@code load}, {@code loadDetached} and {@code moveDetached}, as far as they apply. It
+ * may only be looked at, so it sets no wakeup and is charged no memory before {@link #attach}.
  */
 public interface StoredCursor {
   GroupCursor cursor();
@@ -21,6 +23,7 @@ public interface StoredCursor {
     return cursor().revision > 0;
   }
 
+  /** Notes that the cursor has a row, and which revision its next write follows. */
   default void builtFrom(CursorRow row) {
     cursor().revision = row.revision();
   }
@@ -34,6 +37,7 @@ public interface StoredCursor {
   /** Restores the recent deliveries under a {@code partitionRate}. */
   default void load(RateRow row, long nowMicros) {}
 
+  /** Restores one open message. */
   default void load(OpenRow row, long nowMicros) {}
 
   /** Computes readiness and wakeups once a tenant's rows, or its saved state, are in memory. */
@@ -60,7 +64,7 @@ public interface StoredCursor {
     cursor().dirty = true;
   }
 
-  /** Sets the wakeups and takes the budgets of a cursor whose partition has joined its queue. */
+  /** Starts the wakeups and memory charges of a cursor whose partition has joined its queue. */
   default void attach() {
     if (cursor().dirty) {
       cursor().dirty = false;
@@ -80,6 +84,7 @@ public interface StoredCursor {
     return cursor().suspension().isOn() || cursor().skipTo > cursor().partition.firstOffset;
   }
 
+  /** Saves a suspension, and {@code skipTo}: the end of a gap that retention has left. */
   default void save(StateOutput out) {
     var suspension = cursor().suspension();
     out.number(cursor().skipTo).flag(suspension.isOn());

@@ -12,7 +12,6 @@ import java.util.UUID;
 public final class TenantQueues {
   private final Map<UUID, Map<String, Queue>> byTenant = new HashMap<>();
 
-  /** A queue, or null. */
   Queue find(UUID tenant, String name) {
     return byTenant.getOrDefault(tenant, Collections.emptyMap()).get(name);
   }

@@ -43,7 +43,7 @@ public final class RetentionSchedule {
   /** An empty partition of a crowded queue stays at least so long after its last use. */
   private static final int CROWDED_SECONDS_MIN = 60;
 
-  /** For one queue, on average; see {@link #backoffMicros}. */
+  /** Checks of one queue's empty but needed partitions, on average; see {@link #backoffMicros}. */
   private static final int RECHECKS_PER_SECOND = 4;
 
   private final OpenCommit commit;
@@ -97,10 +97,10 @@ public final class RetentionSchedule {
     }
   }
 
-  /** The same for a partition that has been loaded, and may have been waiting for a group. */
+  /** Schedules a partition that has been loaded, and may have been waiting for a group. */
   public void watchLoaded(Partition partition) {
     if (Appointment.waitsForGroup(partition)) {
-      // The grace period of release 0.8 kept more, so a wait that it has saved may be for nobody.
+      // Release 0.8 kept more during its upgrade grace, so a wait that it stored may be needless.
       if (UpgradeGrace.isRunning(partition.queue) && isHeadCompleted(partition)) {
         Appointment.setWaiting(partition, false);
       } else {
@@ -118,7 +118,7 @@ public final class RetentionSchedule {
     }
   }
 
-  /** Brings that of the partitions that are kept for a cursor forward, above half of a quota. */
+  /** Takes a tenant's size. Above half its quota, {@code cleanupMicros} spares no partition. */
   public void measured(UUID tenant, long storedBytes, long quotaBytes) {
     for (var queue : directory.queuesOf(tenant)) {
       if (queue.measured(storedBytes > quotaBytes / 2)) {
@@ -319,7 +319,7 @@ public final class RetentionSchedule {
     }
     long below = Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
-      // A deletion relies on the segments that it has found, and requeues only other messages.
+      // A group's deletion relies on the segments that it found, and requeues only other messages.
       // During a seeding, a cursor stands at the end until its start has been read.
       var group = cursor.group;
       boolean needsAll = group.isBeingDeleted() || group.isInheriting() || group.isSeeding();
@@ -406,7 +406,6 @@ public final class RetentionSchedule {
       return false;
     }
     history.add(partition.queue, QueueCount.RETENTION_EVENTS, 1);
-
     partition.uncacheBelow(partition.firstOffset());
     for (var cursor : partition.cursors()) {
       cursor.reconsider();
