@@ -76,7 +76,7 @@ public final class AckBatch {
   /** The failures of the whole request, which tell whether all messages of a pop have failed. */
   public final FailedBatches failedBatches;
 
-  /** Part of a transaction, so a span cursor also checks the items against {@code LateAcks}. */
+  /** In a transaction, which may still claim a message that a later acknowledgement covered. */
   public final boolean inTransaction;
 
   String refusal;
@@ -84,7 +84,7 @@ public final class AckBatch {
   /** The decision on a batch that is {@link Step#READY}. */
   Acks acks;
 
-  /** An {@link AckCommand} translates an id from before the tenant's move to this broker. */
+  /** Not final: {@link AckCommand} translates an id that the tenant had in an earlier cell. */
   PartitionId partitionId;
 
   final String groupName;

@@ -28,7 +28,7 @@ public final class AckLookup {
   private static final int STEP_SEGMENTS = 100;
   private static final long STEP_BYTES = 256 * 1024;
 
-  /** The cursor when the search began. */
+  /** The cursor's position when the search began; it may have moved since. */
   final long committed;
 
   /** How often each key is acknowledged. */
@@ -48,7 +48,7 @@ public final class AckLookup {
   /** For each key that was seen: its smallest offset. */
   private final Map<TransactionKey, Long> first = new HashMap<>();
 
-  /** Its smallest offsets above the cursor, at most one for each of its acknowledgements. */
+  /** For each key, its smallest offsets above the cursor: one for each acknowledgement at most. */
   private final Map<TransactionKey, NavigableSet<Long>> firstAbove = new HashMap<>();
 
   /** Also notes the batch's other keys, whose messages may leave memory during the search. */
@@ -95,7 +95,7 @@ public final class AckLookup {
     }
   }
 
-  /** A key's offset, or why it has none; the cursor may have moved on since the search. */
+  /** A key's offset, or a negative reason; with {@code leased}, one above the cursor is refused. */
   public long resolve(TransactionKey key, long committedNow, boolean leased) {
     if (!first.containsKey(key)) {
       return AckRules.UNKNOWN;

@@ -10,7 +10,7 @@ public interface Acks {
   /** Decides and changes nothing; called anew after each read, against what is true by then. */
   AckBatch.Step prepare(WriterCommand<?> waiter);
 
-  /** What becomes of an item; after a {@link #prepare} that was ready, like the next three. */
+  /** What becomes of an item. This and all below need a {@link #prepare} that was ready. */
   AckVerdict verdict(int index);
 
   /** Whether an item's message is under a lease that has not expired. */

@@ -48,7 +48,7 @@ public record FailedBatches(
         && !item.retriesPerMessage();
   }
 
-  /** Whether the call fails the whole batch, of several messages, in which a message came. */
+  /** Whether the request fails all of an item's lease, of several messages (size 0: unknown). */
   public boolean contains(AckItem item, int leaseSize) {
     return leaseSize != 1 && byLease.getOrDefault(item.leaseId(), 0) >= Math.max(2, leaseSize);
   }

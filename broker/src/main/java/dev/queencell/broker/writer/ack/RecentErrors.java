@@ -19,7 +19,7 @@ public final class RecentErrors {
   static final int ERRORS_PER_TENANT_MAX = 64;
   static final int TEXT_CHARS_MAX = 300;
 
-  /** The tenants that failed last. */
+  /** Beyond so many tenants, the one whose last failure is oldest is forgotten. */
   private static final int TENANTS_MAX = 256;
 
   public record Failure(long offset, String text, long atMicros) {}
@@ -73,7 +73,7 @@ public final class RecentErrors {
     }
   }
 
-  /** The same for a group's cursors in some partitions, by their ids. */
+  /** Forgets the errors of a group's cursors in some partitions, given by their ids. */
   public void forget(Group group, LongPredicate partitions) {
     var own = byTenant.get(group.queue.key.tenant());
     if (own != null) {

@@ -63,10 +63,10 @@ public final class Basket {
   /** The wanted messages that the reads under way will bring. */
   private int coming;
 
-  /** The reads that can't be combined with those of other partitions. */
+  /** The reads that can't be combined with those of other partitions; <em>short</em> ones can. */
   private int longReads;
 
-  // The messages that the offers so far would open, and the open ones that they would lease again.
+  // The messages that the offers so far would lease for the first time, and those leased again.
   private int opening;
   private int redelivering;
 
@@ -114,7 +114,7 @@ public final class Basket {
     return Visibility.of(cursor.options(), timeline, nowMicros);
   }
 
-  /** The same at the time when the pop began its reads. */
+  /** Which of a cursor's messages were due or expired when the pop began its reads. */
   Visibility visibilityBeforeReads(GroupCursor cursor) {
     return Visibility.of(cursor.options(), timeline, pop.reads().sinceMicros(nowMicros));
   }

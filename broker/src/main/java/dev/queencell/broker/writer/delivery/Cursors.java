@@ -59,14 +59,14 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
         : group.cursors().stream();
   }
 
-  /** The same for each group that reads a partition, oldest group first. */
+  /** As {@code views(Group)}, for each group that reads a partition, oldest group first. */
   public Stream<GroupCursor> views(Partition partition) {
     return partition.readers().stream()
         .sorted(Comparator.comparingLong(group -> group.id))
         .map(group -> view(group, partition));
   }
 
-  /** The same for one partition; null if the group does not read it. */
+  /** A group's cursor, or a temporary one to look at; null if it does not read the partition. */
   public GroupCursor view(Group group, Partition partition) {
     var cursor = partition.cursor(group);
     return cursor == null && group.subscribes()
@@ -75,8 +75,8 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
   }
 
   /**
-   * Whether a group needs its cursors before any pop: a {@code LookAhead} moves them, or they are
-   * sorted for the receives of an SQS FIFO queue.
+   * Whether a group needs its cursors before any pop: to set delayed jobs aside ahead of pops, or
+   * to sort them for the receives of an SQS FIFO queue.
    */
   static boolean needsCursorsAtOnce(Group group) {
     return group.queue.isFifo()
@@ -84,7 +84,7 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
         : group.queue.defersJobs() && group.queue.charge.admitsSpareCursors();
   }
 
-  /** Makes a cursor that a group needs at once, after a load or its subscription. */
+  /** Makes a cursor if {@code needsCursorsAtOnce}; called after a load or a subscription. */
   public void addIfNeeded(Group group, Partition partition) {
     if (partition.isFilled() && needsCursorsAtOnce(group)) {
       var _ = need(partition, group.name);

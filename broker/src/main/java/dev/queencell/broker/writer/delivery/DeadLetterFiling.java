@@ -38,7 +38,7 @@ public record DeadLetterFiling(
   private static final String LAST_LEASE_EXPIRED =
       "Retries exhausted: the lease of the last delivery expired without an acknowledgement";
 
-  /** The fetch of one message, from the cache or PostgreSQL, that becomes a dead letter. */
+  /** Holds one future dead letter's segment, from the cache or PostgreSQL; see {@code reads}. */
   public static final class Lookup {
     Segment segment;
     private long readOffset = -1;
@@ -78,7 +78,7 @@ public record DeadLetterFiling(
         : null;
   }
 
-  /** Looks for a message; true when it must be read, after which {@code then} runs. */
+  /** Fills a lookup from the cache, or starts a read and returns true; {@code then} asks again. */
   public boolean reads(Lookup lookup, GroupCursor cursor, long offset, Runnable then) {
     var cached = cached(cursor, offset);
     if (cached != null) {

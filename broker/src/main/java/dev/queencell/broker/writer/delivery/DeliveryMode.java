@@ -13,20 +13,19 @@ import java.util.UUID;
  * mode has made.
  */
 public interface DeliveryMode {
+  /** Makes a cursor that has completed all up to an offset; the caller adds it to its partition. */
   GroupCursor newCursor(Group group, Partition partition, long committed);
 
-  /**
-   * Adds the messages that a pop could take from a cursor to its basket, or starts a read for them.
-   * Leases nothing.
-   */
+  /** Adds what a pop could take to its basket, or starts a read for that. Leases nothing. */
   void offer(GroupCursor cursor, Basket basket);
 
+  /** Returns the object that will decide a batch and then apply it; changes nothing yet. */
   Acks acks(GroupCursor cursor, AckBatch batch);
 
   /** Ends a lease, or any for null, without counting a failure; false when there is none. */
   boolean endLease(GroupCursor cursor, UUID leaseId);
 
-  /** Whether a message must be loaded before {@link #giveUp}; {@code then} runs after that. */
+  /** Call before {@link #giveUp}; true if the message is being loaded, and {@code then} follows. */
   default boolean loads(GroupCursor cursor, long offset, Runnable then) {
     return false;
   }

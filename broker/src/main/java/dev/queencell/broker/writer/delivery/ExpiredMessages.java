@@ -12,8 +12,7 @@ public record ExpiredMessages(GroupCursor cursor, Basket basket, ColdReader read
 
   /**
    * Completes the expired messages at a cursor's head; may start a read. Call this only if the
-   * offer goes on to read the cursor's next new message, so that the result does not depend on the
-   * cache.
+   * offer goes on to the cursor's next new message, or the result would depend on the cache.
    */
   public void skip() {
     if (cursor.options().ttl() <= 0) {

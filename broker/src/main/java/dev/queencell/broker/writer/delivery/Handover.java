@@ -29,7 +29,7 @@ public interface Handover {
 
   boolean needsBackfill(Group group, Partition partition);
 
-  /** Gives a group the messages since a time, after a move in one partition, or for null in all. */
+  /** Gives a placed group the messages since a time, in one partition, or for null in all. */
   void backfill(Group group, String partition, long sinceMicros, Runnable then);
 
   boolean needsRequeue(Group group);
@@ -38,8 +38,8 @@ public interface Handover {
   void requeue(List<Group> groups, Runnable then);
 
   /**
-   * The {@code orphanedAtMicros} of a queue whose last group is deleted now. It lies before all
-   * requeued messages.
+   * The time from which the next group inherits a queue's messages, if its last group is deleted
+   * now; 0 for nothing to inherit. It lies before all requeued messages.
    */
   long orphanedAtMicros(Group last);
 }

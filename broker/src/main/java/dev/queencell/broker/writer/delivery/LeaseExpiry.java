@@ -8,8 +8,8 @@ import dev.queencell.broker.store.QueueOptions;
  * becomes a dead letter, so that later ones are delivered. To find the faulty message of a batch,
  * its messages are first redelivered with one lease each.
  *
- * @param retries counted towards {@code retryLimit}
- * @param unanswered leases in a row that have expired
+ * @param retries the failures towards {@code retryLimit}; expiries only if {@code countsDeliveries}
+ * @param unanswered the leases that have expired in a row; {@code unansweredMax} bounds them
  * @param oneByOne the messages are redelivered with one lease each
  * @param givesUp the lease's only message is dead-lettered or dropped
  */

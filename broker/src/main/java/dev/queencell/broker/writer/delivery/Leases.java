@@ -42,7 +42,7 @@ public final class Leases {
     this.reader = reader;
   }
 
-  /** Writes all relaxed leases that are in memory only, before a clean stop or a move. */
+  /** Stores the leases that {@code leaseDurability=relaxed} has so far kept in memory only. */
   public void writeAll() {
     byId.values().forEach(covered -> covered.cursors.forEach(one -> one.stored().writeLease()));
   }
@@ -59,7 +59,7 @@ public final class Leases {
     cursor.suspend(new Suspension(why, wakeup, clock.time.microsAt(untilNanos)));
   }
 
-  /** The same for a broker time. */
+  /** As {@code suspend}, until a broker time (the clock of stored deadlines). */
   public void suspendUntil(GroupCursor cursor, Suspension.Why why, long micros) {
     suspend(cursor, why, clock.time.nanosAt(micros));
   }
@@ -127,7 +127,7 @@ public final class Leases {
   public void releaseRepeated(PopRequest pop) {
     for (var cursor : held(pop.tenant(), pop.lease().id())) {
       if (cursor.group.name.equals(pop.group())) {
-        cursor.giveBack(pop.lease().id(), 0);
+        cursor.giveBack(pop.lease().id(), 0); // 0: whichever pop took them
       }
     }
   }

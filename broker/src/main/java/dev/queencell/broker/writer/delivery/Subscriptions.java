@@ -18,11 +18,11 @@ import java.util.function.BooleanSupplier;
 /**
  * Decides where a consumer group starts to read, and places its cursors there (<em>seeding</em>).
  *
- * <p>A group's first queue-wide pop registers its subscription, and places a cursor on each
- * partition whose stored messages the group skips. The group reads all other partitions from their
- * beginning. The stored subscription wins over the parameters of later pops. The offsets for a
- * start time are read from PostgreSQL on another thread; until then the cursors stand, unwritten,
- * at the end.
+ * <p>A group's first queue-wide pop <em>registers</em> it: fixes its start (all messages, new ones,
+ * or a time), whatever later pops ask. Seeding places a cursor on each partition whose stored
+ * messages the group skips; it then <em>subscribes</em>, reading all others from their beginning.
+ * Until the offsets for a start time have been read, the cursors stand, unwritten, at the end. A
+ * <em>backfill</em> then adds messages of which only other groups have copies.
  */
 public record Subscriptions(
     OpenCommit commit, ColdReader reader, Cursors cursors, Handover handover) {
@@ -40,7 +40,7 @@ public record Subscriptions(
     register(group, () -> subscribe(group, request));
   }
 
-  /** The same without a pop, for all stored messages or for none of them. */
+  /** Subscribes a group without a pop, to all stored messages or to none of them. */
   public void register(Group group, boolean skipsStored) {
     register(
         group,
@@ -74,7 +74,7 @@ public record Subscriptions(
         group.beginSeeding();
         writeAndBackfill(group, List.of(), toBackfill);
       }
-      group.consumers.touch(null);
+      group.consumers.touch(null); // Wakes the queue-wide pops.
     } else if (skipsAll) {
       place(group, addCursorsAtEnds(group));
     } else {
@@ -89,7 +89,7 @@ public record Subscriptions(
             && !group.isQueueMode()
             && group.queue.options().leasesSpans();
     if (request.subscribesToAll()) {
-      group.register(Group.MODE_ALL, 0, conflates);
+      group.register(Group.MODE_ALL, 0, conflates); // 0: no start time
     } else if (request.subscriber().from() == null) {
       subscribeToNew(group, conflates);
     } else {
@@ -98,7 +98,7 @@ public record Subscriptions(
   }
 
   private void subscribeToNew(Group group, boolean conflates) {
-    // A queue's only group takes over from the deleted one, whose waiting jobs nobody else holds.
+    // A queue's only group inherits a deleted group's waiting jobs: it starts at that deletion.
     boolean isOnly =
         group.queue.groups.values().stream()
             .allMatch(one -> one == group || (one.hasOrphaned() && !one.isDeletionAbandoned()));
@@ -137,7 +137,7 @@ public record Subscriptions(
   private void writeAndBackfill(Group group, List<GroupCursor> placed, Handover.Plan toBackfill) {
     boolean isNeeded = group.isSeeding() && !toBackfill.isEmpty();
     if (isNeeded) {
-      commit.rows().groups.add(group.toRow(false));
+      commit.rows().groups.add(group.toRow(false)); // Stored as not yet seeded.
     }
     long sinceMicros = group.startMicros();
     Runnable then =
@@ -184,7 +184,7 @@ public record Subscriptions(
       group.consumers.touchAll();
     } else {
       // The group's cursors were deleted meanwhile; a pop may still wait for the seeding to end.
-      group.consumers.touch(null);
+      group.consumers.touch(null); // Wakes the queue-wide pops.
     }
   }
 
@@ -218,7 +218,7 @@ public record Subscriptions(
     group.beginSeeding();
     if (group.inherits() || !toBackfill.isEmpty() || !group.queue.hasStayedWhole()) {
       // A lookup may write the group's cursors, and a crash must not leave them without a backfill.
-      commit.rows().groups.add(group.toRow(false));
+      commit.rows().groups.add(group.toRow(false)); // Stored as not yet seeded.
     }
     var _ = addCursorsAtEnds(group);
     long sinceMicros = group.subscribedFromMicros();
@@ -271,7 +271,7 @@ public record Subscriptions(
       // A start in the future leaves the place open, since the group skips what comes before.
       if (request.subscriber().from() == null
           || micros(request.subscriber().from(), commit.timeline()) <= commit.nowMicros()) {
-        write(cursors.add(group, partition, -1));
+        write(cursors.add(group, partition, -1)); // -1: before the first offset
       }
       return;
     }

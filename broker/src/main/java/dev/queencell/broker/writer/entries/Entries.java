@@ -33,7 +33,7 @@ public final class Entries {
 
   private final EntryCache cache;
 
-  /** The number of this term, which a commit with entries stores beside their last version. */
+  /** Numbers this run of the writer. Stored with a commit's last version, to tell if it landed. */
   private final long epoch;
 
   private final OpenCommit commit;
@@ -48,7 +48,7 @@ public final class Entries {
 
   private long version;
 
-  /** How far versions are ahead of broker time. */
+  /** How far versions are ahead of the clock, to stay above those imported from another cell. */
   private long versionLead;
 
   /** The key of a total: one tenant's entries of a kind, or with a null tenant those of all. */
@@ -117,7 +117,7 @@ public final class Entries {
     return cache.knows(keys, command);
   }
 
-  /** The same for {@code SQS} keys, which need no read while all such entries are cached. */
+  /** As {@code knows}, but needs no read while all of the tenant's SQS entries are cached. */
   public boolean knowsSqs(List<EntryKey> keys, WriterCommand<?> command) {
     cache.inferAbsent(command.tenant, keys, sum(command.tenant, EntryKey.Kind.SQS).entries());
     return knows(keys, command);
@@ -182,7 +182,7 @@ public final class Entries {
     var before = get(key);
     if (before != null) {
       nextVersion();
-      write(before.withoutValue(), -1, -before.bytes());
+      write(before.withoutValue(), -1, -before.bytes()); // One entry fewer: deletes the row.
       cache.put(key, null);
     }
   }
@@ -192,7 +192,7 @@ public final class Entries {
     return Math.max(version, commit.nowMicros() + versionLead);
   }
 
-  /** Keeps all further versions above one of another cell; returns the lead to store. */
+  /** Keeps all further versions above an imported one; returns the new lead, to be stored. */
   public long keepVersionsAbove(long foreign) {
     versionLead = Math.max(versionLead, foreign + 1 - commit.nowMicros());
     return versionLead;
@@ -240,12 +240,12 @@ public final class Entries {
     cache.betweenCommits();
   }
 
-  /** Read from anywhere. */
+  /** When each tenant's entries of a kind are next due; for any thread. */
   public EntrySchedule schedule(EntryKey.Kind kind) {
     return schedule.get(kind);
   }
 
-  /** Read from anywhere. */
+  /** The cache's size when the last commit closed; for any thread. */
   public long cacheBytes() {
     return cache.bytesAtCommit;
   }

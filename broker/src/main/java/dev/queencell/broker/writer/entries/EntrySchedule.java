@@ -37,7 +37,7 @@ public final class EntrySchedule {
     bringForward(tenant, micros, false);
   }
 
-  /** The same for a tenant that was taken, and has had its turn. */
+  /** Sets the next instant of a tenant that {@code take} returned, after its turn. */
   public synchronized void again(UUID tenant, long micros) {
     bringForward(tenant, micros, micros <= clock.now());
   }

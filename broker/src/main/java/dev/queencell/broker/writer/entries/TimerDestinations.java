@@ -40,7 +40,7 @@ public final class TimerDestinations {
   private final ColdReader reader;
   private final WriterClock clock;
 
-  /** Least recently used first. */
+  /** Least recently used first. {@code weight} counts the names, and {@code SET_WEIGHT} a set. */
   private final Map<Scope, Names> cached = new LinkedHashMap<>(16, 0.75f, true);
 
   private long weight;

@@ -54,7 +54,7 @@ final class Backfill {
   private long scanFrom;
 
   /**
-   * @param sinceMicros older messages are left out
+   * @param sinceMicros copies of older messages are left out
    * @param skippedUntilMicros messages that are due earlier are left out
    * @param then runs at the end, also when the cursor is gone; gets false at a full quota or disk
    */
@@ -75,7 +75,7 @@ final class Backfill {
     this.skippedUntilMicros = skippedUntilMicros;
     this.sinceMicros = sinceMicros;
     this.then = then;
-    targetMoves = target.moves();
+    targetMoves = target.moves(); // A later seek changes this count, and cancels the backfill.
     isInheritance = inherits(target);
     scanFrom = isInheritance ? target.partition.firstOffset() : Long.MAX_VALUE;
     sources(target.group, target.partition).forEach(sources::add);
@@ -116,7 +116,7 @@ final class Backfill {
     }
   }
 
-  /** Whether the quota is full, but a recount or the deletion of a former group may free some. */
+  /** Whether the quota is full, but a recount of bytes or a group's deletion may free some. */
   private boolean awaitsCapacity() {
     var group = target.group;
     return budget.isFull(group)

@@ -39,24 +39,14 @@ final class CopyWalk {
   /** The wanted offsets that are not read yet, including those that did not fit the last batch. */
   private final List<Long> toRead = new ArrayList<>();
 
-  /**
-   * One copied message.
-   *
-   * @param row its delivery state, such as attempts and due time
-   * @param content the message itself, as a segment that holds only this message
-   */
+  /** One copied message: its delivery state, and its content as a segment of one message. */
   record Copy(OpenRow row, Segment content) {
     long offset() {
       return row.offset();
     }
   }
 
-  /**
-   * The result of one read.
-   *
-   * @param readUpTo the last offset that fitted; {@code Long.MAX_VALUE} if all did
-   * @param bytes the size of the copies
-   */
+  /** One read's copies and their size, up to the last offset that fitted, or the largest number. */
   private record Batch(List<Copy> copies, long readUpTo, long bytes) {}
 
   CopyWalk(MessageCursor cursor) {

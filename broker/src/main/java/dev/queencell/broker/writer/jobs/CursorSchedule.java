@@ -57,6 +57,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     return Math.min(cursor.offloadsAtMicros, cursor.redeliveries.dueMicros());
   }
 
+  /** When the cursor next needs its tenant in memory; 0 for at once. */
   @Override
   public long wakeMicros() {
     if (cursor.isAtOpenLimit()) {
@@ -84,6 +85,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     }
   }
 
+  /** Until when nothing is delivered: a suspension, or the wait of an first message in order. */
   @Override
   public long blockedUntilMicros() {
     var first = cursor.keepsOrder() ? cursor.open.after(-1) : null;
@@ -103,6 +105,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     return cursor.lookAhead == null ? cursor.headDueMicros : cursor.lookAhead.delayedUntilMicros();
   }
 
+  /** Whether a full quota or disk keeps the first new job, not yet due, from being deferred. */
   @Override
   public boolean isDeferralRefused() {
     return cursor.lookAhead != null && cursor.lookAhead.isRefused();
@@ -139,8 +142,8 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   }
 
   /**
-   * Open messages without a lease need no memory until the next one falls due or expires. Failed
-   * ones stay like a backoff. Out of memory, only the storage quota bounds their rows.
+   * Whether the cursor may leave memory: none of its messages is leased, or soon due or expired.
+   * Retries stay unless the queue is crowded; undeferred ones also while the quota is full.
    */
   private boolean fitsInRows() {
     return cursor.offloaded().isAllInRows()

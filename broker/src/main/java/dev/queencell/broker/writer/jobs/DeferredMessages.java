@@ -155,7 +155,7 @@ final class DeferredMessages {
     return dueCount > 0 ? firstDue : upcoming;
   }
 
-  /** The same as a message that is in no cursor. */
+  /** The row that falls due first, as a message that is in no cursor; null without one. */
   OpenMessage firstMessage() {
     return first() == null ? null : new OpenMessage(first());
   }
@@ -313,10 +313,9 @@ final class DeferredMessages {
   }
 
   /**
-   * Completes the messages above an offset without reading their rows, for the few that a {@code
-   * DeferredSweep} has left. Their bytes stay counted until the cursor defers nothing.
-   *
-   * @param hasRow false for a message that the open commit has deferred, and now ends
+   * Completes the few messages above an offset that a {@code DeferredSweep} has left, without a
+   * read, so their bytes stay counted until the cursor defers nothing. {@code hasRow} is false for
+   * a message that the open commit has deferred, and now ends.
    */
   void closeAbove(long offset, Predicate<Long> hasRow) {
     var closed = offsetsAt(countBelow(offset + 1), count);
@@ -353,6 +352,7 @@ final class DeferredMessages {
     reads.forEach(read -> read.isVoid = true);
   }
 
+  /** Reads due rows into memory, earliest first, and then runs a task. */
   void loadDue(int messagesMax, Runnable then) {
     // The extra row becomes firstDue.
     readByTime(loaded, messagesMax + 1, messagesMax, then);

@@ -32,7 +32,10 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
 
   private final SweptCursor subject;
   private final Seek seek;
+
+  /** This step looks below this offset; {@code Long.MAX_VALUE} in the first step. */
   private final long below;
+
   private boolean hasSoughtRedeliveries;
   private Swept swept;
 

@@ -80,7 +80,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
         : null;
   }
 
-  /** Whether the handle is of the message's last delivery. */
+  /** Whether the handle at an index is of the message's last delivery, by its lease id. */
   final boolean isLast(int index, OpenMessage message) {
     return handles.get(index).leaseId().equals(message.leaseId);
   }

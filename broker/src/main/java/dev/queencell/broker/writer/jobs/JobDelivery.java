@@ -17,9 +17,7 @@ import dev.queencell.broker.writer.targets.TargetOutcomes;
 import java.util.List;
 import java.util.UUID;
 
-/**
- * The way of delivery with a lease for each message: the modes {@code shared} and {@code ordered}.
- */
+/** The way of delivery with a lease for each message: {@code shared} and {@code ordered}. */
 public record JobDelivery(
     OpenCommit commit,
     ColdReader reader,

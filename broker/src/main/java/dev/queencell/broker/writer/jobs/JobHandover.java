@@ -184,8 +184,8 @@ public record JobHandover(
   }
 
   /**
-   * Only the copies of deferred messages have a known size, so any other open message counts as the
-   * most work.
+   * Estimates a partition's cost for a walk. Only deferred messages have a known size, so any other
+   * open message counts as the most work.
    */
   private static long work(Partition partition) {
     long work =

@@ -30,7 +30,7 @@ final class LookAhead {
 
   private long stoppedAtDueMicros;
 
-  /** The head whose deferral was refused at the last look, and when that job is due. */
+  /** The head that a full quota or disk kept from being deferred, or -1; and when it is due. */
   private long refusedAt = -1;
 
   private long refusedDueMicros;

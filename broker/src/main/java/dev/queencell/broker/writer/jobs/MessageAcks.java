@@ -73,7 +73,7 @@ final class MessageAcks implements Acks {
   /** In an ordered partition, the offset of the first message that this call fails or postpones. */
   private long firstUnfinished;
 
-  /** The call names a message of this partition against which no failure has been counted yet. */
+  /** Some named message has no failure yet; only then is a whole batch's failure free of charge. */
   private boolean hasUnblamed;
 
   /** Counts the dead letters in the tenant's response memory; null before the first letter. */
@@ -197,7 +197,7 @@ final class MessageAcks implements Acks {
     return cursor.open.withKey(batch.keys[index], -1) == null;
   }
 
-  /** Whether a lease holds no message here any more; false for none. */
+  /** Whether a lease holds no message here any more; false for a null lease. */
   private boolean isOver(UUID leaseId, long now) {
     var ofLease = leaseId == null ? null : cursor.open.anyOf(leaseId);
     return leaseId != null && (ofLease == null || !ofLease.isHeld(now));
@@ -276,6 +276,7 @@ final class MessageAcks implements Acks {
     return found == AckRules.UNKNOWN ? AckVerdict.UNKNOWN : AckVerdict.BEYOND_LEASE;
   }
 
+  /** Applies the rules for a leased range to a range of only this message. */
   private AckRules.Decision decide(OpenMessage message) {
     var options = cursor.options();
     var call = batch.items.get(deciding.get(message)).call();
@@ -296,10 +297,7 @@ final class MessageAcks implements Acks {
     return AckRules.decide(before, new long[] {message.offset}, statuses);
   }
 
-  /**
-   * A message's status. Behind an unfinished message of an ordered partition, a {@code retry} never
-   * ran.
-   */
+  /** A message's status; a {@code retry} behind an unfinished one in order is only given back. */
   private AckStatus fate(OpenMessage message) {
     var status = status(deciding.get(message));
     return status == AckStatus.RETRY && message.offset > firstUnfinished
@@ -330,7 +328,7 @@ final class MessageAcks implements Acks {
         && decide(message).deadLetter() >= 0;
   }
 
-  /** Looks up the target of a redrive, once, so that a transaction with many targets ends. */
+  /** Finds the SQS dead-letter queue's partition; only once, or a transaction might never end. */
   private boolean looksUpTarget(WriterCommand<?> waiter) {
     if (letters.isEmpty() || hasLookedUpTarget) {
       return false;

@@ -68,7 +68,7 @@ final class MessageCursor extends GroupCursor {
   /** No waiting message is deferred before this time, after a refusal or a load. */
   long defersFromMicros;
 
-  // The offloaded messages. To add one, use the method of the same name.
+  // The offloaded messages. NONE is shared: add only through deferred() and redeliveries().
   DeferredMessages deferred = DeferredMessages.NONE;
   OffloadedRedeliveries redeliveries = OffloadedRedeliveries.NONE;
 
@@ -167,10 +167,7 @@ final class MessageCursor extends GroupCursor {
     return !keepsOrder() && options().sqs() == null;
   }
 
-  /**
-   * Whether messages that stay open for long get copies. In order, nothing behind an open message
-   * is completed, so a copy would free no segment but the message's own.
-   */
+  /** Whether long-open messages get copies; in order, that would free no later segment. */
   boolean copiesStragglers() {
     return !ordered && partition.queue.retention().completedSeconds() > 0;
   }
@@ -359,8 +356,8 @@ final class MessageCursor extends GroupCursor {
   }
 
   /**
-   * Whether a call may lease a message again, or make it wait. Calls load offloaded redeliveries
-   * whatever the budget says, and only a visible message leaves memory again.
+   * Whether a request may lease a message again, or make it wait. Requests load messages whatever
+   * the budget says, and only visible ones leave memory, so those stay so while it is overdrawn.
    */
   boolean mayHide(OpenMessage message) {
     return message.state() != State.VISIBLE || !budget.isOverdrawn(group);
@@ -662,6 +659,7 @@ final class MessageCursor extends GroupCursor {
     return message != null;
   }
 
+  /** Completes an open message, or else the first new one, which a user has made a dead letter. */
   void giveUp(long offset) {
     if (!complete(offset)) {
       headDueMicros = 0;
@@ -709,6 +707,7 @@ final class MessageCursor extends GroupCursor {
     return false;
   }
 
+  /** After retention or new options: closes messages that have neither segment nor copy. */
   @Override
   public void reconsider() {
     var message = open.after(committed());

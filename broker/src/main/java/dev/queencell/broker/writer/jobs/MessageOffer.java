@@ -86,10 +86,7 @@ final class MessageOffer implements Basket.Offer {
   /** The offset of the first new message that the offer does not cover. */
   private long next;
 
-  /**
-   * Delayed messages that seemed due only because the length of an outage was overestimated, with
-   * the times at which they really are.
-   */
+  /** Jobs that only seemed due, as a wrong clock made a downtime look longer; with their times. */
   private final Map<OpenMessage, Long> tooEarly = new LinkedHashMap<>();
 
   /** The offer ends before a new message, to be tried again at this time; else 0. */
@@ -105,7 +102,7 @@ final class MessageOffer implements Basket.Offer {
   private int returnedCount;
   private long lastReturned;
 
-  /** The message whose turn it is stays in its row, for the limit of open messages. */
+  /** The limit of open messages keeps the message whose turn it is from being loaded. */
   private boolean cannotLoad;
 
   /** One selected message with the segment that holds it; a new one is not open yet. */
@@ -175,7 +172,7 @@ final class MessageOffer implements Basket.Offer {
     return end;
   }
 
-  /** Adds the messages that take no turns. A further call goes on where this one stops. */
+  /** Adds all but the returned messages. A further call goes on where this one stops. */
   private End addOthers() {
     var end = End.GO_ON;
     if (due.anyInOrder()) {
@@ -229,7 +226,7 @@ final class MessageOffer implements Basket.Offer {
 
   // Open messages that are in memory.
 
-  /** Adds the open messages at some offsets, but for so many that the offer has already. */
+  /** Adds the open messages at some offsets, skipping the first {@code added}, which it has. */
   private End addOpen(LongStream line, int added) {
     var offsets = line.iterator();
     for (int i = 0; i < added; i++) {

@@ -116,6 +116,7 @@ public final class MessageTimeouts {
     }
   }
 
+  /** Whether the open commit, known by its time, has room for one more passed deadline. */
   private boolean takesDeadline(long now) {
     if (now != deadlinesMicros) {
       deadlinesMicros = now;
@@ -290,7 +291,7 @@ public final class MessageTimeouts {
 
   /**
    * Begins to move those of a pop's next messages that have had all their deliveries; false without
-   * any, or for a null redrive. The cursor is held, so the pop's response follows the move.
+   * any, or without a redrive (an SQS dead-letter queue). The pop waits for the move.
    */
   boolean redrives(MessageCursor cursor, Redrive redrive, int messagesMax) {
     if (redrive == null || cursor.open.visible.isEmpty()) {

@@ -18,15 +18,12 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  */
 record OffloadedMessages(MessageCursor cursor) {
   /**
-   * In a partition with up to so many open messages, a cursor's move ends them all by itself. The
-   * bound covers all groups, so that a purge counts no copy twice.
+   * With up to so many open messages in a partition, a seek ends them without a {@code
+   * DeferredSweep}. The bound covers all groups, so that a purge counts no copy twice.
    */
   private static final int UNSWEPT_MAX = 100;
 
-  /**
-   * A cursor that is built from its rows takes so many waiting messages into memory, whatever the
-   * budget says.
-   */
+  /** A cursor built from its rows keeps so many waiting messages in memory, even over budget. */
   private static final int WAITING_REBUILT_MAX = 16;
 
   /** The wait between two steps of offloading, and for the end of a read. */
@@ -102,7 +99,7 @@ record OffloadedMessages(MessageCursor cursor) {
     cursor.deferred().add(message.toRow(cursor));
   }
 
-  /** Offloads some of the visible messages that a commit has taken, unless a read is under way. */
+  /** Offloads some visible messages whose rows are written, unless a read is under way. */
   void offloadVisible() {
     cursor.offloadsAtMicros = cursor.nowMicros() + OFFLOAD_PAUSE_MICROS;
     if (cursor.gone() || cursor.fetching() || cursor.redeliveries().isReading()) {

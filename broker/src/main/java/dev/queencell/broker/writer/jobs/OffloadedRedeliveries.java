@@ -75,7 +75,7 @@ final class OffloadedRedeliveries {
     return Math.min(firstFrom(offset, true), firstFrom(offset, false));
   }
 
-  /** The same among the messages that have had a lease, or among the others. */
+  /** The first offset from one on, among messages that have had a lease, or among the others. */
   long firstFrom(long offset, boolean returned) {
     return count == 0 ? Long.MAX_VALUE : runs.firstFrom(offset, returned);
   }
@@ -246,6 +246,7 @@ final class OffloadedRedeliveries {
     readAt(copies, row -> cursor.seek(load(row), seek), () -> commit.later(next));
   }
 
+  /** When a {@code review} is due; 0 if the first row must be read. */
   long dueMicros() {
     if (count == 0 || isReading()) {
       return Long.MAX_VALUE;

@@ -103,9 +103,7 @@ public final class OpenBudget {
     /** Null before the first deferral. */
     Throttle deferrals;
 
-    /**
-     * Messages that were closed, or lost their lease, since cursors at the limit were last woken.
-     */
+    /** Messages that were closed or lost their lease since cursors at the limit were last woken. */
     int freed;
 
     boolean isRetryScheduled;
@@ -129,6 +127,7 @@ public final class OpenBudget {
     return open.use();
   }
 
+  /** The open messages in memory of a group's whole tenant. */
   public int held(Group group) {
     return (int) open.held(group.queue.key.tenant());
   }
@@ -170,7 +169,7 @@ public final class OpenBudget {
     return Math.max(open.available(tenant), TENANT_MESSAGES_MIN - open.held(tenant));
   }
 
-  /** Whether a group may defer a message of some bytes; {@code NOW} charges the pace. */
+  /** Whether a group may defer a message of some bytes; {@code NOW} charges the throttle. */
   Deferral defers(Group group, int bytes) {
     var deferral = mayDefer(group);
     if (deferral == Deferral.NOW) {
@@ -179,7 +178,7 @@ public final class OpenBudget {
     return deferral;
   }
 
-  /** The same without a charge. */
+  /** Whether a group may defer a message; charges nothing. */
   Deferral mayDefer(Group group) {
     if (isFull(group)) {
       return Deferral.NO;
@@ -215,7 +214,7 @@ public final class OpenBudget {
     return bytes >= bytesMax || lacksDisk.test(tenant);
   }
 
-  /** The same by the quota sent with a queue's last pop. */
+  /** As {@code isFull}, by the quota that came with the queue's last pop. */
   public boolean lacksStorageToDefer(Queue queue) {
     return queue.groups.values().stream()
         .filter(group -> group.terms() != null)

@@ -41,6 +41,8 @@ final class OpenMessage {
 
   long openedAtMicros;
   private State state = State.NEW;
+
+  /** When its lease or its wait ends. */
   long dueMicros;
 
   /** The last lease, also after its expiry; null when its consumer has given the message up. */
@@ -146,18 +148,12 @@ final class OpenMessage {
     return keyHigh == key.high() && keyLow == key.low();
   }
 
-  /**
-   * Whether no consumer has had the message, and it waits for a time that is not before this one.
-   */
+  /** Whether the message was never delivered, and waits until this time or longer. */
   boolean isScheduledAfter(long micros) {
     return state == State.WAITING && !wasDelivered() && dueMicros >= micros;
   }
 
-  /**
-   * Since when the message counts as waiting for a consumer.
-   *
-   * @param mayBeDelayed its queue has had messages with a delay of their own
-   */
+  /** Since when the message waits for a consumer; {@code mayBeDelayed} if its queue has delays. */
   long sinceMicros(boolean mayBeDelayed) {
     if (deliveries == 0) {
       return Math.max(createdAtMicros, dueMicros);
@@ -167,7 +163,7 @@ final class OpenMessage {
 
   void delivered(long nowMicros) {
     firstDeliveredMicros = deliveries == 0 ? nowMicros : firstDeliveredMicros;
-    deliveries = Math.max(deliveries, deliveries + 1);
+    deliveries = Math.max(deliveries, deliveries + 1); // Stops short of an overflow.
   }
 
   /** Whether a consumer has had the message, even if it has only postponed it. */

@@ -120,7 +120,7 @@ final class Requeue {
     return cursor.partition.readers().stream().filter(group -> group != cursor.group).toList();
   }
 
-  /** Retention keeps a segment that no group reads, but not one that all groups have skipped. */
+  /** Whether no group keeps a message. Retention keeps an unread segment, but not a skipped one. */
   private boolean mayBeLost(GroupCursor cursor, long offset, List<Group> others) {
     var partition = cursor.partition;
     if (offset >= partition.firstOffset()

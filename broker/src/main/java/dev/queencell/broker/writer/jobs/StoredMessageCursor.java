@@ -36,7 +36,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     return others * DeferredMessages.ROW_OVERHEAD_BYTES + cursor.deferred.bytes;
   }
 
-  /** The next {@code settle} charges their memory. */
+  /** Loads the recent deliveries for the rate limit; the next {@code settle} charges their heap. */
   @Override
   public void load(RateRow row, long nowMicros) {
     cursor.rate = PartitionRate.load(row.log(), nowMicros);
@@ -81,6 +81,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     return !row.leased() && (row.dueAtMicros() <= nowMicros || hasLease);
   }
 
+  /** Loads rows without charging them; {@code attach} does that, and deletes the ended ones. */
   @Override
   public void loadDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {
     var deferred = kept.stream().filter(OpenRow::deferred).toList();

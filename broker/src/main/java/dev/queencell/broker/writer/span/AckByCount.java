@@ -43,7 +43,7 @@ public record AckByCount(QueueDirectory directory, SpanLeases leases, QueueMinut
       return false;
     }
     var key = TransactionKey.of(ack.transactionId());
-    // A lease that was loaded has no record of its completed messages.
+    // A lease loaded from its row (pop number 0) lacks its completed messages; -1 searches all.
     return cursor.findLeased(key, cursor.committed()) < 0
         && (cursor.lease.popNumber == 0 || cursor.findLeased(key, -1) >= 0);
   }

@@ -62,7 +62,7 @@ public final class EndedLeases {
     }
   }
 
-  /** For any thread. */
+  /** How much of the budget the kept leases take; for any thread. */
   public BudgetUse use() {
     return budget.use();
   }

@@ -57,7 +57,7 @@ final class LateAcks {
     return unclaimed.containsKey(key);
   }
 
-  /** Judges one acknowledgement of a completed message; call it once for each. */
+  /** Judges one acknowledgement; call once for each. {@code apply} then records the claims. */
   AckVerdict claim(TransactionKey key) {
     if (!knows(key)) {
       return AckVerdict.DONE_BEFORE;

@@ -48,13 +48,13 @@ public final class Lease {
   /** Who popped; null after a crash. */
   Caller holder;
 
-  /** The lease is relaxed and not stored yet, see {@code Leases}. */
+  /** Only in memory so far, which {@code leaseDurability=relaxed} allows for a short time. */
   boolean unwritten;
 
   /** The number of the lease's pop, since pops may share a lease id; 0 after a crash. */
   long popNumber;
 
-  /** The highest offset that acknowledgements have completed during this lease; or -1. */
+  /** The highest offset that acknowledgements have completed during this lease; -1 for none. */
   long completed = -1;
 
   /** A message was completed only by the acknowledgement of a later one. */

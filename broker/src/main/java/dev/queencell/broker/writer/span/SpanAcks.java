@@ -42,12 +42,12 @@ final class SpanAcks implements Acks {
 
   private final DeadLetterFiling.Lookup poison = new DeadLetterFiling.Lookup();
 
-  // The inputs and the result of the latest decision.
+  // Of the latest decision: whether items must lie within the lease, their offsets, the result.
   private boolean leased;
   private final long[] offsets;
   private AckRules.Decision decision;
 
-  /** Null unless a transaction names a message that is not among the open ones of the lease. */
+  /** Judges messages that are completed already; null unless a transaction may name one. */
   private LateAcks late;
 
   /** In a transaction: the verdict of each item that {@link #late} has judged. */
@@ -234,7 +234,7 @@ final class SpanAcks implements Acks {
       var cause = Objects.requireNonNullElse(error(dead), AckBatch.RETRIES_EXHAUSTED);
       deadLetters.file(cursor, poison.segment(), dead, cause, cursor.headFailures());
     }
-    var signal = decision.signal();
+    var signal = decision.signal(); // The first status other than completed, if any.
     if (signal.isFailure()) {
       long failed = decision.signalAt();
       // An error is kept only while its message comes again.
@@ -339,7 +339,7 @@ final class SpanAcks implements Acks {
     }
   }
 
-  /** Positions below the message of a conflating lease that are completed with it; or -1. */
+  /** How many older messages a conflating lease's message completes with it; -1 if it does not. */
   private long conflated() {
     boolean clean =
         cursor.group.conflation()

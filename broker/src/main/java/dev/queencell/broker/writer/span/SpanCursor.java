@@ -35,7 +35,7 @@ public final class SpanCursor extends GroupCursor {
   /** Leases in a row that expired without an acknowledgement, see {@code LeaseExpiry}. */
   int unanswered;
 
-  /** Up to this offset each lease covers one message; -1 for no such offset. */
+  /** Up to this offset each lease covers one message, to find the poison one; else -1. */
   long singlyUpTo = -1;
 
   /** The cursor's row has a {@link RetryRow} that is not empty. */
@@ -93,10 +93,8 @@ public final class SpanCursor extends GroupCursor {
   }
 
   /**
-   * Applies an acknowledgement.
-   *
-   * @param failures those of the batch that now begins at the cursor
-   * @return whether the position or those failures have changed
+   * Completes the messages up to an offset, and sets the failures of the batch that now begins at
+   * the cursor. Returns whether either has changed.
    */
   boolean acknowledge(long upTo, int failures) {
     boolean changes = upTo != committed() || failures != retries;
@@ -143,6 +141,7 @@ public final class SpanCursor extends GroupCursor {
     return new Renewal(1, lease.deadlineNanos - now);
   }
 
+  /** Ends the lease at no cost in attempts, if that pop took it; a number of 0 matches any. */
   @Override
   public void giveBack(UUID leaseId, long popNumber) {
     if (popNumber == 0 || lease.popNumber == 0 || lease.popNumber == popNumber) {
@@ -206,7 +205,7 @@ public final class SpanCursor extends GroupCursor {
     lease.chargedBytes = lease.heapBytes();
   }
 
-  /** As {@link Lease#find} in the live lease, which may grow by that. */
+  /** As {@link Lease#find} in the live lease; charges the index that the search may build. */
   long findLeased(TransactionKey key, long above) {
     long offset = lease.find(key, above);
     chargeLease();

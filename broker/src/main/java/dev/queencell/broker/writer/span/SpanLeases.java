@@ -17,7 +17,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Starts, expires and releases the leases on ranges of messages.
+ * Starts, expires and releases the leases on ranges of messages. {@code ended} keeps some released
+ * ones, since a transaction may still come for a message that a later acknowledgement completed. An
+ * expiry adds to a cursor's {@code unanswered} (expiries in a row); it adds to {@code retries}
+ * (failures) only if the queue counts deliveries. Either count can give a message up.
  *
  * <p>With {@code leaseDurability} "relaxed", a lease is stored only after 0.5 s. Most end sooner,
  * which saves a row and often a commit; a crash before then makes its messages deliverable again.
@@ -33,12 +36,10 @@ public record SpanLeases(
   /** The age at which a relaxed lease is written. */
   private static final long YOUNG_NANOS = 500_000_000L;
 
-  /** The monotonic time by which span leases end. */
   long nanoTime() {
     return clock.nanoTime();
   }
 
-  /** The broker time under which a lease's deadline is stored. */
   long microsAt(long deadlineNanos) {
     return clock.time.microsAt(deadlineNanos);
   }
@@ -53,7 +54,7 @@ public record SpanLeases(
     return clock.instant().plusNanos(nanos);
   }
 
-  /** Indexes a span's new or loaded lease, and schedules its expiry. */
+  /** Indexes a new or loaded lease, and schedules its expiry, or first its write if relaxed. */
   void watch(SpanCursor cursor) {
     var lease = cursor.lease;
     index.add(lease.id, lease.holder, cursor);
@@ -106,8 +107,8 @@ public record SpanLeases(
   }
 
   /**
-   * Completes a poison message, and files it if the queue keeps dead letters. The expired lease
-   * holds the partition while the message is read; a seek meanwhile cancels this.
+   * Completes a poison message, and files it if the queue keeps dead letters, unless retention has
+   * deleted it. The expired lease holds the partition during the read; a seek cancels this.
    */
   private void giveUp(SpanCursor cursor, Lease lease, DeadLetterFiling.Lookup poison) {
     boolean files = cursor.options().deadLetters();
@@ -117,7 +118,7 @@ public record SpanLeases(
     }
     if (!files) {
       cursor.pass(lease.end);
-    } else if (poison.holds(lease.end)) {
+    } else if (poison.holds(lease.end)) { // False if retention was faster than the read.
       deadLetters.fileExpired(
           cursor, poison.segment(), lease.end, cursor.retries, cursor.unanswered);
       cursor.pass(lease.end);
@@ -177,7 +178,7 @@ public record SpanLeases(
     out.optional(cursor.lease, save).each(ended.of(cursor), save);
   }
 
-  /** Restores them; the live lease replaces the one of the cursor's row, which says less. */
+  /** Reads what {@code save} wrote. Its live lease replaces the row's, which has no keys. */
   void restore(SpanCursor cursor, StateInput in) {
     Supplier<Lease> read =
         () -> new Lease(in.id(), in.number(), deadlineNanos(in.number())).restore(in);

@@ -187,7 +187,7 @@ final class SpanOffer implements Basket.Offer {
         || visible.ttlMicros() > 0;
   }
 
-  /** Whether the pop waits for the read of that message, or for the end of its window. */
+  /** Whether the pop waits for the read of the oldest pending message, or for its window to end. */
   private boolean waitsForHead(long start) {
     var head = cursor.segmentAt(start);
     if (head == null && cursor.fetched().isEmpty()) {
@@ -254,8 +254,8 @@ final class SpanOffer implements Basket.Offer {
   }
 
   /**
-   * Only the first message of an expired span keeps its count of expiries. The others come singly
-   * after one expiry where deliveries count, and after several elsewhere.
+   * Whether the span may crash its consumer. Only its first message keeps a count of expiries; the
+   * others come singly after one expiry where deliveries count, and after several elsewhere.
    */
   private boolean isSuspect(long start) {
     var options = cursor.options();

@@ -86,7 +86,7 @@ public final class SqsCounts {
     }
   }
 
-  /** Searches for the delayed messages on the caller's thread, and returns the counts. */
+  /** Returns the counts; on the caller's thread, where {@code read} runs each search and blocks. */
   public Counts finish(Function<SqlFunction<SegmentReader, Long>, Long> read) {
     long allDelayed = delayed;
     for (var tail : tails) {

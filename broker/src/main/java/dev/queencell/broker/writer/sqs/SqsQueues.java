@@ -66,6 +66,7 @@ public record SqsQueues(
     return new EntryKey(tenant, EntryKey.Kind.SQS, "", name);
   }
 
+  /** Applies a change; false if the queue is gone, or its settings are not those seen. */
   public boolean change(SqsQueue seen, Change change) {
     var queue = directory.find(seen);
     if (queue == null || !queue.options().sqs().equals(seen.sqs())) {

@@ -64,9 +64,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
     }
   }
 
-  /**
-   * @param stored the ids of the messages that an earlier attempt has stored, by their tags
-   */
+  /** For a retried request, {@code stored} has the ids of the messages already stored, by tag. */
   public SqsSendCommand(
       SqsQueue queue,
       List<Send> sends,
@@ -187,6 +185,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
     return new Sent(id, now, offset, false, null);
   }
 
+  /** The item's partition; near the cap on partitions, a new delay goes to a shared one. */
   private static String partitionOf(GrowthLimits growth, Queue queue, PushItem item) {
     boolean shares =
         item.delaySeconds() > 0
@@ -195,7 +194,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
     return shares ? DelayPartitions.shared(item.delaySeconds()) : item.partition();
   }
 
-  /** A purge and a deletion end all deduplication ids at once, without touching their entries. */
+  /** Whether an id still deduplicates. The queue's purge or deletion ends all, without a write. */
   private static boolean isInForce(Entry entry, Queue queue, long nowMicros) {
     return !entry.isDue(nowMicros)
         && entry.updatedAtMicros() >= queue.createdAtMicros()

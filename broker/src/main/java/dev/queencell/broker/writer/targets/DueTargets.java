@@ -133,7 +133,7 @@ public final class DueTargets implements PopHooks, TenantHooks {
     }
   }
 
-  /** The deliverer must pop for the target that its queue has now. */
+  /** Refuses a deliverer's pop for a target that has been changed or removed since its listing. */
   @Override
   public boolean admits(PopRequest request) {
     return !request.terms().isForTarget()
@@ -169,7 +169,7 @@ public final class DueTargets implements PopHooks, TenantHooks {
     }
   }
 
-  /** Ends the backoff of a target that has got a message, has ended a call or has changed. */
+  /** Resets the listings' backoff of a target that has got a message, ended a call or changed. */
   public void advanced(Queue queue) {
     forget(queue.key);
     marked.add(queue.key);
@@ -225,7 +225,7 @@ public final class DueTargets implements PopHooks, TenantHooks {
     return group != null && group.consumers.awaitsAny();
   }
 
-  /** Marks a target, and wakes a pop that has waited for the end of its rest. */
+  /** Marks a target, and wakes a queue-wide pop that has waited for the end of its rest. */
   private void onWakeup(Queue.Key key) {
     marked.add(key);
     var queue = directory.find(key.tenant(), key.name());

@@ -82,7 +82,7 @@ public record TargetAdmin(
     return new Changed(view(queue).orElseThrow(), true);
   }
 
-  /** Checks that a queue, which may be missing or only awaited, can get its first target. */
+  /** Checks that a queue (null if missing) can get a target; {@code popped} may be only awaited. */
   private static void requireFit(Queue queue, Queue popped, From from) {
     if (queue != null && queue.options().sqs() != null) {
       throw unsupported("an SQS queue can't have a target; set it on a new queue, and push there");
@@ -163,7 +163,7 @@ public record TargetAdmin(
         && URI.create(settings.url()).getHost().equalsIgnoreCase(URI.create(url).getHost());
   }
 
-  /** Nothing is {@code kept} (null) on another host: one host's credentials never go there. */
+  /** The secrets sent, else those kept. {@code kept} is null for another host, which gets none. */
   private static TargetSecrets secrets(Change sent, String query, TargetSecrets kept) {
     if (sent.secrets() == null && kept == null) {
       throw HttpProblem.badRequest(
@@ -174,7 +174,7 @@ public record TargetAdmin(
     return new TargetSecrets(query, signing, sent.headers() == null ? keptHeaders : sent.headers());
   }
 
-  /** A failing target that is resumed stays so until a call has reached it. */
+  /** The health after a request. A resumed target stops resting, and is failing until reached. */
   private static Target.Health health(
       Target.Health before, boolean isSameCall, boolean resumes, long now) {
     if (!isSameCall || before.stoppedBecause() != null) {
@@ -219,7 +219,7 @@ public record TargetAdmin(
             "group_has_target");
   }
 
-  /** The target of a queue, which may be null. */
+  /** What users see of a queue's target; empty without a target, or for a null queue. */
   public Optional<View> view(Queue queue) {
     if (queue == null || queue.options().target() == null) {
       return Optional.empty();

@@ -5,9 +5,7 @@ import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.Queue;
 
-/**
- * What a queue's target may get, by the state of the consumer group that it reads as. Stateless.
- */
+/** What a queue's target may get, by the state of the consumer group that it reads as. */
 public final class TargetGroup {
   private TargetGroup() {}
 
@@ -37,6 +35,7 @@ public final class TargetGroup {
     return group == null ? 0 : group.leasedMessages();
   }
 
+  /** The leased messages whose calls a stopping proxy has broken off. */
   private static int cut(Queue queue) {
     var group = of(queue);
     return group == null ? 0 : group.cutMessages();

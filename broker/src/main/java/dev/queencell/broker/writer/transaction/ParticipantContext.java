@@ -77,7 +77,7 @@ public final class ParticipantContext {
     return commit.nowMicros();
   }
 
-  /** The same by the wall clock. */
+  /** The commit's time by the wall clock, which may jump, unlike broker time. */
   public long wallMicros() {
     return commit.wallMicros();
   }
@@ -154,7 +154,7 @@ public final class ParticipantContext {
     return DeliveryOptions.cycleRefusal(queue(queueName).options());
   }
 
-  /** Whether the offsets of an acknowledgement's lease are known; if not, they are read first. */
+  /** Whether the offsets of an acknowledgement's lease are known; if not, the command waits. */
   public boolean isReady(StreamAck ack) {
     return streamAcks.isReady(ack, command);
   }
@@ -234,7 +234,7 @@ public final class ParticipantContext {
    * The groups that have yet to complete a message of a queue that exists, by name. Once one group
    * has completed the message, idle groups are left out.
    *
-   * @param appendedAtMicros a partition that is younger has only the name of the message's
+   * @param appendedAtMicros tells the message's partition from a later one of the same name
    * @return null when the message waits for nobody; empty when it is stored and no group reads it
    */
   public List<String> awaitedGroups(

@@ -69,7 +69,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   /** The acknowledgements of each partition and batch, with the indices of their operations. */
   public final Map<AckBatch, List<Integer>> batches = new LinkedHashMap<>();
 
-  /** Null for the broker's own transactions, which have no tags. */
+  /** Tells if a retry has superseded this request; null for the broker's own transactions. */
   private final Attempts repeats;
 
   private final List<Operation> operations;
@@ -77,10 +77,10 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   /** For each operation: its message; null for an acknowledgement. */
   private final PushItem[] items;
 
-  /** For each operation: its key; null without one, and where it has a leader. */
+  /** For each operation: its deduplication key; null without one, or if it has a leader. */
   private final TransactionKey[] keys;
 
-  /** For a push whose key an earlier one of the transaction has: that one. */
+  /** From a push's index to its <em>leader</em>: the earlier push here with the same key. */
   private final Map<Integer, Integer> leaders = new HashMap<>();
 
   private final List<TransactionParticipant> participants;
@@ -308,9 +308,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     return checkDelays(context);
   }
 
-  /**
-   * Follows the search for duplicates, by which a repeated transaction learns that it is stored.
-   */
+  /** Runs after the search for duplicates, so a repeated transaction learns that it is stored. */
   private Step checkDelays(ParticipantContext context) {
     for (int i = 0; i < items.length; i++) {
       if (items[i] != null && items[i].delaySeconds() > 0) {
@@ -341,6 +339,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     return step;
   }
 
+  /** Charges a batch's dead letters to response memory; refuses if earlier ones reach the bound. */
   private Step holdDeadLetter(TenantShares responses, AckBatch batch, long bytesBefore) {
     if (letters == null) {
       letters = responses.open(tenant);
@@ -358,7 +357,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     return refused(rejected(batches.get(batch).getFirst(), error, null));
   }
 
-  /** Refuses the transaction. One with a new acknowledgement in any partition is no repetition. */
+  /** Refuses the transaction; as a repetition only if no partition has a new acknowledgement. */
   private Step refuse(Acknowledgements acks, int index, String error, AckVerdict verdict) {
     boolean mayRepeat = verdict == AckVerdict.REPEATED || verdict == AckVerdict.DONE_BEFORE;
     boolean hasNew = false;

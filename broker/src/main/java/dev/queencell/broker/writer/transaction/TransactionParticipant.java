@@ -28,6 +28,7 @@ public interface TransactionParticipant {
         return read.stream().map(Entry::key).toList();
       }
 
+      /** Makes the changes, once nothing can refuse the transaction any more; must not fail. */
       @Override
       public void apply(ParticipantContext context) {
         for (var entry : read) {
@@ -39,7 +40,7 @@ public interface TransactionParticipant {
     };
   }
 
-  /** The same for entries that were read as expired. The clock may have been corrected since. */
+  /** As {@code removing}, for entries that are still expired: the clock may have been corrected. */
   static TransactionParticipant expiring(List<Entry> read) {
     return removing(
         read, (context, entry) -> entry.dueOn(context.timeline()) <= context.nowMicros());
@@ -68,7 +69,7 @@ public interface TransactionParticipant {
     return grows();
   }
 
-  /** Whether the participant completes a leased message, or else undoes the transaction. */
+  /** True promises to complete a leased message or else refuse, which opens the quota's margin. */
   default boolean completesLeased() {
     return false;
   }
