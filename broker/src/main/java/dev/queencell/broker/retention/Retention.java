@@ -29,8 +29,11 @@ import org.slf4j.LoggerFactory;
 public final class Retention implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
 
-  /** The most partitions that are checked together. */
-  private static final int PARTITIONS_MAX = 100;
+  /**
+   * The most partitions that are checked together. A full cell has time for about three rounds a
+   * second, and may write to over a thousand partitions meanwhile.
+   */
+  private static final int PARTITIONS_MAX = 1_000;
 
   /** The most segments that the writer checks in one call, unless the batch size is larger. */
   private static final int ROUND_HEADS_MAX = 10_000;
@@ -39,6 +42,9 @@ public final class Retention implements Runnable {
 
   /** One kind of clean-up runs for this long before retention turns to the next. */
   private static final long RECLAIM_NANOS = 1_000_000_000L;
+
+  /** The same for expiry, which finds the work of the others. */
+  private static final long EXPIRY_NANOS = 5 * RECLAIM_NANOS;
 
   /** The wait for the next page of partitions that are paged out and due. */
   private static final long NEXT_PAGE_MS = 250;
@@ -76,6 +82,9 @@ public final class Retention implements Runnable {
 
   private long nextCleanupNanos;
   private long nextSlowTurnNanos;
+
+  /** Expiry's last turn has ended with partitions still due. */
+  private boolean isExpiryBehind;
 
   /** Some traces may have outlived their retention. */
   private boolean tracesDue;
@@ -132,6 +141,7 @@ public final class Retention implements Runnable {
         done &= attempt(this::sweepDeletedTenants);
         boolean more =
             writer.hasOrphanedRows()
+                || isExpiryBehind
                 || tracesDue
                 || slots.isUnderWay()
                 || compaction.isUnderWay()
@@ -173,13 +183,7 @@ public final class Retention implements Runnable {
 
   private void cycle(Connection session) throws SQLException, InterruptedException {
     var store = new RetentionStore(session);
-    // Stops at the cycle's start time, so that steady expiry can't starve the other clean-ups.
-    long beginMicros = term.nowMicros();
-    while (!term.isOver() && writer.isDueBy(beginMicros)) {
-      if (!expire(store)) {
-        break;
-      }
-    }
+    isExpiryBehind = expireForATurn(store);
     // In every cycle, since a tenant that was loaded for this may be unloaded within seconds.
     inSteps(() -> cleanUp(store));
     if (term.clock.nanoTime() - nextCleanupNanos >= 0) {
@@ -242,6 +246,21 @@ public final class Retention implements Runnable {
       deletedTenants.measure(session);
       inSteps(() -> deletedTenants.step(session));
     }
+  }
+
+  /**
+   * Expires what is due by now, so that steady expiry still waits for its interval. Returns true
+   * when the turn ends first: a long backlog must not keep the slots from turning.
+   */
+  private boolean expireForATurn(RetentionStore store) throws SQLException, InterruptedException {
+    long beginMicros = term.nowMicros();
+    long beginNanos = term.clock.nanoTime();
+    while (!term.isOver() && writer.isDueBy(beginMicros) && expire(store)) {
+      if (term.clock.nanoTime() - beginNanos >= EXPIRY_NANOS) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Deletes the expired segments of some partitions; false when there were none. */

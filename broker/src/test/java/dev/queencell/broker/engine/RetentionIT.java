@@ -130,6 +130,26 @@ class RetentionIT {
     assertTrue(number(rounds, "long") > 0);
   }
 
+  /** A round waits for three commits, so in a full cell small rounds fall behind the pushes. */
+  @Test
+  void hundredsOfPartitionsExpireInOneRound() {
+    var items =
+        IntStream.range(0, 800)
+            .mapToObj(i -> new PushItem("wide", "p" + i, null, null, Slice.utf8("1")))
+            .toList();
+    cell.engine.push(TENANT, items);
+    cell.pass(1_001);
+    configure("wide", "retentionEnabled", "true", "retentionSeconds", "1");
+    awaitEmpty("wide");
+
+    var largestCommit =
+        "SELECT count(*) FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id"
+            + " WHERE q.name = ?"
+            + OWN
+            + " GROUP BY p.xmin::text ORDER BY 1 DESC LIMIT 1";
+    assertTrue(number(largestCommit, "wide") > 200);
+  }
+
   @Test
   void withoutTheSwitchNothingGoesByAge() throws Exception {
     cell.push("off", "p", "kept");

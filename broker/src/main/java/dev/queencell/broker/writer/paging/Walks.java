@@ -31,7 +31,7 @@ public record Walks(
   static final long EXPIRY_LEAD_MICROS = 10_000_000;
 
   /** No further page is read for retention while this many partitions wait for it. */
-  private static final int EXPIRING_MAX = 512;
+  private static final int EXPIRING_MAX = 1_536;
 
   /** The index of loaded partitions is scanned after this many page-outs. */
   private static final int UNSCANNED_MAX = 5_000;
