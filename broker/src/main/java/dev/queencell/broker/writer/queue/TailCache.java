@@ -33,7 +33,7 @@ public final class TailCache {
   private static final int OVERHEAD_BYTES = 144;
 
   /** Heap of a push that waits unread, with its connection: an estimate from a heap histogram. */
-  private static final int UNREAD_PUSH_BYTES = 10 * 1024;
+  private static final int UNREAD_PUSH_BYTES = 4 * 1024;
 
   private static final int SHARE_KEPT = 8;
   private static final int SWEEP_PARTS = 16;

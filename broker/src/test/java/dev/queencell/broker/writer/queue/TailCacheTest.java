@@ -110,7 +110,7 @@ class TailCacheTest {
 
   @Test
   void pushesThatWaitUnreadTakeTheirCapacityFromItAndLeaveAnEighth() {
-    unreadPushes.set(4);
+    unreadPushes.set(10);
     addSome();
     assertEquals(39_000, cache.bytes());
     unreadPushes.set(20_000);
