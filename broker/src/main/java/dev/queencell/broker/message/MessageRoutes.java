@@ -211,7 +211,8 @@ public record MessageRoutes(
    * @param ticket null for a push that need not wait
    */
   private void push(BrokerExchange exchange, Ticket ticket) {
-    Consumer<byte[]> store = body -> pushes.serve(exchange, tenancy.access(exchange), body);
+    Runnable onHeld = ticket == null ? () -> {} : ticket::held;
+    Consumer<byte[]> store = body -> pushes.serve(exchange, tenancy.access(exchange), body, onHeld);
     if (ticket == null) {
       exchange.readBody(store);
     } else {

@@ -34,8 +34,12 @@ public record PushRoute(Engine engine, Pushes pushes) {
   /** A proxy retries a push within this time, which the deduplication window has to cover. */
   private static final int AGAIN_WINDOW_SECONDS_MIN = 60;
 
-  /** Stores a push. Blocks only for one that may have been stored before ({@code again=true}). */
-  void serve(BrokerExchange exchange, Access access, byte[] body) {
+  /**
+   * Stores a push. Blocks only for one that may have been stored before ({@code again=true}).
+   *
+   * @param onHeld runs if the push is stored, but its response is delayed
+   */
+  void serve(BrokerExchange exchange, Access access, byte[] body, Runnable onHeld) {
     var tenant = access.tenant();
     boolean again = exchange.query() != null && Query.parse(exchange.query()).flag("again");
     exchange.ignored.addQuery(exchange.query());
@@ -52,7 +56,7 @@ public record PushRoute(Engine engine, Pushes pushes) {
     if (uncovered.isEmpty()) {
       exchange.then(
           pushes.start(tenant, items, exchange.caps()),
-          result -> respondOrHold(exchange, tenant, items, result));
+          result -> respondOrHold(exchange, tenant, items, result, onHeld));
     } else {
       respond(exchange, items, repeat(tenant, items, uncovered, exchange.caps()));
     }
@@ -60,13 +64,18 @@ public record PushRoute(Engine engine, Pushes pushes) {
 
   /** Responds at once, or delays the response if the push added to a throttled queue. */
   private void respondOrHold(
-      BrokerExchange exchange, UUID tenant, List<PushItem> items, Pushes.Result result) {
+      BrokerExchange exchange,
+      UUID tenant,
+      List<PushItem> items,
+      Pushes.Result result,
+      Runnable onHeld) {
     var held = HeldPush.of(engine.shares().pushHolds, tenant, items, result);
     if (held == null) {
       respond(exchange, items, result);
     } else {
       // Meanwhile the tenant's acknowledgements need the body budget.
       exchange.releaseBody();
+      onHeld.run();
       exchange.then(held.turn(), _ -> respond(exchange, held.items(), held.result()));
     }
   }

@@ -10,9 +10,11 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Limits the pushes that a tenant has in flight while one of its queues is throttled. Further
- * pushes wait, with their bodies unread and oldest first, until an earlier one has its response or
- * a maximum wait is over. Delaying responses alone would not slow a producer that opens a new
- * connection for each push.
+ * pushes wait, with their bodies unread and oldest first, until an earlier one has its response.
+ * Delaying responses alone would not slow a producer that opens a new connection for each push.
+ *
+ * <p>After a maximum wait a push no longer waits for delayed responses, only for the pushes that
+ * are still being stored. Admitting it beside those would finish none sooner.
  *
  * <p>The limit lasts until the tenant's last waiting push is admitted, so that the end of
  * throttling does not admit them all at once. Only {@link #due} advances the time. Thread-safe.
@@ -36,6 +38,9 @@ public final class PushAdmission {
     long longestWaitNanos;
     long admittedBytes;
 
+    /** The part of {@link #admittedBytes} that is not stored yet. */
+    long storingBytes;
+
     Tenant(UUID id) {
       this.id = id;
     }
@@ -49,6 +54,7 @@ public final class PushAdmission {
     private final Tenant tenant;
     private final long bytes;
     private final long enteredAtNanos = nowNanos;
+    private boolean isStored;
 
     private Ticket(Tenant tenant, long bytes) {
       this.tenant = tenant;
@@ -60,12 +66,23 @@ public final class PushAdmission {
       return turn;
     }
 
+    /** Records that the admitted push only waits for its delayed response. */
+    public void held() {
+      giveBack(0);
+    }
+
     /** Frees capacity for the next push. Call it once, when the admitted push has its response. */
     @Override
     public void close() {
+      giveBack(bytes);
+    }
+
+    private void giveBack(long admittedBytes) {
       var turns = new ArrayList<CompletableFuture<Void>>(1);
       synchronized (PushAdmission.this) {
-        tenant.admittedBytes -= bytes;
+        tenant.admittedBytes -= admittedBytes;
+        tenant.storingBytes -= isStored ? 0 : bytes;
+        isStored = true;
         admit(turns);
       }
       PushHolds.release(turns);
@@ -145,6 +162,7 @@ public final class PushAdmission {
       var tenant = next.tenant;
       tenant.longestWaitNanos = Math.max(tenant.longestWaitNanos, nowNanos - next.enteredAtNanos);
       tenant.admittedBytes += next.bytes;
+      tenant.storingBytes += next.bytes;
       turns.add(next.turn);
       forgetIfUnused(tenant);
     }
@@ -152,8 +170,9 @@ public final class PushAdmission {
   }
 
   private boolean isDue(Ticket ticket) {
-    return ticket.tenant.admittedBytes < ADMITTED_BYTES_MAX
-        || nowNanos - ticket.enteredAtNanos >= ticket.tenant.waitNanosMax;
+    var tenant = ticket.tenant;
+    boolean isOverdue = nowNanos - ticket.enteredAtNanos >= tenant.waitNanosMax;
+    return (isOverdue ? tenant.storingBytes : tenant.admittedBytes) < ADMITTED_BYTES_MAX;
   }
 
   private void forgetIfUnused(Tenant tenant) {

@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
  *
  * <p>Holds are limited in time and in total heap; at either limit the oldest response is released
  * early. No request waits or is refused for that heap, so it is not divided among tenants. Only
- * {@link #due} advances the time, and the caller runs it often while a queue is throttled.
+ * {@link #due} advances the time, and the caller runs it often while {@link #needsTime}.
  * Thread-safe.
  */
 public final class PushHolds {
@@ -88,6 +88,11 @@ public final class PushHolds {
   /** Whether any queue is throttled. */
   public boolean slowsAny() {
     return !queues.isEmpty();
+  }
+
+  /** Whether a queue is throttled, or pushes still wait unread after its throttling has ended. */
+  public boolean needsTime() {
+    return slowsAny() || unread.any();
   }
 
   public boolean slows(UUID tenant, String queue) {

@@ -63,7 +63,7 @@ final class BusyCell implements AutoCloseable {
     /** Pushes whose response was delayed. */
     long held;
 
-    private final UUID id = new UUID(1, tenants.size());
+    final UUID id = new UUID(1, tenants.size());
     private double messagesPerSecond;
     private long pushDueNanos;
     private int pushesUnderWay;
@@ -124,7 +124,7 @@ final class BusyCell implements AutoCloseable {
     private void arrive(Runnable responded) {
       var place = holds().unread.enter(id, PUSH_BYTES);
       if (place == null) {
-        requests.add(() -> push(responded));
+        requests.add(() -> push(() -> {}, responded));
         return;
       }
       Runnable left =
@@ -132,10 +132,10 @@ final class BusyCell implements AutoCloseable {
             place.close();
             responded.run();
           };
-      var _ = place.turn().thenRun(() -> requests.add(() -> push(left)));
+      var _ = place.turn().thenRun(() -> requests.add(() -> push(place::held, left)));
     }
 
-    private void push(Runnable responded) {
+    private void push(Runnable onHeld, Runnable responded) {
       work(PUSH_BATCH);
       simulation.engine().push(id, ITEMS);
       pushed += PUSH_BATCH;
@@ -144,6 +144,7 @@ final class BusyCell implements AutoCloseable {
         responded.run();
       } else {
         held++;
+        onHeld.run();
         var _ = turn.thenRun(responded);
       }
     }
@@ -163,7 +164,7 @@ final class BusyCell implements AutoCloseable {
 
     private void process(int toPush, long restNanos) {
       if (toPush > 0) {
-        requests.add(() -> push(() -> process(toPush - PUSH_BATCH, restNanos)));
+        requests.add(() -> push(() -> {}, () -> process(toPush - PUSH_BATCH, restNanos)));
       } else {
         popDueNanos = nowNanos + restNanos;
       }

@@ -123,6 +123,25 @@ class OverloadTest {
     }
   }
 
+  /** With a clock that stood still, all waiting pushes would be overdue at the next throttling. */
+  @Test
+  void theWaitOfUnreadPushesIsTimedAlsoAfterThrottlingHasEnded() {
+    try (var cell = new BusyCell(HOLD_MS)) {
+      var tenant = cell.tenant().consumes(0).offers(2.2 * TOP);
+      cell.run(3);
+      var first = cell.holds().unread.enter(tenant.id, 8 << 20);
+      var second = cell.holds().unread.enter(tenant.id, 8 << 20);
+      tenant.stopsConsuming();
+      cell.run(7);
+      assertFalse(cell.holds().slowsAny(), cell.toString());
+
+      first.held();
+      assertFalse(second.turn().isDone());
+      cell.run(20);
+      assertTrue(second.turn().isDone());
+    }
+  }
+
   @Test
   void aConsumerThatPushesTwiceWhatItTakesIntoItsOwnQueueGoesOn() {
     try (var cell = new BusyCell(HOLD_MS)) {

@@ -43,6 +43,7 @@ class PushHoldsTest {
 
     places.getFirst().close();
     assertTrue(places.get(1).turn().isDone());
+    places.get(1).held();
     pass(13_990);
     assertFalse(places.getLast().turn().isDone());
     pass(10);
@@ -57,6 +58,21 @@ class PushHoldsTest {
     assertTrue(response.isDone());
     holds.freeAll();
     assertNull(holds.unread.enter(TENANT, 8 << 20));
+  }
+
+  @Test
+  void overduePushesAreAdmittedOnlyAsFastAsEarlierOnesAreStored() {
+    holds.slow(TENANT, "q", 1_000, HOLD_NANOS_MAX, nanoTime);
+    var places = Stream.generate(() -> holds.unread.enter(TENANT, 4 << 20)).limit(6).toList();
+
+    pass(60_000);
+    assertEquals(4, holds.unread.waiting());
+    places.getFirst().held();
+    assertEquals(3, holds.unread.waiting());
+    places.getFirst().close();
+    assertEquals(3, holds.unread.waiting());
+    places.get(1).close();
+    assertEquals(2, holds.unread.waiting());
   }
 
   @Test

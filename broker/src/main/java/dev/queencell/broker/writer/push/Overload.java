@@ -157,7 +157,7 @@ public final class Overload {
   private void release() {
     long now = clock.nanoTime();
     respond(holds.due(now));
-    releasing = holds.slowsAny();
+    releasing = holds.needsTime();
     if (releasing) {
       wakeups.at(now + RELEASE_NANOS, this::release);
     }
@@ -166,7 +166,7 @@ public final class Overload {
   /** Keeps the bound of a hold while the writer waits for a commit; runs on the clock's thread. */
   private boolean releaseWithoutWriter(long nanoTime) {
     PushHolds.release(holds.due(nanoTime));
-    return !holds.slowsAny();
+    return !holds.needsTime();
   }
 
   private void respond(List<CompletableFuture<Void>> turns) {
