@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * </ul>
  *
  * <p>Each of those methods starts the read of one page if that is due, and returns whether it did.
- * {@link Walks} has the other scans.
+ * {@code Order.DUE} sorts by a partition's first due time, and {@code LAST_DUE} by its last.
  */
 public record DelayWalks(
     OpenCommit commit, ColdReader reader, Predicate<Queue> lacksStorageToDefer, PageIn pageIn) {
@@ -41,10 +41,12 @@ public record DelayWalks(
     if (paged.undeferredAfter.isEnd() && !paged.hasOutdatedRows()) {
       return paged.dueMicros();
     }
+    // A walk is unfinished. No event tells when the reader or capacity is free, so it polls.
     long pauseMicros = hasCapacityForPage(queue) ? READER_CHECK_MICROS : CAPACITY_CHECK_MICROS;
     return Math.min(paged.dueMicros(), commit.nowMicros() + pauseMicros);
   }
 
+  /** Reads ahead for a tenant that stays in memory, and in any case for a pop that waits. */
   boolean due(Queue queue, boolean isLoaded) {
     var paged = PagedQueue.of(queue);
     boolean isDue =
@@ -61,26 +63,25 @@ public record DelayWalks(
   private void takeDueBacklog(PartitionRead read, PagedReads.Page page) {
     var paged = PagedQueue.of(read.queue);
     paged.isDuePageAwaited = false;
-    // Has each group's waiting pops served again; null singles out no partition.
     read.queue.groups.values().forEach(group -> group.consumers.touch(null));
     for (int i = 0; i < read.rows.size(); i++) {
       long dueMicros = read.rows.get(i).dueMicros();
       if (dueMicros > commit.nowMicros() + GroupCursor.DUE_LEAD_MICROS) {
-        paged.dueAfter = Position.before(dueMicros);
+        paged.dueAfter = Position.before(dueMicros); // The rest is not due soon, so the walk stops.
         return;
       }
       pageIn.take(page.partitions().get(i));
     }
     paged.dueAfter = page.reached();
     if (paged.dueAfter.isEnd()) {
-      paged.groups.values().forEach(own -> own.delayedAfter = Position.END);
+      paged.groups.values().forEach(own -> own.delayedAfter = Position.END); // All are paged in.
     }
   }
 
   boolean pageInUndeferred(Queue queue) {
     var paged = PagedQueue.of(queue);
     if (paged.laggingGroups().isEmpty()) {
-      paged.undeferredAfter = Position.END;
+      paged.undeferredAfter = Position.END; // No group has a backlog, so none has a job to defer.
     }
     // Each partition of a page costs a read, which every round of a pop's reads would queue behind.
     if (paged.undeferredAfter.isEnd()
@@ -102,9 +103,9 @@ public record DelayWalks(
   }
 
   private boolean hasCapacityForPage(Queue queue) {
-    return !queue.activity.isOverfull()
+    return !queue.activity.isOverfull() // Not too many idle partitions wait for a page-out.
         && queue.groups.values().stream().noneMatch(Group::isSeeding)
-        && !lacksStorageToDefer.test(queue);
+        && !lacksStorageToDefer.test(queue); // The tenant's quota allows more rows.
   }
 
   /**
@@ -114,8 +115,8 @@ public record DelayWalks(
   boolean pageInOutdated(Queue queue) {
     var paged = PagedQueue.of(queue);
     if (!paged.hasOutdatedRows()
-        || !IdlePartitions.of(queue).admitsPage()
-        || IdlePartitions.of(queue).hasHeldBacklog()) {
+        || !IdlePartitions.of(queue).admitsPage() // Memory has no capacity for a page.
+        || IdlePartitions.of(queue).hasHeldBacklog()) { // A PartitionWalk holds partitions.
       return false;
     }
     search(queue, paged.outdatedAfter, DelayWalks::isOutdated, next -> paged.outdatedAfter = next);
@@ -124,7 +125,7 @@ public record DelayWalks(
 
   private static boolean isOutdated(Partition partition) {
     var row = BuiltPartition.rowOf(partition);
-    return partition.openCount() != row.deferred().rows()
+    return partition.openCount() != row.deferred().rows() // Building has ended some messages.
         || Stream.of(partition.cursors())
             .anyMatch(cursor -> cursor.times().nextDueOrExpiryMicros() < row.wakeMicros());
   }
@@ -150,12 +151,12 @@ public record DelayWalks(
   boolean pageInNextDue(Queue queue) {
     var paged = PagedQueue.of(queue);
     if (!paged.hasDeferred() || paged.dueMicros() <= commit.nowMicros()) {
-      return false;
+      return false; // Nothing waits, or the method "due" has to catch up first.
     }
     for (var entry : paged.groups.entrySet()) {
       var group = entry.getKey();
       var own = entry.getValue();
-      var best = Lap.of(group).samples.nextDue();
+      var best = Lap.of(group).samples.nextDue(); // The best result so far, or null.
       var after = best == null ? own.waitingAfter : own.nextDueSearchedUpTo;
       if (after.micros() < dueMicrosOf(best) && paged.sums.backlogOf(group).open().waiting() > 0) {
         pageIn.read(
@@ -163,7 +164,7 @@ public record DelayWalks(
             Order.DUE,
             after,
             (_, page) -> {
-              if (Objects.equals(best, Lap.of(group).samples.nextDue())) {
+              if (Objects.equals(best, Lap.of(group).samples.nextDue())) { // Else it is stale.
                 takeNextDue(group, own, page);
               }
             });
@@ -190,7 +191,7 @@ public record DelayWalks(
       samples.setNextDue(first);
       pageIn.take(first.partition);
     } else if (samples.nextDue() == null) {
-      own.waitingAfter = own.nextDueSearchedUpTo;
+      own.waitingAfter = own.nextDueSearchedUpTo; // The group has nothing waiting up to here.
     }
   }
 }

@@ -17,12 +17,15 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Tracks which of a queue's partitions in memory may be paged out (left only in the database), and
- * offers them, longest idle first.
+ * Tracks which of a queue's partitions in memory may be paged out, and offers them, longest idle
+ * first. Each partition carries its own {@link Mark}s.
  *
- * <p>A new message makes a partition <em>fresh</em>: it stays in memory, and pops find it at once.
- * It stops being fresh when its work ends, or when its queue has too many fresh partitions. Every
- * other partition counts as idle here, and may be paged out, unless it is <em>resident</em>.
+ * <p>A new message gives a partition <em>work</em>, which the plan caps, until all its groups have
+ * completed it. It also makes it <em>fresh</em>: it stays in memory, and pops find it at once. It
+ * stops being fresh when its work ends, or when its queue has too many fresh ones ({@link #shed}).
+ * Every other partition is <em>idle</em> here, unless it is <em>resident</em>. An idle one leaves
+ * when periodic <em>reviews</em> have found it unused, or at once if more than {@code
+ * sizes().waiting()} wait. That bound may be exceeded by a <em>slack</em> before page-ins stop.
  *
  * <p>Each page-in stores the totals of all groups that read paged-out partitions. With a group for
  * each device, a poll would pay for all devices. So in a queue with many groups, the partitions of
@@ -33,19 +36,19 @@ public final class IdlePartitions implements Activity {
   /** All queues are reviewed at the same instants, so that they share commits. */
   private static final long REVIEW_MICROS = 10_000_000;
 
-  private static final int IDLE_REVIEWS = 3;
+  private static final int IDLE_REVIEWS = 3; // In a row, before a partition leaves.
   private static final int IDLE_REVIEWS_IF_RECURRING = 12;
 
   /** This many partitions leave beyond the excess, so that few commits have to page out. */
   private static final int EXCESS_MARGIN = 128;
 
-  private static final int STEP_VISITS_MAX = 2_000;
+  private static final int STEP_VISITS_MAX = 2_000; // Bounds the time of one pass.
   private static final long BACKOFF_MICROS = 200_000;
 
   /** A lap may keep this multiple of the slack in memory, whatever its tenant holds. */
   private static final int OVERFLOW_FACTOR = 8;
 
-  private static final int STORED_PER_COMMIT = 1_000;
+  private static final int STORED_PER_COMMIT = 1_000; // See storeIfIdleWithBacklog.
 
   /** A group with up to so many partitions keeps them resident, whatever its tenant holds. */
   private static final int RESIDENT_PER_GROUP_MIN = 8;
@@ -73,6 +76,8 @@ public final class IdlePartitions implements Activity {
 
   private final Queue queue;
   private final OpenCommit commit;
+
+  // How many partitions in memory have the marks HAS_WORK, FRESH and RESIDENT.
   private int withWork;
   private int fresh;
   private int resident;
@@ -106,7 +111,7 @@ public final class IdlePartitions implements Activity {
 
   @Override
   public void loaded() {
-    if (queue.pagedOut().hasBegun() || isWorthReview() || hasSurplus()) {
+    if (queue.pagedOut().hasBegun() || isWorthReview() || hasSurplus()) { // A walk may be due.
       review();
     }
   }
@@ -130,7 +135,7 @@ public final class IdlePartitions implements Activity {
 
   @Override
   public boolean hasRoomFor(Partition partition) {
-    return Mark.FRESH.isOn(partition) || !isOverfull();
+    return Mark.FRESH.isOn(partition) || !isOverfull(); // A fresh one stays in memory anyway.
   }
 
   @Override
@@ -146,7 +151,7 @@ public final class IdlePartitions implements Activity {
   @Override
   public void appended(Partition partition) {
     if (!Mark.FRESH.isOn(partition)) {
-      Mark.RECURS.set(partition, partition.nextOffset() > 0);
+      Mark.RECURS.set(partition, partition.nextOffset() > 0); // It has had messages before.
       addWork(partition);
       if (hasSurplus()) {
         review();
@@ -156,12 +161,13 @@ public final class IdlePartitions implements Activity {
 
   @Override
   public void requeued(Partition partition) {
-    Mark.STORED_IDLE.set(partition, false);
+    Mark.STORED_IDLE.set(partition, false); // A requeue adds no work, but moves the end offset.
   }
 
+  /** Takes a loaded partition, whose row says at which end offset it last had no work. */
   @Override
   public void load(Partition partition, long idleOffset) {
-    Mark.STORED_IDLE.set(partition, idleOffset == partition.nextOffset());
+    Mark.STORED_IDLE.set(partition, idleOffset == partition.nextOffset()); // No message came since.
     if (!Mark.STORED_IDLE.isOn(partition)) {
       addWork(partition);
     }
@@ -174,6 +180,7 @@ public final class IdlePartitions implements Activity {
     fresh += Mark.FRESH.set(partition, true);
   }
 
+  /** Reclassifies a partition after a change of its cursors or messages. */
   @Override
   public void follow(Partition partition) {
     storeIfIdleWithBacklog(partition);
@@ -181,7 +188,7 @@ public final class IdlePartitions implements Activity {
   }
 
   private void recheck(Partition partition) {
-    Mark.setReviews(partition, 0);
+    Mark.setReviews(partition, 0); // It was used, so its idle time starts over.
     if (Mark.HAS_WORK.isOn(partition) && partition.isFinished()) {
       setWork(partition, false);
     }
@@ -196,6 +203,7 @@ public final class IdlePartitions implements Activity {
     storeAllIdleWithBacklog();
   }
 
+  /** Stores that a backlog, as after a seek back, is no work; a load would count it as such. */
   @Override
   public void storeIfIdleWithBacklog(Partition partition) {
     if (hasUnstoredIdleBacklog(partition)) {
@@ -242,14 +250,14 @@ public final class IdlePartitions implements Activity {
     }
     if ((reviewAtMicros == Long.MAX_VALUE && isWorthReview())
         || excess() > 0
-        || queue.pagedOut().totals().backlog().messages() > 0) {
+        || queue.pagedOut().totals().backlog().messages() > 0) { // A lap may wait for capacity.
       review();
     }
   }
 
   /** Whether, in a queue of many groups, one pops this partition by name and only few others. */
   private boolean belongsToSmallGroup(Partition partition) {
-    int few = all.sizes.kept();
+    int few = all.sizes.kept(); // The number of idle partitions that always stay in memory.
     if (queue.groups.size() <= few) {
       return false;
     }
@@ -283,9 +291,10 @@ public final class IdlePartitions implements Activity {
   }
 
   private boolean isPageable() {
-    return !queue.hasFewPartitions();
+    return !queue.hasFewPartitions(); // A standard SQS queue keeps its few partitions in memory.
   }
 
+  /** The thresholds, which are smaller while the tenant's memory is short. */
   PagingSizes sizes() {
     return queue.charge.isMemoryShort() ? all.shortSizes : all.sizes;
   }
@@ -301,11 +310,12 @@ public final class IdlePartitions implements Activity {
 
   /** Whether more partitions are fresh than may stay without a consumer. */
   boolean hasSurplus() {
+    // The first test is only a shortcut: the sizes for short memory are never the larger ones.
     return fresh > all.shortSizes.fresh() && fresh > sizes().fresh() && isPageable();
   }
 
   /**
-   * When to {@link #shed} next. The choice visits all partitions, so their number must have grown
+   * When to {@link #shed} next. The choice visits all partitions, so the fresh ones must have grown
    * by a quarter, or some time passed.
    */
   long sheddingDueMicros() {
@@ -329,10 +339,11 @@ public final class IdlePartitions implements Activity {
     resident += Mark.RESIDENT.set(partition, false);
     for (var cursor : partition.cursors()) {
       Lap.of(cursor.group).stopWaiting(cursor);
-      Lap.of(cursor.group).served(cursor);
+      Lap.of(cursor.group).served(cursor); // Takes it out of the lap's window.
     }
     if (Mark.LISTED.isOn(partition)
         && recent.size() + recurring.size() > 2 * queue.partitions.size()) {
+      // Most entries are of partitions that have gone, which keeps this sweep rare.
       recent.removeIf(one -> !one.isInQueue());
       recurring.removeIf(one -> !one.isInQueue());
     }
@@ -346,9 +357,10 @@ public final class IdlePartitions implements Activity {
   /** How many idle partitions exceed the bound, and so must leave early; may be negative. */
   private int excess() {
     if (count() <= all.shortSizes.waiting()) {
-      return 0;
+      return 0; // Even the smaller bound, for short memory, is kept.
     }
     var sizes = sizes();
+    // While memory allows, any number of recurring partitions may wait.
     int waiting = recent.size() + (sizes.keepsRecurring() ? 0 : recurring.size());
     return Math.min(count(), waiting) - sizes.waiting();
   }
@@ -359,20 +371,21 @@ public final class IdlePartitions implements Activity {
     return excess() > sizes().slack();
   }
 
-  /** Whether all idle partitions exceed that bound, with the recurring ones. */
-  @Override
   /** Whether the idle partitions, recurring ones included, exceed their bound plus the slack. */
+  @Override
   public boolean isCrowded() {
     return count() > sizes().waiting() + sizes().slack();
   }
 
+  /** Whether a group gets no more leases, since they pin far more partitions than the plan has. */
   @Override
   public boolean hasTooManyLeases(Group group) {
     long max = queue.options().partitionsMax() + (long) OVERFLOW_FACTOR * all.sizes.slack();
-    return queue.options().partitionsMax() > 0
+    return queue.options().partitionsMax() > 0 // It is 0 while the queue is within its plan.
         && queue.partitions.size() > max
-        && !queue.charge.admitsExtraPartitions()
+        && !queue.charge.admitsExtraPartitions() // The tenant has no memory to spare.
         && leasedPartitions(_ -> true) > max
+        // A group with few leases of its own is spared while its tenant is within its share.
         && (leasedPartitions(one -> one == group) > all.sizes.slack()
             || !queue.charge.isWithinShare());
   }
@@ -383,7 +396,7 @@ public final class IdlePartitions implements Activity {
 
   private static boolean isLeased(Partition partition, Predicate<Group> by) {
     for (var cursor : partition.cursors()) {
-      if (cursor.processing() > 0 && by.test(cursor.group)) {
+      if (cursor.processing() > 0 && by.test(cursor.group)) { // It has leased messages.
         return true;
       }
     }
@@ -406,7 +419,7 @@ public final class IdlePartitions implements Activity {
   /** Whether more partitions may be paged in that no request names. */
   boolean admitsPage() {
     return Math.min(count(), recent.size()) < OVERFLOW_FACTOR * sizes().slack()
-        || queue.charge.admitsExtraPartitions();
+        || queue.charge.admitsExtraPartitions(); // The tenant has memory to spare.
   }
 
   /** When partitions may next be paged out; {@code Long.MAX_VALUE} for never. */
@@ -417,31 +430,28 @@ public final class IdlePartitions implements Activity {
       reviewAtMicros = (commit.nowMicros() / REVIEW_MICROS + 1) * REVIEW_MICROS;
     }
     if (recentToReview + recurringToReview > 0) {
-      return 0;
+      return 0; // A review is under way.
     }
     long due = Math.min(reviewAtMicros, sheddingDueMicros());
     return excess() > 0 ? Math.min(backoffUntilMicros, due) : due;
   }
 
   /**
-   * Offers the partitions that some reviews in a row have found unused, and the oldest ones while
-   * there are too many.
-   *
-   * @param evicts takes a partition out of the queue, or returns false
-   * @return how many have left
+   * Offers the partitions that some reviews in a row have found unused, and the oldest ones during
+   * an excess, to {@code evicts}, which pages one out or returns false. Returns how many have left.
    */
   int evict(int partitionsMax, Predicate<Partition> evicts) {
-    if (reviewAtMicros <= commit.nowMicros()) {
+    if (reviewAtMicros <= commit.nowMicros()) { // A review begins, and may take several calls.
       reviewAtMicros = Long.MAX_VALUE;
       recentToReview = recent.size();
       recurringToReview = recurring.size();
     }
     int before = count();
-    int floor = Math.max(all.sizes.kept(), before - partitionsMax);
+    int floor = Math.max(all.sizes.kept(), before - partitionsMax); // So many idle ones stay.
     if (excess() > 0) {
       trim(floor, evicts);
     }
-    review(floor, evicts);
+    continueReview(floor, evicts);
     int removed = before - count();
     // Back off when few partitions could leave, so that not every commit scans the rest.
     boolean foundFew = removed < all.sizes.kept() && count() > floor && excess() > 0;
@@ -462,7 +472,7 @@ public final class IdlePartitions implements Activity {
     }
   }
 
-  private void review(int floor, Predicate<Partition> evicts) {
+  private void continueReview(int floor, Predicate<Partition> evicts) {
     Predicate<Partition> leaves =
         one -> {
           Mark.setReviews(one, Math.min(IDLE_REVIEWS_IF_RECURRING, Mark.reviews(one) + 1));
@@ -515,6 +525,6 @@ public final class IdlePartitions implements Activity {
   }
 
   void retryIn(long micros, Runnable task) {
-    var _ = clock.atMicros(commit.nowMicros() + micros, task);
+    var _ = clock.atMicros(commit.nowMicros() + micros, task); // It is never cancelled.
   }
 }

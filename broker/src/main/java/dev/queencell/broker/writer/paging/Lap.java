@@ -19,23 +19,23 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The round robin over partitions for a consumer group whose backlog is partly only in the database
- * (paged out). Otherwise a group's <em>ready list</em>, its cursors with a message to deliver,
- * decides the turns; but that list can't hold paged-out partitions. So a <em>lap</em> goes through
- * the partitions by id, which neither a push nor paging changes, and serves each ready one once.
- * The next lap starts at the lowest id.
+ * The round robin over partitions for a consumer group whose backlog is partly paged out. Otherwise
+ * the inherited <em>ready list</em> ({@code ready}), its cursors with a message to deliver, decides
+ * the turns; but that list can't hold paged-out partitions. So a <em>lap</em> goes through the
+ * partitions by id, which neither a push nor paging changes, and serves each ready one once. The
+ * next lap starts at the lowest id, while a paged-out partition needs a turn. {@link LapRefill}
+ * advances the lap, and adds the paged-out partitions.
  *
  * <p>While laps are {@linkplain #isOn on}, a ready cursor in memory is in one of three places:
  *
  * <ul>
  *   <li>It <em>waits</em>, outside the ready list, until the lap reaches its partition.
- *   <li>It is in the <em>window</em>: the lap has reached it, and it is in the ready list until a
- *       pop has served it.
- *   <li>It has an <em>early turn</em>, as after a push: it is in the ready list, though not in the
- *       window.
+ *   <li>It is in the <em>window</em> (is <em>chosen</em>): the lap has reached it, and no pop has
+ *       served it yet. It is in the ready list, except while its segments are read ({@code
+ *       fetching}), or while it is at the limit on open messages in memory (the <em>open
+ *       limit</em>).
+ *   <li>It has an <em>early turn</em>, as after a push: it is in the ready list, but not chosen.
  * </ul>
- *
- * <p>{@link LapRefill} advances the lap, and adds the paged-out partitions.
  */
 public final class Lap extends Rotation {
   /** One pop reads the segments of at most this many partitions from PostgreSQL. */
@@ -87,7 +87,10 @@ public final class Lap extends Rotation {
     return new LapRefill(this, cursors, group);
   }
 
-  /** A pop that has begun its reads has had its refill, unless the window has since shrunk. */
+  /**
+   * Refills the window for a pop of up to {@code width} partitions; returns until when it must
+   * wait, or 0. A pop that has begun to read segments has had its refill, unless the window shrank.
+   */
   @Override
   public long prepare(int width, Reads reads) {
     if (!isOn() || (reads.haveBegun() && (windowSize() >= width || reads.areUnderWay()))) {
@@ -104,14 +107,15 @@ public final class Lap extends Rotation {
 
   @Override
   public boolean search() {
-    return refill().refillIfEmpty();
+    return refill().refillIfEmpty(); // True if more cursors have lined up, or may still.
   }
 
   @Override
   public boolean isSearching() {
-    return PagedQueue.of(group.queue).pagesInFor(group);
+    return PagedQueue.of(group.queue).pagesInFor(group); // Pages are requested for the window.
   }
 
+  /** Whether a search may pass any number of partitions whose messages are all delayed. */
   @Override
   public boolean maySearchLong() {
     return PagedQueue.of(group.queue).hasDelayedBacklog(group)
@@ -123,6 +127,7 @@ public final class Lap extends Rotation {
     return isOn();
   }
 
+  /** When a delayed backlog next falls due; the queue keeps one such time for all its groups. */
   @Override
   public long dueMicros() {
     var paged = PagedQueue.of(group.queue);
@@ -137,13 +142,13 @@ public final class Lap extends Rotation {
 
   @Override
   protected GroupCursor beginReading(Partition unread) {
-    return cursors.add(group, unread, unread.firstOffset() - 1);
+    return cursors.add(group, unread, unread.firstOffset() - 1); // It has completed nothing.
   }
 
   @Override
   public void added(GroupCursor cursor) {
     if (Mark.FRESH.isOn(cursor.partition)) {
-      pushed(cursor);
+      pushed(cursor); // The push came before the cursor, and may still earn an early turn.
     }
   }
 
@@ -184,9 +189,8 @@ public final class Lap extends Rotation {
   }
 
   /**
-   * Begins a lap at the partition whose turn is next, when paging first takes a backlog out of a
-   * long ready list. Otherwise the partitions that stay in memory would get two turns before the
-   * paged-out ones get one.
+   * Begins a lap at the partition whose turn is next, when a backlog first leaves a long ready
+   * list. Otherwise those in memory would get two turns before the paged-out ones get one.
    */
   void beforePageOut(Partition partition) {
     if (!isOn()
@@ -195,6 +199,7 @@ public final class Lap extends Rotation {
       begin(directory.lastPartitionId());
       atId = (isUnreadNext() ? group.firstUnread() : ready.first().partition).id - 1;
       hasGap = true;
+      // A cursor whose segments were read for a pop keeps its turn.
       putBack(ready.stream().filter(one -> one.fetched().isEmpty()));
     }
   }
@@ -209,22 +214,20 @@ public final class Lap extends Rotation {
       own.beginLap();
     }
     while (true) {
-      advanceTo(own.ready.afterId(), size);
-      if (windowSize() >= size || atId < endId) {
+      advanceTo(own.ready.afterId(), size); // Up to that id, no paged-out partition is ready.
+      if (windowSize() >= size || atId < endId) { // It is full, or stands before paged-out ones.
         return windowSize() < size;
       }
       if (!isExtended) {
-        // Once, the lap goes on over the partitions that were created meanwhile.
-        isExtended = true;
+        isExtended = true; // Once, the lap goes on over the partitions created meanwhile.
         endId = lastId;
       } else {
         if (!hasGap) {
-          own.endLap();
+          own.endLap(); // Only what was paged out during this lap can still be ready.
           PagedQueue.of(group.queue).searchAgainIfMissed(group);
         }
         if (own.ready.after().isEnd()) {
-          // No paged-out partition needs a turn, so the ready list takes over.
-          atId = NOT_BEGUN;
+          atId = NOT_BEGUN; // No paged-out partition needs a turn, so the ready list takes over.
           lineUpEarly(_ -> true);
           return false;
         }
@@ -234,10 +237,10 @@ public final class Lap extends Rotation {
     }
   }
 
-  /** Makes all idle partitions wait for the next lap, which starts at once. */
+  /** After a seek or subscription, makes all but fresh partitions wait for a new lap. */
   @Override
   public void restart() {
-    if (IdlePartitions.of(group.queue).mayPageOut()) {
+    if (IdlePartitions.of(group.queue).mayPageOut()) { // A small queue needs no laps.
       atId = NOT_BEGUN;
       List.copyOf(window).forEach(this::served);
       putBack(ready.stream().filter(one -> !Mark.FRESH.isOn(one.partition)));
@@ -268,15 +271,17 @@ public final class Lap extends Rotation {
 
   /** Whether few enough entries of the ready list are early turns, and not of the window. */
   private boolean admitsEarly() {
-    return ready.size() - Math.max(0, window.size() - group.fetching() - group.cursorsAtOpenLimit())
+    int chosenInReady = Math.max(0, window.size() - group.fetching() - group.cursorsAtOpenLimit());
+    return ready.size() - chosenInReady
         < Math.ceilDiv(IdlePartitions.of(group.queue).sizes().windowStep(), EARLY_PARTS);
   }
 
   private void addWaiting(GroupCursor cursor) {
-    waiting = waiting.isEmpty() ? new TreeMap<>() : waiting;
+    waiting = waiting.isEmpty() ? new TreeMap<>() : waiting; // Replaces the immutable NONE.
     waiting.put(cursor.partition.id, cursor);
   }
 
+  /** Whether a cursor waits for the lap; {@code cursor.isWaiting()} is about delayed messages. */
   public boolean isWaiting(GroupCursor cursor) {
     return cursor.equals(waiting.get(cursor.partition.id));
   }
@@ -312,23 +317,23 @@ public final class Lap extends Rotation {
       }
       atId = next.getKey();
       var cursor = waiting.remove(atId);
-      if (needsTurn(cursor)) {
+      if (needsTurn(cursor)) { // It still has something to deliver, and nothing blocks it.
         addToWindow(cursor);
-        cursor.markReady();
+        cursor.markReady(); // Calls offer, which now puts it into the ready list.
       }
     }
     return false;
   }
 
   private void addToWindow(GroupCursor cursor) {
-    window = window.isEmpty() ? new LinkedHashSet<>() : window;
+    window = window.isEmpty() ? new LinkedHashSet<>() : window; // Replaces the immutable one.
     window.add(cursor);
   }
 
   /** The cursors of the window, without those that a pop is reading for. */
   public int windowSize() {
     if (window.size() > ready.size() + group.fetching() + group.cursorsAtOpenLimit()) {
-      dropUnserved();
+      dropUnserved(); // Some must have left the ready list without being served.
     }
     return Math.max(0, window.size() - group.fetching());
   }
@@ -338,6 +343,7 @@ public final class Lap extends Rotation {
     window.stream().filter(one -> !isInLine(one) && !one.fetching()).toList().forEach(this::served);
   }
 
+  /** Ends a cursor's turn, and its claim to an early one. */
   @Override
   public void served(GroupCursor cursor) {
     forgetPush(cursor);
@@ -346,7 +352,7 @@ public final class Lap extends Rotation {
     }
   }
 
-  /** Whether pops will soon reach the partitions that the group has not begun. */
+  /** Whether pops will soon reach the partitions in which the group has no cursor yet. */
   boolean needsUnread() {
     return group.unread() > 0 && !group.isSeeding() && !group.isBeingDeleted() && isTurnNear(null);
   }
@@ -360,30 +366,27 @@ public final class Lap extends Rotation {
       return true;
     }
     if (group.isSeeding() || group.isBeingDeleted() || cursor.isWaiting()) {
-      return false;
+      return false; // The group can't pop, or all pending messages wait for a delay or retry.
     }
     long now = group.nowMicros();
     if (cursor.times().isDelayed()
         && (cursor.openCount() == cursor.waitingCount()
             || cursor.times().blockedUntilMicros() > now)) {
+      // Neither a new nor an open message can be delivered now, so it stays only if one is near.
       return cursor.times().delayedUntilMicros() <= now + GroupCursor.DUE_LEAD_MICROS;
     }
     return isTurnNear(cursor);
   }
 
-  /**
-   * Whether a pop will soon reach a due partition, so that a page-out would be undone at once.
-   *
-   * @param cursor null for a partition that the group has not begun
-   */
+  /** Whether a pop will soon reach a due cursor, or for null the unread partitions. */
   private boolean isTurnNear(GroupCursor cursor) {
     if (cursor != null && cursor.inReady() && keepsPlace(cursor)) {
-      return true;
+      return true; // A page-out would be undone at once.
     }
-    // A pop by namespace that waits for the limit of open messages is not among the group's
-    // consumers.
-    return !(cursor == null ? isOn() : isWaiting(cursor))
-        && (group.consumers.awaitsAny()
+    boolean waitsForLap = cursor == null ? isOn() : isWaiting(cursor);
+    return !waitsForLap
+        && (group.consumers.awaitsAny() // A pop waits for whichever partition is ready.
+            // A pop of a whole namespace that waits at the open limit is not among those.
             || (group.cursorsAtOpenLimit() > 0 && group.hasPoppedLately())
             || isSearching());
   }
@@ -394,22 +397,23 @@ public final class Lap extends Rotation {
    */
   private boolean keepsPlace(GroupCursor cursor) {
     var queue = group.queue;
-    int readyMax = IdlePartitions.of(queue).sizes().ready();
-    return group.hasPoppedLately()
-        ? (isChosen(cursor) ? windowSize() : ready.size()) <= readyMax
-            && IdlePartitions.of(queue).admitsPage()
-        : isChosen(cursor)
-            && queue.filled.subscribers().stream().mapToInt(one -> of(one).windowSize()).sum()
-                <= Math.min(WINDOW_MAX, readyMax)
-            && !queue.charge.isMemoryShort();
+    int readyMax = IdlePartitions.of(queue).sizes().ready(); // So many may keep their places.
+    if (group.hasPoppedLately()) {
+      int inLine = isChosen(cursor) ? windowSize() : ready.size();
+      return inLine <= readyMax && IdlePartitions.of(queue).admitsPage(); // Memory has capacity.
+    }
+    return isChosen(cursor)
+        && queue.filled.subscribers().stream().mapToInt(one -> of(one).windowSize()).sum()
+            <= Math.min(WINDOW_MAX, readyMax)
+        && !queue.charge.isMemoryShort();
   }
 
   /** Takes a cursor out of the ready list whose partition is paged out. */
   void pagedOut(GroupCursor cursor) {
-    if (isChosen(cursor) && isInLine(cursor)) {
+    if (isChosen(cursor) && isInLine(cursor)) { // In the ready list, or at the open limit.
       returnTo(cursor);
     }
-    ready.detached(cursor);
+    ready.detached(cursor); // Its entry stays until dropPagedOut sweeps the list.
   }
 
   void dropPagedOut() {
@@ -430,6 +434,7 @@ public final class Lap extends Rotation {
     atId = cursor.partition.id - 1;
   }
 
+  /** Takes cursors out of the ready list, and lets them wait for the lap. */
   private void putBack(Stream<GroupCursor> cursors) {
     for (var cursor : ready.remove(cursors.filter(one -> !one.gone()))) {
       forgetPush(cursor);
@@ -439,7 +444,7 @@ public final class Lap extends Rotation {
 
   @Override
   public void save(StateOutput out) {
-    out.number(atId + 1).number(endId).flag(isExtended);
+    out.number(atId + 1).number(endId).flag(isExtended); // NOT_BEGUN is stored as 0.
   }
 
   @Override

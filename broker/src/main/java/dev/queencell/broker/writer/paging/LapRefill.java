@@ -9,12 +9,12 @@ import java.util.function.Consumer;
 
 /**
  * Tops up the window of a consumer group's {@link Lap}: the partitions that are next in its round
- * robin, from which pops take their messages. The lap goes through all partitions in order of id,
- * whether they are in memory or paged out, so paging changes no turn while memory allows.
+ * robin. That goes by id, in memory or not, so paging changes no turn while memory allows.
  *
  * <p>A refill admits partitions from memory up to the first id at which a paged-out one may have a
  * backlog. It then requests pages from the pager, which hands them to {@link #admit}. Pops wait for
- * those pages for a while ({@link #waitEndMicros}).
+ * those pages for a while ({@link #waitEndMicros}). {@code lap.size()} is the length of the group's
+ * ready list, from which pops take; it has the window, and cursors that were lined up early.
  */
 record LapRefill(Lap lap, Cursors cursors, Group group) {
 
@@ -26,23 +26,24 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     if (!lap.isOn() || !delivers()) {
       return;
     }
-    // Without a cursor, a partition would be offered out of turn.
+    // Each unread partition gets a cursor while memory allows, or it would be offered out of turn.
     while (group.unread() > 0 && group.queue.charge.admitsSpareCursors()) {
       var _ = cursors.need(group.firstUnread(), group.name);
     }
-    int step = IdlePartitions.of(group.queue).sizes().windowStep();
+    int step = IdlePartitions.of(group.queue).sizes().windowStep(); // A refill adds this reserve.
     int needed = Math.max(width, step);
     int neededFromPages = Math.min(needed, Lap.PAGED_WIDTH_MAX);
     int before = lap.windowSize();
     if (before < needed && lap.fillFromMemory(needed + step) && before < neededFromPages) {
       if (admitsPage()) {
-        requestPages(neededFromPages + step);
+        requestPages(neededFromPages + step); // The fill has stopped at a paged-out partition.
       } else if (lap.size() < neededFromPages) {
-        lap.lineUpEarly(_ -> true);
+        lap.lineUpEarly(_ -> true); // No page may be read, so those in memory go out of turn.
       }
     }
     if (group.cursorsAtOpenLimit() > 0 && lap.size() == 0) {
-      // The window waits for the limit of open messages, and only completions free capacity.
+      // The window waits at the limit of open messages, and only completions free capacity. So
+      // cursors go first that have an open message which is due, and not leased.
       lap.lineUpEarly(one -> one.openCount() > one.waitingCount() + one.processing());
     }
   }
@@ -69,7 +70,7 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     if (paged.hasDelayedBacklog(group)
         && paged.dueAfter.micros() <= group.nowMicros()
         && admitsPage()) {
-      paged.isDuePageAwaited = true;
+      paged.isDuePageAwaited = true; // A delayed backlog is due, and the pager reads it.
       group.queue.activity.review();
       return true;
     }
@@ -88,10 +89,8 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
   }
 
   /**
-   * Moves the lap over the page after its position, until the window has a size.
-   *
-   * @param page empty behind the last paged-out partition
-   * @param reached pages in a partition that has a backlog
+   * Moves the lap over the page after its position, until the window has a size. {@code reached}
+   * pages in a partition that has a backlog. An empty page means that no paged-out one is left.
    */
   void admit(List<Partition> page, int size, Consumer<Partition> reached) {
     if (!delivers()) {
@@ -99,10 +98,10 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     }
     for (var partition : page) {
       if (!lap.advanceTo(partition.id - 1, size)) {
-        return;
+        return; // The window is full, or the lap has ended.
       }
       reached.accept(partition);
-      lap.advanceTo(partition.id, size);
+      lap.advanceTo(partition.id, size); // Admits the cursor that the page-in has made ready.
     }
     if (page.isEmpty()) {
       lap.advanceTo(Long.MAX_VALUE, size);
@@ -118,6 +117,7 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     var own = paged.of(group);
     long endMicros = own.askedMicros + REFILL_WAIT_MICROS;
     boolean isShort = lap.size() < Math.min(width, PagingSizes.USUAL.windowStep());
+    // After that time, only a pop with too few partitions waits, while the search finds some.
     return group.nowMicros() < endMicros || (isShort && !own.foundNothing) ? endMicros : 0;
   }
 

@@ -38,11 +38,11 @@ public final class Lookups {
   private final QueueDirectory directory;
   private final ColdReader reader;
   private final PageIn pageIn;
-  private final List<Asked> shared = new ArrayList<>();
-  private int sharedRows;
+  private final List<Asked> shared = new ArrayList<>(); // The reads that wait for askShared.
+  private int sharedRows; // Their estimated size.
 
-  /** Identifies this term in a command that may outlive it, without retaining the term's memory. */
-  private final Object term = new Object();
+  /** Stands for this term (the writer's state until it is next loaded anew) in a command. */
+  private final Object term = new Object(); // A command may outlive a term, and must not pin it.
 
   /** The names and ids of some partitions of one queue. */
   record Named(Set<String> names, Set<Long> ids) {
@@ -70,11 +70,11 @@ public final class Lookups {
   /** Whether a command must wait for a lookup; it resumes with its partitions in memory. */
   public boolean holds(Command command, Consumer<Command> resume) {
     if (directory.pagedOutCount() == 0 || term.equals(command.lookedUpIn())) {
-      return false;
+      return false; // No queue has anything paged out, or the command has had its lookup.
     }
-    var unknown = new Collector(directory, command.tenant, true);
+    var unknown = new Collector(directory, command.tenant, /* onlyUnknown= */ true);
     command.namePartitions(unknown);
-    var left = new AtomicInteger(unknown.byQueue.size());
+    var left = new AtomicInteger(unknown.byQueue.size()); // Only the writer thread counts down.
     Runnable then =
         () -> {
           if (left.decrementAndGet() == 0) {
@@ -89,7 +89,7 @@ public final class Lookups {
 
   /** The partitions of a queue that some commands of its tenant name. */
   Named namedBy(Stream<Command> commands, Queue queue) {
-    var all = new Collector(directory, queue.key.tenant(), false);
+    var all = new Collector(directory, queue.key.tenant(), /* onlyUnknown= */ false);
     commands.forEach(command -> command.namePartitions(all));
     return all.of(queue);
   }
@@ -98,8 +98,8 @@ public final class Lookups {
     final Map<Queue, Named> byQueue = new LinkedHashMap<>(0);
     private final QueueDirectory directory;
     private final UUID tenant;
-    private final boolean onlyUnknown;
-    private Queue last;
+    private final boolean onlyUnknown; // Collects only the partitions that may be paged out.
+    private Queue last; // Saves a search when a command names the same queue again.
 
     Collector(QueueDirectory directory, UUID tenant, boolean onlyUnknown) {
       this.directory = directory;
@@ -123,7 +123,7 @@ public final class Lookups {
 
     @Override
     public void add(PartitionId named) {
-      var id = directory.formerIds.present(tenant, named);
+      var id = directory.formerIds.present(tenant, named); // A move between brokers changes ids.
       var queue = id == null ? null : directory.find(tenant, id.queue());
       if (queue != null
           && (!onlyUnknown
@@ -147,7 +147,7 @@ public final class Lookups {
     if (named.size() == 0) {
       return false;
     }
-    var asked = new Asked(PartitionRead.begin(queue, true), named);
+    var asked = new Asked(PartitionRead.begin(queue, /* withCursors= */ true), named);
     int rows = named.size() * (1 + queue.groups.size() + asked.read.searchesMax());
     if (rows > SHARED_ROWS_OF_QUEUE_MAX
         || queue.pagedOut().hasDeferred()
@@ -166,7 +166,7 @@ public final class Lookups {
   /** Starts the read that the queues of this pass share. */
   void askShared() {
     if (!shared.isEmpty()) {
-      ask(Payer.BROKER_ITSELF, List.copyOf(shared));
+      ask(Payer.BROKER_ITSELF, List.copyOf(shared)); // It counts as no tenant's read.
       shared.clear();
       sharedRows = 0;
     }
@@ -199,10 +199,10 @@ public final class Lookups {
   /** Pages in what a read has found, and resumes the commands whose lookups are now complete. */
   private void end(Asked asked) {
     if (!pageIn.end(asked.read)) {
-      return;
+      return; // The read is discarded. The lookups stay, and the pager reads again.
     }
     pageIn.takeAll(asked.read);
-    for (var row : asked.read.leftOut) {
+    for (var row : asked.read.leftOut) { // These did not fit, and need another read.
       asked.named.names.remove(row.identity().name());
       asked.named.ids.remove(row.identity().id());
     }
@@ -217,7 +217,7 @@ public final class Lookups {
         first.ids().remove();
       }
       if (!first.names().isEmpty() || !first.ids().isEmpty()) {
-        return;
+        return; // Lookups end in order, so the later ones wait too.
       }
       lookups.remove().then().run();
     }

@@ -12,7 +12,7 @@ enum Mark {
   RESIDENT(4),
   /** It has had work more than once, so it stays in memory longer. */
   RECURS(8),
-  /** Its row says that it is idle, so a load does not count its backlog as work. */
+  /** Its row says that it has no work, so a load does not count its backlog as work. */
   STORED_IDLE(16),
   /** It is in a list of candidates for a page-out. */
   LISTED(32);

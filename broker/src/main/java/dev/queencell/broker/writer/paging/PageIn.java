@@ -17,8 +17,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Reads partitions that were evicted to PostgreSQL (paged out), a page at a time, and puts chosen
- * ones back into their queue in memory.
+ * Reads paged-out partitions, a page at a time, and puts chosen ones back into their queue. A read
+ * is asynchronous: its query runs on the reader thread, and {@code then} on the writer thread, with
+ * built partitions. {@code then} must {@link #take} those that are to stay in memory.
  */
 public record PageIn(
     OpenCommit commit,
@@ -39,9 +40,9 @@ public record PageIn(
         PAGE_CURSORS_MAX / Math.max(1, PagedQueue.cursorsEach(queue)), 1, all.sizes.page());
   }
 
-  /** Ends a read; false when its rows must not be used. */
+  /** Ends a read; false if it was discarded, or its queue is gone, so its rows must not be used. */
   boolean end(PartitionRead read) {
-    read.queue.activity.review();
+    read.queue.activity.review(); // The pager can start the queue's next read.
     return PagedQueue.of(read.queue).reads.end(read.rows)
         && directory.find(read.queue.key.tenant(), read.queue.id) == read.queue;
   }
@@ -49,7 +50,7 @@ public record PageIn(
   /** Reads a page with cursors. An outdated page is dropped, and the pager tries again. */
   void read(
       Queue queue, Order order, Position after, BiConsumer<PartitionRead, PagedReads.Page> then) {
-    read(PartitionRead.begin(queue, true), order, after, pageSize(queue), then);
+    read(PartitionRead.begin(queue, /* withCursors= */ true), order, after, pageSize(queue), then);
   }
 
   void read(
@@ -81,7 +82,7 @@ public record PageIn(
   void readCandidates(
       Group group, long afterId, PagedGroup.Bounds bounds, Consumer<List<Partition>> then) {
     var queue = group.queue;
-    var read = PartitionRead.begin(queue, true);
+    var read = PartitionRead.begin(queue, /* withCursors= */ true);
     long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group);
     var wanted =
         new PagedRows.Candidates(
@@ -89,24 +90,24 @@ public record PageIn(
             afterId,
             bounds.after().micros(),
             bounds.includesUnready(),
-            SCAN_PAGES_MAX * pageSize(queue),
-            pageSize(queue),
-            isAheadOfOthers(group) ? group.id : 0,
+            /* scannedMax= */ SCAN_PAGES_MAX * pageSize(queue),
+            /* rowsMax= */ pageSize(queue),
+            isAheadOfOthers(group) ? group.id : 0, // Leaves out what it has finished; 0 does not.
             placedEpoch);
-    var slots = queue.slots();
+    var slots = queue.slots(); // The tables that may hold the queue's segments.
     reader.askInSteps(
         queue.key.tenant(),
         stored -> {
           read.rows.addAll(stored.paged().candidates(wanted));
           return read.readDetails(stored).shortBacklogs(stored, group.id, placedEpoch, slots);
         },
-        segments -> segments.values().stream().mapToLong(Segment::bytesOf).sum(),
+        segments -> segments.values().stream().mapToLong(Segment::bytesOf).sum(), // Its heap.
         segments -> {
           if (end(read)) {
             var page = read.partitions(cursors);
             then.accept(page);
             for (var partition : page) {
-              if (!partition.isDetached()) {
+              if (!partition.isDetached()) { // It was paged in.
                 segments
                     .getOrDefault(partition.id, List.of())
                     .forEach(segment -> reader.cache(partition, segment));
@@ -117,8 +118,8 @@ public record PageIn(
   }
 
   /**
-   * Whether a group has finished over a third of the partitions with a backlog, as beside a group
-   * that has stopped. A row says only that some group is ready there.
+   * Whether a group has finished over a third of the partitions with a backlog. A row says only
+   * that some group is ready there, so it then pays to have SQL check this group's cursor.
    */
   private static boolean isAheadOfOthers(Group group) {
     var totals = group.queue.pagedOut().totals();
@@ -131,7 +132,7 @@ public record PageIn(
       Position after,
       PagedRows.Summable summable,
       BiConsumer<PagedRows.Sum, List<Partition>> then) {
-    var read = PartitionRead.begin(queue, true);
+    var read = PartitionRead.begin(queue, /* withCursors= */ true);
     int pageSize = pageSize(queue);
     var reads = PagedQueue.of(queue).reads;
     int rows = Math.clamp(reads.scanRows, pageSize, SCAN_PAGES_MAX * pageSize);
@@ -140,6 +141,7 @@ public record PageIn(
         queue.key.tenant(),
         stored -> read.sum(stored, scan, pageSize),
         sum -> {
+          // The next scan is twice as long, unless this one left over half a page to be read.
           reads.scanRows = sum.scanned() * (2 * sum.otherIds().size() <= pageSize ? 2 : 1);
           if (end(read)) {
             then.accept(sum, read.partitions(cursors));
@@ -161,21 +163,21 @@ public record PageIn(
     var idle = IdlePartitions.of(partition.queue);
     idle.walks.forEach(walk -> walk.beforePageIn(partition));
     PagedQueue.of(partition.queue).remove(partition);
-    ((BuiltPartition) partition).row = null;
-    commit.rows().paging.pagedIn.add(partition.id);
-    Mark.STORED_IDLE.set(partition, true);
+    ((BuiltPartition) partition).row = null; // It is an ordinary partition from now on.
+    commit.rows().paging.pagedIn.add(partition.id); // Clears the epoch in its row.
+    Mark.STORED_IDLE.set(partition, true); // The page-out has stored it as without work.
     directory.attach(partition);
     idle.add(partition);
     if (partition.sweepDue()) {
-      commit.contentsChanged(partition);
+      commit.contentsChanged(partition); // A purge has emptied it, which its row does not say yet.
     }
     for (var cursor : partition.cursors()) {
-      cursor.stored().attach();
-      cursor.reconsider();
+      cursor.stored().attach(); // Starts its wakeups, and writes it if building has moved it.
+      cursor.reconsider(); // Offers it to pops if it has a due message.
     }
     for (var group : partition.queue.filled.subscribers()) {
       if (partition.cursor(group) == null && partition.pendingFor(group) > 0) {
-        cursors.addIfNeeded(group, partition);
+        cursors.addIfNeeded(group, partition); // Most queues leave that to the first pop.
         group.consumers.touch(partition.name);
       }
     }

@@ -32,8 +32,8 @@ public record PageOut(
     PagedQueues all,
     QueueDirectory directory,
     RetentionSchedule retention,
-    DedupBudget windows,
-    TailCache cache) {
+    DedupBudget windows, // The caches of deduplication keys.
+    TailCache cache) { // The cache of recent segments.
   private static final Comparator<Partition> BY_ID = Comparator.comparingLong(one -> one.id);
 
   /**
@@ -45,7 +45,8 @@ public record PageOut(
     if (idle.sheddingDueMicros() <= commit.nowMicros()) {
       shed(queue);
     }
-    int rowsEach = 1 + PagedQueue.cursorsEach(queue);
+    int rowsEach = 1 + PagedQueue.cursorsEach(queue); // The partition's row, and its cursors'.
+    // The subscribers whose pops will soon reach their unread partitions.
     var beginning =
         queue.filled.subscribers().stream().filter(one -> Lap.of(one).needsUnread()).toList();
     boolean isSettled = queue.filled.subscribers().stream().noneMatch(Group::isPlacingCursors);
@@ -55,10 +56,11 @@ public record PageOut(
             one ->
                 isSettled && !isNamed.test(one) && !isNextOfAny(beginning, one) && tryPageOut(one));
     if (removed > 0) {
+      // Lists that still refer to the partitions are swept once for all of them.
       commit.dropDetached();
       cache.detached(removed);
       queue.groups.values().forEach(group -> Lap.of(group).dropPagedOut());
-      if (PagedQueue.of(queue).sums.backlog().messages() > 0) {
+      if (PagedQueue.of(queue).sums.backlog().messages() > 0) { // Their pops may now need a page.
         commit.later(PagedQueue.of(queue)::touchLaggingGroups);
       }
     }
@@ -77,10 +79,8 @@ public record PageOut(
             .filter(Mark.FRESH::isOn)
             .collect(Collectors.partitioningBy(one -> isWanted(one, consuming)));
     var wanted = byDemand.get(true);
-    int kept =
-        Math.max(
-            IdlePartitions.of(queue).sizes().fresh(),
-            wanted.size() / (queue.charge.admitsExtraPartitions() ? 1 : 2));
+    int wantedKept = queue.charge.admitsExtraPartitions() ? wanted.size() : wanted.size() / 2;
+    int kept = Math.max(IdlePartitions.of(queue).sizes().fresh(), wantedKept);
     // Sorting 100,000 partitions would stall the writer, and usually all wanted ones stay.
     var fresh =
         Stream.concat(
@@ -107,7 +107,7 @@ public record PageOut(
     if (!mayLeave(partition)) {
       return false;
     }
-    retention.cancel(partition);
+    retention.cancel(partition); // The queue's walks take over its expiry.
     windows.remove(partition);
     var queue = partition.queue;
     if (!queue.pagedOut().hasBegun()) {
@@ -115,14 +115,14 @@ public record PageOut(
     }
     var paged = PagedQueue.of(queue);
     partition.readers().forEach(group -> Lap.of(group).beforePageOut(partition));
-    new DueTimes(partition).forgetIfEnded(commit);
+    new DueTimes(partition).forgetIfEnded(commit); // Clears a last due time that is of no use.
     boolean isReady = paged.add(partition);
-    commit.checkpointCursors(partition);
+    commit.checkpointCursors(partition); // Brings the cursors' rows up to date.
     commit.rows().paging.pagedOut.add(toRow(partition, paged.epoch, isReady));
     all.noteDeferred(queue);
     for (var cursor : partition.cursors()) {
       Lap.of(cursor.group).pagedOut(cursor);
-      cursor.endSuspension();
+      cursor.endSuspension(); // Cancels its wakeup; the row's due time brings it back.
     }
     directory.detach(partition);
     return true;
@@ -162,32 +162,32 @@ public record PageOut(
   }
 
   private boolean mayLeave(Partition partition) {
-    return partition.open() == null
-        && !partition.sweepDue()
+    return partition.open() == null // The open commit appends nothing to it.
+        && !partition.sweepDue() // No expired segments await their deletion.
         && !commit.willWrite(partition)
-        && !PartitionKeys.areInUse(partition)
+        && !PartitionKeys.areInUse(partition) // Deduplication does not need it now.
         && Stream.of(partition.cursors()).noneMatch(PageOut::needsMemory)
         && partition.openCount() <= PartitionRead.DEFERRED_ROWS_MAX
-        && !IdlePartitions.of(partition.queue).isHeld(partition)
+        && !IdlePartitions.of(partition.queue).isHeld(partition) // No PartitionWalk waits for it.
         && !hasDelayedSqsMessages(partition)
         && retention.wakeMicros(partition) > commit.nowMicros() + Walks.EXPIRY_LEAD_MICROS
-        && partition.queue.groupsAwaiting(partition.name).isEmpty()
+        && partition.queue.groupsAwaiting(partition.name).isEmpty() // No pop by name waits for it.
         && Stream.of(partition.cursors()).noneMatch(cursor -> Lap.of(cursor.group).needs(cursor));
   }
 
   /** A cursor in a backoff or rate limit stays for its status, unless the queue is crowded. */
   private static boolean needsMemory(GroupCursor cursor) {
-    var suspension = cursor.suspension();
+    var suspension = cursor.suspension(); // A pause of its deliveries.
     boolean mayEndSuspension =
         !suspension.isOn()
             || (cursor.times().isDelayed()
                 && (suspension.why() == Suspension.Why.DELAY
                     || cursor.group.queue.activity.isCrowded()));
-    return cursor.dirty()
-        || cursor.fetching()
-        || !cursor.fetched().isEmpty()
+    return cursor.dirty() // The open commit has yet to store it.
+        || cursor.fetching() // Segments are being read for a pop.
+        || !cursor.fetched().isEmpty() // They wait for that pop.
         || !mayEndSuspension
-        || cursor.times().needsMemory();
+        || cursor.times().needsMemory(); // A lease or a timeout is running.
   }
 
   /** SQS counts its delayed messages in memory, also those that a native group has skipped. */

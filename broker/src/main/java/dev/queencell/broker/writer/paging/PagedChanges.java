@@ -19,12 +19,12 @@ record PagedChanges(PagedQueue paged) {
 
   /** Places a group's cursors in front of the first messages written since a time. */
   void place(Group group, Kind asked, long sinceMicros) {
-    long read = paged.sums.readBy(group).partitions();
+    long read = paged.sums.readBy(group).partitions(); // How many partitions the group reads.
     boolean isBack = asked == Kind.SEEK_BACK;
-    boolean skipsAll = sinceMicros > paged.newestMicros;
+    boolean skipsAll = sinceMicros > paged.newestMicros; // It starts after all paged-out messages.
     boolean onlyAddsCursors = asked == Kind.SUBSCRIPTION || (isBack && skipsAll);
     if (paged.count() == 0 || (onlyAddsCursors && read == paged.count())) {
-      return;
+      return; // No paged-out cursor would be added or moved.
     }
     // Without cursors, or with all at their ends, a placement moves every cursor like a seek.
     var kind = read == 0 || (isBack && paged.isCaughtUp(group)) ? Kind.SEEK : asked;
@@ -33,29 +33,28 @@ record PagedChanges(PagedQueue paged) {
     apply(group, new Placement(kind, paged.beginEpoch(), startMicros), skipsAll);
   }
 
-  /**
-   * Records a placement, and derives the group's new backlog, or starts a recount.
-   *
-   * @param skipsAll the placement starts after the newest paged-out message
-   */
+  /** Records a placement, and derives the group's new backlog, or starts a recount. */
   private void apply(Group group, Placement placement, boolean skipsAll) {
     var sums = paged.sums;
+    // A group that skips all keeps an empty backlog. But where no group reads, the queue's backlog
+    // has all messages, so that may still change.
     boolean changesBacklog = !(skipsAll && paged.isCaughtUp(group) && sums.hasReaderOfAll());
     boolean hadDeferred = paged.hasDeferred(group);
     boolean mayKeepDeferred = hadDeferred && !endsAllDeferred(placement);
     record(group, placement, mayKeepDeferred);
+    // A cursor of single messages that has skipped some counts as having consumed them.
     paged.of(group).hasConsumed |= skipsAll && !paged.queue.options().leasesSpans();
-    sums.readByGroup.put(group, sums.stored);
+    sums.readByGroup.put(group, sums.stored); // From now on the group reads every partition.
     sums.outlivingByGroup.put(group, sums.outliving);
     if (hadDeferred) {
       searchOutdatedRows();
     }
     if (!skipsAll) {
-      paged.searchJobsToDefer();
+      paged.searchJobsToDefer(); // A cursor may now stand before a job that is not due.
     }
     if (changesBacklog) {
-      boolean isAll = readsAll(placement) && !mayKeepDeferred;
-      boolean isKnown = isAll || paged.isCaughtUp(group);
+      boolean isAll = readsAll(placement) && !mayKeepDeferred; // Its backlog is all that is stored.
+      boolean isKnown = isAll || paged.isCaughtUp(group); // All or nothing; else it is recounted.
       var known = isAll ? sums.stored.unread() : Tally.NONE;
       var atMost = sums.backlogAtMost(sums.backlogOf(group).open());
       sums.backlogByGroup.put(group, isKnown ? known : atMost);
@@ -71,7 +70,7 @@ record PagedChanges(PagedQueue paged) {
       var first = new Placement(Kind.SUBSCRIPTION, placement.epoch(), placement.sinceMicros());
       own.add(first, paged.hasOutdatedRows());
     } else if (placement.kind() == Kind.SEEK && !mayKeepDeferred) {
-      own.clearBacklog();
+      own.clearBacklog(); // The seek alone sets the new bounds, below.
     }
     own.add(placement, paged.hasOutdatedRows());
   }
@@ -83,13 +82,14 @@ record PagedChanges(PagedQueue paged) {
         : readsAll(placement) && paged.sums.outliving() == 0;
   }
 
-  /** Whether a seek is to before the oldest paged-out message, and so rewinds every cursor. */
+  /** Whether a seek is to before the oldest paged-out message, which the position of AGE bounds. */
   private boolean readsAll(Placement placement) {
     return placement.isSeek()
         && placement.sinceMicros() != Long.MAX_VALUE
         && placement.sinceMicros() <= paged.expiresAfter.get(PagedQueue.Expiry.AGE).micros();
   }
 
+  /** Takes a deleted group out of the totals; the queue's backlog may change with it. */
   void remove(Group group) {
     var sums = paged.sums;
     boolean changesBacklog =
@@ -102,7 +102,7 @@ record PagedChanges(PagedQueue paged) {
     paged.groups.remove(group);
     sums.remove(group);
     if (changesBacklog) {
-      followBacklogOfGroup(true, hadDeferred);
+      followBacklogOfGroup(/* isKnown= */ true, hadDeferred);
     }
     paged.readersChanged();
   }
@@ -114,26 +114,26 @@ record PagedChanges(PagedQueue paged) {
     if (!isDerived) {
       sums.backlog = sums.backlogAtMost(Tally.Open.NONE);
     }
-    if (!isDerived || paged.isCounting()) {
+    if (!isDerived || paged.isCounting()) { // A recount under way has counted the old state.
       paged.beginRecount(Recount.Scope.BACKLOGS);
     }
   }
 
-  /** Adjusts the sums to another estimate of the stored bytes. */
+  /** Adjusts the sums when new options change the estimated overhead of stored messages. */
   private void resize(StoredSize before, StoredSize size) {
     var stored = paged.sums.stored;
-    long span = paged.spanMicrosMax;
+    long span = paged.spanMicrosMax; // The estimate may depend on the age range of a partition.
     long addedBytes =
         size.overheadBytes(stored.segments(), stored.messages(), span)
             - before.overheadBytes(stored.segments(), stored.messages(), span);
-    boolean isExact = size.ignoresSpan(span) && before.ignoresSpan(span);
+    boolean isExact = size.ignoresSpan(span) && before.ignoresSpan(span); // Here it does not.
     if (size.equals(before) || (isExact && addedBytes == 0)) {
       return;
     }
     paged.sums.stored = stored.withBytes(Math.max(0, stored.bytes() + addedBytes));
     if (!isExact
         || paged.isCounting()
-        || !paged.laggingGroups().isEmpty()
+        || !paged.laggingGroups().isEmpty() // The bytes of their backlogs can't be derived.
         || !paged.sums.deriveBacklog()) {
       paged.beginRecount(Recount.Scope.BYTES);
     }
@@ -147,7 +147,7 @@ record PagedChanges(PagedQueue paged) {
       paged.purgedAtMicros = paged.nowMicros();
       paged.sums.purge();
       paged.groups.values().forEach(PagedGroup::clearBacklog);
-      paged.endRecount();
+      paged.endRecount(); // All totals are known now.
     }
     return messages;
   }
@@ -156,6 +156,7 @@ record PagedChanges(PagedQueue paged) {
     if (paged.count() > 0) {
       resize(RetentionPolicy.of(before).storedSize(before), paged.queue.storedSize());
       var options = paged.queue.options();
+      // These changes may end a delay, a backoff or a rate limit sooner than the rows say.
       if (Visibility.delayMicros(options) < Visibility.delayMicros(before)
           || (options.leasesSpans() && !options.equals(before))
           || options.partitionRate() != before.partitionRate()
@@ -163,7 +164,7 @@ record PagedChanges(PagedQueue paged) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
         // A cursor defers only the jobs whose own delay is longer than the queue's.
         paged.searchJobsToDefer();
-        long epoch = paged.beginEpoch();
+        long epoch = paged.beginEpoch(); // Other backoff options end the running backoffs.
         paged.resumedEpoch = options.hasBackoffOf(before) ? paged.resumedEpoch : epoch;
       }
       if (paged.queue.retention().allSeconds() != RetentionPolicy.of(before).allSeconds()) {

@@ -15,10 +15,8 @@ final class PagedGroup {
   private static final int PLACEMENTS_MAX = 16;
 
   /**
-   * A subscription or seek that is applied lazily: it moves the group's cursor in a partition when
-   * that partition is read, if it was paged out before this epoch.
-   *
-   * @param sinceMicros the cursor moves to the first message written at or after this time
+   * A subscription or seek that is applied lazily: when a partition that was paged out before its
+   * epoch is read, the group's cursor moves to the first message written since {@code sinceMicros}.
    */
   record Placement(Kind kind, long epoch, long sinceMicros) {
     /** How a placement moves the group's cursors. The constants are stored by name. */
@@ -40,15 +38,14 @@ final class PagedGroup {
 
   /**
    * Lower bounds on the paged-out partitions in which the group may have a due message, so that a
-   * search can skip the others.
-   *
-   * @param after the bound in the order of last writes
-   * @param afterId the bound in the order of ids
-   * @param includesUnready the search must also read the rows that are not marked as ready
+   * search can skip the others: {@code after} in the order of last writes, and {@code afterId} in
+   * that of ids. {@code includesUnready} says that the search must also read the rows that are not
+   * marked as ready, since a seek or a shorter delay may have made their messages due.
    */
   record Bounds(Position after, long afterId, boolean includesUnready) {
     static final Bounds NONE = new Bounds(Position.END, Long.MAX_VALUE, false);
 
+    /** Widens the bounds to cover more partitions; a time of {@code Long.MAX_VALUE} adds none. */
     Bounds plus(long writtenMicros, long otherAfterId, boolean isUnready) {
       return writtenMicros == Long.MAX_VALUE
           ? this
@@ -110,14 +107,14 @@ final class PagedGroup {
     if (isDelayed) {
       delayedAfter = delayedAfter.rewoundTo(partition.writtenMicros());
     } else {
-      addReady(partition.writtenMicros(), partition.id - 1, false);
+      addReady(partition.writtenMicros(), partition.id - 1, /* isUnready= */ false);
     }
     return !isDelayed;
   }
 
   /** Notes that any partition that was written since a time may have a due message. */
   void addWrittenSince(long micros) {
-    addReady(micros, 0, true);
+    addReady(micros, /* afterId= */ 0, /* isUnready= */ true);
   }
 
   void addReady(long writtenMicros, long afterId, boolean isUnready) {
@@ -161,11 +158,12 @@ final class PagedGroup {
       if (!hasOutdatedRows || sinceMicros == Long.MAX_VALUE) {
         placements.clear();
       }
-    } else if (isFull() && placements.getLast().kind == next.kind) {
+    } else if (isFull() && placements.getLast().kind == next.kind) { // Merges the two.
       sinceMicros = Math.min(sinceMicros, placements.removeLast().sinceMicros);
     }
     placements.add(new Placement(next.kind, next.epoch, sinceMicros));
     addWrittenSince(sinceMicros);
+    // A seek leaves no cursor beyond its time; a subscription leaves the existing ones in place.
     passedBeforeMicros = Math.max(sinceMicros, next.isSeek() ? 0 : passedBeforeMicros);
     foundNothing = false;
   }

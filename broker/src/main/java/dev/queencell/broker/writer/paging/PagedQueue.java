@@ -27,18 +27,18 @@ import java.util.stream.Stream;
 
 /**
  * The in-memory summary of a queue's paged-out (database-only) partitions: their totals, and the
- * positions from which delivery and retention search them. Its size does not depend on their
- * number, and the commit that changes it stores it.
+ * positions from which delivery and retention search them.
  *
- * <p>A subscription, a seek or a purge of the whole queue changes no row of a paged-out partition.
- * It is recorded here under a new <em>epoch</em> number, and is applied to a partition of an
- * earlier epoch when that partition is read. See {@link PagedChanges}.
+ * <p>A queue has {@link #NONE} until its first page-out; from then on it {@link #hasBegun}. Each
+ * page-out calls {@link #add}, which rewinds the positions to the partition, and each page-in calls
+ * {@link #remove}. A subscription, seek or purge goes to {@link PagedChanges}, which records it
+ * under a new epoch. {@link #changed} has the open commit store the summary.
  */
 public final class PagedQueue implements PagedOut {
   /** Shared by the queues that have never paged out a partition, and never changed. */
   public static final PagedQueue NONE = new PagedQueue(null, null);
 
-  private static final PagedGroup NO_BACKLOG = new PagedGroup();
+  private static final PagedGroup NO_BACKLOG = new PagedGroup(); // Shared, and never changed.
 
   /** A retention rule, with the index order in which paged-out partitions are scanned for it. */
   enum Expiry {
@@ -60,7 +60,7 @@ public final class PagedQueue implements PagedOut {
 
   final PagedSums sums = new PagedSums();
 
-  final PagedReads reads = new PagedReads();
+  final PagedReads reads = new PagedReads(); // The waiting reads, and the one under way.
   final Map<Group, PagedGroup> groups = new LinkedHashMap<>();
 
   /** For each rule, the position up to which no partition needs it. */
@@ -75,7 +75,7 @@ public final class PagedQueue implements PagedOut {
   /** A pop waits for the page after {@link #dueAfter}. */
   boolean isDuePageAwaited;
 
-  /** Up to here, in the order of last due times, no group's next job has yet to be deferred. */
+  /** Up to here, by last due times, no cursor has yet to set a job aside (defer it) to get past. */
   Position undeferredAfter = Position.END;
 
   /** Up to here, in the order of last due times, no row of a deferred message is outdated. */
@@ -93,7 +93,7 @@ public final class PagedQueue implements PagedOut {
   /** New options have ended the retry backoffs in the partitions of earlier epochs. */
   long resumedEpoch;
 
-  long newestMicros;
+  long newestMicros; // The time of the newest message that was ever paged out.
 
   /** Page-outs since {@link PagedRows#countLoaded} last ran, a scan that keeps loads quick. */
   int unscanned;
@@ -101,15 +101,15 @@ public final class PagedQueue implements PagedOut {
   /** The greatest name, by length and then by text. So ascending ids as names need no lookup. */
   String lastName = "";
 
-  /** The longest {@link Partition#spanMicros} that was ever paged out. */
+  /** The longest time from the oldest to the newest message of a partition at its page-out. */
   long spanMicrosMax;
 
   /** The most cursors with which a partition was ever paged out. */
   int cursorsMax;
 
   /**
-   * How many of the partitions had work when they were paged out. Only the number is stored, so the
-   * first ones that are paged in with a backlog count as those.
+   * How many of the partitions had work (a pushed message to complete, which the plan caps) at
+   * their page-out. Only the number is stored, so the first that return with a backlog count.
    */
   int withWork;
 
@@ -129,7 +129,7 @@ public final class PagedQueue implements PagedOut {
     return (PagedQueue) queue.pagedOut();
   }
 
-  /** About how many cursors, stored or implied, one of a queue's partitions has at most. */
+  /** Estimates a partition's most cursors: one for each subscriber, plus those of pops by name. */
   static int cursorsEach(Queue queue) {
     return Math.min(
         queue.groups.size(), queue.filled.subscribers().size() + Math.max(1, of(queue).cursorsMax));
@@ -173,12 +173,13 @@ public final class PagedQueue implements PagedOut {
     return !outdatedAfter.isEnd();
   }
 
+  /** Whether a name may be that of a paged-out partition, and so needs a lookup. */
   @Override
   public boolean mayHold(String name) {
     return count() > 0
         && !isBeyondLast(name)
         && !queue.partitions.containsKey(name)
-        && name.indexOf(0) < 0;
+        && name.indexOf(0) < 0; // No stored name contains a NUL.
   }
 
   private boolean isBeyondLast(String name) {
@@ -193,6 +194,7 @@ public final class PagedQueue implements PagedOut {
     queue.activity.review();
   }
 
+  /** Queues a request for one page of partitions, which are not paged in. */
   public void list(PagedReads.Request request, Consumer<PagedReads.Page> then) {
     if (!hasBegun()) {
       then.accept(PagedReads.Page.EMPTY);
@@ -204,8 +206,8 @@ public final class PagedQueue implements PagedOut {
 
   /** Marks this state for the open commit, and the queue for the pager. */
   void changed() {
-    withWork = (int) Math.min(withWork, sums.backlog().partitions());
-    if (!queue.charge.isReleased()) {
+    withWork = (int) Math.min(withWork, sums.backlog().partitions()); // Work implies a backlog.
+    if (!queue.charge.isReleased()) { // A deleted or unloaded queue stores nothing.
       commit.addWhenClosing(queue, rows -> rows.paging.states.add(PagingState.toRow(this)));
     }
     queue.activity.review();
@@ -232,7 +234,7 @@ public final class PagedQueue implements PagedOut {
     for (var all = groups.entrySet().iterator(); all.hasNext(); ) {
       var entry = all.next();
       var group = entry.getKey();
-      if (!group.isRegistered()
+      if (!group.isRegistered() // It only pops by name.
           && sums.readBy(group).partitions() == 0
           && entry.getValue().placements.isEmpty()) {
         all.remove();
@@ -242,7 +244,7 @@ public final class PagedQueue implements PagedOut {
   }
 
   boolean isCaughtUp(Group group) {
-    return backlogAfter(group).isEnd();
+    return backlogAfter(group).isEnd(); // None of the partitions has a backlog of the group.
   }
 
   List<Group> laggingGroups() {
@@ -273,9 +275,10 @@ public final class PagedQueue implements PagedOut {
   /** Selects the partitions where the group's last seek left every message since a time unread. */
   public PagedRows.Summable notPassed(Group group, long sinceMicros) {
     var seek = of(group).lastSeek();
-    // Without a seek, no partition qualifies: none was paged out before epoch 0.
+    // A seek to that time or before has done so in all partitions that were paged out then. A later
+    // one has done so only in those whose oldest message is not older than its own time.
     return seek == null
-        ? new PagedRows.Summable(purgedEpoch, 0, 0)
+        ? new PagedRows.Summable(purgedEpoch, /* beforeEpoch= */ 0, 0) // This selects none.
         : new PagedRows.Summable(
             purgedEpoch, seek.epoch(), seek.sinceMicros() <= sinceMicros ? 0 : seek.sinceMicros());
   }
@@ -287,9 +290,10 @@ public final class PagedQueue implements PagedOut {
 
   @Override
   public long backlogAtLeast() {
-    return (isCounting() ? recount.counted : sums).backlog.messages();
+    return (isCounting() ? recount.counted : sums).backlog.messages(); // As far as it has come.
   }
 
+  /** Starts a recount. One under way starts over, with the wider of the two scopes. */
   void beginRecount(Recount.Scope scope) {
     recount =
         new Recount(
@@ -299,7 +303,7 @@ public final class PagedQueue implements PagedOut {
 
   void endRecount() {
     recount = null;
-    queue.size.readersChanged();
+    queue.size.readersChanged(); // Outdates the queue's cached bound on its backlog.
     changed();
   }
 
@@ -315,7 +319,7 @@ public final class PagedQueue implements PagedOut {
     changed();
   }
 
-  /** Whether a seek by time must wait: placements are at the limit, and outdated rows remain. */
+  /** Whether a seek by time must wait: placements are full, and outdated rows still need them. */
   public boolean awaitsCleanup(Group group) {
     return hasOutdatedRows() && peek(group).isFull();
   }
@@ -323,6 +327,7 @@ public final class PagedQueue implements PagedOut {
   @Override
   public void readersChanged() {
     if (hasBegun()) {
+      // Other messages may count as completed now, and none is older than the position of AGE.
       rewind(Expiry.COMPLETION, expiresAfter.get(Expiry.AGE).micros());
       discardRead();
     }
@@ -333,7 +338,7 @@ public final class PagedQueue implements PagedOut {
     if (count() > 0 && queue.defersJobs()) {
       // If a wrong wall clock made an outage seem longer, earlier delays end later by that excess.
       long excessMicros = LongStream.of(commit.timeline().excesses()).max().orElse(0);
-      undeferredAfter = Position.before(nowMicros() - excessMicros);
+      undeferredAfter = Position.before(nowMicros() - excessMicros); // Later ones may still run.
       discardRead();
     }
   }
@@ -352,6 +357,7 @@ public final class PagedQueue implements PagedOut {
   public void forget(Group group) {
     if (hasBegun()) {
       new PagedChanges(this).remove(group);
+      // The deleted group may be the one for which empty partitions were spared.
       rewind(Expiry.DISUSE, expiresAfter.get(Expiry.LONG_DISUSE).micros());
     }
   }
@@ -369,7 +375,7 @@ public final class PagedQueue implements PagedOut {
   @Override
   public void lostDeadLetter(long partitionId) {
     if (reads.isUnderWay) {
-      reads.outdated.add(partitionId);
+      reads.outdated.add(partitionId); // If the read has counted its dead letters, it is repeated.
     }
   }
 
@@ -377,7 +383,7 @@ public final class PagedQueue implements PagedOut {
   public long expiryMicros(RetentionSchedule retention) {
     long micros = Long.MAX_VALUE;
     if (count() > 0) {
-      micros = UpgradeGrace.endMicros(queue);
+      micros = UpgradeGrace.endMicros(queue); // When retention stops sparing for an upgrade.
       for (var rule : Expiry.values()) {
         micros = Math.min(micros, reachesMicros(retention, rule, expiresAfter.get(rule)));
       }
@@ -385,17 +391,17 @@ public final class PagedQueue implements PagedOut {
     return micros;
   }
 
-  /** When a rule reaches a position; {@code Long.MAX_VALUE} for never. */
+  /** When a partition at a position is due under a rule; {@code Long.MAX_VALUE} for never. */
   long reachesMicros(RetentionSchedule retention, Expiry rule, Position position) {
     if (position.isEnd()) {
       return Long.MAX_VALUE;
     }
     if (rule.order == Order.LAST_USE) {
-      return commit.timeline().ageFrom(position.micros())
+      return commit.timeline().ageFrom(position.micros()) // The last use, corrected for outages.
           + retention.cleanupMicros(queue, rule == Expiry.LONG_DISUSE);
     }
     if (rule == Expiry.AGE && position.micros() <= purgedAtMicros) {
-      return 0;
+      return 0; // The segments of a purged partition can be deleted at once.
     }
     int seconds =
         rule == Expiry.AGE ? queue.retention().allSeconds() : queue.retention().completedSeconds();
@@ -408,10 +414,10 @@ public final class PagedQueue implements PagedOut {
     addToSums(partition, 1);
     noteConsumed(partition);
     if (partition.firstOffset() == partition.nextOffset()) {
-      rewind(Expiry.DISUSE, partition.usedMicros());
+      rewind(Expiry.DISUSE, partition.usedMicros()); // It is empty.
     } else {
       rewind(Expiry.AGE, partition.oldestAtMicros());
-      if (!Appointment.waitsForGroup(partition)) {
+      if (!Appointment.waitsForGroup(partition)) { // Else its oldest message is not completed.
         rewind(Expiry.COMPLETION, partition.oldestAtMicros());
       }
     }
@@ -423,10 +429,11 @@ public final class PagedQueue implements PagedOut {
     return notePositions(partition);
   }
 
+  /** Subtracts a partition that is paged in. The positions stay, since they are lower bounds. */
   public void remove(Partition partition) {
     if (withWork > 0 && !partition.isFinished()) {
       withWork--;
-      IdlePartitions.of(queue).setWork(partition, true);
+      IdlePartitions.of(queue).setWork(partition, true); // It is counted in memory from now on.
     }
     addToSums(partition, -1);
   }
@@ -434,11 +441,12 @@ public final class PagedQueue implements PagedOut {
   private void addToSums(Partition partition, int sign) {
     sums.count(partition, sign);
     if (isCounting()) {
-      recount.follow(partition, sign);
+      recount.follow(partition, sign); // Corrects the count, if the scan has passed the partition.
     }
     changed();
   }
 
+  /** Notes the groups that have completed a delivered message in a partition. */
   void noteConsumed(Partition partition) {
     for (var cursor : partition.cursors()) {
       of(cursor.group).hasConsumed |= cursor.status().wasDelivered() && cursor.passed() >= 0;
@@ -448,17 +456,16 @@ public final class PagedQueue implements PagedOut {
   /** Rewinds the groups' positions to a leaving partition; true if a message may be due there. */
   private boolean notePositions(Partition partition) {
     boolean isReady = false;
-    long dueMicros = PageOut.dueMicros(partition, nowMicros());
+    long dueMicros = PageOut.dueMicros(partition, nowMicros()); // It is 0 for never.
     dueAfter = dueMicros == 0 ? dueAfter : dueAfter.rewoundTo(dueMicros);
     for (var group : partition.readers()) {
-      var paged = of(group);
+      var own = of(group);
       var cursor = partition.cursor(group);
-      if (cursor != null && cursor.passed() >= partition.firstOffset()) {
-        paged.passedBeforeMicros =
-            Math.max(paged.passedBeforeMicros, partition.newestAtMicros() + 1);
+      if (cursor != null && cursor.passed() >= partition.firstOffset()) { // Past a stored message.
+        own.passedBeforeMicros = Math.max(own.passedBeforeMicros, partition.newestAtMicros() + 1);
       }
-      if (cursor == null && partition.pendingFor(group) > 0) {
-        isReady |= paged.addBacklog(partition, false);
+      if (cursor == null && partition.pendingFor(group) > 0) { // A subscriber at the start.
+        isReady |= own.addBacklog(partition, /* isDelayed= */ false);
       } else if (cursor != null && cursor.hasPending()) {
         isReady |= noteBacklog(cursor, dueMicros);
       }
@@ -466,23 +473,24 @@ public final class PagedQueue implements PagedOut {
     return isReady;
   }
 
+  /** Notes a cursor's new, due open and waiting messages; true if a lap has to visit it. */
   private boolean noteBacklog(GroupCursor cursor, long partitionDueMicros) {
     var own = of(cursor.group);
     boolean isReady = false;
-    if (cursor.undelivered() > 0) {
+    if (cursor.undelivered() > 0) { // It has messages that were never handed out.
       isReady |= own.addBacklog(cursor.partition, cursor.times().isDelayed());
     }
-    if (cursor.times().isDeferralRefused()) {
+    if (cursor.times().isDeferralRefused()) { // Its next job found no storage, so try again.
       undeferredAfter = undeferredAfter.rewoundTo(cursor.partition.lastDueMicros());
     }
-    if (cursor.openCount() > cursor.waitingCount()) {
+    if (cursor.openCount() > cursor.waitingCount()) { // Some are due, unless the cursor is blocked.
       isReady |=
           own.addBacklog(cursor.partition, cursor.times().blockedUntilMicros() > nowMicros());
     }
     if (cursor.waitingCount() > 0) {
-      // Waiting messages are a delayed backlog (true), which no lap has to visit.
-      own.addBacklog(cursor.partition, true);
+      own.addBacklog(cursor.partition, /* isDelayed= */ true); // No lap has to visit these.
       own.waitingAfter = own.waitingAfter.rewoundTo(partitionDueMicros);
+      // If this message is due before the one that the group's status names, that one is dropped.
       Lap.of(cursor.group).samples.pagedOutUntil(cursor.times().nextWaitingDueMicros());
     }
     return isReady;
@@ -491,8 +499,8 @@ public final class PagedQueue implements PagedOut {
   /** Starts a new search and a recount if the sums have a backlog that no search has found. */
   void searchAgainIfMissed(Group group) {
     if (hasBegun() && isCaughtUp(group) && !isCounting() && sums.backlogOf(group).messages() > 0) {
-      // A tenant's move to another cell shifts times, and can reorder those around a clock step.
-      of(group).addWrittenSince(0);
+      // A tenant's move to another broker shifts times, and can reorder those around a clock step.
+      of(group).addWrittenSince(0); // Any partition may have a due message.
       beginRecount(Recount.Scope.BACKLOGS);
     }
   }
@@ -503,7 +511,7 @@ public final class PagedQueue implements PagedOut {
   }
 
   boolean pagesInFor(Group group) {
-    return peek(group).wantedSize > 0;
+    return peek(group).wantedSize > 0; // The group's pops have requested pages for its lap.
   }
 
   /** Whether a group has paged-out partitions whose next message was not due. */
@@ -519,7 +527,6 @@ public final class PagedQueue implements PagedOut {
   }
 
   void touchLaggingGroups() {
-    // Has each group's waiting pops served again; null singles out no partition.
     laggingGroups().forEach(group -> group.consumers.touch(null));
   }
 }

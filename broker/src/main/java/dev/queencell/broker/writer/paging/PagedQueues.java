@@ -9,7 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 import java.util.UUID;
 
-/** What paging keeps for all queues of a term together. */
+/** What paging keeps for all queues together: its thresholds, and two lists of queues. */
 public final class PagedQueues {
   final PagingSizes sizes;
 

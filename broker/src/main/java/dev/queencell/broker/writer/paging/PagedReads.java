@@ -15,10 +15,7 @@ import java.util.function.Consumer;
  * one read that may be under way. The {@code Pager} serves the requests.
  */
 public final class PagedReads {
-  /**
-   * A request to page in partitions by name or id, as far as they exist, and then to run a
-   * callback. The pager removes each name and id that it has looked up.
-   */
+  /** Partitions to page in before {@code then} runs. The pager removes those it has looked up. */
   record Lookup(ArrayDeque<String> names, ArrayDeque<Long> ids, Runnable then) {}
 
   /** A request for one page of partitions as read-only copies; nothing is paged in. */
@@ -33,15 +30,12 @@ public final class PagedReads {
   public record Listing(Order order, Position after, int rowsMax, boolean withCursors)
       implements Request {}
 
-  /**
-   * A request for the next paged-out partitions by last write, with their cursors. It leaves out
-   * empty partitions, and those that {@code skipped} selects.
-   */
+  /** Asks for the next filled partitions by last write, with cursors, except the skipped ones. */
   public record Search(Position after, PagedRows.Summable skipped) implements Request {}
 
   /**
-   * What a {@link Request} has found, valid only during the callback. The next page begins after
-   * {@code next}, which is null at the end.
+   * What a request has found, valid only during the callback. The next page begins after {@code
+   * next}, which is null at the end.
    */
   public record Page(List<Partition> partitions, Position next) {
     public static final Page EMPTY = new Page(List.of(), null);
@@ -55,7 +49,7 @@ public final class PagedReads {
   final ArrayDeque<Lookup> lookups = new ArrayDeque<>(0);
   final ArrayDeque<Waiting> listings = new ArrayDeque<>(0);
   boolean isUnderWay;
-  boolean isDiscarded;
+  boolean isDiscarded; // The queue has changed during the read, so its result is stale.
 
   /** The length of the next scan. Scans grow while they leave few partitions to be read. */
   int scanRows;

@@ -16,15 +16,14 @@ import java.util.Map;
  * them each consumer group reads, and the backlog (uncompleted messages) of each group and of the
  * queue. A page-out adds a partition, and a page-in subtracts it. After a change of the whole
  * queue, the {@code derive} methods compute the new totals where the old ones determine them;
- * otherwise a {@link Recount} fills a second instance, which this one {@linkplain #take takes}.
+ * otherwise a {@link Recount} fills a second instance, which this one {@linkplain #take takes}. A
+ * {@link Tally} counts partitions, the filled ones of them, messages, segments and bytes.
  */
 final class PagedSums implements PagedOut.Totals {
 
   /**
-   * A count of the deferred messages whose segments retention has deleted, so that they are stored
-   * only as copies in their own rows.
-   *
-   * @param emptyPartitions how many of their partitions have no segment at all
+   * A count of the deferred messages that are stored only as copies, since retention has deleted
+   * their segments; and of those of their partitions that have no segment at all.
    */
   record Outliving(long messages, long emptyPartitions) {
     static final Outliving NONE = new Outliving(0, 0);
@@ -45,9 +44,9 @@ final class PagedSums implements PagedOut.Totals {
     }
   }
 
-  Tally stored = Tally.NONE;
+  Tally stored = Tally.NONE; // All partitions, and the messages in their segments.
 
-  Tally backlog = Tally.NONE;
+  Tally backlog = Tally.NONE; // Each partition's largest backlog; all where no group reads.
 
   /** For each group, the part of {@link #stored} that it reads; its bytes are not kept current. */
   final Map<Group, Tally> readByGroup = new HashMap<>();
@@ -62,7 +61,7 @@ final class PagedSums implements PagedOut.Totals {
   @Override
   public long deferredBytes() {
     long bytes = 0;
-    if (backlog.messages() > 0) {
+    if (backlog.messages() > 0) { // A shortcut: without a backlog, no message is open.
       for (var tally : backlogByGroup.values()) {
         bytes += tally.open().bytes();
       }
@@ -104,6 +103,7 @@ final class PagedSums implements PagedOut.Totals {
     return backlogByGroup.getOrDefault(group, Tally.NONE);
   }
 
+  /** A group's backlog, plus all messages and copies of the partitions that it does not read. */
   @Override
   public Tally depthOf(Group group) {
     var unread = outliving.plus(outlivingReadBy(group), -1);
@@ -114,11 +114,10 @@ final class PagedSums implements PagedOut.Totals {
   /** Adds (1) or subtracts (-1) a partition. */
   void count(Partition partition, int sign) {
     long messages = partition.nextOffset() - partition.firstOffset();
-    var own =
-        new Tally(
-            1, Long.signum(messages), messages, partition.segmentCount(), partition.storedBytes());
+    int filled = Long.signum(messages);
+    var all = new Tally(1, filled, messages, partition.segmentCount(), partition.storedBytes());
     var copies = new Outliving(partition.retained() - messages, messages == 0 ? 1 : 0);
-    stored = stored.plus(own, sign);
+    stored = stored.plus(all, sign);
     outliving = outliving.plus(copies, sign);
     var readers = partition.readers();
     long pending = 0;
@@ -127,14 +126,14 @@ final class PagedSums implements PagedOut.Totals {
       var cursor = partition.cursor(group);
       var ofGroup =
           cursor == null
-              ? own.unread()
+              ? all.unread() // A subscriber without a cursor has completed nothing.
               : backlogIn(
-                  own,
+                  all,
                   cursor.pending(),
                   cursor.openCount(),
                   cursor.waitingCount(),
                   cursor.stored().deferredBytes());
-      readByGroup.put(group, readBy(group).plus(own, sign));
+      readByGroup.put(group, readBy(group).plus(all, sign));
       backlogByGroup.put(group, backlogOf(group).plus(ofGroup, sign));
       if (copies.messages > 0) {
         outlivingByGroup.put(group, outlivingReadBy(group).plus(copies, sign));
@@ -142,10 +141,11 @@ final class PagedSums implements PagedOut.Totals {
       pending = Math.max(pending, ofGroup.messages());
       ready = Math.max(ready, ofGroup.ready());
     }
+    // The queue's backlog is that of the slowest group. Only its waiting part counts as open.
     long waiting = pending - ready;
     backlog =
         backlog.plus(
-            readers.isEmpty() ? own.unread() : backlogIn(own, pending, waiting, waiting, 0), sign);
+            readers.isEmpty() ? all.unread() : backlogIn(all, pending, waiting, waiting, 0), sign);
   }
 
   /** The backlog in one partition, from what it stores and how many messages are pending. */
@@ -157,13 +157,10 @@ final class PagedSums implements PagedOut.Totals {
     long bytes =
         partition.bytes()
             - Partition.completedBytes(partition.bytes(), partition.messages(), pending);
+    int waitingPartitions = waiting == pending ? 1 : 0;
+    var ofOpen = new Tally.Open(open, waiting, waitingPartitions, openBytes);
     return new Tally(
-        1,
-        1,
-        pending,
-        0,
-        bytes,
-        new Tally.Open(open, waiting, waiting == pending ? 1 : 0, openBytes));
+        /* partitions= */ 1, /* filled= */ 1, pending, /* segments= */ 0, bytes, ofOpen);
   }
 
   /** Adds a sum to the stored totals, to some groups' backlogs, and perhaps to the queue's. */
@@ -179,11 +176,11 @@ final class PagedSums implements PagedOut.Totals {
     var lagging = backlogByGroup.values().stream().filter(tally -> tally.messages() > 0).toList();
     if (outliving() == 0
         && (isUnread() || lagging.stream().anyMatch(tally -> tally.ready() == stored.messages()))) {
-      backlog = stored.unread();
+      backlog = stored.unread(); // No group reads, or one has yet to complete everything.
       return true;
     }
     if (lagging.size() <= 1 && hasReaderOfAll()) {
-      backlog = lagging.isEmpty() ? Tally.NONE : lagging.getFirst();
+      backlog = lagging.isEmpty() ? Tally.NONE : lagging.getFirst(); // Only that group lags.
       return true;
     }
     return false;
@@ -201,13 +198,8 @@ final class PagedSums implements PagedOut.Totals {
   /** The largest backlog that a reader with these open messages can have. */
   Tally backlogAtMost(Tally.Open open) {
     long filled = stored.filled() + outliving.emptyPartitions;
-    return new Tally(
-        filled,
-        filled,
-        retained(),
-        0,
-        stored.bytes(),
-        new Tally.Open(open.messages(), 0, 0, open.bytes()));
+    var noneWaiting = new Tally.Open(open.messages(), 0, 0, open.bytes());
+    return new Tally(filled, filled, retained(), /* segments= */ 0, stored.bytes(), noneWaiting);
   }
 
   /** Takes the result of a recount, which may lack groups that have joined since. */
@@ -251,7 +243,7 @@ final class PagedSums implements PagedOut.Totals {
   }
 
   void purge() {
-    stored = new Tally(stored.partitions(), 0, 0, 0, 0);
+    stored = new Tally(stored.partitions(), 0, 0, 0, 0); // The partitions remain, but empty.
     readByGroup.replaceAll((_, read) -> new Tally(read.partitions(), 0, 0, 0, 0));
     backlog = Tally.NONE;
     backlogByGroup.clear();

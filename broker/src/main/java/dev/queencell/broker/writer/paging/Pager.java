@@ -21,9 +21,8 @@ import java.util.stream.Stream;
  *
  * <p>A queue has one such read at a time, and pages nothing out meanwhile. A read begins when all
  * earlier commits are durable. So a partition that it finds paged out still is when it ends, and a
- * name that it does not find is new.
- *
- * @param waitingCommands returns a tenant's commands that wait for any read
+ * name that it does not find is new. The partitions that {@code waitingCommands} name (a tenant's
+ * commands that wait for any read) stay in memory.
  */
 public record Pager(
     OpenCommit commit,
@@ -39,8 +38,8 @@ public record Pager(
   /** The partitions and cursors that one commit pages out, beyond some for each of its segments. */
   private static final int COMMIT_ROWS = 512;
 
-  private static final int ROWS_PER_SEGMENT = 2;
-  private static final long STEP_PAUSE_MICROS = 10_000;
+  private static final int ROWS_PER_SEGMENT = 2; // So page-outs keep up with pushes.
+  private static final long STEP_PAUSE_MICROS = 10_000; // Before a timed page-out.
 
   /** The wait for retention or consumers to catch up, or for a tenant to be served again. */
   private static final long RETRY_MICROS = 100_000;
@@ -54,19 +53,19 @@ public record Pager(
     int rowsLeft = COMMIT_ROWS + ROWS_PER_SEGMENT * commit.rows().segmentCount();
     while (isDue()) {
       var queue = all.due.getFirst();
-      if (!PagedQueue.of(queue).reads.isUnderWay) {
+      if (!PagedQueue.of(queue).reads.isUnderWay) { // Else the read's end marks the queue again.
         rowsLeft -= visit(queue, rowsLeft);
       }
-      all.due.remove(queue);
+      all.due.remove(queue); // Only now, or the visit's own changes would mark it for ever.
     }
-    lookups.askShared();
+    lookups.askShared(); // Starts the one read for the small lookups of all these queues.
   }
 
   /** When the pager next needs a queue's tenant in memory; {@code Long.MAX_VALUE} for never. */
   public long wakeMicros(Queue queue) {
     var paged = PagedQueue.of(queue);
     if (paged.isCounting() || paged.hasOutdatedRows()) {
-      return 0;
+      return 0; // A recount or a cleanup is unfinished.
     }
     long dueMicros = paged.hasDeferred() ? paged.dueMicros() : Long.MAX_VALUE;
     return Math.min(dueMicros, paged.expiryMicros(retention));
@@ -77,7 +76,7 @@ public record Pager(
     var tenant = queue.key.tenant();
     long now = commit.nowMicros();
     if (directory.find(tenant, queue.id) != queue) {
-      endWaits(queue);
+      endWaits(queue); // The queue is deleted or unloaded.
       return 0;
     }
     // A tenant that is to be unloaded or moved gets only the reads that its requests wait for.
@@ -91,38 +90,37 @@ public record Pager(
       rows =
           pageOut.step(
               queue, lookups.namedBy(waitingCommands.apply(tenant), queue)::contains, rowsMax);
-      walks.scanLoaded(queue);
+      walks.scanLoaded(queue); // Now and then tidies the index that a load uses.
     }
     if (pagesOut && rows >= rowsMax && queue.activity.isOverfull()) {
       // One read may page in more than one commit pages out, so the next commit pages out first.
       commit.later(queue.activity::review);
     } else if (!startRead(queue, isLoaded)) {
-      long read = Math.min(PagedQueue.of(queue).expiryMicros(retention), delays.dueMicros(queue));
-      long due =
-          Math.min(
-              Math.max(IdlePartitions.of(queue).dueMicros(), now + STEP_PAUSE_MICROS),
-              read > now ? read : now + RETRY_MICROS);
+      long readAt = Math.min(PagedQueue.of(queue).expiryMicros(retention), delays.dueMicros(queue));
+      long pageOutAt = Math.max(IdlePartitions.of(queue).dueMicros(), now + STEP_PAUSE_MICROS);
+      // A read that is due and has not started is held back by something, so it is tried again.
+      long due = Math.min(pageOutAt, readAt > now ? readAt : now + RETRY_MICROS);
       IdlePartitions.of(queue).wakeAt(isLoaded ? due : now + RETRY_MICROS);
     }
     return rows;
   }
 
-  /** The kinds of reads take turns, and lookups get every second one. */
+  /** Starts a read, or returns false. The kinds take turns, and lookups get every second one. */
   private boolean startRead(Queue queue, boolean isLoaded) {
     if (!queue.pagedOut().hasBegun()) {
       return false;
     }
-    PagedQueue.of(queue).forgetResidentGroups();
+    PagedQueue.of(queue).forgetResidentGroups(); // Those that read no paged-out partition.
     List<Predicate<Queue>> kinds =
         List.of(
-            walks::list,
-            one -> walks.laps(one, isLoaded),
-            one -> isLoaded && delays.pageInNextDue(one),
-            one -> isLoaded && delays.pageInOutdated(one),
-            one -> isLoaded && delays.pageInUndeferred(one),
-            one -> delays.due(one, isLoaded),
+            walks::list, // For a caller that lists partitions.
+            one -> walks.laps(one, isLoaded), // For pops, and for samples of the lag.
+            one -> isLoaded && delays.pageInNextDue(one), // For a group's status.
+            one -> isLoaded && delays.pageInOutdated(one), // To clean up deferred rows.
+            one -> isLoaded && delays.pageInUndeferred(one), // To set delayed jobs aside.
+            one -> delays.due(one, isLoaded), // For delayed messages that fall due.
             one -> (isLoaded || one.activity.isWalked()) && walks.recount(one),
-            one -> isLoaded && walks.expire(one));
+            one -> isLoaded && walks.expire(one)); // For retention.
     int turn = PagedQueue.of(queue).reads.turn++;
     if (turn % 2 == 0 && lookups.start(queue)) {
       return true;

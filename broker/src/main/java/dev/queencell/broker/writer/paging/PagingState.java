@@ -15,9 +15,10 @@ import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 
 /**
- * Serializes the summary of a queue's database-only partitions to its row, and restores it. Groups
- * are stored by name, and times in their own array, since a tenant's move to another broker changes
- * ids and shifts times. The state can't be rebuilt, so every released format must stay readable.
+ * Serializes a {@link PagedQueue} to its row, and restores it. The row has two sequences, values
+ * and times, which {@code restore} must read in the order that {@code toRow} writes. Groups are
+ * stored by name, and times apart, since a tenant's move to another broker changes ids and shifts
+ * times. The state can't be rebuilt, so every released format must stay readable.
  */
 final class PagingState {
   private static final int FORMAT = 7;
@@ -45,7 +46,7 @@ final class PagingState {
         queue.filled.subscribers().stream().filter(Group::isSeeding).toList(),
         group -> {
           out.text(group.name);
-          group.saveTerms(out);
+          group.saveTerms(out); // The limits of its last pop, which a resumed seeding needs.
         });
     out.number(paged.withWork).number(paged.resumedEpoch).number(paged.cursorsMax);
     out.flag(paged.isCounting() && paged.recount.scope == Recount.Scope.READERS);
@@ -109,7 +110,7 @@ final class PagingState {
     paged.expiresAfter.replaceAll(
         (rule, _) ->
             rule == Expiry.LONG_DISUSE && format != FORMAT
-                ? Position.END
+                ? Position.END // The earlier format has no time for this rule.
                 : Position.before(times.getAsLong()));
     paged.epoch = in.number();
     paged.purgedEpoch = in.number();
@@ -121,10 +122,10 @@ final class PagingState {
     paged.groups.values().forEach(own -> own.passedBeforeMicros = times.getAsLong());
     paged.spanMicrosMax = in.number();
     boolean wasCounting = in.flag();
-    if (in.flag()) {
+    if (in.flag()) { // Whether saveDeferred has run.
       restoreDeferred(paged, in);
     }
-    in.each(() -> queue.groups.get(in.text()).restoreSeeding(in));
+    in.each(() -> queue.groups.get(in.text()).restoreSeeding(in)); // Unfinished seedings.
     // The state of a release 0.5 ends here.
     if (in.hasMore()) {
       paged.withWork = in.integer();
@@ -147,7 +148,7 @@ final class PagingState {
         own.addWrittenSince(own.ready.after().micros());
       }
     }
-    if (recountsReaders || wasCounting) {
+    if (recountsReaders || wasCounting) { // A recount's progress is not stored, so it starts over.
       paged.recount =
           new Recount(paged, recountsReaders ? Recount.Scope.READERS : Recount.Scope.BYTES);
     }
@@ -169,13 +170,13 @@ final class PagingState {
     if (!in.hasMore()) {
       return false;
     }
-    var _ = in.number();
+    var _ = in.number(); // A field that the present format lacks.
     return paged.queue.groups.values().stream().anyMatch(group -> !group.isRegistered());
   }
 
   /**
-   * A crash during a backfill leaves a group without its subscription. The sums still count it as
-   * the reader of the partitions that were paged out meanwhile, also where it has no cursor.
+   * A crash during a seeding leaves a group unplaced: it is no subscriber until its next pop. But
+   * the sums count it as a reader of all partitions, so a placement from time 0 gives it cursors.
    */
   private static void keepReading(PagedQueue paged, Group group) {
     if (group.isUnplaced() && paged.sums.readBy(group).partitions() == paged.count()) {
@@ -183,7 +184,7 @@ final class PagingState {
       if (!placements.isEmpty()
           && !placements.getLast().isSeek()
           && placements.getLast().sinceMicros() == 0) {
-        placements.removeLast();
+        placements.removeLast(); // An earlier load may have added it; they must not pile up.
       }
       placements.add(new Placement(Placement.Kind.SUBSCRIPTION, ++paged.epoch, 0));
     }
@@ -203,7 +204,7 @@ final class PagingState {
     paged.outdatedAfter = Position.before(times.getAsLong());
     paged.undeferredAfter = Position.before(times.getAsLong());
     paged.groups.values().forEach(own -> own.delayedAfter = Position.before(times.getAsLong()));
-    paged.dueAfter = Position.START;
+    paged.dueAfter = Position.START; // It is not stored, so that search starts over.
   }
 
   private static void restoreGroup(
@@ -211,7 +212,7 @@ final class PagingState {
     var own = paged.of(group);
     paged.sums.readByGroup.put(group, Tally.restore(in));
     paged.sums.backlogByGroup.put(group, Tally.restore(in));
-    own.addReady(times.getAsLong(), 0, false);
+    own.addReady(times.getAsLong(), /* afterId= */ 0, /* isUnready= */ false);
     own.hasConsumed = in.flag();
     in.each(
         () ->

@@ -73,7 +73,7 @@ final class PartitionRead {
   /** By partition id, the groups that have a row in {@link #cursorRows}. */
   private final Map<Long, List<Group>> groupsByPartition = new HashMap<>();
 
-  /** The recent deliveries of the cursors under a {@code partitionRate}. */
+  /** The recent deliveries of the cursors under a {@code partitionRate}, a limit on their rate. */
   private final Map<CursorId, RateRow> rates = new HashMap<>();
 
   /** The backoffs and expiry counts of the cursors that lease spans. */
@@ -120,7 +120,7 @@ final class PartitionRead {
   int searchesMax() {
     return (int)
         lastEpochByStartTime.keySet().stream()
-            .filter(since -> since > 0 && since < Long.MAX_VALUE)
+            .filter(since -> since > 0 && since < Long.MAX_VALUE) // The two ends need no search.
             .count();
   }
 
@@ -132,7 +132,7 @@ final class PartitionRead {
   PagedRows.Sum sum(Storage.Reader stored, PagedRows.Scan scan, int pageSize) throws SQLException {
     var sum = stored.paged().sum(scan);
     if (sum.otherIds().size() > pageSize) {
-      return sum(stored, scan.limit(pageSize), pageSize);
+      return sum(stored, scan.limit(pageSize), pageSize); // A range of one page can't have more.
     }
     if (!sum.otherIds().isEmpty()) {
       rows.addAll(
@@ -140,7 +140,7 @@ final class PartitionRead {
       int fitting = countFittingRows();
       if (fitting < rows.size()) {
         rows.clear();
-        return sum(stored, scan.limit(fitting), pageSize);
+        return sum(stored, scan.limit(fitting), pageSize); // They have too many open messages.
       }
       readDetails(stored);
     }
@@ -202,14 +202,11 @@ final class PartitionRead {
   }
 
   /**
-   * Reads ahead the messages that a group is about to pop, in those of the {@link #rows} where it
-   * has only a few small ones left. Otherwise each pop of a few partitions would start a read of
-   * its own. Call this on the reader's thread, after {@link #readDetails}.
-   *
-   * @param placedEpoch that of the group's last placement. In a partition of an earlier epoch the
-   *     cursor's row is outdated, and the cursor is assumed to be at the beginning
-   * @param slots the table slots that may hold the queue's messages
-   * @return the segments by partition id
+   * Reads ahead, by partition id, the segments that a group is about to pop, in those of the {@link
+   * #rows} where it has only a few small messages left. Otherwise each pop of a few partitions
+   * would start a read of its own. Call this on the reader's thread, after {@link #readDetails}. A
+   * cursor's row from before {@code placedEpoch}, that of the group's last placement, is outdated,
+   * so the cursor is assumed to be at the beginning. {@code slots} are the tables to search.
    */
   Map<Long, List<Segment>> shortBacklogs(
       Storage.Reader stored, long groupId, long placedEpoch, SlotRange slots) throws SQLException {
@@ -222,7 +219,8 @@ final class PartitionRead {
       long messages = contents.nextOffset() - from;
       if (messages > 0 && ColdReader.isShort(contents.bytes(), contents.segments(), messages)) {
         var offsets = LongStream.range(from, from + messages).boxed().toList();
-        reads.add(new ScatteredRead(new Source(row.identity().id(), slots), from, 0, offsets));
+        var source = new Source(row.identity().id(), slots);
+        reads.add(new ScatteredRead(source, from, /* groupId= */ 0, offsets)); // Reads no copies.
       }
     }
     var found = ScatteredRead.together(stored.segments(), reads, ColdReader.BATCH_BYTES_MAX);
@@ -268,7 +266,7 @@ final class PartitionRead {
                 isPagedOut(row)
                     ? build(row, cursors)
                     : queue.partitionsById.get(row.identity().id()))
-        .filter(Objects::nonNull)
+        .filter(Objects::nonNull) // One in memory may have been deleted during the read.
         .toList();
   }
 
@@ -293,7 +291,7 @@ final class PartitionRead {
             row,
             contents,
             isPurged ? 0 : row.lastDueMicros(),
-            Math.max(row.usedMicros(), isPurged ? paged.purgedAtMicros : 0),
+            Math.max(row.usedMicros(), isPurged ? paged.purgedAtMicros : 0), // A purge is a use.
             deadLetters.getOrDefault(row.identity().id(), 0L));
     if (readsCursors) {
       for (var group : groupsThatMayHaveCursors(partition)) {
@@ -327,13 +325,13 @@ final class PartitionRead {
     boolean isPurged = isPurged(partition.row);
     var id = new CursorId(partition.id, group.id);
     var row = cursorRows.get(id);
-    boolean isMoved = row != null && isPurged;
+    boolean isMoved = row != null && isPurged; // The cursor differs from its row.
     // The offset of the first message that the group has not been handed.
     long next =
         row == null || isMoved
             ? partition.firstOffset()
-            : Math.max(row.committed(), row.leaseEnd()) + 1;
-    Predicate<OpenRow> isEnded = _ -> isPurged;
+            : Math.max(row.committed(), row.leaseEnd()) + 1; // After what is completed or leased.
+    Predicate<OpenRow> isEnded = _ -> isPurged; // Selects the open messages that have ended.
     for (var placement : paged.of(group).placements) {
       // The row reflects placements up to its epoch, and a subscription moves no existing cursor.
       if (placement.epoch() > partition.row.epoch()
@@ -350,23 +348,21 @@ final class PartitionRead {
       // The group does not read the partition, or is a subscriber at its start, which needs none.
       return;
     }
-    var cursor =
-        cursors.add(group, partition, row == null ? next - 1 : Math.min(row.committed(), next - 1));
+    long committed = row == null ? next - 1 : Math.min(row.committed(), next - 1);
+    var cursor = cursors.add(group, partition, committed);
     if (row != null) {
-      cursor.stored().builtFrom(row);
-      cursor.stored().load(row);
+      cursor.stored().builtFrom(row); // Takes the row's revision, which the next write follows.
+      cursor.stored().load(row); // Takes its lease and counts.
     }
     loadDeliveryState(cursor, isMoved, isEnded);
     if (isMoved) {
-      cursor.stored().moveDetached(next - 1);
+      cursor.stored().moveDetached(next - 1); // Also marks it to be written at a page-in.
     }
   }
 
   /**
-   * Gives a new cursor its backoff, its recent deliveries and its open messages.
-   *
-   * @param isMoved a purge or a placement has moved the cursor, which ends a backoff
-   * @param isEnded selects the open messages that those changes have ended
+   * Gives a new cursor its backoff, its recent deliveries and its open messages. If a purge or a
+   * placement has moved it, that ends the backoff, and the messages that {@code isEnded} selects.
    */
   private void loadDeliveryState(GroupCursor cursor, boolean isMoved, Predicate<OpenRow> isEnded) {
     var row = BuiltPartition.rowOf(cursor.partition);
@@ -375,8 +371,8 @@ final class PartitionRead {
     if (retries.containsKey(id)) {
       stored.load(retries.get(id));
       if (cursor.suspension().awaitsRetry() && (isMoved || row.epoch() < paged.resumedEpoch)) {
-        cursor.endSuspension();
-        stored.outdate();
+        cursor.endSuspension(); // A move or new options have ended the backoff.
+        stored.outdate(); // A page-in writes the cursor.
       }
     }
     if (rates.containsKey(id)) {

@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 
 /**
  * Visits those partitions of a queue that may have waiting jobs, in memory or paged out, and runs
- * an asynchronous action (a {@link Turn}) on a few at a time. The action gives a consumer group old
- * messages, or saves those of a group that is deleted.
+ * an asynchronous action (a {@link Turn}) on a few at a time. The action gives a new group old
+ * messages (a <em>backfill</em>), or saves those of a group that is deleted.
  *
  * <p>Partitions in memory come first, then, page by page, the paged-out ones with delayed messages.
  * The walk hears of every page-in, whichever request causes it, and keeps the partition in memory
@@ -32,15 +32,13 @@ public final class PartitionWalk {
   /** Small partitions have their turns together, and so share commits, up to this weight. */
   private static final int WEIGHT_MAX = 1_024;
 
-  private static final int TURNS_MAX = 32;
+  private static final int TURNS_MAX = 32; // At a time, which sets the least weight of a turn.
   private static final long RETRY_MICROS = 100_000;
 
   public interface Turn {
     /**
-     * Handles a partition in any number of steps, and then runs {@code done}.
-     *
-     * @param skippedUntilMicros the latest time to which the group has sought forward in the
-     *     partition since the walk began; else 0
+     * Handles a partition in any number of steps, and then runs {@code done}. The group has sought
+     * forward there to {@code skippedUntilMicros} since the walk began; that is 0 without a seek.
      */
     void begin(Partition partition, long skippedUntilMicros, Runnable done);
   }
@@ -59,7 +57,7 @@ public final class PartitionWalk {
   /** The partitions whose turn is under way, each with its {@code skippedUntilMicros}. */
   private final Map<Partition, Long> current = new HashMap<>();
 
-  private long currentWeight;
+  private long currentWeight; // The estimated work of those turns.
 
   /** Keeps a turn that ends at once from entering {@link #run} recursively. */
   private boolean isBeginningTurns;
@@ -73,17 +71,14 @@ public final class PartitionWalk {
   /** No page is read while the queue has more idle partitions in memory. */
   private int idleMax = Integer.MAX_VALUE;
 
-  private Predicate<Partition> isWantedIfPagedOut = _ -> false;
+  private Predicate<Partition> isWantedIfPagedOut = _ -> false; // Until addPagedOut.
 
   /** The position after which the next page begins; null when no page is left. */
   private Position after;
 
   /**
-   * Begins a walk over some partitions in memory, which must be {@linkplain #run run} or
-   * {@linkplain #close closed}.
-   *
-   * @param isWanted tested at a partition's turn
-   * @param work estimates a turn, in messages and KiB
+   * Begins a walk over some partitions in memory, which must be run or closed. {@code isWanted} is
+   * tested at a partition's turn, and {@code work} estimates that turn, in messages and KiB.
    */
   public PartitionWalk(
       Group group,
@@ -121,10 +116,10 @@ public final class PartitionWalk {
    */
   public void run(Turn turn, Runnable onProgress, Runnable then) {
     if (isBeginningTurns) {
-      return;
+      return; // The loop below is on the stack, and goes on by itself.
     }
     onProgress.run();
-    Runnable goOn = () -> run(turn, onProgress, then);
+    Runnable goOn = () -> run(turn, onProgress, then); // Each turn and page ends with this.
     isBeginningTurns = true;
     while (!waiting.isEmpty() && !isOver() && mayBegin(waiting.firstEntry().getKey())) {
       beginNext(turn, goOn);
@@ -177,6 +172,7 @@ public final class PartitionWalk {
       idleMax++;
       idle.retryIn(RETRY_MICROS, then);
     } else {
+      // LAST_DUE lists only partitions with jobs. Reading cursors too (true) limits it to a page.
       PagedQueue.of(queue)
           .list(
               new PagedReads.Listing(PagedRows.Order.LAST_DUE, after, Integer.MAX_VALUE, true),
@@ -228,10 +224,9 @@ public final class PartitionWalk {
       waiting.putIfAbsent(partition, current.get(partition));
     }
     if (moved != group || seek.back()) {
-      return;
+      return; // Only a seek forward of this group skips messages.
     }
-    // Null stands for all paged-out partitions.
-    if (partition == null) {
+    if (partition == null) { // Null stands for all paged-out partitions.
       pagedOutSkippedUntilMicros = Math.max(pagedOutSkippedUntilMicros, seek.sinceMicros());
     } else {
       waiting.computeIfPresent(partition, (_, micros) -> Math.max(micros, seek.sinceMicros()));

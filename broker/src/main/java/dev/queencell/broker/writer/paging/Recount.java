@@ -16,7 +16,7 @@ import java.util.List;
 final class Recount {
   /** What a recount covers; each scope includes the ones before it. */
   enum Scope {
-    BACKLOGS,
+    BACKLOGS, // The backlogs of the groups and of the queue.
     /** The stored bytes, so the scan covers the finished partitions. */
     BYTES,
     /** The messages that each group reads, so every partition is read with its cursors. */
@@ -36,6 +36,7 @@ final class Recount {
   Recount(PagedQueue paged, Scope scope) {
     this.paged = paged;
     this.scope = scope;
+    // If some group reads all partitions, no backlog lies before those of the lagging groups.
     after =
         scope != Scope.BACKLOGS || !paged.sums.hasReaderOfAll()
             ? Position.START
@@ -50,8 +51,8 @@ final class Recount {
    * group has rewound to their beginning.
    */
   void scan(PageIn pageIn) {
-    var lagging = paged.laggingGroups();
-    boolean isRead = paged.sums.hasReaderOfAll();
+    var lagging = paged.laggingGroups(); // The groups that may have a paged-out backlog.
+    boolean isRead = paged.sums.hasReaderOfAll(); // Some group reads every partition.
     boolean maySum = scope != Scope.READERS && (isRead || paged.sums.isUnread());
     // SQL sums only partitions paged out before this epoch, so 0 selects none.
     long beforeEpoch = maySum ? Long.MAX_VALUE : 0;
@@ -62,7 +63,7 @@ final class Recount {
       sinceMicros = Math.max(sinceMicros, seek == null ? 0 : seek.sinceMicros());
     }
     var summable = new PagedRows.Summable(paged.purgedEpoch, beforeEpoch, sinceMicros);
-    boolean isBacklog = !isRead || !lagging.isEmpty();
+    boolean isBacklog = !isRead || !lagging.isEmpty(); // What no group reads is backlog too.
     pageIn.scan(paged.queue, after, summable, (sum, rest) -> add(sum, isBacklog, lagging, rest));
   }
 
@@ -72,7 +73,7 @@ final class Recount {
     counted.addSummed(sum, isBacklog, lagging);
     for (var partition : others) {
       counted.count(partition, 1);
-      paged.noteConsumed(partition);
+      paged.noteConsumed(partition); // A placement may have moved its cursors.
     }
     after = sum.next();
     if (after.isEnd()) {
@@ -83,7 +84,7 @@ final class Recount {
 
   /** Accounts for a partition that is paged out (1) or in (-1) during the recount. */
   void follow(Partition partition, int sign) {
-    if (PageOut.writePosition(partition).compareTo(after) <= 0) {
+    if (PageOut.writePosition(partition).compareTo(after) <= 0) { // Else the scan is yet to come.
       counted.count(partition, sign);
     }
   }

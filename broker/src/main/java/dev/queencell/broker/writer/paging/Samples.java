@@ -2,10 +2,7 @@ package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.writer.queue.GroupCursor;
 
-/**
- * The two cursors of a group's paged-out backlog that stay in memory, because its status shows
- * them.
- */
+/** The two cursors of a group's paged-out backlog that stay in memory for the group's status. */
 final class Samples {
   /** The cursor that was last paged in for the backlog, or null. It gives the lag an age. */
   GroupCursor lagging;
@@ -19,6 +16,7 @@ final class Samples {
     return cursor.equals(lagging) || cursor.equals(nextDue());
   }
 
+  /** Whether another sample is needed: there is none, it has left, or it has nothing due. */
   boolean lacksLagging() {
     return lagging == null || lagging.gone() || lagging.isWaiting();
   }
@@ -37,7 +35,7 @@ final class Samples {
     nextDueMicros = cursor.times().nextWaitingDueMicros();
   }
 
-  /** Notes that a deferred message with a due time is paged out. */
+  /** Notes a paged-out deferred message; if it is due sooner, the next due one is unknown again. */
   void pagedOutUntil(long dueMicros) {
     nextDue = dueMicros < nextDueMicros ? null : nextDue;
   }

@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
@@ -17,9 +16,11 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Scans a queue's partitions that are only in the database (paged out): to list them, deliver from
- * them, recount their totals and delete old messages. Each scan's method starts the read of one
- * page if that is due, and returns whether it did.
+ * Scans a queue's paged-out partitions: to list them, deliver from them, recount their totals and
+ * delete old messages. The pager calls {@link #list}, {@link #laps}, {@link #recount} and {@link
+ * #expire} in turn. Each starts the read of one page if that is due, and returns whether it did.
+ * The callback gets built partitions, pages in those that it needs, and advances the walk's
+ * position. It does not run for a discarded read, which a later visit repeats.
  */
 public record Walks(
     OpenCommit commit,
@@ -44,7 +45,7 @@ public record Walks(
     }
     Consumer<PagedReads.Page> finish = page -> listings.remove().then().accept(page);
     switch (listings.element().request()) {
-      case PagedReads.Search(var after, var skipped) ->
+      case PagedReads.Search(var after, var skipped) -> // Needs only what SQL does not add up.
           pageIn.scan(
               queue,
               after,
@@ -63,30 +64,32 @@ public record Walks(
     return true;
   }
 
-  /** Pages in the next partitions of a group's backlog, for its lap or as a sample of its lag. */
+  /**
+   * Reads a page for the first group that needs one: for its lap, if its pops have requested a
+   * window of {@code wantedSize}, or else {@code withSamples} for a sample of its lag.
+   */
   boolean laps(Queue queue, boolean withSamples) {
     var paged = PagedQueue.of(queue);
     for (var entry : paged.groups.entrySet()) {
       var group = entry.getKey();
       var own = entry.getValue();
-      var before = own.ready;
+      var before = own.ready; // The bounds from which the group's due backlog is searched.
       if (paged.sums.backlogOf(group).messages() == 0) {
-        own.clearBacklog();
+        own.clearBacklog(); // The totals overrule the bounds: there is nothing to search.
       } else if (!paged.isCounting() && paged.sums.backlogOf(group).ready() == 0) {
-        own.delayBacklog();
+        own.delayBacklog(); // Nothing is due, so laps need not search.
       }
       if (own.wantedSize > 0 && !Lap.of(group).refill().needsPage(own.wantedSize)) {
-        own.wantedSize = 0;
+        own.wantedSize = 0; // The refill has ended, so the pops that wait for it go on.
         group.touchLater();
       } else if (!own.ready.equals(before)) {
-        group.touchLater();
+        group.touchLater(); // With nothing left to search, its pops may use what is in memory.
       }
       if (own.wantedSize > 0
           || (withSamples
               && paged.hasReadyBacklog(group)
               && Lap.of(group).samples.lacksLagging())) {
-        // The groups take turns.
-        paged.groups.put(group, paged.groups.remove(group));
+        paged.groups.put(group, paged.groups.remove(group)); // Moves it last, so groups take turns.
         if (own.wantedSize > 0) {
           readLap(group, own);
         } else {
@@ -101,22 +104,20 @@ public record Walks(
 
   /** Reads the page after a lap's position; its partitions with a backlog join the window. */
   private void readLap(Group group, PagedGroup own) {
-    long afterId = Lap.of(group).atId();
+    long afterId = Lap.of(group).atId(); // The id of the last partition that the lap has passed.
     pageIn.readCandidates(
         group,
         afterId,
         own.ready,
         page -> {
-          own.foundNothing = true;
-          if (Lap.of(group).atId() == afterId) {
-            Lap.of(group)
-                .refill()
-                .admit(page, own.wantedSize, one -> own.foundNothing &= !takeIfReady(group, one));
+          own.foundNothing = true; // Until a partition of this page is taken.
+          if (Lap.of(group).atId() == afterId) { // Else the lap has moved during the read.
+            Consumer<Partition> reached = one -> own.foundNothing &= !takeIfReady(group, one);
+            Lap.of(group).refill().admit(page, own.wantedSize, reached);
           }
           if (!Lap.of(group).refill().needsPage(own.wantedSize)) {
-            own.wantedSize = 0;
+            own.wantedSize = 0; // The window is full enough, or can't grow.
           }
-          // Has the group's waiting pops served again; null singles out no partition.
           group.consumers.touch(null);
         });
   }
@@ -124,30 +125,30 @@ public record Walks(
   /** Pages in the partition with the oldest write in a group's backlog, so the lag has an age. */
   private void takeSample(Group group, PagedReads.Page page) {
     var paged = PagedQueue.of(group.queue);
-    var reached = page.reached();
+    var reached = page.reached(); // The page's end, unless a sample is found before.
     for (var partition : page.partitions()) {
       if (takeIfReady(group, partition)) {
         reached = PageOut.writePosition(partition);
         break;
       }
     }
-    paged.of(group).ready = paged.of(group).ready.from(reached);
+    paged.of(group).ready = paged.of(group).ready.from(reached); // The next search begins there.
     group.consumers.touch(null);
-    paged.searchAgainIfMissed(group);
+    paged.searchAgainIfMissed(group); // In case the search has ended, but the totals have more.
   }
 
   /** Pages in a partition if a group may have a due message there, and returns whether it did. */
   private boolean takeIfReady(Group group, Partition partition) {
     var cursor = partition.cursor(group);
-    if (partition.pendingFor(group) == 0) {
+    if (partition.pendingFor(group) == 0) { // The row may be ready for another group.
       return false;
     }
-    if (cursor != null && cursor.isWaiting()) {
-      // Notes the backlog as delayed (true), and so returns false.
-      return PagedQueue.of(group.queue).of(group).addBacklog(partition, true);
+    if (cursor != null && cursor.isWaiting()) { // All its pending messages wait for their time.
+      PagedQueue.of(group.queue).of(group).addBacklog(partition, /* isDelayed= */ true);
+      return false;
     }
     pageIn.take(partition);
-    Lap.of(group).samples.lagging = cursors.need(partition, group.name);
+    Lap.of(group).samples.lagging = cursors.need(partition, group.name); // Creates one if needed.
     return true;
   }
 
@@ -159,11 +160,14 @@ public record Walks(
     return recount != null;
   }
 
-  /** Pages in the next partitions that are due for retention, which expires them as usual. */
+  /**
+   * Pages in the next partitions for the retention rule that is due first; retention then expires
+   * them as usual. It pauses while a {@link PartitionWalk} holds partitions that await their turn.
+   */
   boolean expire(Queue queue) {
     var paged = PagedQueue.of(queue);
     long now = commit.nowMicros();
-    retention.followGrace(queue);
+    retention.followGrace(queue); // Begins or ends the time in which an upgraded queue keeps more.
     if (paged.expiryMicros(retention) > now) {
       paged.expiring.clear();
       return false;
@@ -182,6 +186,7 @@ public record Walks(
     return true;
   }
 
+  /** Pages in those partitions of a page that a rule applies to, and advances its position. */
   private void takeDue(Expiry rule, PartitionRead read, PagedReads.Page page) {
     var paged = PagedQueue.of(read.queue);
     var after = page.reached();
@@ -190,26 +195,26 @@ public record Walks(
       var partition = page.partitions().get(i);
       if (paged.reachesMicros(retention, rule, position)
           > commit.nowMicros() + EXPIRY_LEAD_MICROS) {
-        after = Position.before(position.micros());
+        after = Position.before(position.micros()); // The rest is not due, so the walk stops here.
         break;
       }
       boolean isDue =
           switch (rule) {
             case AGE -> true;
-            case COMPLETION -> RetentionSchedule.isHeadCompleted(partition);
-            case DISUSE, LONG_DISUSE -> partition.openCount() == 0;
+            case COMPLETION -> RetentionSchedule.isHeadCompleted(partition); // By every group.
+            case DISUSE, LONG_DISUSE -> partition.openCount() == 0; // Empty, and without copies.
           };
       if (isDue && rule == Expiry.DISUSE && isSpared(partition)) {
-        paged.rewind(Expiry.LONG_DISUSE, position.micros());
+        paged.rewind(Expiry.LONG_DISUSE, position.micros()); // That later scan comes back to it.
       } else if (isDue) {
         pageIn.take(partition);
         paged.expiring.add(partition);
-        retention.moreFollow.set(true);
+        retention.moreFollow.set(true); // Retention's thread runs another round at once.
       }
     }
     paged.expiresAfter.put(rule, after);
     if (rule == Expiry.AGE && after.micros() > paged.purgedAtMicros) {
-      paged.purgedAtMicros = 0;
+      paged.purgedAtMicros = 0; // The scan has passed all partitions that the purge has emptied.
     }
     paged.changed();
   }
@@ -217,10 +222,13 @@ public record Walks(
   /** Whether an empty partition is kept longer, because a group pops it by name. */
   private boolean isSpared(Partition partition) {
     return retention.cleanupMicros(partition.queue, partition.isReadByName())
-        > retention.cleanupMicros(partition.queue, false);
+        > retention.cleanupMicros(partition.queue, /* isReadByName= */ false);
   }
 
-  /** Keeps tenant loads quick, see {@link PagedRows#countLoaded}. May overlap the queue's read. */
+  /**
+   * Counts the rows of the partitions in memory, only for the side effect: PostgreSQL marks the
+   * index entries of paged-out ones as dead, so loads skip them. May overlap the queue's read.
+   */
   void scanLoaded(Queue queue) {
     if (PagedQueue.of(queue).unscanned >= Math.max(UNSCANNED_MAX, queue.partitions.size())) {
       PagedQueue.of(queue).unscanned = 0;
