@@ -26,18 +26,14 @@ public final class DedupBudget {
   /** A window stops growing here: doubling it holds the writer up and needs both sizes at once. */
   private static final long WINDOW_BYTES_MAX = 8_000_000L * DedupWindow.ENTRY_BYTES;
 
-  private final LongSupplier share;
-  private final ToLongFunction<Partition> sinceMicros;
-  private final ObjLongConsumer<Partition> forgot;
-  private final LinkedHashSet<Partition> byUse = new LinkedHashSet<>();
+  private final LongSupplier share; // The budget in bytes.
+  private final ToLongFunction<Partition> sinceMicros; // The start of a partition's window.
+  private final ObjLongConsumer<Partition> forgot; // Is told the offset where an eviction began.
+  private final LinkedHashSet<Partition> byUse = new LinkedHashSet<>(); // Least recent first.
   private final LinkedHashSet<Partition> large = new LinkedHashSet<>();
-  private final Set<Partition> crowded = new LinkedHashSet<>();
+  private final Set<Partition> crowded = new LinkedHashSet<>(); // Large, about to double.
   private long bytes;
 
-  /**
-   * @param sinceMicros gives the start of a partition's window
-   * @param forgot is called when a window has evicted its keys from an offset on
-   */
   DedupBudget(
       LongSupplier share,
       ToLongFunction<Partition> sinceMicros,
@@ -54,7 +50,7 @@ public final class DedupBudget {
 
   void admit(Partition partition, DedupWindow window) {
     PartitionKeys.of(partition).window = window;
-    used(partition, 0);
+    used(partition, /* bytesBefore= */ 0);
   }
 
   /** Counts a window's growth, and marks the window as the most recently used. */
@@ -93,7 +89,7 @@ public final class DedupBudget {
   public void trim() {
     long budget = share.getAsLong();
     expireOne();
-    holdCrowded(budget);
+    limitCrowded(budget);
     while (bytes > budget && !large.isEmpty()) {
       var largest =
           Collections.max(large, Comparator.comparingLong(each -> windowOf(each).bytes()));
@@ -104,7 +100,7 @@ public final class DedupBudget {
     }
     for (var oldest = byUse.iterator(); bytes > budget && oldest.hasNext(); ) {
       var partition = oldest.next();
-      if (PartitionKeys.of(partition).pins == 0) {
+      if (PartitionKeys.of(partition).pins == 0) { // No waiting command needs it.
         oldest.remove();
         uncount(partition);
       }
@@ -115,18 +111,18 @@ public final class DedupBudget {
   private void expireOne() {
     if (!large.isEmpty()) {
       var partition = large.getFirst();
-      large.addLast(partition);
+      large.addLast(partition); // Moves it to the end.
       shrink(partition, window -> window.expire(sinceMicros.applyAsLong(partition)));
     }
   }
 
   /** Evicts old keys from the full windows that the budget does not let double. */
-  private void holdCrowded(long budget) {
+  private void limitCrowded(long budget) {
     long free = budget - bytes;
     for (var partition : crowded) {
       long size = windowOf(partition).bytes();
       if (size < WINDOW_BYTES_MAX && (size <= free || 2 * size <= claimBytes(budget))) {
-        free -= size;
+        free -= size; // It may double, which takes as much again.
       } else {
         shrink(partition, DedupWindow::makeRoom);
       }
@@ -135,12 +131,12 @@ public final class DedupBudget {
   }
 
   private long claimBytes(long budget) {
-    return budget / 2 / Math.max(1, large.size());
+    return budget / 2 / Math.max(1, large.size()); // One large window's claim.
   }
 
   private void shrink(Partition partition, Consumer<DedupWindow> how) {
     long bytesBefore = windowOf(partition).bytes();
-    long from = windowOf(partition).forgottenBelow();
+    long from = windowOf(partition).forgottenBelow(); // The offset after the last evicted key.
     how.accept(windowOf(partition));
     resized(partition, bytesBefore);
     forgot.accept(partition, from);

@@ -26,9 +26,9 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * A database read of one partition's deduplication keys: all recent ones, a search for single keys,
- * or a scan that updates its {@link KeyRanges}. A read is a list of bounded steps, and a step may
- * add more. The writer thread plans it and takes its result; the reader thread runs the steps.
+ * A database read of one partition's deduplication keys: its window, a search for single keys, or a
+ * survey. The writer thread plans it (the {@code plan} methods) and takes its result; the reader
+ * thread runs it, by {@link #takeTurn}. It is a list of bounded steps, and a step may add more.
  */
 final class DedupRead {
   /** Up to this many keys are cheaper to read whole than to search. */
@@ -63,36 +63,36 @@ final class DedupRead {
   }
 
   final UUID tenant;
-  private final Source keySource;
-  private final Source source;
-  private final long nextOffset;
-  private final long sinceMicros;
-  private final TimeShift timeShift;
+  private final Source keySource; // The partition, and the tables that may hold its keys.
+  private final Source segmentSource; // The same for its segments, the batches of messages.
+  private final long nextOffset; // The partition's end when the read was planned.
+  private final long sinceMicros; // The start of the window.
+  private final TimeShift timeShift; // How moves between brokers shifted its times, or null.
   private final ArrayDeque<Step> steps = new ArrayDeque<>();
 
   /** The newest occurrence of each key that the searches found. */
   final Map<TransactionKey, Seen> found = new HashMap<>();
 
-  DedupWindow window;
+  DedupWindow window; // The result of planWindow or planMeasured.
 
   /** The size in keys, at most, of a window left for {@link #planMeasured} to read; else 0. */
   long measuredKeys;
 
-  private StoredKeys keys;
+  private StoredKeys keys; // These two use the reader's session, and are set for each turn.
   private StoredSegments segments;
 
   DedupRead(Partition partition, long sinceMicros) {
     this.tenant = partition.queue.key.tenant();
     this.keySource = partition.keySource();
-    this.source = partition.source();
+    this.segmentSource = partition.source();
     this.nextOffset = partition.nextOffset();
     this.sinceMicros = sinceMicros;
     this.timeShift = partition.queue.options().timeShift();
   }
 
   /**
-   * Plans to read the {@link #window}: whole up to so many keys, else as a summary. A whole window
-   * of more than a few keys is only measured, see {@link #measuredKeys}.
+   * Plans to read the {@link #window}: whole up to {@code keysMax} keys, else as a summary. A whole
+   * window of more than a few keys is only measured, so that the caller can first wait for memory.
    */
   void planWindow(long keysMax) {
     steps.add(() -> readWindow(keysMax));
@@ -104,19 +104,17 @@ final class DedupRead {
   }
 
   /**
-   * Plans a search for keys below an offset: in the index, and behind the index in the ranges that
-   * may hold them.
-   *
-   * @param indexes the index grows too, so that later searches read less
+   * Plans a search for keys below an offset: in the index, and past its mark in the ranges that may
+   * hold them. With {@code growsIndex} it extends the index, so that later searches read less.
    */
-  void planSearch(Set<TransactionKey> asked, long below, boolean indexes) {
+  void planSearch(Set<TransactionKey> asked, long below, boolean growsIndex) {
     // First, before a later survey stores ranges that begin after this read's sinceMicros.
-    steps.addFirst(() -> search(asked, below, indexes));
+    steps.addFirst(() -> search(asked, below, growsIndex));
   }
 
   /** Plans a search for one of the broker's own ids. */
   void planMinted(TransactionKey key) {
-    steps.add(() -> findMinted(key, 0));
+    steps.add(() -> findMinted(key, /* shiftMicros= */ 0));
     if (timeShift != null) {
       // An id from before the tenant moved here holds the broker time of its former cell.
       steps.add(() -> findMinted(key, timeShift.latestMicros()));
@@ -151,7 +149,7 @@ final class DedupRead {
               read.sinceMicros,
               into(windows.getLast())));
     }
-    var tooShort = stored.keyTails(tails);
+    var tooShort = stored.keyTails(tails); // Fills the windows; names those that reach further.
     return IntStream.range(0, reads.size())
         .mapToObj(
             i ->
@@ -170,10 +168,10 @@ final class DedupRead {
       return;
     }
     var ranges = storedRanges();
-    long from = keys.firstSince(0, nextOffset, sinceMicros);
+    long from = keys.firstSince(0, nextOffset, sinceMicros); // The window's first offset.
     // A window with ranges has outgrown memory before.
     if (!ranges.isEmpty() || nextOffset - from > keysMax) {
-      survey(ranges);
+      survey(ranges); // Adds steps, so the next one sees the finished ranges.
       steps.add(() -> window = new DedupWindow(sinceMicros, ranges.summary(), nextOffset));
     } else if (nextOffset - from > FEW_KEYS) {
       measuredKeys = nextOffset - from;
@@ -206,8 +204,9 @@ final class DedupRead {
         });
   }
 
-  private void search(Set<TransactionKey> asked, long below, boolean indexes) throws SQLException {
-    var mark = indexes ? indexStep(below) : keys.mark(sinceMicros);
+  private void search(Set<TransactionKey> asked, long below, boolean growsIndex)
+      throws SQLException {
+    var mark = growsIndex ? indexStep(below) : keys.mark(sinceMicros);
     StoredKeys.Visitor match =
         (high, low, offset, at) -> {
           var key = new TransactionKey(high, low);
@@ -215,16 +214,17 @@ final class DedupRead {
             saw(key, offset, at);
           }
         };
-    if (mark.newestAtMicros() >= sinceMicros) {
+    if (mark.newestAtMicros() >= sinceMicros) { // Some indexed keys are in the window.
       keys.probe(sinceMicros, asked.stream().map(DedupRead::bytes).toList(), match);
     }
-    if (mark.nextOffset() >= below) {
+    if (mark.nextOffset() >= below) { // The index covers all that was asked for.
       return;
     }
     var ranges = storedRanges();
     if (ranges.isEmpty() || ranges.end() < below) {
       survey(ranges);
     }
+    // A step of its own, so that it follows the survey's pages.
     steps.add(
         () -> {
           for (var range : ranges.candidates(asked)) {
@@ -233,8 +233,8 @@ final class DedupRead {
                 Math.min(range.to(), below),
                 (from, to) -> keys.each(from, to, match));
           }
-          for (int i = indexes ? steps.size() / PAGES_PER_INDEX_STEP : 0; i > 0; i--) {
-            steps.add(() -> indexStep(below));
+          for (int i = growsIndex ? steps.size() / PAGES_PER_INDEX_STEP : 0; i > 0; i--) {
+            steps.add(() -> indexStep(below)); // In proportion to the pages just planned.
           }
         });
   }
@@ -273,14 +273,14 @@ final class DedupRead {
     if (toMicros <= sinceMicros) {
       return;
     }
-    long next = segments.firstSince(source, 0, nextOffset, fromMicros);
+    long next = segments.firstSince(segmentSource, 0, nextOffset, fromMicros);
     while (next < nextOffset) {
-      var some = segments.forward(source, next, nextOffset, SEGMENTS_AT_ONCE, BYTES_AT_ONCE);
+      var some = segments.forward(segmentSource, next, nextOffset, SEGMENTS_AT_ONCE, BYTES_AT_ONCE);
       for (var segment : some) {
         if (segment.createdAtMicros() >= toMicros) {
           return;
         }
-        var frame = new Frames.Reader(segment.frames());
+        var frame = new Frames.Reader(segment.frames()); // A frame is one message.
         for (long offset = segment.base(); frame.next(); offset++) {
           if (frame.transactionIsId() && TransactionKey.of(frame).equals(key)) {
             saw(key, offset, segment.createdAtMicros());

@@ -5,8 +5,8 @@ import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the memory of partitions' recent deduplication keys while they are read from the database,
- * when {@link DedupBudget} does not count them yet. Further reads wait, in FIFO order.
+ * Limits the keys of the windows that are being read whole, which {@link DedupBudget} does not
+ * count yet. A read calls {@link #enter}, and {@link #leave} when done; the others wait in order.
  */
 final class DedupReadQueue {
   private record Waiting(long keys, Runnable begin) {}

@@ -27,8 +27,9 @@ import java.util.function.LongSupplier;
  * whatever {@link DedupBudget} evicts meanwhile. Lack of memory may cost time, never a wrong
  * result.
  *
- * <p>Ids that the broker generated are in no window. They carry their time and a mark (see {@link
- * IdMint}), so a client's key with that mark is searched in the segments of that time.
+ * <p>A command calls {@link #find}; if that can't tell, {@link #load}, and then {@code find} again.
+ * It may then {@link #add} its key, and ends with {@link #release}. Minted ids are in no window.
+ * They are recognizable and carry their time, so the messages of that time are searched instead.
  */
 public final class DedupWindows {
   /** A window's ranges are brought up to date whenever it has forgotten so many offsets. */
@@ -38,11 +39,11 @@ public final class DedupWindows {
   private static final int RETRIES_MAX = 16;
 
   private final OpenCommit commit;
-  private final ColdReader reader;
+  private final ColdReader reader; // Runs database reads on another thread.
   public final DedupBudget budget;
-  private final DedupReadQueue wholeReads;
-  private final ReadBatch<DedupRead, DedupWindow> shortReads;
-  private final Map<Partition, List<PendingLookup>> waiting = new HashMap<>();
+  private final DedupReadQueue wholeReads; // Bounds the heap of large windows being read.
+  private final ReadBatch<DedupRead, DedupWindow> shortReads; // Reads many small windows at once.
+  private final Map<Partition, List<PendingLookup>> waiting = new HashMap<>(); // For a read.
   private final Map<Command, Pins> pins = new HashMap<>();
   private final Map<PartitionKey, LookupResult> results = new HashMap<>();
 
@@ -53,11 +54,11 @@ public final class DedupWindows {
 
   private record PartitionKey(Partition partition, TransactionKey key) {}
 
-  /** The lookup result for a deduplication key that commands wait for; appends keep it current. */
+  /** What searches have found out about a key that commands wait for; appends keep it current. */
   private static final class LookupResult {
-    int commands;
-    long knownSinceMicros = Long.MAX_VALUE;
-    Seen newest;
+    int commands; // How many pin it.
+    long knownSinceMicros = Long.MAX_VALUE; // A search has covered the time from here on.
+    Seen newest; // The key's newest known occurrence, or null.
 
     void saw(Seen seen) {
       if (seen != null && (newest == null || seen.offset() > newest.offset())) {
@@ -111,14 +112,14 @@ public final class DedupWindows {
   }
 
   private DedupWindow window(Partition partition) {
-    if (Partition.NOTHING_STORED.equals(partition.dedupPart())) {
-      budget.admit(partition, new DedupWindow(Long.MIN_VALUE));
+    if (Partition.NOTHING_STORED.equals(partition.dedupPart())) { // A partition just created.
+      budget.admit(partition, new DedupWindow(Long.MIN_VALUE)); // Empty, and covers all time.
     }
-    return PartitionKeys.of(partition).window;
+    return PartitionKeys.of(partition).window; // Null if it must be read.
   }
 
   private LookupResult resultOf(Partition partition, TransactionKey key) {
-    return PartitionKeys.of(partition).pins == 0
+    return PartitionKeys.of(partition).pins == 0 // Only a pinned partition has results.
         ? null
         : results.get(new PartitionKey(partition, key));
   }
@@ -152,7 +153,7 @@ public final class DedupWindows {
     if (keys.window != null && keys.window.covers(since(partition))) {
       search(partition);
     } else {
-      readWindow(partition);
+      readWindow(partition); // It is missing, or the option was raised beyond what it covers.
     }
   }
 
@@ -165,6 +166,7 @@ public final class DedupWindows {
     // Windows that drive each other out are not read whole again and again.
     read.planWindow(keys.wasRead ? Math.min(keysMax, DedupRead.FEW_KEYS) : keysMax);
     keys.wasRead = true;
+    // First in one batch with other partitions; a window too long for that is read alone.
     shortReads.add(
         read.tenant, read, window -> admit(partition, window), () -> readAlone(partition, read));
   }
@@ -183,10 +185,10 @@ public final class DedupWindows {
     run(
         read,
         () -> {
-          if (read.measuredKeys == 0) {
+          if (read.measuredKeys == 0) { // The window has been read.
             admit.run();
           } else {
-            read.planMeasured();
+            read.planMeasured(); // It was only measured, and is read once there is room.
             wholeReads.enter(read.measuredKeys, () -> run(read, admit));
           }
         });
@@ -204,18 +206,18 @@ public final class DedupWindows {
     asked.forEach(
         (key, result) -> {
           result.saw(window.recent(key));
-          boolean open = result.offset(since) == DedupWindow.UNREAD;
-          if (open && window.mayHaveForgotten(key, since)) {
+          boolean undecided = result.offset(since) == DedupWindow.UNREAD;
+          if (undecided && window.mayHaveForgotten(key, since)) {
             forgotten.add(key);
           }
-          if (open && IdMint.isMinted(key)) {
+          if (undecided && IdMint.isMinted(key)) {
             read.planMinted(key);
           }
         });
     if (!forgotten.isEmpty()) {
-      boolean retry =
+      boolean retry = // Rare UUIDv7 (keys with a time) are cheap to find by the ranges.
           forgotten.stream().allMatch(KeySummary::hasTime) && window.searches++ < RETRIES_MAX;
-      read.planSearch(forgotten, window.forgottenBelow(), !retry);
+      read.planSearch(forgotten, window.forgottenBelow(), /* growsIndex= */ !retry);
     }
     run(
         read,
@@ -228,7 +230,7 @@ public final class DedupWindows {
 
   private void resume(Partition partition) {
     waiting.remove(partition).forEach(lookup -> lookup.then().run());
-    readNext(partition);
+    readNext(partition); // A resumed command may have asked for more.
   }
 
   /** Starts a survey if an eviction from an offset on has crossed a multiple of SURVEY_OFFSETS. */
@@ -272,6 +274,7 @@ public final class DedupWindows {
 
   private long since(Partition partition) {
     long windowMicros = partition.queue.options().dedupWindowSeconds() * 1_000_000L;
+    // The start of the window in stored times, corrected for outages that a wrong clock lengthened.
     return commit.timeline().storedSince(commit.nowMicros() - windowMicros);
   }
 }

@@ -3,18 +3,14 @@ package dev.queencell.broker.writer.dedup;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.writer.queue.Partition;
 
-/**
- * What deduplication keeps in a partition, from the first transaction id that is looked up there.
- */
+/** Deduplication's state in a partition, made at first use. The partition holds it opaquely. */
 public final class PartitionKeys implements Partition.Part {
   /** The recent transaction keys; null until they are read, and after an eviction. */
   DedupWindow window;
 
-  /** The number of commands that keep the window in memory. */
-  int pins;
+  int pins; // The number of commands that keep the window in memory.
 
-  /** Commands wait for a read of keys. */
-  boolean isReading;
+  boolean isReading; // Commands wait for a read of keys.
 
   /** The window has been read before, since the partition came into memory. */
   boolean wasRead;

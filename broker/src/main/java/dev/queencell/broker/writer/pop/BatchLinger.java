@@ -21,7 +21,7 @@ final class BatchLinger {
   /** The last hold has ended and its messages are being read, so no pop is held for them again. */
   boolean awaitsRead;
 
-  private long untilNanos;
+  private long untilNanos; // When minPopWaitTime is over.
 
   /** Marks the group for a match when the hold ends; null while no pop is held. */
   private Wakeups.Wakeup<Runnable> wakeup;
@@ -32,24 +32,23 @@ final class BatchLinger {
     if (holdMs == 0 || !pop.waits || pop.request.batch().messages() == 1 || awaitsRead) {
       return false;
     }
-
-    long there = available(group, pop);
-    if (there == 0 || there >= pop.request.batch().messages()) {
+    long ready = available(group, pop);
+    if (ready == 0 || ready >= pop.request.batch().messages()) {
       end();
       return false;
     }
-    if (wakeup == null) {
+    if (wakeup == null) { // The hold begins.
       untilNanos = nanoTime + holdMs * NANOS_PER_MS;
     }
     long last = pop.deadlineNanos - BEFORE_END_NANOS;
-    long until = last - untilNanos < 0 ? last : untilNanos;
+    long until = last - untilNanos < 0 ? last : untilNanos; // The earlier one, safe from overflow.
     if (until - nanoTime <= 0) {
       end();
       return false;
     }
-    if (wakeup == null || until - wakeup.at < 0) {
+    if (wakeup == null || until - wakeup.at < 0) { // A new first pop may end sooner.
       end();
-      wakeup = clock.at(until, () -> group.consumers.touch(null));
+      wakeup = clock.at(until, () -> group.consumers.touch(/* partition= */ null));
     }
     return true;
   }
@@ -79,14 +78,14 @@ final class BatchLinger {
         && partitionsLeft > 0
         && messages < pop.request.batch().messages()) {
       var cursor = group.rotation.first();
-      counted.add(group.rotation.borrow());
+      counted.add(group.rotation.borrow()); // Takes it out only to see the next.
       if (cursor.isReady()) {
         messages += cursor.deliverable();
         partitionsLeft--;
       }
     }
-    counted.removeIf(cursor -> cursor.gone());
-    counted.reversed().forEach(group.rotation::putFirst);
+    counted.removeIf(cursor -> cursor.gone()); // Deleted ones stay out.
+    counted.reversed().forEach(group.rotation::putFirst); // Restores the ready list.
     return messages;
   }
 }

@@ -22,8 +22,11 @@ import java.util.stream.Stream;
 /**
  * Admits, parks and serves the <em>discovery pops</em>, which name a namespace or a task instead of
  * a queue. Such a pop is parked without a group, since matching queues may appear while it waits.
- * It is tried only after a change that concerns it has been marked here, and then goes through its
- * queues: those of higher {@code priority} first, and among equals the least recently served.
+ * It is tried only after a change that concerns it has been marked here.
+ *
+ * <p>A try subscribes the pop's group name on each matching queue, which has its own {@code Group}.
+ * It then collects offers: from queues of higher {@code priority} first, and among equals from the
+ * least recently served. If that starts reads, their end marks the group for the next try.
  */
 public final class DiscoveryPops {
   private static final Comparator<Group> ORDER =
@@ -32,33 +35,30 @@ public final class DiscoveryPops {
           .thenComparingLong(group -> group.queue.id);
 
   private final QueueDirectory directory;
-  private final GrowthLimits growth;
+  private final GrowthLimits growth; // The tenant's limits on groups and heap.
   private final Subscriptions subscriptions;
 
-  private final Map<UUID, Set<PopCommand>> waiting = new HashMap<>();
+  private final Map<UUID, Set<PopCommand>> waiting = new HashMap<>(); // By tenant.
 
-  /** The changes since the last match, for each tenant with parked discovery pops. */
-  private final Map<UUID, Due> due = new TreeMap<>();
+  /** The changes since the last match that may serve a tenant's parked discovery pops. */
+  private final Map<UUID, Changes> marked = new TreeMap<>();
 
   /** Numbers the times that a queue serves a pop, for {@link #ORDER}. */
   private long lastServingNumber;
 
-  /** The changes since the last match that may give one tenant's discovery pops messages. */
-  private static final class Due {
-    boolean everything;
-    final Set<PopCommand> pops = new LinkedHashSet<>();
+  private static final class Changes {
+    boolean everything; // All its pops are to be tried.
+    final Set<PopCommand> pops = new LinkedHashSet<>(); // New, or to be tried again.
 
-    /** Queues that are new or got a message. */
-    final Set<Queue> queues = new LinkedHashSet<>();
+    final Set<Queue> queues = new LinkedHashSet<>(); // New, or with a new message.
 
-    /** Groups that may have ready partitions. */
-    final Set<Group> groups = new LinkedHashSet<>();
+    final Set<Group> groups = new LinkedHashSet<>(); // May have ready partitions.
 
     /** Whether a change may serve a pop. Plain loops, since this runs for every parked pop. */
     boolean concerns(PopCommand pop) {
       boolean concerned = everything || pops.contains(pop);
       for (var queue : queues) {
-        concerned |= isNewTo(queue, pop);
+        concerned |= isNewTo(queue, pop); // No short cut: isNewTo also updates the pop.
       }
       for (var group : groups) {
         concerned |= mayServe(group, pop);
@@ -70,7 +70,8 @@ public final class DiscoveryPops {
       if (!group.name.equals(pop.request.group())) {
         return false;
       }
-      // A read that it waited for may be of a queue that has been moved elsewhere since.
+      // A parked short poll, or a pop that has begun reads or waits for a rotation, is tried even
+      // without a match: the queue that it waited for may have got another label since.
       boolean waitsForReads = !pop.waits || pop.reads.areAwaited();
       boolean hasBacklog = group.rotation.size() > 0 || group.rotation.hasMore();
       return waitsForReads || (hasBacklog && group.queue.matches(pop.request));
@@ -94,15 +95,14 @@ public final class DiscoveryPops {
   }
 
   /** What one try of a pop has found among its queues. */
-  private static final class Search {
-    /** The groups that may have messages. */
-    final List<Group> candidates = new ArrayList<>();
+  private static final class Findings {
+    final List<Group> candidates = new ArrayList<>(); // Those that may have messages.
 
     /** The groups that can offer nothing yet, because they are seeding or at the open limit. */
     final List<Group> skipped = new ArrayList<>(0);
 
-    final List<Queue> offering = new ArrayList<>();
-    boolean awaitsReads;
+    final List<Queue> offering = new ArrayList<>(); // The queues that added messages.
+    boolean awaitsReads; // A read under way may still bring messages, so a short poll stays.
   }
 
   public DiscoveryPops(
@@ -113,7 +113,7 @@ public final class DiscoveryPops {
     this.directory = directory;
     this.growth = growth;
     this.subscriptions = subscriptions;
-    // The time exceeds all numbers that queues have saved in earlier terms.
+    // Queues keep their numbers over a restart. The time in microseconds exceeds all of those.
     lastServingNumber = clock.now();
   }
 
@@ -128,7 +128,7 @@ public final class DiscoveryPops {
         || queues.stream().anyMatch(queue -> growth.admitsGroup(queue, request));
   }
 
-  /** The least memory that a pop adds on any of its queues. */
+  /** The least heap that subscribing adds on any queue of a pop; 0 while heap is not short. */
   long bytesToSubscribe(PopRequest request) {
     return growth.isShortOfCapacity(request.tenant())
         ? queuesOf(request)
@@ -183,9 +183,9 @@ public final class DiscoveryPops {
     mark(group.queue.key.tenant(), changes -> changes.groups.add(group));
   }
 
-  private void mark(UUID tenant, Consumer<Due> change) {
+  private void mark(UUID tenant, Consumer<Changes> change) {
     if (waiting.containsKey(tenant)) {
-      change.accept(due.computeIfAbsent(tenant, _ -> new Due()));
+      change.accept(marked.computeIfAbsent(tenant, _ -> new Changes()));
     }
   }
 
@@ -195,15 +195,15 @@ public final class DiscoveryPops {
 
   /** Tries the pops that a marked change concerns, and clears the marks. */
   void match(ParkedPops parked, PopServer server, long nanoTime) {
-    if (due.isEmpty()) {
+    if (marked.isEmpty()) {
       return;
     }
-    var now = new TreeMap<>(due);
-    due.clear();
-    now.forEach(
-        (tenant, what) -> {
+    var taken = new TreeMap<>(marked); // Serving may set new marks, for the next match.
+    marked.clear();
+    taken.forEach(
+        (tenant, changes) -> {
           for (var pop : List.copyOf(waiting.getOrDefault(tenant, Set.of()))) {
-            if (!pop.reads.areUnderWay() && what.concerns(pop)) {
+            if (!pop.reads.areUnderWay() && changes.concerns(pop)) {
               serve(pop, parked, server, nanoTime);
             }
           }
@@ -211,83 +211,86 @@ public final class DiscoveryPops {
   }
 
   private void serve(PopCommand pop, ParkedPops parked, PopServer server, long nanoTime) {
-    if (!pop.take()) {
+    if (!pop.take()) { // Reserves it; fails if it has ended, perhaps by its client.
       parked.leave(pop);
       return;
     }
     var claims = server.claims(pop, nanoTime);
-    pop.reads.awaitsRotation = false;
-    var search = subscribe(pop);
-    boolean mayTrySkipped = search.skipped.stream().anyMatch(group -> !group.isSeeding());
-    collect(search, claims, parked);
+    pop.reads.awaitsRotation = false; // collect decides that anew.
+    var found = subscribe(pop);
+    // Whether a group is left out only because an earlier round has skipped it.
+    boolean mayTrySkipped = found.skipped.stream().anyMatch(group -> !group.isSeeding());
+    collect(found, claims, parked);
     if (server.serve(claims)) {
-      search.offering.forEach(queue -> queue.servedAs(++lastServingNumber));
-    } else if (pop.reads.haveBegun()) {
-      pop.reads.skipped = search.skipped;
+      found.offering.forEach(queue -> queue.servedAs(++lastServingNumber));
+    } else if (pop.reads.haveBegun()) { // It waits for reads, and its next try skips the same.
+      pop.reads.skipped = found.skipped;
     } else if (mayTrySkipped) {
-      // The reads have brought nothing, so the pop tries the skipped groups after all.
+      // The reads have brought nothing, so the pop tries the skipped groups after all. Their end
+      // has emptied reads.skipped, so this recurs only once.
       serve(pop, parked, server, nanoTime);
       return;
     }
-    if (search.awaitsReads
-        && search.candidates.stream()
+    if (found.awaitsReads
+        && found.candidates.stream()
             .anyMatch(one -> parked.hasSearchedTooLong(pop, one, nanoTime))) {
       parked.refuseDuringSearch(pop);
     } else {
-      parked.endIfShortPoll(pop, search.awaitsReads);
+      parked.endIfShortPoll(pop, found.awaitsReads);
     }
   }
 
   /** Subscribes the pop's group on each queue that matches, as far as the limits allow. */
-  private Search subscribe(PopCommand pop) {
-    var search = new Search();
+  private Findings subscribe(PopCommand pop) {
+    var found = new Findings();
     for (var queue : List.copyOf(directory.queuesOf(pop.tenant))) {
       if (mayServe(queue, pop.request)) {
         var group = PopArrival.groupOf(directory, queue, pop.request);
         subscriptions.register(group, pop.request);
-        group.popped();
-        pop.asks(group);
-        search.awaitsReads |= group.rotation.isSearching() || group.fetching() > 0;
-        // A group that had nothing to offer when the pop began its reads stays skipped. So the pop
-        // gets the same messages as it would have got had they all been in memory.
+        group.popped(); // Notes the time of its last pop.
+        pop.asks(group); // Notes the flags that the response reports.
+        found.awaitsReads |= group.rotation.isSearching() || group.fetching() > 0;
+        // While the pop may go on reading, a group that had nothing to offer when its reads began
+        // stays skipped. So it gets the same messages as if they had all been in memory.
         if (group.isSeeding() || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
-          search.skipped.add(group);
+          found.skipped.add(group);
         } else if (group.rotation.size() > 0
             || group.cursorsAtOpenLimit() > 0
             || group.rotation.hasMore()
-            || !queue.hasStayedWhole()) {
-          search.candidates.add(group);
+            || !queue.hasStayedWhole()) { // Partitions have left memory, so a search may find some.
+          found.candidates.add(group);
         }
       }
     }
-    search.candidates.sort(ORDER);
-    return search;
+    found.candidates.sort(ORDER);
+    return found;
   }
 
   private boolean mayServe(Queue queue, PopRequest request) {
     return queue.matches(request)
-        && PopArrival.admitsLeases(queue, request)
+        && PopArrival.admitsLeases(queue, request) // There is memory for more leases.
         && growth.admitsGroup(queue, request)
         && growth.hasCapacity(request.tenant(), queue.charge.ofRegistering(request.group()));
   }
 
-  /** Collects offers. No queue of lower rank may overtake one whose rotation says "wait". */
-  private static void collect(Search search, PopClaims claims, ParkedPops parked) {
+  /** Collects offers in order. It stops at a rotation that says "wait", so none overtakes that. */
+  private static void collect(Findings found, PopClaims claims, ParkedPops parked) {
     var pop = claims.pop;
-    for (var group : search.candidates) {
+    for (var group : found.candidates) {
       var rotation = group.rotation;
       if (parked.waitsForRotation(pop, group)) {
-        search.awaitsReads = true;
+        found.awaitsReads = true;
         return;
       }
       if (rotation.size() > 0 && claims.claimReady(group)) {
-        search.offering.add(group.queue);
+        found.offering.add(group.queue);
       } else if (group.cursorsAtOpenLimit() > 0 && rotation.size() == 0 && group.fetching() == 0) {
-        search.skipped.add(group);
+        found.skipped.add(group);
       }
-      search.awaitsReads |= group.fetching() > 0;
-      if (rotation.size() == 0 && rotation.search()) {
-        search.awaitsReads = true;
+      found.awaitsReads |= group.fetching() > 0; // The number of its cursors that are being read.
+      if (rotation.size() == 0 && rotation.search()) { // True if more have lined up, or may.
+        found.awaitsReads = true;
+        // What the search finds, now or later, comes first, while the pop may wait another round.
         if (parked.waitsForSearch(pop, group) || (rotation.size() > 0 && pop.reads.mayGoOn())) {
           return;
         }

@@ -11,10 +11,10 @@ final class EmptyPolls {
   private static final int RESPONSES_PER_SECOND = 500;
   private static final int RESPONSES_BURST = 100;
 
-  /** The empty responses that the group gets without a hold; null until it is first served. */
+  /** A token bucket of empty responses without a hold; null until the group is first served. */
   private Throttle responses;
 
-  private long servedNanos;
+  private long servedNanos; // When a pop last got messages.
 
   void served(long nanoTime) {
     if (responses == null) {

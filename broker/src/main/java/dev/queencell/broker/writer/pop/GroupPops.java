@@ -59,12 +59,12 @@ public final class GroupPops implements Group.Consumers {
 
   @Override
   public boolean arePresent() {
-    return count() > 0 || hooks.popsFor(group);
+    return count() > 0 || hooks.popsFor(group); // The deliverer counts even between its pops.
   }
 
   @Override
   public void touch(String partition) {
-    if (byName.containsKey(partition)) {
+    if (byName.containsKey(partition)) { // Null names no partition, and marks only the group.
       markedNames.add(partition);
     }
     touched.add(this);
@@ -74,14 +74,13 @@ public final class GroupPops implements Group.Consumers {
 
   @Override
   public boolean awaitsAny() {
-    return !parked.isEmpty();
+    return !parked.isEmpty(); // Some pop takes whichever partition is ready.
   }
 
   @Override
   public void touchAll() {
     markedNames.addAll(byName.keySet());
-    // Null names no partition: this marks only the group itself.
-    touch(null);
+    touch(/* partition= */ null);
   }
 
   List<PopCommand> waiting() {
@@ -96,7 +95,7 @@ public final class GroupPops implements Group.Consumers {
     var name = pop.request.partition();
     if (name == null) {
       parked.add(pop);
-      if (!pop.waits) {
+      if (!pop.waits) { // A short poll.
         shortPolls.add(pop);
       }
     } else {
@@ -127,11 +126,11 @@ public final class GroupPops implements Group.Consumers {
       shortPolls.remove(pop);
       boolean waited = parked.remove(pop);
       if (parked.isEmpty()) {
-        linger.end();
+        linger.end(); // No pop is left to hold.
       }
       return waited;
     }
-    shortPollsByName.computeIfPresent(
+    shortPollsByName.computeIfPresent( // Removes the pop, and the set once it is empty.
         partition, (_, pops) -> pops.remove(pop) && pops.isEmpty() ? null : pops);
     var waiting = byName.get(partition);
     boolean waited = waiting != null && waiting.remove(pop);

@@ -24,11 +24,12 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Parks pop requests until messages are available, and ends their waits at a timeout.
+ * Parks pop requests until messages are available, and ends those that get none: a long poll at its
+ * timeout, a short poll once no read may bring any. Served pops too go through {@link #leave}.
  *
  * <p>A pop whose tenant has used up its memory for responses leases nothing until its clients have
- * read some responses. A long poll then ends empty at its timeout; any other pop is refused after a
- * while, since its queue is not empty.
+ * read some responses; a periodic check then marks it. A long poll ends empty at its timeout; any
+ * other pop is refused after a while, since its queue is not empty.
  */
 public final class ParkedPops {
   /** The grace in which a timed-out pop takes what is there, after waiting for reads or a batch. */
@@ -45,10 +46,10 @@ public final class ParkedPops {
   private final ColdReader reader;
   private final QueueDirectory directory;
   private final DiscoveryPops discovery;
-  private final TenantShares responses;
-  private final QueueMinutes history;
+  private final TenantShares responses; // The heap for responses, divided among tenants.
+  private final QueueMinutes history; // Each queue's counts by minute, for charts.
   private final EngineCounters counters;
-  private final Map<UUID, Set<PopCommand>> withoutCapacity = new HashMap<>();
+  private final Map<UUID, Set<PopCommand>> withoutCapacity = new HashMap<>(); // By tenant.
   private boolean checkScheduled;
 
   /** The number of pops that lacked response memory at the last check; for any thread. */
@@ -78,10 +79,10 @@ public final class ParkedPops {
     if (group == null) {
       discovery.arrive(pop);
     } else {
-      pop.asks(group);
+      pop.asks(group); // Notes the flags that the response reports.
       pop.group = group;
       GroupPops.of(group).park(pop);
-      group.popped();
+      group.popped(); // Notes the time of its last pop.
     }
     if (pop.waits) {
       // Times out after this pass, so that a pop which expired in the inbox still gets messages.
@@ -101,7 +102,7 @@ public final class ParkedPops {
     return pop.reads.awaitRotation(group, group.rotation.prepare(pop.widthMax(), pop.reads), clock);
   }
 
-  /** The same for a rotation that has just begun a search. */
+  /** The same for a rotation that has just begun a search; this lines nothing up. */
   boolean waitsForSearch(PopCommand pop, Group group) {
     return pop.reads.awaitRotation(group, group.rotation.waitEndMicros(pop.widthMax()), clock);
   }
@@ -113,7 +114,7 @@ public final class ParkedPops {
       return;
     }
     leave(pop);
-    if (pop.group == null) {
+    if (pop.group == null) { // A discovery pop was its groups' consumer until now.
       directory
           .groupsOf(pop.tenant, pop.request.group())
           .filter(group -> group.queue.matches(pop.request))
@@ -132,6 +133,7 @@ public final class ParkedPops {
     }
   }
 
+  /** Ends a wait for reads or for a fuller batch; true if there was one, so the pop is retried. */
   private static boolean lastCall(PopCommand pop) {
     var pops = pop.group == null ? null : GroupPops.of(pop.group);
     return pop.reads.lastCall() || (pops != null && pops.linger.lastCall(pops, pop));
@@ -162,10 +164,10 @@ public final class ParkedPops {
       return;
     }
     leave(pop);
-    if (pop.take()) {
+    if (pop.take()) { // Fails if its client has just ended it.
       pop.serve(pop.nothing(), 0);
       countEmpty(pop);
-      commit.respond(pop);
+      commit.respond(pop); // Like any result, it leaves once the open commit is durable.
     }
   }
 
@@ -186,7 +188,7 @@ public final class ParkedPops {
   public void endEmpty(Group group) {
     endEmpty(GroupPops.of(group).waiting());
     // A discovery pop may wait for this group's rotation, and the hooks for its messages.
-    group.consumers.touch(null);
+    group.consumers.touch(/* partition= */ null);
   }
 
   /** Ends some of a group's pops, and leaves the others. */
@@ -206,7 +208,7 @@ public final class ParkedPops {
     // Segments that were read for this pop may be what fills the tenant's budget.
     pop.reads.end(reader);
     withoutCapacity.computeIfAbsent(pop.tenant, _ -> new LinkedHashSet<>()).add(pop);
-    if (pop.wakeup == null) {
+    if (pop.wakeup == null) { // A long poll has its timeout already.
       pop.wakeup = clock.at(clock.nanoTime() + CAPACITY_WAIT_NANOS_MAX, () -> refuse(pop));
     }
     scheduleCheck();
@@ -243,7 +245,7 @@ public final class ParkedPops {
             429,
             "the broker is still searching the stored partitions for a message that is due; a retry continues the search",
             "rate_limited",
-            1));
+            1)); // Seconds until the retry.
   }
 
   private void scheduleCheck() {
@@ -256,10 +258,10 @@ public final class ParkedPops {
   private void checkCapacity() {
     withoutCapacity.forEach(
         (tenant, pops) -> {
-          if (responses.allowance(tenant) > 0) {
+          if (responses.allowance(tenant) > 0) { // There is room for a response.
             pops.forEach(this::markForMatch);
             pops.clear();
-          } else if (responses.popAllowance(tenant) > 0) {
+          } else if (responses.popAllowance(tenant) > 0) { // Only for a very small one.
             // Another try for a large message would only read its segment again.
             pops.stream().filter(pop -> !pop.metLargeMessage).forEach(this::markForMatch);
             pops.removeIf(pop -> !pop.metLargeMessage);

@@ -39,24 +39,24 @@ public record PopArrival(
     if (pop.isOver()) {
       return;
     }
-    if (!hooks.admits(request)) {
+    if (!hooks.admits(request)) { // Only the deliverer's pops may be turned away here.
       pop.endEmpty();
       return;
     }
-    if (request.subscribes() && !request.allowed().maySubscribe() && !findsSubscription(request)) {
+    if (request.subscribes() && !request.allowed().maySubscribe() && !hasSubscription(request)) {
       pop.reject(Grants.mayNotSubscribe(request.queue(), request.group()));
       return;
     }
-    if (request.allowed().groupsMax() != PlanHeaders.NO_LIMIT && !findsGroup(request)) {
+    if (request.allowed().groupsMax() != PlanHeaders.NO_LIMIT && !isWithinGroupLimit(request)) {
       pop.reject(GroupCommands.tooManyGroups(request.allowed().groupsMax()));
       return;
     }
-    growth.requireCapacity(pop.tenant, bytesToSubscribe(request));
+    growth.requireCapacity(pop.tenant, bytesToSubscribe(request)); // Throws if the heap is full.
     if (request.queue() == null) {
-      parked.park(pop, null);
+      parked.park(pop, /* group= */ null); // A discovery pop.
       return;
     }
-    var queue = directory.popped(pop.tenant, request.queue());
+    var queue = directory.popped(pop.tenant, request.queue()); // Creates it as awaited.
     if (!admitsLeases(queue, request)) {
       throw EngineUnavailableException.memoryFull();
     }
@@ -70,34 +70,34 @@ public record PopArrival(
     }
     var group = groupOf(directory, queue, request);
     if (request.subscribes()) {
-      subscriptions.register(group, request);
+      subscriptions.register(group, request); // For all pops but plain ones by name.
     } else {
       recordByName(group, request);
     }
     parked.park(pop, group);
   }
 
-  private boolean findsSubscription(PopRequest request) {
+  private boolean hasSubscription(PopRequest request) {
     var queue = directory.findPopped(request.tenant(), request.queue());
     var group = queue == null ? null : queue.groups.get(request.group());
     return group != null && group.isRegistered();
   }
 
   /**
-   * A pop's group, created if need be. If a deletion of it once began and never ended, the queue's
-   * note of that is cleared (time 0): the group still pops, so it completes the messages that the
-   * deletion has requeued, and no later group need inherit them.
+   * A pop's group, created if need be. Deleting a queue's last group leaves its waiting messages to
+   * the next group, by a dated note in the queue. If that deletion was abandoned, the note is
+   * cleared (time 0): this group still pops, and so completes those messages itself.
    */
   static Group groupOf(QueueDirectory directory, Queue queue, PopRequest request) {
     var group = directory.group(queue, request.group());
     if (group.isDeletionAbandoned()) {
-      directory.orphan(queue, 0);
+      directory.orphan(queue, /* atMicros= */ 0);
     }
     return group;
   }
 
   static boolean admitsLeases(Queue queue, PopRequest request) {
-    return request.autoAck() || queue.charge.admitsLeases(request.group());
+    return request.autoAck() || queue.charge.admitsLeases(request.group()); // They take heap.
   }
 
   /** The memory that a pop adds; for a discovery pop, the least on any of its queues. */
@@ -106,7 +106,7 @@ public record PopArrival(
       return discovery.bytesToSubscribe(request);
     }
     var queue = directory.findPopped(request.tenant(), request.queue());
-    if (queue == null) {
+    if (queue == null) { // Neither created nor awaited.
       return QueueCharge.ofQueue(request.queue());
     }
     if (request.subscribes()) {
@@ -118,7 +118,7 @@ public record PopArrival(
   }
 
   /** Whether the pop's group exists or may be made; for a discovery pop, on some of its queues. */
-  private boolean findsGroup(PopRequest request) {
+  private boolean isWithinGroupLimit(PopRequest request) {
     return request.queue() == null
         ? discovery.admitsGroup(request)
         : growth.admitsGroup(directory.findPopped(request.tenant(), request.queue()), request);
@@ -131,7 +131,7 @@ public record PopArrival(
    * partition, the pop records nothing, and goes on.
    */
   private void recordByName(Group group, PopRequest request) {
-    if (group.subscribes()) {
+    if (group.subscribes()) { // It reads all partitions anyway.
       return;
     }
     var partition = group.queue.partitions.get(request.partition());
@@ -139,8 +139,8 @@ public record PopArrival(
       partition = directory.partition(group.queue, request.partition());
     }
     if (partition != null) {
-      partition.usedAt(group.nowMicros());
-      subscriptions.seedByName(group, partition, request);
+      partition.usedAt(group.nowMicros()); // Keeps retention from deleting it as unused.
+      subscriptions.seedByName(group, partition, request); // Places the cursor, if it is new.
     }
   }
 
@@ -149,11 +149,12 @@ public record PopArrival(
     var tenant = queue.key.tenant();
     long heapBytes = QueueCharge.ofPartition(queue, name) + queue.charge.ofCursors(group.name, 1);
     return !queue.awaited()
-        && queue.options().sqs() == null
+        && queue.options().sqs() == null // Not an SQS queue.
         && NameShape.problemOf(name) == null
         && !disk.refuses(tenant)
         && growth.hasCapacity(tenant, heapBytes)
         && growth.isBelowPartitionCap(queue)
+        // The plan includes some partitions; each further one counts as storage.
         && (growth.includesAnotherPartition(queue) || !quota.isAbove(tenant, QUOTA_SHARE_MAX));
   }
 }

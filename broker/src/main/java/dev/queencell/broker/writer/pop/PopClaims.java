@@ -23,15 +23,14 @@ final class PopClaims {
   final Basket basket;
   private final Cursors cursors;
 
-  /** The partitions that autopilot has chosen; 0 without autopilot. */
-  int width;
+  int width; // The number of partitions that autopilot has chosen; 0 without autopilot.
 
-  private final Map<Group, Integer> widths = new HashMap<>(0);
+  private final Map<Group, Integer> widths = new HashMap<>(0); // The same by group, for PopReads.
 
-  /** How much of its memory for responses the pop's tenant has used. */
+  /** How much of the heap for responses other tenants hold, which bounds this response. */
   private final Pressure pressure;
 
-  private boolean lacksCapacity;
+  private boolean lacksCapacity; // Messages were left for lack of response memory.
 
   PopClaims(Cursors cursors, PopCommand pop, Basket basket, Pressure pressure) {
     this.cursors = cursors;
@@ -54,6 +53,7 @@ final class PopClaims {
     return basket.messages() > before;
   }
 
+  /** Whether a cursor's messages must wait for memory. Fetched ones have been charged already. */
   private boolean waitsForCapacity(GroupCursor cursor) {
     boolean waits = basket.hasNoAllowance() && cursor.fetched().isEmpty() && cursor.isReady();
     lacksCapacity |= waits;
@@ -68,21 +68,21 @@ final class PopClaims {
   /** The partitions that the pop may claim in all, when it reads this group. */
   private int partitionsMax(Group group) {
     var batch = pop.request.batch();
-    int sent = batch.partitions() <= 0 ? Integer.MAX_VALUE : batch.partitions();
+    int sent = batch.partitions() <= 0 ? Integer.MAX_VALUE : batch.partitions(); // 0: no limit.
     if (group.conflation()) {
-      // A batch of one message per partition.
+      // Each partition gives one message, so the batch is the width, unless the client sent one.
       int wide = batch.width() == Width.SENT ? sent : batch.messages();
       return Math.min(wide, Limits.CONFLATED_PARTITIONS_MAX);
     }
     if (batch.width() != Width.AUTOPILOT && batch.width() != Width.SHADOW) {
       return sent;
     }
-    // The ready list may have only a few of the partitions that need a turn.
+    // Waiting pops share the ready list evenly, unless it has only a part of the ready partitions.
     int share =
         group.rotation.hasMore()
             ? batch.messages()
             : Math.ceilDiv(group.rotation.size(), Math.max(1, GroupPops.of(group).parked.size()));
-    // An earlier round may have taken partitions without due messages out of the ready list.
+    // It keeps an earlier round's width: that round may have shortened the ready list.
     width = Math.clamp(Math.max(share, pop.reads.width(group)), 1, batch.messages());
     widths.put(group, width);
     return isShadow() ? sent : width;
@@ -93,12 +93,12 @@ final class PopClaims {
     if (basket.isClosed() || cursor.isHeld() || waitsForCapacity(cursor)) {
       return;
     }
-    if (!cursor.fetched().isEmpty()) {
+    if (!cursor.fetched().isEmpty()) { // The response may grow by what was read for it.
       basket.allow(
           Segment.bytesOf(cursor.fetched()), Math.min(RESPONSE_BYTES_MAX, pressure.popBytesMax()));
     }
-    cursor.skipGap();
-    cursors.modeOf(cursor).offer(cursor, basket);
+    cursor.skipGap(); // Passes the messages that retention has deleted.
+    cursors.modeOf(cursor).offer(cursor, basket); // Adds an offer, or starts a read.
   }
 
   /**
@@ -106,7 +106,7 @@ final class PopClaims {
    * memory; the cursors are then ready for others.
    */
   boolean settle(long nowMicros) {
-    var reading = basket.reading;
+    var reading = basket.reading; // The cursors for which this try has started a read.
     var offers = basket.offers;
     if (!reading.isEmpty()) {
       pop.reads.addRound(reading, widths, nowMicros);

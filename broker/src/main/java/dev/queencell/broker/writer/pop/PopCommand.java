@@ -77,9 +77,8 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
 
   private enum State {
     WAITING,
-    /** The writer is searching messages for the pop; the client's side can't end it meanwhile. */
-    TAKEN,
-    SERVED,
+    TAKEN, // The writer is searching messages for the pop; the client can't end it meanwhile.
+    SERVED, // Its result waits for a commit.
     DONE
   }
 
@@ -88,12 +87,11 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   /** Distinguishes pops that name the same lease, also at the same instant; from 1. */
   public final long number = NUMBERS.incrementAndGet();
 
-  public final long cameNanos;
+  public final long cameNanos; // When it arrived.
   final long deadlineNanos;
   final CompletableFuture<PopResult> future = new CompletableFuture<>();
 
-  /** The pop is a long poll. */
-  public final boolean waits;
+  public final boolean waits; // The pop is a long poll.
 
   /** The group in which the pop is parked; null for a discovery pop. Set by the writer. */
   Group group;
@@ -101,19 +99,19 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   /** Ends the wait of a parked pop; null if it has no deadline. */
   Wakeups.Wakeup<Runnable> wakeup;
 
-  /** The pop's next message was too large for an overdrawn budget of responses. */
+  /** Its next message was too large, while other tenants had overdrawn the heap for responses. */
   boolean metLargeMessage;
 
   public final PopReads reads = new PopReads();
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
   private final Calls calls;
-  private volatile boolean cancelled;
-  private volatile boolean waitEnded;
+  private volatile boolean cancelled; // No client will get its messages; release their lease.
+  private volatile boolean waitEnded; // The client wants a response now, even an empty one.
 
   /** A short poll may be held for the next messages, see {@link EmptyPolls}. */
   volatile boolean mayHold;
 
-  /** The pop was served by a commit whose outcome is unknown. */
+  /** The pop was served by a commit <em>in doubt</em>: only the next term learns its outcome. */
   private volatile boolean inDoubt;
 
   /** Guarded by this: the pop's wait for the next term; null while it has a term. */
@@ -125,7 +123,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   /** A cursor at the open limit has kept messages from the pop; its empty response says so. */
   volatile boolean limited;
 
-  private PopResult served;
+  private PopResult served; // The result, from serve on.
 
   /** The messages' share of the tenant's heap budget; null until the pop is served. */
   volatile Share share;
@@ -145,9 +143,9 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
     CompletableFuture<?> next;
     synchronized (this) {
       if (nextTerm != null || inDoubt || !untake()) {
-        return;
+        return; // It waits already, may have been served, or has ended.
       }
-      group = null;
+      group = null; // These belong to the term that has ended.
       wakeup = null;
       served = null;
       closeShare();
@@ -192,7 +190,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   void asks(Group asked) {
     policy = policy.and(asked.conflation(), request);
     limited |= asked.cursorsAtOpenLimit() > 0;
-    asked.poppedUnder(request.terms());
+    asked.poppedUnder(request.terms()); // The group keeps the plan's limits on open messages.
   }
 
   @Override
@@ -243,7 +241,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
     return state.compareAndSet(State.WAITING, State.TAKEN);
   }
 
-  /** Undoes {@link #take}; false when the pop has ended meanwhile. */
+  /** Undoes {@link #take}, and does what the client asked meanwhile; false if the pop has ended. */
   boolean untake() {
     if (state.updateAndGet(now -> now == State.DONE ? now : State.WAITING) == State.DONE) {
       return false;
@@ -251,12 +249,12 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
     if (waitEnded && endEmpty()) {
       return false;
     }
-    return !cancelled || !state.compareAndSet(State.WAITING, State.DONE);
+    return !cancelled || !state.compareAndSet(State.WAITING, State.DONE); // Ends it if cancelled.
   }
 
   /** Sets the result that the pop gets once the open commit is durable. */
   void serve(PopResult result, int count) {
-    messages = count;
+    messages = count; // For the metrics.
     served = result;
     state.set(State.SERVED);
   }
@@ -270,8 +268,8 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
 
   @Override
   public void copied() {
-    served = new PopResult(future.join().leaseId(), List.of());
-    future.obtrudeValue(served);
+    served = new PopResult(future.join().leaseId(), List.of()); // Only the lease stays known.
+    future.obtrudeValue(served); // The response has its own copy, so this frees the messages.
   }
 
   /** Ends a waiting pop with a refusal for its client. */
@@ -304,7 +302,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   @Override
   public void refuse(EngineUnavailableException why) {
     closeShare();
-    if (why.isForNextTerm()) {
+    if (why.isForNextTerm()) { // Nothing of the pop was committed.
       inDoubt = false;
       waitForTerm();
     } else if (inDoubt && endsInDoubt()) {
@@ -356,13 +354,13 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
     if (state.compareAndSet(State.WAITING, State.DONE)) {
       future.cancel(false);
       calls.forget(this);
-    } else if (state.get() == State.DONE && !future.isCompletedExceptionally()) {
+    } else if (state.get() == State.DONE && !future.isCompletedExceptionally()) { // Too late.
       calls.giveBack(this, future.getNow(PopResult.EMPTY).leaseId());
     }
   }
 
   @Override
   public void namePartitions(PartitionNames names) {
-    names.add(request.queue(), request.partition());
+    names.add(request.queue(), request.partition()); // It is brought into memory first.
   }
 }

@@ -3,7 +3,7 @@ package dev.queencell.broker.writer.pop;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.writer.queue.Group;
 
-/** Lets {@code targets} follow and limit the deliverer's pops. It is called for every pop. */
+/** Lets the package {@code targets} follow and limit the deliverer's pops; called for every pop. */
 public interface PopHooks {
   /** False ends a new pop without messages. */
   boolean admits(PopRequest request);
@@ -11,7 +11,7 @@ public interface PopHooks {
   /** The most messages that a pop may take now; the group is null for a discovery pop. */
   int batchMax(PopRequest request, Group group);
 
-  /** Whether the feature will pop for a group as soon as a message is due. */
+  /** Whether the deliverer will pop for a group as soon as a message is due. */
   boolean popsFor(Group group);
 
   /** Notes that an admitted pop begins to wait in a group; not called for a discovery pop. */

@@ -54,7 +54,7 @@ public record PopMatch(
     for (var name : pops.takeMarkedNames()) {
       var partition = group.queue.partitions.get(name);
       var cursor = partition == null ? null : partition.cursor(group);
-      if (cursor == null && partition != null && partition.isFilled()) {
+      if (cursor == null && partition != null && partition.isFilled()) { // It has messages.
         // A subscribed group has no cursor in a partition that it has not begun to read.
         cursor = cursors.need(partition, group.name);
       }
@@ -84,7 +84,7 @@ public record PopMatch(
 
   /** Tries to serve a pop from one partition; true if it has got messages. */
   private boolean serveFromCursor(PopCommand pop, GroupCursor cursor, long nanoTime) {
-    if (!pop.take()) {
+    if (!pop.take()) { // It has ended.
       return false;
     }
     var claims = server.claims(pop, nanoTime);
@@ -101,6 +101,7 @@ public record PopMatch(
     if (pops.parked.isEmpty()) {
       return;
     }
+    // Called only to fill the ready list, which may be empty; the loop asks again for each pop.
     var _ = parked.waitsForRotation(pops.parked.getFirst(), group);
     boolean held = false;
     for (int tries = pops.parked.size(); tries > 0 && !held && group.rotation.size() > 0; tries--) {
@@ -114,20 +115,17 @@ public record PopMatch(
         serveFromRotation(pops, pop, nanoTime);
       }
     }
-    pops.linger.awaitsRead &= group.fetching() > 0;
+    pops.linger.awaitsRead &= group.fetching() > 0; // Holds may begin again after the reads.
     endShortPolls(pops, held, nanoTime);
   }
 
-  /**
-   * Decides on the short polls that the match has left: each ends empty, or waits on for a read.
-   *
-   * @param held the group's first pop is held for a fuller batch, so the match has stopped there
-   */
-  private void endShortPolls(GroupPops pops, boolean held, long nanoTime) {
+  /** Decides on the short polls that are left: each ends empty, or waits on for a read. */
+  private void endShortPolls(GroupPops pops, boolean isFirstHeld, long nanoTime) {
     var group = pops.group;
+    // With an empty ready list, the rotation looks for more partitions; short polls wait for that.
     boolean refills = !pops.parked.isEmpty() && group.rotation.search();
     for (var pop : new ArrayList<>(pops.shortPolls)) {
-      if (held && group.rotation.size() > 0) {
+      if (isFirstHeld && group.rotation.size() > 0) { // A hold for a batch stops no short poll.
         serveFromRotation(pops, pop, nanoTime);
       }
       boolean reads = refills || group.fetching() > 0;
@@ -152,14 +150,14 @@ public record PopMatch(
       var claims = server.claims(pop, nanoTime);
       claims.claimReady(pops.group);
       boolean served = server.serve(claims);
-      if (pop.waits) {
+      if (pop.waits) { // It was not held, so it is not held when its reads return either.
         pops.linger.awaitsRead = !served && pop.reads.areUnderWay();
       }
       if (!served) {
         moveToEnd(pops, pop);
       }
     } else {
-      parked.leave(pop);
+      parked.leave(pop); // Its client has ended it.
     }
   }
 

@@ -20,8 +20,7 @@ import java.util.Set;
 final class PopReads implements Rotation.Reads {
   private static final int ROUNDS_MAX = 64;
 
-  /** The cursors of all rounds; null before the first. */
-  private Set<GroupCursor> cursors;
+  private Set<GroupCursor> cursors; // Those of all rounds; null before the first.
 
   private Set<GroupCursor> newestRound = Set.of();
 
@@ -31,8 +30,7 @@ final class PopReads implements Rotation.Reads {
   /** The groups that were seeding or at the open limit when a discovery pop began its reads. */
   List<Group> skipped = List.of();
 
-  /** The broker time of the first round. */
-  private long sinceMicros;
+  private long sinceMicros; // When the first round began.
 
   /** The pop waits for its group's {@link Rotation} to find the next partitions. */
   boolean awaitsRotation;
@@ -42,20 +40,21 @@ final class PopReads implements Rotation.Reads {
 
   private int rounds;
 
-  /** The pop's deadline has come (its last call), so it waits for no further read. */
-  private boolean over;
+  /** The pop's deadline has come, so it waits for no further read. */
+  private boolean hadLastCall;
 
   @Override
   public boolean mayGoOn() {
-    return rounds < ROUNDS_MAX && !over;
+    return rounds < ROUNDS_MAX && !hadLastCall; // Whether it may wait for another round.
   }
 
   /** True if the pop waits for its rotation, until {@code untilMicros}; 0 means no wait. */
   boolean awaitRotation(Group group, long untilMicros, WriterClock clock) {
     awaitsRotation = untilMicros != 0 && mayGoOn();
-    if (awaitsRotation && wakeupMicros != untilMicros) {
+    if (awaitsRotation && wakeupMicros != untilMicros) { // One wakeup for each such time.
       wakeupMicros = untilMicros;
-      var _ = clock.atMicros(untilMicros, () -> group.consumers.touch(null));
+      // Never cancelled: a needless mark of the group does no harm.
+      var _ = clock.atMicros(untilMicros, () -> group.consumers.touch(/* partition= */ null));
     }
     return awaitsRotation;
   }
@@ -65,14 +64,14 @@ final class PopReads implements Rotation.Reads {
     return rounds > 0;
   }
 
-  /** Whether the pop has begun reads of segments, or waits for its partitions. */
+  /** Whether the pop has had a round, even one that has returned, or waits for its rotation. */
   boolean areAwaited() {
     return haveBegun() || awaitsRotation;
   }
 
   @Override
   public boolean areUnderWay() {
-    return haveBegun() && !over && newestRound.stream().anyMatch(cursor -> cursor.fetching());
+    return haveBegun() && !hadLastCall && newestRound.stream().anyMatch(one -> one.fetching());
   }
 
   /** Whether the pop has had reads, and all of them have returned. */
@@ -82,7 +81,7 @@ final class PopReads implements Rotation.Reads {
 
   @Override
   public long sinceMicros(long nowMicros) {
-    return haveBegun() ? sinceMicros : nowMicros;
+    return haveBegun() ? sinceMicros : nowMicros; // When it would have been served without reads.
   }
 
   /** Autopilot's width for a group before the reads; 0 for none. */
@@ -103,8 +102,8 @@ final class PopReads implements Rotation.Reads {
 
   /** Stops the pop's waiting for reads; true when it was waiting for some. */
   boolean lastCall() {
-    boolean waited = areAwaited() && !over;
-    over |= waited;
+    boolean waited = areAwaited() && !hadLastCall;
+    hadLastCall |= waited;
     return waited;
   }
 
@@ -117,7 +116,7 @@ final class PopReads implements Rotation.Reads {
       widths = Map.of();
       newestRound = Set.of();
       rounds = 0;
-      over = false;
+      hadLastCall = false;
     }
   }
 }

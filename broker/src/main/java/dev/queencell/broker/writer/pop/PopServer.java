@@ -23,18 +23,17 @@ public record PopServer(
     ColdReader reader,
     Cursors cursors,
     ParkedPops parked,
-    TenantShares responses,
-    QueueMinutes history,
+    TenantShares responses, // The heap for responses, divided among tenants.
+    QueueMinutes history, // Each queue's counts by minute, for charts.
     EngineCounters counters,
-    Overload overload,
+    Overload overload, // Throttles producers when pops fall behind.
     PopHooks hooks) {
-
   /** Begins the claims of a pop that the writer has {@linkplain PopCommand#take taken}. */
   PopClaims claims(PopCommand pop, long nanoTime) {
-    var chosen = pop.request.lease().id();
+    var chosen = pop.request.lease().id(); // Null unless the request names its lease.
     var leaseId = pop.request.autoAck() ? null : chosen == null ? commit.mint() : chosen;
     int batchMax = hooks.batchMax(pop.request, pop.group);
-    var pressure = responses.pressure(pop.tenant);
+    var pressure = responses.pressure(pop.tenant); // How much of that heap others hold.
     int batch = pressure == Pressure.OVERDRAWN ? 1 : pop.request.batch().messages();
     long allowance = Math.min(PopClaims.RESPONSE_BYTES_MAX, responses.popAllowance(pop.tenant));
     var basket = new Basket(pop, leaseId, Math.min(batch, batchMax), allowance, commit, nanoTime);
@@ -45,7 +44,7 @@ public record PopServer(
   boolean serve(PopClaims claims) {
     var pop = claims.pop;
     if (!claims.settle(commit.nowMicros())) {
-      if (!pop.untake()) {
+      if (!pop.untake()) { // It has ended meanwhile.
         parked.leave(pop);
       } else if (claims.awaitsCapacity()) {
         parked.waitForCapacity(pop);
@@ -63,10 +62,10 @@ public record PopServer(
     int width = claims.isShadow() ? 0 : claims.width;
     var result =
         new PopResult(claims.basket.leaseId, taken, pop.policy, width, claims.basket.bytes());
-    if (result.sharedBytes() > 0) {
+    if (result.sharedBytes() > 0) { // A small response is not charged.
       var share = responses.open(pop.tenant);
       share.resize(result.sharedBytes());
-      pop.share = share;
+      pop.share = share; // The pop closes it.
     }
     pop.serve(result, claims.basket.messages());
     if (claims.width > 0) {
@@ -81,10 +80,10 @@ public record PopServer(
     var cursor = offer.cursor();
     int count = offer.count();
     if (!cursor.fetched().isEmpty()) {
-      reader.drop(cursor);
+      reader.drop(cursor); // Releases what was read for it; the response is charged instead.
     }
     cursor.group.rotation.served(cursor);
-    var runs = offer.take();
+    var runs = offer.take(); // Leases them. A run is consecutive messages of one segment.
     for (int i = 0; i < runs.size(); i++) {
       if (runs.get(i).deliveries() > 1) {
         counters.redeliveries.add(runs.get(i).count());
@@ -93,13 +92,12 @@ public record PopServer(
     var head = runs.getFirst();
     long delay = Visibility.delayMicros(cursor.options());
     long due = Visibility.dueMicros(head.createdAtMicros(), head.frames(), head.skip(), delay);
-    long lagMicros = commit.nowMicros() - due;
+    long lagMicros = commit.nowMicros() - due; // How long the first message had been due.
     history.popped(cursor.partition.queue, count, lagMicros);
     cursor.group.served(lagMicros);
     overload.taken(cursor.group, count, claims.basket.isFull(), lagMicros, claims.basket.nanoTime);
     GroupPops.of(cursor.group).polls.served(claims.basket.nanoTime);
     hooks.served(claims.pop.request, cursor.group);
-
     return Basket.claimOf(cursor, runs);
   }
 }

@@ -24,8 +24,9 @@
  *       groups.
  *   <li>A group has a <em>cursor</em>, its position, in each partition. A cursor that may have a
  *       message to deliver is <em>ready</em>, and waits for its turn in the group's {@code
- *       Rotation}. {@code PopClaims} takes cursors from that, and asks each for an <em>offer</em>:
- *       the messages that the pop could take there. An offer leases nothing.
+ *       Rotation}, whose {@code size()} counts that <em>ready list</em>. {@code PopClaims} takes
+ *       cursors from it, and asks each for an <em>offer</em>: the messages that the pop could take
+ *       there. An offer leases nothing; a try collects its offers in a {@code Basket}.
  *   <li>If a message is not in memory, the offer starts a database read on another thread, and the
  *       cursor is <em>fetching</em>. The pop then gives up all its offers, so that other pops can
  *       have those messages, and tries again when the reads have returned. Each such try is a
@@ -42,7 +43,8 @@
  * <ul>
  *   <li>The group is <em>seeding</em>: its subscription is new, and its start offsets are being
  *       read or written.
- *   <li>The group's rotation says "wait", because it has to read the next partitions.
+ *   <li>The group's rotation says "wait". A large queue has only some partitions in memory; the
+ *       rotation {@code hasMore()} if others need a turn, and <em>searches</em> the database.
  *   <li>The cursor is <em>at the open limit</em>: its group or tenant has as many <em>open</em>
  *       (delivered or set aside, and not completed) messages as it may have.
  *   <li>The tenant's memory for responses is used up, so the pop <em>awaits capacity</em>.
@@ -51,6 +53,8 @@
  * </ul>
  *
  * <p>A pop's <em>width</em> is the number of partitions from which it may take messages. With
- * <em>autopilot</em> the broker chooses it; in <em>shadow</em> mode that choice is only counted.
+ * <em>autopilot</em> the broker chooses it; in <em>shadow</em> mode that choice is only counted. A
+ * <em>conflating</em> group gets only the newest message of each partition. An <em>awaited</em>
+ * queue was popped before it existed, and has only groups. A <em>segment</em> is a stored batch.
  */
 package dev.queencell.broker.writer.pop;

@@ -19,7 +19,7 @@ public final class AppendWatch {
   /** Identifies a partition by name, because a fetch may wait before the partition exists. */
   public record Name(UUID tenant, String queue, String partition) {}
 
-  private final Map<Name, Set<Runnable>> readers = new ConcurrentHashMap<>();
+  private final Map<Name, Set<Runnable>> readers = new ConcurrentHashMap<>(); // The fetches.
 
   /**
    * Completes {@code woken} at the next append to one of the partitions, at the deletion of its
@@ -41,7 +41,7 @@ public final class AppendWatch {
   }
 
   private void leave(Name partition, Runnable wake) {
-    readers.computeIfPresent(
+    readers.computeIfPresent( // Removes the reader, and the set once it is empty.
         partition, (key, waiting) -> waiting.remove(wake) && waiting.isEmpty() ? null : waiting);
   }
 

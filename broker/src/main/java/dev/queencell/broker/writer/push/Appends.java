@@ -34,7 +34,7 @@ public record Appends(
     Encryption encryption,
     QueueDirectory directory,
     DedupWindows dedup,
-    QueueMinutes history,
+    QueueMinutes history, // Each queue's counts by minute, for charts.
     Disk disk,
     StorageQuota quota) {
 
@@ -53,17 +53,14 @@ public record Appends(
   }
 
   /**
-   * Appends a message to the open commit, at the partition's next offset, and returns its id.
-   *
-   * @param id null for a new one
-   * @param traceId null for none
-   * @param key of the transaction id that the client chose, or null
+   * Appends a message to the open commit, at the partition's next offset, and returns its id. A
+   * null {@code id} mints one; the trace id and the key of a client's transaction id may be null.
    */
   public UUID append(
       Partition partition, UUID id, PushItem item, UUID traceId, TransactionKey key) {
-    var messageId = id == null ? commit.mint(item.tag()) : id;
+    var messageId = id == null ? commit.mint(item.tag()) : id; // The tag lets a retry find it.
     var stored = encryption.stored(item, partition.queue.options());
-    partition.queue.activity.appended(partition);
+    partition.queue.activity.appended(partition); // It now counts against the cap on partitions.
     appendStored(partition, messageId, stored, traceId, key);
     return messageId;
   }
@@ -81,17 +78,17 @@ public record Appends(
             delaySeconds,
             frame.headers(),
             frame.isSqs(),
-            null);
-    partition.queue.activity.requeued(partition);
-    appendStored(partition, frame.id(), item, frame.traceId(), null);
+            null); // No retry tag.
+    partition.queue.activity.requeued(partition); // Unlike an append, this leaves an idle one idle.
+    appendStored(partition, frame.id(), item, frame.traceId(), /* key= */ null);
   }
 
   private void appendStored(
       Partition partition, UUID messageId, PushItem item, UUID traceId, TransactionKey key) {
     var queue = partition.queue;
     if (item.delaySeconds() > 0) {
-      directory.delaysMessages(queue);
-      new DueTimes(partition).add(item.delaySeconds(), commit);
+      directory.delaysMessages(queue); // Records that the queue has had a delayed message.
+      new DueTimes(partition).add(item.delaySeconds(), commit); // Tracks when its last delay ends.
     }
     var segment = partition.openSegment(commit);
     boolean deduplicates = key != null && queue.options().dedupWindowSeconds() > 0;
@@ -107,12 +104,12 @@ public record Appends(
     history.pushed(queue, messages);
   }
 
-  /** Appends a message from another queue. An encrypted message stays encrypted in any queue. */
+  /** Appends a decrypted (opened) message of another queue. If it was encrypted, it stays so. */
   public void move(Queue source, Queue target, UUID id, PushItem opened) {
     var item =
         target.options().encryptionEnabled() ? opened : encryption.stored(opened, source.options());
     append(directory.partition(target, item.partition()), id, item, null, null);
-    quota.copied(target.key.tenant(), item.contentBytes());
+    quota.copied(target.key.tenant(), item.contentBytes()); // Counts towards the storage quota.
     count(target, 1);
   }
 
@@ -139,11 +136,8 @@ public record Appends(
   }
 
   /**
-   * For each item the offset of the message that has its key in the deduplication window, or {@link
-   * DedupWindow#ABSENT}. Null when some keys must be read first; the command is resumed after the
-   * last read.
-   *
-   * @param keys null for an item that is not looked at
+   * For each item the offset of its original, or {@link DedupWindow#ABSENT}, also for a null key.
+   * Null when some keys must be read first; the command is resumed after the last read.
    */
   public long[] originals(WriterCommand<?> command, List<PushItem> items, TransactionKey[] keys) {
     var offsets = new long[keys.length];
@@ -151,6 +145,7 @@ public record Appends(
     for (int i = 0; i < keys.length; i++) {
       var partition = keys[i] == null ? null : deduplicating(command.tenant, items.get(i));
       offsets[i] = partition == null ? DedupWindow.ABSENT : dedup.find(partition, keys[i]);
+      // After a miss, the later keys of that partition join its read, and so are pinned too.
       if (offsets[i] == DedupWindow.UNREAD || unread.containsKey(partition)) {
         unread.computeIfAbsent(partition, none -> new ArrayList<>()).add(keys[i]);
       }

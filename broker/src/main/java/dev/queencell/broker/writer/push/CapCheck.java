@@ -24,7 +24,8 @@ import java.util.stream.Stream;
  * Checks a request against its plan's limits on queues and partitions, before the request changes
  * anything. Only new names are checked, so existing queues and partitions keep working under a
  * lowered limit. The destination of a pending timer counts as if it existed, because these limits
- * never refuse a timer's message.
+ * never refuse a timer's message. A partition counts only while it <em>has work</em>: messages that
+ * some group has not completed.
  */
 public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries entries) {
   private static final int SAMPLE_PARTITIONS = 100;
@@ -32,7 +33,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
   private enum CapVerdict {
     FITS,
     EXCEEDS,
-    READING
+    READING // The command waits until the timers' destinations have been read.
   }
 
   /**
@@ -62,13 +63,13 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
         verdict = checkPartitions(command, caps, each.getKey(), each.getValue());
       }
     }
-    return verdict != CapVerdict.READING;
+    return verdict != CapVerdict.READING; // EXCEEDS gets here only if caps are not enforced.
   }
 
   private CapVerdict checkQueues(WriterCommand<?> command, QueueCaps caps, Set<String> added) {
     var queues = directory.queuesOf(command.tenant);
     var names = queues.stream().map(queue -> queue.key.name());
-    var verdict = check(command, null, queues.size(), names, added, caps.queuesMax);
+    var verdict = check(command, /* queue= */ null, queues.size(), names, added, caps.queuesMax);
     if (verdict == CapVerdict.EXCEEDS) {
       caps.exceed(
           PlanLimit.MAX_QUEUES, "one more queue would exceed max_queues = " + caps.queuesMax);
@@ -79,21 +80,21 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
   private CapVerdict checkPartitions(
       WriterCommand<?> command, QueueCaps caps, String queueName, Set<String> added) {
     var queue = directory.find(command.tenant, queueName);
-    int named = queue == null ? 0 : queue.activity.withWorkInMemory();
-    int cap = growth.partitionsMax(queue, caps.partitionsMax);
+    int loaded = queue == null ? 0 : queue.activity.withWorkInMemory();
+    int cap = growth.partitionsMax(queue, caps.partitionsMax); // Standard SQS may get fewer.
     // Only the partitions in memory are known by name, so the others lower the cap.
-    int others = queue == null ? 0 : queue.activity.withWork() - named;
+    int others = queue == null ? 0 : queue.activity.withWork() - loaded;
     Stream<Partition> inMemory =
         queue == null ? Stream.empty() : queue.partitions.values().stream();
     var names = inMemory.filter(one -> queue.activity.hasWork(one)).map(one -> one.name);
-    var verdict = check(command, queueName, named, names, added, Math.max(0, cap - others));
+    var verdict = check(command, queueName, loaded, names, added, Math.max(0, cap - others));
     if (verdict == CapVerdict.EXCEEDS) {
       caps.exceed(
           PlanLimit.MAX_PARTITIONS_PER_QUEUE,
           "one more partition of this queue would exceed max_partitions_per_queue = "
               + cap
               + "; only partitions with uncompleted messages count, so consume some and retry"
-              + (caps.showsUse ? laggard(queue) : ""));
+              + (caps.showsUse ? laggard(queue) : "")); // Only if the caller may see groups.
     }
     return verdict;
   }
@@ -118,10 +119,9 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
   }
 
   /**
-   * Whether new names fit beside those that count already and those of pending timers.
-   *
-   * @param queue whose partitions the names are; null for the names of queues
-   * @param count the length of {@code counted}, which is evaluated only near the cap
+   * Whether new names fit beside those of pending timers and the {@code count} in {@code counted},
+   * which is read only near the cap. They name partitions of {@code queue}, or queues if it is
+   * null.
    */
   private CapVerdict check(
       WriterCommand<?> command,
@@ -131,7 +131,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
       Set<String> added,
       long cap) {
     long timers = entries.sum(command.tenant, EntryKey.Kind.TIMER).entries();
-    if (count + timers + added.size() <= cap) {
+    if (count + timers + added.size() <= cap) { // Even if each timer has a new name.
       return CapVerdict.FITS;
     }
     if (timers == 0) {
@@ -143,17 +143,17 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
       return CapVerdict.READING;
     }
     long unpromised = added.stream().filter(promised::lacks).count();
-    long free = cap - promised.size() - unpromised;
+    long free = cap - promised.size() - unpromised; // Room for counted names that no timer has.
     if (count <= free || counted.filter(promised::lacks).limit(cap + 1).count() <= free) {
       return CapVerdict.FITS;
     }
-    if (promised.refresh(command)) {
+    if (promised.refresh(command)) { // Rereads them if stale, once for a command.
       return CapVerdict.READING;
     }
-    return unpromised == 0 ? CapVerdict.FITS : CapVerdict.EXCEEDS;
+    return unpromised == 0 ? CapVerdict.FITS : CapVerdict.EXCEEDS; // Promised names add nothing.
   }
 
-  /** Names the destinations, if a quota has to know which of their partitions exist. */
+  /** Has the destinations brought into memory, if a quota must know which partitions exist. */
   public static void name(QueueCaps caps, List<Destination> destinations, PartitionNames names) {
     if (caps.hasPartitionQuota()) {
       destinations.forEach(to -> names.add(to.queue(), to.partition()));

@@ -21,7 +21,7 @@ public final class CellLoad {
   private static final int COMMIT_MESSAGES_FULL = 4_096;
 
   private final CpuGauge cpu;
-  private final Supplier<Metering.Commands> pushes;
+  private final Supplier<Metering.Commands> pushes; // Running totals of push commands.
   private Metering.Commands before;
 
   public CellLoad(CpuGauge cpu, Supplier<Metering.Commands> pushes) {
@@ -31,7 +31,7 @@ public final class CellLoad {
 
   /** Takes the first measurement after a pause. */
   void begin() {
-    var _ = cpu.wasFull();
+    var _ = cpu.wasFull(); // Restarts the gauge, which measures from call to call.
     before = pushes.get();
   }
 
@@ -39,9 +39,9 @@ public final class CellLoad {
   boolean wasFull() {
     var now = pushes.get();
     long commits = commits(now) - commits(before);
-    boolean waited =
+    boolean waited = // On average, a push waited too long in the inbox.
         waitNanos(now) - waitNanos(before) > WAIT_NANOS_FULL * (now.admitted() - before.admitted());
-    boolean large =
+    boolean large = // On average, a commit was large.
         now.requests() - before.requests() > COMMIT_PUSHES_FULL * commits
             || now.messages() - before.messages() > COMMIT_MESSAGES_FULL * commits;
     before = now;
@@ -49,7 +49,7 @@ public final class CellLoad {
   }
 
   private static long commits(Metering.Commands pushes) {
-    return pushes.commits() + pushes.savedCommits();
+    return pushes.commits() + pushes.savedCommits(); // With those that larger commits saved.
   }
 
   private static long waitNanos(Metering.Commands pushes) {

@@ -41,7 +41,7 @@ public final class Overload {
 
   private static final int FEW_MESSAGES = 32;
 
-  /** Two periods of a control group's cap, so that a measurement covers throttled time too. */
+  /** Two periods of a cgroup's CPU limit, so that a measurement covers throttled time too. */
   private static final long REVIEW_NANOS = 200_000_000;
 
   private static final long RELEASE_NANOS = 10_000_000;
@@ -59,8 +59,8 @@ public final class Overload {
   private final WriterClock wakeups;
   private final PushHolds holds;
   private final CellLoad load;
-  private final Consumer<Runnable> responding;
-  private final long holdNanosMax;
+  private final Consumer<Runnable> responding; // Runs a task that sends responses.
+  private final long holdNanosMax; // 0 turns throttling off.
 
   private final Map<Queue, QueueFlow> watched = new LinkedHashMap<>();
 
@@ -96,10 +96,8 @@ public final class Overload {
   }
 
   /**
-   * Counts the messages that a pop has taken from one partition.
-   *
-   * @param popIsFull the pop can take no more messages
-   * @param lagMicros for how long the first message had been due
+   * Counts the messages that a pop has taken from one partition. The first had been due for {@code
+   * lagMicros}; with {@code popIsFull} the pop can take no more.
    */
   public void taken(Group group, int messages, boolean popIsFull, long lagMicros, long nanoTime) {
     boolean isSmall = !popIsFull && messages < FEW_MESSAGES;
@@ -128,10 +126,10 @@ public final class Overload {
     long now = clock.nanoTime();
     double seconds = (now - reviewedAtNanos) / 1e9;
     reviewedAtNanos = now;
-    boolean full = load.wasFull();
+    boolean full = load.wasFull(); // Saturated since the last review.
     var heavy = heavyQueues(weights);
     weights = new HashMap<>();
-    var freed = new ArrayList<CompletableFuture<Void>>();
+    var freed = new ArrayList<CompletableFuture<Void>>(); // Responses to let go now.
     watched.forEach(
         (queue, flow) -> {
           boolean wasSlowed = flow.isSlowed();
@@ -144,7 +142,7 @@ public final class Overload {
           }
         });
     respond(freed);
-    watched.values().removeIf(QueueFlow::isCalm);
+    watched.values().removeIf(QueueFlow::isCalm); // No late group, and no limit.
     if (!watched.isEmpty()) {
       wakeups.at(now + REVIEW_NANOS, this::review);
     }

@@ -30,12 +30,13 @@ import java.util.UUID;
  * <p>Deduplication is exact within a partition and its time window. Each message is checked, in
  * order, against the earlier messages of the request, and against the window if the queue has one.
  * A key that is not in memory is read from the database first; the whole command waits for that
- * read and then restarts.
+ * read and then restarts. A duplicate's outcome has its original's id, which may need a read too;
+ * the response waits for those reads and for the commit.
  */
 public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   private static final int ITEM_OVERHEAD_BYTES = 128;
 
-  private final Attempts repeats;
+  private final Attempts attempts;
   private final QueueCaps caps;
   private final List<PushItem> items;
   private final PushOutcome[] outcomes;
@@ -44,13 +45,13 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   /** For each item: the offset of its original in the deduplication window, or negative. */
   private long[] originalOffsets;
 
-  private int unreadOriginals;
+  private int unreadOriginals; // The reads of originals' ids that are under way.
   private boolean committed;
 
   /** The memory budget does not cover all new partitions, so each item is checked alone. */
   private boolean checksEachItem;
 
-  /** Tracks the attempts of retried pushes, so that only the latest attempt appends messages. */
+  /** Tracks the attempts of pushes that the proxy retries, so that only the latest appends. */
   public interface Attempts {
     /** The failure of a superseded item. Its cause keeps the item out of the spool. */
     Failure SUPERSEDED =
@@ -66,16 +67,15 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   }
 
   /** A deduplication key that this request has used, with its partition: keys are per partition. */
-  private record OwnKey(long partitionId, TransactionKey key) {}
+  private record RequestKey(long partitionId, TransactionKey key) {}
 
-  public PushCommand(UUID tenant, List<PushItem> items, QueueCaps caps, Attempts repeats) {
+  public PushCommand(UUID tenant, List<PushItem> items, QueueCaps caps, Attempts attempts) {
     super(tenant, CommandKind.PUSH);
     this.caps = caps;
-    this.repeats = repeats;
+    this.attempts = attempts;
     this.items = items;
     this.outcomes = new PushOutcome[items.size()];
     this.keys = new TransactionKey[items.size()];
-
     this.messages = items.size();
     for (int i = 0; i < keys.length; i++) {
       var item = items.get(i);
@@ -95,7 +95,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     return key == null && item.id() != null ? TransactionKey.of(item.id()) : key;
   }
 
-  /** Spooled items were accepted earlier, so only the disk's second watermark stops them. */
+  /** Spooled items were accepted earlier, so only the disk's higher watermark (2) stops them. */
   @Override
   public boolean lacksCapacity(Disk disk) {
     return disk.refuses(tenant)
@@ -104,7 +104,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
 
   @Override
   public boolean settleForLess() {
-    checksEachItem = true;
+    checksEachItem = true; // Called when memory stays short; the command then runs again.
     return true;
   }
 
@@ -114,23 +114,23 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       QueueDirectory directory,
       GrowthLimits growth,
       ColdReader reader) {
-    appends.quota().require(tenant, caps);
-    long newBytes = growth.bytesToAppend(tenant, items);
+    appends.quota().require(tenant, caps); // Throws if the storage quota is used up.
+    long newBytes = growth.bytesToAppend(tenant, items); // Heap for new queues and partitions.
     if (!caps.isUnlimited() && !capCheck.admit(this, caps, Destination.of(items))) {
-      return;
+      return; // It waits for a read.
     }
     if (!checksEachItem) {
-      growth.requireCapacity(tenant, newBytes);
+      growth.requireCapacity(tenant, newBytes); // Throws, which may lead to settleForLess.
     }
     originalOffsets = appends.originals(this, items, keys);
     if (originalOffsets == null) {
-      return;
+      return; // It waits for a read.
     }
-    Map<OwnKey, PushOutcome> own = new HashMap<>(0);
+    Map<RequestKey, PushOutcome> appendedHere = new HashMap<>(0);
     Partition previous = null;
     // A request counts once for each of its queues, which most often is one.
-    Map<Queue, Integer> earlier = new HashMap<>(0);
-    int run = 0;
+    Map<Queue, Integer> earlier = new HashMap<>(0); // Items by queue, without the current run.
+    int run = 0; // Consecutive items of the same queue.
     for (int i = 0; i < outcomes.length; i++) {
       var item = items.get(i);
       var refusal = refusalToCreate(directory, growth, item);
@@ -138,8 +138,8 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
         outcomes[i] = PushOutcome.failed(item.transactionId(), refusal);
         continue;
       }
-      var partition = directory.partition(tenant, item, previous);
-      outcomes[i] = append(appends, reader, partition, item, own, i);
+      var partition = directory.partition(tenant, item, previous); // Creates it if need be.
+      outcomes[i] = append(appends, reader, partition, item, appendedHere, i);
       if (previous != null && partition.queue != previous.queue) {
         earlier.merge(previous.queue, run, Integer::sum);
         run = 0;
@@ -153,12 +153,12 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     } else if (previous != null) {
       appends.count(previous.queue, run);
     }
-
     finish(Arrays.asList(outcomes));
   }
 
   /** Why an item's queue or partition is not created; null when it is, or exists. */
   private Failure refusalToCreate(QueueDirectory directory, GrowthLimits growth, PushItem item) {
+    // A delay that would block a new queue (null options) is refused before that queue is made.
     var blocking = item.wasSpooled() ? null : DeliveryOptions.delayRefusal(null, item);
     if (blocking != null && directory.find(tenant, item.queue()) == null) {
       return Failure.badRequest(blocking);
@@ -175,24 +175,24 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       ColdReader reader,
       Partition partition,
       PushItem item,
-      Map<OwnKey, PushOutcome> own,
+      Map<RequestKey, PushOutcome> appendedHere,
       int index) {
-    var noKey = appends.refusal(partition.queue);
-    if (noKey != null) {
-      return PushOutcome.failed(item.transactionId(), Failure.refused(noKey));
+    var cannotEncrypt = appends.refusal(partition.queue);
+    if (cannotEncrypt != null) {
+      return PushOutcome.failed(item.transactionId(), Failure.refused(cannotEncrypt));
     }
     var key = keys[index];
-    if (repeats.isSuperseded(tenant, item)) {
-      return item.wasSpooled()
+    if (attempts.isSuperseded(tenant, item)) {
+      return item.wasSpooled() // The later attempt stores it, so the spool may drop it.
           ? new PushOutcome(Status.DUPLICATE, item.id(), item.transactionId())
           : PushOutcome.failed(item.transactionId(), Attempts.SUPERSEDED);
     }
-    OwnKey ownKey = null;
+    RequestKey requestKey = null;
     if (key != null && keys.length > 1) {
-      ownKey = new OwnKey(partition.id, key);
-      var leader = own.get(ownKey);
-      if (leader != null) {
-        return new PushOutcome(Status.DUPLICATE, leader.messageId(), item.transactionId());
+      requestKey = new RequestKey(partition.id, key);
+      var first = appendedHere.get(requestKey);
+      if (first != null) {
+        return new PushOutcome(Status.DUPLICATE, first.messageId(), item.transactionId());
       }
     }
     if (originalOffsets[index] >= 0) {
@@ -204,8 +204,8 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     }
     var id = appends.append(partition, item.id(), item, null, key);
     var outcome = new PushOutcome(Status.QUEUED, id, item.transactionId());
-    if (ownKey != null) {
-      own.put(ownKey, outcome);
+    if (requestKey != null) {
+      appendedHere.put(requestKey, outcome);
     }
     return outcome;
   }
@@ -216,7 +216,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     if (blocking != null) {
       return Failure.badRequest(blocking);
     }
-    var tooLate = queue.retention().delayRefusal(item.delaySeconds());
+    var tooLate = queue.retention().delayRefusal(item.delaySeconds()); // It would expire first.
     if (tooLate != null) {
       return Failure.refused(tooLate);
     }
@@ -241,7 +241,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
             completeIfReady();
           });
     }
-    return duplicate(item, id == null ? PushOutcome.UNKNOWN_ID : id);
+    return duplicate(item, id == null ? PushOutcome.UNKNOWN_ID : id); // The read replaces it.
   }
 
   /** A message that an earlier attempt stored counts as queued, and is billed now. */
@@ -272,7 +272,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
 
   @Override
   public void fail() {
-    future.complete(failed(items, PushOutcome.REFUSED));
+    future.complete(failed(items, PushOutcome.REFUSED)); // PostgreSQL rejects its rows.
   }
 
   public static List<PushOutcome> failed(List<PushItem> items, Failure why) {
@@ -281,6 +281,6 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
 
   @Override
   public void namePartitions(PartitionNames names) {
-    items.forEach(names::addOf);
+    items.forEach(names::addOf); // These partitions are brought into memory first.
   }
 }

@@ -49,11 +49,10 @@ final class QueueFlow {
 
   /** The delivery rate and backlog growth of a consumer group whose pops have been late. */
   private static final class Reader {
-    long taken;
-    double takenPerSecond = Double.NaN;
+    long taken; // Messages since the last review.
+    double takenPerSecond = Double.NaN; // Smoothed; NaN before the first review.
 
-    /** The messages by which the backlog has grown. */
-    long growth;
+    long growth; // The messages by which the backlog has grown.
 
     boolean lateSinceReview;
     long lateAtNanos;
@@ -82,7 +81,7 @@ final class QueueFlow {
   }
 
   private final Map<Group, Reader> readers = new HashMap<>(2);
-  private long appended;
+  private long appended; // Messages since the last review.
   private double appendedPerSecond = Double.NaN;
 
   /** The messages a second that producers may push. */
@@ -106,27 +105,24 @@ final class QueueFlow {
   }
 
   /**
-   * Sets the rate by what has happened since the last review.
-   *
-   * @param full the cell had no CPU to spare
-   * @param fillsCell the queue's pushes are a large part of all
-   * @param holding responses to the queue's pushes are being delayed
+   * Sets the limit by what has happened since the last review. A {@code heavy} queue causes a large
+   * part of all pushes; {@code holding} says that responses to its pushes are being delayed.
    */
-  void review(double seconds, long nanoTime, boolean full, boolean fillsCell, boolean holding) {
+  void review(double seconds, long nanoTime, boolean saturated, boolean heavy, boolean holding) {
     readers.values().removeIf(reader -> nanoTime - reader.lateAtNanos > INACTIVE_NANOS);
-    double wanted = UNLIMITED;
+    double wanted = UNLIMITED; // The rate that the slowest lagging group can follow.
     for (var reader : readers.values()) {
       reader.review(appended, seconds);
-      if (reader.fallsBehind() || (holding && reader.growth > 0)) {
+      if (reader.fallsBehind() || (holding && reader.growth > 0)) { // Once held, any growth counts.
         wanted = Math.min(wanted, reader.steadyRate());
       }
     }
     appendedPerSecond = smoothed(appendedPerSecond, appended / seconds);
     appended = 0;
-    unsaturatedReviews = full ? 0 : unsaturatedReviews + 1;
-    if (full && fillsCell && wanted != UNLIMITED) {
+    unsaturatedReviews = saturated ? 0 : unsaturatedReviews + 1;
+    if (saturated && heavy && wanted != UNLIMITED) {
       double cut = CUT_FACTOR * Math.min(limit, appendedPerSecond);
-      limit = Math.max(MESSAGES_PER_SECOND_MIN, Math.max(cut, wanted));
+      limit = Math.max(MESSAGES_PER_SECOND_MIN, Math.max(cut, wanted)); // Falls gradually.
     } else if (!holding && limit > SLACK_FACTOR * appendedPerSecond) {
       limit = UNLIMITED;
     } else {

@@ -22,14 +22,15 @@ import java.util.UUID;
  * removes their dead letters and writes the job's progress, so a crash loses and duplicates
  * nothing. The caller holds the tenant's dead-letter lock, which a reload of the writer ends, so
  * this command is never retried after a reload.
+ *
+ * <p>A step without letters only stores the job, and creates the destination of a running one.
  */
 public final class ReplayCommand extends WriterCommand<Step> {
-
   private final List<Letter> letters;
   private final TransactionKey[] keys;
   private final QueueCaps caps;
   private ReplayJob job;
-  private String waitsFor;
+  private String waitsFor; // Why the destination takes no more letters now; else null.
 
   public ReplayCommand(ReplayJob job, List<Letter> letters, QueueCaps caps) {
     super(job.tenant(), CommandKind.MAINT);
@@ -53,7 +54,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
     } else if (letters.isEmpty()) {
       if (job.isRunning()) {
         if (!capCheck.admit(this, caps, List.of(firstDestination(source, destination)))) {
-          return;
+          return; // It waits for a read.
         }
         growth.requireCapacity(tenant, growth.bytesToMake(tenant, job.order().destination()));
         if (source.options().encryptionEnabled()) {
@@ -69,7 +70,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
     } else {
       var originals = appends.originals(this, letters.stream().map(Letter::item).toList(), keys);
       if (originals == null) {
-        return;
+        return; // It waits for a read.
       }
       if (append(appends, directory, growth, destination, originals)) {
         commit.rows().replayJobs.add(job);
@@ -88,7 +89,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
             .filter(one -> one.deadLetters() > 0 && source != destination)
             .map(one -> one.name)
             .filter(name -> destination == null || !destination.partitions.containsKey(name))
-            .filter(name -> destination == null || !destination.needsLookup(name));
+            .filter(name -> destination == null || !destination.needsLookup(name)); // Surely new.
     return new Destination(job.order().destination(), partitions.findAny().orElse(null));
   }
 
@@ -99,9 +100,9 @@ public final class ReplayCommand extends WriterCommand<Step> {
       GrowthLimits growth,
       Queue destination,
       long[] originals) {
-    int passed = 0;
+    int passed = 0; // Letters that were moved or skipped.
     int moved = 0;
-    var removed = new HashSet<UUID>();
+    var removed = new HashSet<UUID>(); // Ids of siblings that went with an earlier letter.
     for (; passed < letters.size() && job.isRunning(); passed++) {
       var letter = letters.get(passed);
       if (removed.contains(letter.mark().id())) {
@@ -114,19 +115,20 @@ public final class ReplayCommand extends WriterCommand<Step> {
       if (waitsFor != null) {
         break;
       }
-      if (originals[passed] < 0) {
+      if (originals[passed] < 0) { // A duplicate is skipped, and stays a dead letter.
         var item =
             letter.wasEncrypted() ? appends.keptEncrypted(tenant, letter.item()) : letter.item();
-        var partition = directory.partition(tenant, item, null);
-        appends.append(partition, null, item, letter.traceId(), keys[passed]);
+        var partition = directory.partition(tenant, item, /* previous= */ null);
+        appends.append(partition, /* id= */ null, item, letter.traceId(), keys[passed]);
         directory.remove(
             new Row(job.queueId(), letter.partitionId(), letter.mark().id(), letter.storedBytes()));
-        for (var sibling : letter.siblings()) {
+        for (var sibling : letter.siblings()) { // Other groups' letters of the same message.
           directory.remove(sibling);
           removed.add(sibling.id());
         }
         moved++;
       }
+      // Advances the job to this letter (its mark), and counts the letters that are gone.
       job = job.past(letter.mark(), originals[passed] < 0 ? 1 + letter.siblings().size() : 0);
     }
     if (passed > 0) {
@@ -153,7 +155,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
 
   @Override
   public boolean again() {
-    return false;
+    return false; // No retry after a reload; see the class comment.
   }
 
   @Override

@@ -17,7 +17,7 @@ public final class SegmentPacker implements AutoCloseable {
 
   private static final int THREADS_MAX = 8;
 
-  private final List<SegmentCodec> codecs;
+  private final List<SegmentCodec> codecs; // One for each thread.
 
   public SegmentPacker(int processors) {
     codecs = Stream.generate(SegmentCodec::new).limit(Math.min(processors, THREADS_MAX)).toList();
@@ -30,7 +30,7 @@ public final class SegmentPacker implements AutoCloseable {
       bytes += segment.frames().length;
     }
     var packed = new SegmentCodec.Packed[segments.length];
-    var next = new AtomicInteger();
+    var next = new AtomicInteger(); // Each thread takes the next segment that is left.
     Consumer<SegmentCodec> packing =
         codec -> {
           for (int i = next.getAndIncrement(); i < packed.length; i = next.getAndIncrement()) {

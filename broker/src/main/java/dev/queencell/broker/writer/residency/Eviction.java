@@ -32,15 +32,13 @@ import java.util.concurrent.TimeUnit;
  * <p>If no idle tenant is left and a load still does not fit, or the memory is overdrawn, the
  * largest tenant is unloaded although it is busy; its new requests wait meanwhile.
  *
- * <p>A large tenant is unloaded some queues at a time, and the writer serves other tenants in
- * between. It counts as unloaded from the first step on.
+ * <p>The writer calls {@link #review} after each pass. That chooses tenants, or drains one, and so
+ * adds them to {@code leaving}. Each review then unloads some of their queues (a <em>step</em>), so
+ * that other tenants are served in between. A tenant counts as unloaded from its first step on.
  */
 public final class Eviction {
-  /**
-   * Shares of the memory for tenants: up to the first, every tenant stays; above the second, memory
-   * is short; above the third, it is nearly full.
-   */
-  private static final double KEPT = 1 / 16.0;
+  /** Shares of the memory for tenants. Above {@code SHORT}, memory is <em>short</em>. */
+  private static final double NEARLY_EMPTY = 1 / 16.0;
 
   private static final double SHORT = 0.5;
   private static final double NEARLY_FULL = 0.875;
@@ -87,14 +85,14 @@ public final class Eviction {
   /** For tests and the warm-up: every tenant is unloaded as soon as it is not in use. */
   private final boolean atOnce;
 
-  /** The tenants that have been chosen, each with the sizes of its queues that have left. */
+  /** The chosen tenants, each with the sizes of its queues that have left, for its summary row. */
   private final Map<UUID, List<Size>> leaving = new LinkedHashMap<>();
 
   /** The tenant that is being drained, or null; and when that is given up. */
   private Tenant draining;
 
   private long drainsUntilMicros;
-  private boolean wasExceeded;
+  private boolean wasExceeded; // The memory was beyond its overdraft after the last pass.
   private long reviewAtMicros;
 
   /** Counts the reviews that made progress; a command that lacks memory retries while it rises. */
@@ -126,9 +124,8 @@ public final class Eviction {
   }
 
   /**
-   * Unloads some tenants, if it is time; true when the open commit has their rows to write.
-   *
-   * @param lacked some tenant was refused memory in this pass
+   * Unloads some tenants, if it is time; true when the open commit has their rows to write. With
+   * {@code lacked}, some command was refused memory in this pass, which makes the review urgent.
    */
   public boolean review(boolean lacked) {
     long now = commit.nowMicros();
@@ -140,21 +137,21 @@ public final class Eviction {
     if (now < reviewAtMicros && !isUrgent) {
       return false;
     }
-    var use = residency.admission.demand();
-    if (lacked) {
+    var use = residency.admission.demand(); // As if the largest waiting tenant were loaded.
+    if (lacked) { // Counts also the heap that the refused tenant may yet need.
       use = new BudgetUse(use.used() + accounting.lackingPotentialBytes(), use.capacity());
     }
-    if (use.used() <= KEPT * use.capacity() && leaving.isEmpty() && draining == null) {
+    if (use.used() <= NEARLY_EMPTY * use.capacity() && leaving.isEmpty() && draining == null) {
       return false;
     }
-    boolean more = !leaving.isEmpty() || choose(use, now, lacked);
+    boolean mayHaveMore = !leaving.isEmpty() || choose(use, now, lacked);
     boolean drains = (draining != null || leaving.isEmpty()) && drainLargest(now);
-    boolean unloads = !leaving.isEmpty() && step(now + SHORT_SILENCE_MICROS);
-    steps += unloads || (more && leaving.isEmpty()) ? 1 : 0;
+    boolean unloads = !leaving.isEmpty() && unloadSome(now + SHORT_SILENCE_MICROS);
+    // A choice that was cut short without a result is progress too: the next one gets further.
+    steps += unloads || (mayHaveMore && leaving.isEmpty()) ? 1 : 0;
     if (now >= reviewAtMicros || drains || !leaving.isEmpty()) {
-      reviewAtMicros = now + (more || drains ? STEP_PAUSE_MICROS : REVIEW_MICROS);
-      // The pass that this wakeup causes makes the next review.
-      clock.atMicros(reviewAtMicros, () -> {});
+      reviewAtMicros = now + (mayHaveMore || drains ? STEP_PAUSE_MICROS : REVIEW_MICROS);
+      clock.atMicros(reviewAtMicros, () -> {}); // Only causes a pass, and so the next review.
     }
     return unloads;
   }
@@ -165,19 +162,21 @@ public final class Eviction {
     var use = before;
     long seenBytes = 0;
     int seen = 0;
-    for (var resident : tenants.loaded()) {
+    for (var resident : tenants.loaded()) { // The least recently used first.
       long silence = now - resident.usedMicros();
       boolean isSilent = silence >= silenceMicros(use);
+      // For a refused command, one tenant may leave early, if no request came since its load.
       boolean wantsCapacity = lacked && isShort(use) && leaving.isEmpty();
       if ((!isSilent && !wantsCapacity) || seenBytes >= STEP_BYTES || seen == STEP_TENANTS_MAX) {
         break;
       }
       if (!isSilent && !resident.isUnasked()) {
-        continue;
+        continue; // Requests have used it since its load.
       }
       var tenant = resident.id;
       long bytes = accounting.bytes(tenant);
       boolean isInTheWay = wantsCapacity || (use.used() >= use.capacity() && residency.isAwaited());
+      // Too early for its size, or it was just found to have work due (see expectWorkUntil).
       boolean isEarly =
           silence < bytes * SILENCE_MICROS_PER_BYTE || now < resident.dueUntilMicros();
       if ((isEarly && !isInTheWay) || (now < resident.staysUntilMicros() && !isShort(use))) {
@@ -188,13 +187,13 @@ public final class Eviction {
       if (residency.isInTransit(tenant) || unloader.isInUse(tenant)) {
         busy.add(tenant);
       } else if (!isInTheWay && unloader.wakeMicros(tenant) < now + SHORT_SILENCE_MICROS) {
-        resident.expectWorkUntil(now + REVIEW_MICROS);
+        resident.expectWorkUntil(now + REVIEW_MICROS); // It would be loaded again at once.
       } else if (isShort(use) || !stays(resident, now)) {
         leaving.put(tenant, new ArrayList<>());
         use = new BudgetUse(use.used() - bytes, use.capacity());
       }
     }
-    busy.forEach(tenant -> tenants.use(tenant, now));
+    busy.forEach(tenant -> tenants.use(tenant, now)); // They go to the end of the order.
     return seenBytes >= STEP_BYTES || seen == STEP_TENANTS_MAX;
   }
 
@@ -208,13 +207,12 @@ public final class Eviction {
       tenants.become(draining.id, Tenant.State.DRAINING, null);
       drainsUntilMicros = now + TURN_MICROS;
     }
-    unloader.endLongPolls(draining.id);
+    unloader.endLongPolls(draining.id); // They would keep it at work.
     if (!unloader.isAtWork(draining.id)) {
       leaving.put(draining.id, new ArrayList<>());
       draining = null;
     } else if (now >= drainsUntilMicros) {
-      // The next largest tenant is tried meanwhile.
-      draining.beginTurn(now);
+      draining.beginTurn(now); // Resets loadedMicros, so the next largest is tried meanwhile.
       residency.cancelDrain(draining.id);
       draining = null;
     }
@@ -223,12 +221,14 @@ public final class Eviction {
 
   /** The busy tenant that must give way to a waiting load, or end an overdraft; or null. */
   private Tenant largestInTheWay(long now) {
+    // The least size of a tenant that must give way; Long.MAX_VALUE if no wanted load lacks memory.
     long bytesMin = accounting.isExceeded() ? 0 : residency.admission.givesWayFromBytes;
     if (bytesMin == Long.MAX_VALUE || (tenants.loaded().size() == 1 && !residency.isAwaited())) {
       return null;
     }
     var largest =
         tenants.loaded().stream().mapToLong(tenant -> accounting.bytes(tenant.id)).max().orElse(0);
+    // While the largest still has its turn, no tenant of less than half its size leaves for it.
     return tenants.loaded().stream()
         .filter(tenant -> now - tenant.loadedMicros() >= TURN_MICROS)
         .filter(tenant -> accounting.bytes(tenant.id) >= Math.max(bytesMin, largest / 2))
@@ -241,7 +241,7 @@ public final class Eviction {
     if (use.used() > NEARLY_FULL * use.capacity()) {
       return FULL_SILENCE_MICROS;
     }
-    if (use.used() <= KEPT * use.capacity()) {
+    if (use.used() <= NEARLY_EMPTY * use.capacity()) {
       return Long.MAX_VALUE;
     }
     return isShort(use) ? SHORT_SILENCE_MICROS : SILENCE_MICROS;
@@ -249,7 +249,7 @@ public final class Eviction {
 
   /** Whether an idle tenant stays while memory is not short; records until when. */
   private boolean stays(Tenant resident, long now) {
-    resident.stayUntil(unloader.dormantMicros(resident.id));
+    resident.stayUntil(unloader.dormantMicros(resident.id)); // While metrics show its backlog.
     if (now >= resident.staysUntilMicros()
         && unloader.wakeMicros(resident.id) < now + SOON_MICROS) {
       resident.stayUntil(now + SOON_MICROS);
@@ -283,21 +283,22 @@ public final class Eviction {
   /** For tests: begins to unload a tenant that is not in use, however recent its last request. */
   public void unload(UUID tenant) {
     leaving.put(tenant, new ArrayList<>());
-    step(0);
-    reviewAtMicros = leaving.isEmpty() ? reviewAtMicros : 0;
+    unloadSome(/* wakeAtMicrosMin= */ 0);
+    reviewAtMicros = leaving.isEmpty() ? reviewAtMicros : 0; // The next pass unloads the rest.
   }
 
   /** Unloads the next queues of each tenant that leaves; false when all have to wait. */
-  private boolean step(long wakeAtMicrosMin) {
+  private boolean unloadSome(long wakeAtMicrosMin) {
     var queues = new LinkedHashSet<Queue>();
     var summaries = new LinkedHashMap<UUID, TenantSummary>();
     leaving.forEach(
         (tenant, sizes) -> {
           var next = unloader.nextQueues(tenant, STEP_BYTES);
-          var before = tenants.summary(tenant);
+          var before = tenants.summary(tenant); // Of the earlier steps; null in the first.
           // Since the last step, retention or a wakeup may have started a task.
           if (before == null || !unloader.isAtWork(tenant, next)) {
             var summary = unloader.summarize(tenant, next, wakeAtMicrosMin);
+            // The steps add up to one summary, which is null for a tenant without queues.
             summaries.put(
                 tenant, before != null ? before.plus(summary) : next.isEmpty() ? null : summary);
             next.stream().filter(queue -> !queue.awaited()).map(Size::of).forEach(sizes::add);

@@ -28,13 +28,12 @@ public final class LoadAdmission {
   /** The free heap that a tenant's next load waits for, after one that found too little. */
   private final Map<UUID, Long> neededBytes = new HashMap<>();
 
-  /** The heap of the largest tenant that waits for memory; else 0. */
-  private long lackingBytes;
+  private long lackingBytes; // The heap of the largest tenant that waits for memory, or 0.
 
   /**
-   * The size from which a busy tenant is unloaded for a load that requests wait for. Any tenant
-   * gives way to a small one; else only one of twice the size, so that two don't keep displacing
-   * each other.
+   * The size from which a busy tenant is unloaded for a wanted one; {@code Long.MAX_VALUE} if none
+   * waits. Any tenant gives way to a small one; else only one of twice the size, so that two don't
+   * keep displacing each other.
    */
   long givesWayFromBytes = Long.MAX_VALUE;
 
@@ -44,7 +43,7 @@ public final class LoadAdmission {
   }
 
   BudgetUse use() {
-    return accounting.use();
+    return accounting.use(); // The used and total heap for tenants.
   }
 
   /** Forgets the tenants that did not fit; those that still wait are checked again. */
@@ -56,15 +55,14 @@ public final class LoadAdmission {
   /**
    * Admits a tenant's load, or else notes the memory that it lacks. A tenant that can never fit is
    * admitted too, since waiting would not help: its read then exceeds its bound, and it is refused.
-   *
-   * @param isWanted requests wait for the tenant
    */
   boolean admit(UUID tenant, boolean isWanted, BudgetUse use) {
     long bytes = heapBytes(tenant);
     boolean mayUseReserve = (isWanted && isSmall(tenant)) || bytes > use.capacity();
     long available =
         availableBytes(use) - (mayUseReserve ? 0 : (long) (use.capacity() * OVERDRAFT / 2));
-    if (bytes < available || bytes >= availableBytes(use) + use.used()) {
+    boolean canNeverFit = bytes >= availableBytes(use) + use.used();
+    if (bytes < available || canNeverFit) {
       return true;
     }
     lackingBytes = Math.max(lackingBytes, bytes);
@@ -87,7 +85,7 @@ public final class LoadAdmission {
 
   /** Makes a tenant's next load wait for twice the memory that was too little. */
   void raiseEstimate(UUID tenant, long triedBytes) {
-    neededBytes.put(tenant, Math.min(neededBytesMax(), 2 * triedBytes + 1));
+    neededBytes.put(tenant, Math.min(neededBytesMax(), 2 * triedBytes + 1)); // Grows from 0 too.
   }
 
   void forgetEstimate(UUID tenant) {
@@ -95,7 +93,7 @@ public final class LoadAdmission {
   }
 
   private long neededBytesMax() {
-    return (long) (use().capacity() * (1 - OVERDRAFT));
+    return (long) (use().capacity() * (1 - OVERDRAFT)); // Estimates stay below the capacity.
   }
 
   boolean isSmall(UUID tenant) {

@@ -42,25 +42,27 @@ public record Removals(
     if (queue == null) {
       return false;
     }
-    // What was decided before is committed first; the deletion is a commit of its own.
-    committer.flush();
-    queue.groups.values().forEach(parked::endEmpty);
+    committer.flush(); // Commits what was decided before; the deletion is a commit of its own.
+    queue.groups.values().forEach(parked::endEmpty); // Ends its waiting pops.
     unloader.forget(Set.of(queue));
     commit.drop(queue);
-    appendWatch.drop(queue);
+    appendWatch.drop(queue); // Wakes its waiting fetches.
     directory.remove(queue);
     committer.flush();
     return true;
   }
 
-  /** Refuses a moving tenant's commands from now on, and commits all its state in memory. */
+  /**
+   * Refuses a moving tenant's commands from now on, and commits all its state in memory, so that
+   * its rows can be copied. With {@code gone} the move is over, and the refusal says so.
+   */
   public void shut(UUID tenant, boolean gone) throws SQLException {
     tenants.shut(tenant, gone);
     appendWatch.wakeIf(partition -> partition.tenant().equals(tenant));
-    history.flush();
-    leases.writeAll();
+    history.flush(); // The counts by minute.
+    leases.writeAll(); // Also those that relaxed durability has kept only in memory.
     committer.flush();
-    commit.checkpointCursors(tenant);
+    commit.checkpointCursors(tenant); // Brings the rows of its cursors up to date.
     committer.flush();
     for (var pop : parked.all(directory.groups())) {
       if (pop.tenant.equals(tenant)) {
@@ -87,7 +89,7 @@ public record Removals(
     return true;
   }
 
-  /** Unloads a tenant whose rows are to be deleted, after cancelling its background work. */
+  /** Like {@link #unload}, but first cancels long tasks, since the rows are to be deleted. */
   public boolean discard(UUID tenant) throws SQLException {
     directory.queuesOf(tenant).forEach(queue -> queue.activity.cancelWalks());
     directory.groupsOf(tenant, null).forEach(Group::cancelDeletion);
@@ -102,8 +104,8 @@ public record Removals(
     commit.change(SQL, "delete_unloaded_queues", tenant);
     commit.rows().summariesGone.add(tenant);
     committer.flush();
-    residency.leave(tenant, null);
-    queues.rowsLeft.set(true);
+    residency.leave(tenant, null); // No summary: it has no queues now.
+    queues.rowsLeft.set(true); // Tells retention to sweep the rows that belonged to them.
     return true;
   }
 }

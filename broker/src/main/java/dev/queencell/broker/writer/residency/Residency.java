@@ -37,16 +37,20 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Loads the queues of unloaded tenants into memory: on demand when their commands wait in the
- * inbox, and in the background when they have something due or no stored totals. {@link
- * LoadAdmission} decides whether they fit, and {@link Eviction} unloads them.
+ * inbox, and in the background when they have something due or no stored totals.
  *
- * <p>A load reads the rows on a thread and a database session of its own, and the writer then
- * builds the objects in steps. Tenants that arrive meanwhile share the next load, which takes the
- * same few statements for any number of them. Large tenants are loaded one by one in a second
- * <em>lane</em>, so that no smaller one waits for them. After a tenant that is not small, the
- * shared lane loads only small ones for a while, so tenants that keep displacing each other take a
- * bounded part of the CPU. If a load of several tenants fails, each is tried alone. The commands of
- * a tenant that fails alone are refused until its next try.
+ * <p>{@link #request} makes a tenant wanted, or a wakeup makes it due. After each pass, {@link
+ * #loadNext} picks those that {@link LoadAdmission} finds room for, and has their rows read on a
+ * thread and a database session of its own. {@link #build} then makes the objects, a step in each
+ * pass, and at last resumes the commands. If a load of several tenants fails, each is tried alone.
+ * The commands of a tenant that fails alone are refused until its next try.
+ *
+ * <p>There are two <em>lanes</em>, each with one load at a time. In the shared lane, tenants that
+ * arrive meanwhile share the next load, which takes the same few statements for any number of them.
+ * <em>Large</em> tenants go one by one through the other, so that no smaller one waits for them.
+ * After a load a lane <em>rests</em>: it begins no background load. After a tenant that is not
+ * <em>small</em> (256 KiB of heap at most), the shared lane also loads only small ones for a while,
+ * so tenants that keep displacing each other take a bounded part of the CPU.
  */
 public final class Residency {
   private static final Logger LOG = LoggerFactory.getLogger(Residency.class);
@@ -58,8 +62,7 @@ public final class Residency {
 
   private static final long BATCH_BYTES_MAX = 2L << 20;
 
-  /** A tenant that takes more heap is <em>large</em>. */
-  private static final long LARGE_BYTES = 8L << 20;
+  private static final long LARGE_BYTES = 8L << 20; // A tenant with more heap is large.
 
   /** A tenant is large too if its load reads more rows of uncompleted messages than this. */
   private static final int SHARED_OPEN_ROWS_MAX = 5_000;
@@ -70,8 +73,7 @@ public final class Residency {
    */
   private static final int BACKGROUND_TENANTS_MAX = 4;
 
-  /** The pause after a load, in multiples of the load's duration. */
-  private static final int REST_FACTOR = 2;
+  private static final int REST_FACTOR = 2; // A rest, in multiples of the load's duration.
 
   /** How long a failed tenant is refused, in multiples of its load's duration, and at least. */
   private static final int FAILURE_REST_FACTOR = 20;
@@ -79,8 +81,8 @@ public final class Residency {
   private static final long FAILURE_REST_MICROS_MIN = 10 * SECOND_MICROS;
 
   /**
-   * The pause after a background load, with its longest length. Most of these follow a start, when
-   * the compiler needs the CPU too, and a cell at its cap holds up every request.
+   * The longer rest after a background load, and its bound. Most such loads follow a start, when
+   * the JIT compiler needs the CPU too, and a broker at its CPU limit holds up every request.
    */
   private static final int BACKGROUND_REST_FACTOR = 8;
 
@@ -99,8 +101,8 @@ public final class Residency {
   final LoadAdmission admission;
   private final Function<TenantRows, TenantLoader> newLoader;
   private final TenantUnloader unloader;
-  private final BacklogSamples samples;
-  private final TenantHooks hooks;
+  private final BacklogSamples samples; // The backlog charts, which skip unloaded tenants.
+  private final TenantHooks hooks; // Keeps an unloaded tenant's HTTP deliveries on time.
   private final Lane sharedLane;
   private final Lane largeLane;
 
@@ -119,10 +121,9 @@ public final class Residency {
   /** The tenants whose load has failed, and which therefore share none with others. */
   private final Set<UUID> loadedAlone = new HashSet<>();
 
-  private final Map<UUID, CompletableFuture<Void>> quickLoads = new HashMap<>();
+  private final Map<UUID, CompletableFuture<Void>> quickLoads = new HashMap<>(); // See loadIfQuick.
 
-  /** The next pass may be able to start a load. */
-  private boolean news;
+  private boolean mayStartLoad; // Something has changed since loads were last planned.
 
   /** Runs loads one after another on its own reader, and holds the state of the current one. */
   private static final class Lane {
@@ -131,14 +132,13 @@ public final class Residency {
     /** The tenants of the load under way, with the summaries that they had before it. */
     Map<UUID, TenantSummary> batch = Map.of();
 
-    /** Null unless the rows have been read. */
-    TenantLoader loader;
+    TenantLoader loader; // Null until the rows have been read.
 
-    boolean isBackground;
+    boolean isBackground; // No request waited for the load when it began.
     long beginMicros;
-    long bytesMax;
+    long bytesMax; // The read is aborted if its rows would take more heap.
     long restMicrosMin;
-    long backgroundAtMicros;
+    long backgroundAtMicros; // When the rest ends.
     long smallOnlyUntilMicros;
 
     Lane(ColdReader reader) {
@@ -174,8 +174,8 @@ public final class Residency {
   }
 
   /**
-   * Marks all stored tenants as unloaded, before the writer starts. Those with a group that an
-   * alert may be about are loaded in the background, since a summary has no series of groups.
+   * Marks all stored tenants as unloaded, before the writer starts. One with an active group that
+   * has due messages is due at once (time 0): alerts need metrics by group, and a summary has none.
    */
   public void begin(Snapshot snapshot) throws SQLException {
     long now = clock.now();
@@ -198,9 +198,9 @@ public final class Residency {
   /** Notes a tenant that has no queue in memory; a null summary for one without queues. */
   public void leave(UUID tenant, TenantSummary summary) {
     if (summary == null) {
-      unloader.dropSeries(tenant);
+      unloader.dropSeries(tenant); // The metrics that were kept for its unloaded queues.
     }
-    forget(tenant);
+    clearLoadState(tenant);
     samples.unloading(tenant);
     tenants.become(tenant, summary == null ? State.EMPTY : State.UNLOADED, summary);
     hooks.unloaded(tenant, summary);
@@ -209,7 +209,7 @@ public final class Residency {
     }
   }
 
-  /** Schedules a background load of a tenant, if it is unloaded. */
+  /** Sets the time of an unloaded tenant's background load; {@code Long.MAX_VALUE} for never. */
   public void wakeAt(UUID id, long micros) {
     if (tenants.isUnloaded(id)) {
       cancelWake(id);
@@ -235,19 +235,19 @@ public final class Residency {
     }
   }
 
-  /** Clears the state of a tenant's next load, and resumes its commands. */
-  private void forget(UUID id) {
+  /** Forgets a tenant's wakeup and what earlier failures left, and resumes its commands. */
+  private void clearLoadState(UUID id) {
     var tenant = tenants.find(id);
     if (tenant != null) {
       cancelWake(id);
       loadedAlone.remove(id);
       admission.forgetEstimate(id);
       tenant.forgetRefusal();
-      release(id);
+      stopWaiting(id);
     }
   }
 
-  private void release(UUID tenant) {
+  private void stopWaiting(UUID tenant) {
     large.remove(tenant);
     wanted.remove(tenant);
     inbox.resume(tenant);
@@ -276,14 +276,15 @@ public final class Residency {
   public boolean request(UUID tenant) {
     long now = clock.now();
     if (!tenants.isUnloaded(tenant)) {
-      return tenants.use(tenant, now) != null || tenants.state(tenant) != State.DRAINING;
+      tenants.use(tenant, now); // Ends its silence.
+      return tenants.state(tenant) != State.DRAINING;
     }
     var refusal = tenants.find(tenant).refusal();
     if (tenants.moveRefusal(tenant) != null || (refusal != null && now < refusal.untilMicros())) {
-      return true;
+      return true; // It will be refused: the tenant moves, or its load has just failed.
     }
     noteIfLarge(tenant);
-    news |= wanted.putIfAbsent(tenant, now) == null;
+    mayStartLoad |= wanted.putIfAbsent(tenant, now) == null;
     return false;
   }
 
@@ -294,7 +295,7 @@ public final class Residency {
     }
     var refusal = tenants.find(tenant).refusal();
     // Without a refusal, the command was admitted because of a move that has ended since.
-    return refusal == null ? EngineUnavailableException.moving(false) : refusal.why();
+    return refusal == null ? EngineUnavailableException.moving(/* gone= */ false) : refusal.why();
   }
 
   public boolean hasFailed(UUID tenant) {
@@ -322,63 +323,63 @@ public final class Residency {
 
   /** Whether {@link #build} or {@link #loadNext} has something to do now. */
   public boolean hasNews() {
-    return news || isBuilding();
+    return mayStartLoad || isBuilding();
   }
 
   /** Starts the loads that are due, between two commits; they read once those are durable. */
   public void loadNext(Executor whenDurable) {
-    askNext();
+    planLoads();
     sharedLane.reader.start(whenDurable);
     largeLane.reader.start(whenDurable);
   }
 
-  private void askNext() {
-    news = false;
-    admission.beginRound();
+  private void planLoads() {
+    mayStartLoad = false;
+    admission.beginRound(); // Clears its demand on Eviction, which the checks below renew.
     if (wanted.isEmpty() && due.isEmpty()) {
       return;
     }
-    var use = admission.use();
+    var use = admission.use(); // The used and total heap for tenants.
     long now = commit.nowMicros();
-
     if (sharedLane.batch.isEmpty()) {
-
-      boolean rests = now < sharedLane.smallOnlyUntilMicros;
-      List<UUID> ids = rests ? List.of() : batch(wanted.keySet(), BATCH_TENANTS_MAX, use);
+      // The first of these that yields a batch: wanted tenants, small wanted ones, due ones.
+      boolean smallOnly = now < sharedLane.smallOnlyUntilMicros;
+      List<UUID> ids = smallOnly ? List.of() : batch(wanted.keySet(), BATCH_TENANTS_MAX, use);
       if (ids.isEmpty()) {
         var small = wanted.keySet().stream().filter(admission::isSmall).toList();
         ids = batch(small, BATCH_TENANTS_MAX, use);
       }
-      boolean isSlow = ids.isEmpty() && Eviction.isShort(use);
-      if (ids.isEmpty() && !rests && now >= sharedLane.backgroundAtMicros) {
+      // While memory is short, background loads are spaced out, since they displace tenants.
+      long restMicrosMin = ids.isEmpty() && Eviction.isShort(use) ? SECOND_MICROS / 2 : 0;
+      if (ids.isEmpty() && !smallOnly && now >= sharedLane.backgroundAtMicros) {
         ids = batch(due, BACKGROUND_TENANTS_MAX, use);
       }
       long bytesMax = Math.min(LARGE_BYTES, LoadAdmission.availableBytes(use));
-      load(sharedLane, ids, bytesMax, isSlow ? SECOND_MICROS / 2 : 0);
+      load(sharedLane, ids, bytesMax, restMicrosMin);
     }
     if (largeLane.batch.isEmpty() && !large.isEmpty()) {
       loadLarge(use, now >= largeLane.backgroundAtMicros);
     }
   }
 
-  private void loadLarge(BudgetUse use, boolean ofBackgroundToo) {
+  private void loadLarge(BudgetUse use, boolean mayLoadDue) {
     var waiting = new ArrayList<>(large);
-    waiting.sort(Comparator.comparing(tenant -> !wanted.containsKey(tenant)));
+    waiting.sort(Comparator.comparing(tenant -> !wanted.containsKey(tenant))); // Wanted ones first.
     for (var tenant : waiting) {
-      if ((ofBackgroundToo || wanted.containsKey(tenant)) && checkCapacity(tenant, use)) {
-        load(largeLane, List.of(tenant), LoadAdmission.availableBytes(use), 0);
+      if ((mayLoadDue || wanted.containsKey(tenant)) && mayReadNow(tenant, use)) {
+        load(largeLane, List.of(tenant), LoadAdmission.availableBytes(use), /* restMicrosMin= */ 0);
         return;
       }
     }
   }
 
   /** Whether to read a tenant now: not while it moves, or fits only after others are unloaded. */
-  private boolean checkCapacity(UUID tenant, BudgetUse use) {
+  private boolean mayReadNow(UUID tenant, BudgetUse use) {
     if (isInTransit(tenant)) {
       return false;
     }
     if (tenants.moveRefusal(tenant) != null) {
-      forget(tenant);
+      clearLoadState(tenant); // It moves, so its commands go on to their refusal.
       return false;
     }
     if (admission.admit(tenant, wanted.containsKey(tenant), use)) {
@@ -394,6 +395,7 @@ public final class Residency {
     inbox.resume(tenant);
   }
 
+  /** For a tenant that does not fit yet: its commands wait for a while, and are then refused. */
   private void refuseIfOverdue(UUID tenant) {
     endQuickLoad(tenant);
     long now = commit.nowMicros();
@@ -405,7 +407,7 @@ public final class Residency {
 
   private void refuse(UUID tenant, EngineUnavailableException why, long untilMicros) {
     tenants.find(tenant).refuse(why, untilMicros);
-    release(tenant);
+    stopWaiting(tenant);
   }
 
   /** The first of some tenants, as many as a shared load takes. */
@@ -414,12 +416,13 @@ public final class Residency {
     long bytes = 0;
     var first = ids.stream().filter(tenant -> !large.contains(tenant)).limit(tenantsMax).toList();
     for (var tenant : first) {
-      if (!checkCapacity(tenant, use)) {
-        // Tenants behind the first ones may be next now.
-        news |= !ids.contains(tenant);
+      if (!mayReadNow(tenant, use)) {
+        // If the check has dropped it from ids, tenants behind the first ones may be next now.
+        mayStartLoad |= !ids.contains(tenant);
         continue;
       }
       long heapBytes = tenants.summary(tenant).heapBytes();
+      // One that must be loaded alone counts as more than a full batch.
       bytes += loadedAlone.contains(tenant) ? BATCH_BYTES_MAX + 1 : heapBytes;
       if (!batch.isEmpty()
           && bytes > Math.min(BATCH_BYTES_MAX, LoadAdmission.availableBytes(use))) {
@@ -443,10 +446,11 @@ public final class Residency {
     lane.bytesMax = bytesMax;
     long openRowsMax = lane == sharedLane ? SHARED_OPEN_ROWS_MAX : Long.MAX_VALUE;
     lane.reader.ask(
-        Payer.BROKER_ITSELF,
+        Payer.BROKER_ITSELF, // The read counts against no tenant's turns.
         session -> read(session, ids, bytesMax, openRowsMax),
         read -> {
           if (read.failure == null) {
+            // A SavedQueue is stale once its queue is in memory, so its row is deleted.
             commit.rows().savedQueuesGone.addAll(read.rows.savedIds);
             lane.loader = newLoader.apply(read.rows);
           } else {
@@ -479,30 +483,30 @@ public final class Residency {
       return;
     }
     try {
-      boolean isWhole = lane.loader.step(rowsMax);
+      boolean isFinished = lane.loader.step(rowsMax);
+      // The loader sets wakeups before it has finished; the charts need the backlog before any run.
       if (lane.loader.isRestored) {
         lane.batch.keySet().forEach(id -> samples.fillIn(tenants.find(id)));
       }
-      if (!isWhole) {
-        // From here on the queues count in the sums, and wakeups may change them.
+      if (!isFinished) {
+        // From here on the built queues count in the tenant's totals, so the summary must not.
         lane.batch.keySet().forEach(id -> replaceSummary(id, State.LOADING, TenantSummary.UNKNOWN));
         return;
       }
     } catch (RuntimeException e) {
-      unloader.unload(lane.batch.keySet());
-
+      unloader.unload(lane.batch.keySet()); // Frees what was built.
       failed(lane, e);
       return;
     }
     long now = commit.nowMicros();
     for (var tenant : lane.batch.keySet()) {
       boolean isAsked = wanted.containsKey(tenant);
-      forget(tenant);
+      clearLoadState(tenant);
       replaceSummary(tenant, unloader.hasQueues(tenant) ? State.LOADED : State.EMPTY, null);
       hooks.loaded(tenant);
-      var resident = tenants.use(tenant, now);
+      var resident = tenants.use(tenant, now); // Null for a tenant without queues.
       if (resident != null) {
-        resident.loaded(now, isAsked);
+        resident.loaded(now, isAsked); // Eviction may take one that nobody asked for sooner.
       }
     }
     end(lane);
@@ -510,7 +514,7 @@ public final class Residency {
 
   private void replaceSummary(UUID tenant, State state, TenantSummary summary) {
     if (tenants.summary(tenant).isKnown()) {
-      commit.rows().summariesGone.add(tenant);
+      commit.rows().summariesGone.add(tenant); // Deletes the stored summary.
     }
     unloader.dropSeries(tenant);
     tenants.become(tenant, state, summary);
@@ -520,13 +524,13 @@ public final class Residency {
     lane.batch.keySet().forEach(id -> tenants.become(id, State.UNLOADED, tenants.summary(id)));
     var tenant = lane.batch.keySet().iterator().next();
     if (lane.batch.size() > 1) {
-      loadedAlone.addAll(lane.batch.keySet());
+      loadedAlone.addAll(lane.batch.keySet()); // Which one is at fault is unknown.
     } else if (lane == sharedLane && cause instanceof TenantRows.TooLargeException) {
-      large.add(tenant);
+      large.add(tenant); // The other lane tries it next.
       endQuickLoad(tenant);
     } else if (cause instanceof TenantRows.TooLargeException
         && admission.mayFitLater(tenant, lane.bytesMax)) {
-      admission.raiseEstimate(tenant, lane.bytesMax);
+      admission.raiseEstimate(tenant, lane.bytesMax); // It waits until Eviction makes room.
     } else {
       LOG.error(
           "tenant {} can't be loaded, and its requests are refused: {}", tenant, cause.toString());
@@ -543,7 +547,7 @@ public final class Residency {
     end(lane);
   }
 
-  /** Frees a lane and begins its pauses; the pass that ends a pause starts the next load. */
+  /** Frees a lane and begins its rest. An empty wakeup causes a pass, which plans the next load. */
   private void end(Lane lane) {
     long tookMicros = clock.now() - lane.beginMicros;
     if (lane.batch.values().stream()

@@ -18,36 +18,33 @@ import java.util.Map;
 
 /**
  * Serializes and restores the state of a queue that changes too often to be written with each
- * commit, but whose loss clients could notice: the order in which partitions are served, the times
- * of last use, and the holders of leases. It is saved when the queue is unloaded and, up to a total
- * size, when the broker stops. A crash loses it, so no delivery guarantee may depend on it.
+ * commit, but whose loss clients could notice: the order in which partitions are served (each
+ * group's <em>rotation</em>), the times of last use, and the holders of leases. It is saved when
+ * the queue is unloaded and, up to a total size, when the broker stops. A crash loses it, so no
+ * delivery guarantee may depend on it. It includes the open messages, so a load skips their rows.
  *
- * <p>It also includes the in-memory state of the uncompleted messages, so that a load reads none of
- * their rows. To restore: {@code open}, {@code restoreNext} until false, {@code restoreCursors}.
+ * <p>The bytes are: the format, {@code filledOrder}, entries up to {@code END}, and the cursors'
+ * details. To restore: {@code open}, {@code restoreNext} until false, {@code restoreCursors}.
  *
- * @param filledOrder the ids of the partitions with messages, in the order in which they got their
- *     first
+ * @param filledOrder the ids of the partitions with messages, in the order of their first message
  */
 record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRotation) {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
   private static final int FORMAT = 9;
 
-  /** The format of 0.7 to 0.9, which marks no offloaded redelivery as returned. */
+  /** The format of 0.7 to 0.9, read alike: its cursors only mark no redelivery as returned. */
   private static final int FORMAT_WITHOUT_RETURNED = 8;
 
-  /**
-   * The format of 0.6, which lacks only the rotation's place. It is read so that lease holders are
-   * kept.
-   */
+  /** The format of 0.6, which lacks only the rotation's place; read to keep lease holders. */
   private static final int FORMAT_WITHOUT_ROTATION = 7;
 
   /** The record types of a saved state. None sets a wakeup, so a load restores them in steps. */
   private enum Entry {
-    PARTITION,
-    GROUP,
-    UNWRITTEN_CURSOR,
-    READY_CURSOR,
-    END
+    PARTITION, // Its times, and whether retention waits for a group there.
+    GROUP, // Its own state, and its rotation's place.
+    UNWRITTEN_CURSOR, // A cursor that has no row, with its position.
+    READY_CURSOR, // A cursor that waits for a pop; these come in the order of their turns.
+    END // Has the queue's rank among those that share pops by namespace or task.
   }
 
   private static final List<Entry> ENTRIES = List.of(Entry.values());
@@ -62,9 +59,9 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
         new StateOutput()
             .number(FORMAT)
             .numbers(filled.stream().mapToLong(one -> one.id).toArray());
-    var detailed = new ArrayList<GroupCursor>();
+    var detailed = new ArrayList<GroupCursor>(); // Those with details for restoreCursors.
     for (var partition : queue.partitions.values()) {
-      queue.activity.storeIfIdleWithBacklog(partition);
+      queue.activity.storeIfIdleWithBacklog(partition); // Else a load would count it as busy.
       if (partition.usedAtSeconds() != 0
           || Appointment.waitsForGroup(partition)
           || queue.options().delaysMessages()) {
@@ -75,8 +72,8 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
             .flag(Appointment.waitsForGroup(partition));
       }
       for (var cursor : partition.cursors()) {
-        if (!cursor.stored().hasRow() && !cursor.dirty()) {
-          name(begin(out, Entry.UNWRITTEN_CURSOR), cursor).number(cursor.committed());
+        if (!cursor.stored().hasRow() && !cursor.dirty()) { // The commit stores a dirty one.
+          identify(begin(out, Entry.UNWRITTEN_CURSOR), cursor).number(cursor.committed());
         }
         if (cursor.stored().hasStateToSave()) {
           detailed.add(cursor);
@@ -87,9 +84,9 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
       group.save(begin(out, Entry.GROUP).number(group.id));
       group.rotation.save(out);
       for (var cursor : group.rotation.cursors()) {
-        if (!cursor.gone()) {
-          name(begin(out, Entry.READY_CURSOR), cursor)
-              .number(FilledPartitions.countAhead(filled, cursor))
+        if (!cursor.gone()) { // Not deleted.
+          identify(begin(out, Entry.READY_CURSOR), cursor)
+              .number(FilledPartitions.countAhead(filled, cursor)) // Unread ones may go first.
               .flag(group.rotation.isChosen(cursor));
         }
       }
@@ -100,7 +97,7 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
             .thenComparingLong(cursor -> cursor.partition.id));
     begin(out, Entry.END)
         .number(queue.served())
-        .each(detailed, cursor -> cursor.stored().save(name(out, cursor)));
+        .each(detailed, cursor -> cursor.stored().save(identify(out, cursor)));
     rows.savedQueues.add(new SavedQueueRow(queue.id, out.toBytes()));
   }
 
@@ -108,7 +105,7 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
     return out.number(ENTRIES.indexOf(entry));
   }
 
-  private static StateOutput name(StateOutput out, GroupCursor cursor) {
+  private static StateOutput identify(StateOutput out, GroupCursor cursor) {
     return out.number(cursor.partition.id).number(cursor.group.id);
   }
 
@@ -151,8 +148,7 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
     if (hasRotation) {
       group.rotation.restore(in);
     } else {
-      // Skips a position by write time and name.
-      var _ = in.number();
+      var _ = in.number(); // Skips that format's position, a write time and a name.
       var _ = in.text();
     }
   }

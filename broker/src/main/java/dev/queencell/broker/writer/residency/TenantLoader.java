@@ -22,15 +22,18 @@ import java.util.function.Consumer;
 
 /**
  * Builds the in-memory queues of some tenants from their database rows, in steps between which the
- * writer serves other tenants. Nothing may act on a half-built tenant. So the objects are created
- * first, without any wakeup. One step then restores all leases and uncompleted messages with their
- * deadlines. Later steps offer the remaining partitions to pops, and schedule all for retention. A
- * live lease stays with its holder for its remaining time, and one that has ended meanwhile expires
- * now.
+ * writer serves other tenants. Nothing may act on a half-built tenant, so there are three stages:
+ *
+ * <ol>
+ *   <li>The objects are created, without any wakeup.
+ *   <li>One step restores all leases and open messages with their deadlines. A live lease stays
+ *       with its holder for its remaining time, and one that has ended meanwhile expires now.
+ *   <li>Each partition is <em>activated</em>: offered to pops, and scheduled for retention.
+ * </ol>
  */
 public final class TenantLoader {
   private final QueueDirectory directory;
-  private final PagedQueues paged;
+  private final PagedQueues paged; // Keeps the totals of partitions that stay on disk.
   private final Cursors cursors;
   private final Subscriptions subscriptions;
   private final RetentionSchedule retention;
@@ -41,15 +44,13 @@ public final class TenantLoader {
   private final Map<Long, Group> groups = new HashMap<>();
   private final Map<Long, Partition> partitions = new HashMap<>();
 
-  // What is left for the later steps.
-  private final ArrayDeque<CursorRow> leased = new ArrayDeque<>();
-  private final ArrayDeque<Partition> unwatched = new ArrayDeque<>();
-  private final ArrayDeque<SavedQueue> saved;
+  private final ArrayDeque<CursorRow> leased = new ArrayDeque<>(); // Left for stage 2.
+  private final ArrayDeque<Partition> inactive = new ArrayDeque<>(); // Left for stage 3.
+  private final ArrayDeque<SavedQueue> saved; // Those with entries left, in stage 1.
 
-  /** Whether all stored state is in memory, and its wakeups are set. */
-  boolean isRestored;
+  boolean isRestored; // Stage 2 is over: all stored state is in memory, with its wakeups.
 
-  private int stepRowsLeft;
+  private int stepRowsLeft; // The work that this step may still do, counted in rows.
 
   public TenantLoader(
       QueueDirectory directory,
@@ -73,31 +74,31 @@ public final class TenantLoader {
   boolean step(int rowsMax) {
     stepRowsLeft = rowsMax;
     boolean isBuilt =
-        drain(rows.queues, row -> queues.put(row.id(), directory.load(row)))
-            && drain(rows.groups, this::addGroup)
-            && drain(rows.paging, row -> paged.load(directory, queues.get(row.queueId()), row))
-            && drain(rows.partitions, this::addPartition)
-            && drain(rows.cursors, this::addCursor)
+        takeSome(rows.queues, row -> queues.put(row.id(), directory.load(row)))
+            && takeSome(rows.groups, this::addGroup)
+            && takeSome(rows.paging, row -> paged.load(directory, queues.get(row.queueId()), row))
+            && takeSome(rows.partitions, this::addPartition)
+            && takeSome(rows.cursors, this::addCursor)
             && restoreSavedEntries();
     if (isBuilt && !isRestored) {
       isRestored = true;
-      restore();
+      restoreWithWakeups();
     }
-    if (!isBuilt || !drain(unwatched, this::watch)) {
+    if (!isBuilt || !takeSome(inactive, this::activate)) {
       return false;
     }
     queues.values().forEach(queue -> queue.activity.loaded());
     groups.values().stream()
-        .filter(Group::isSeedingInterrupted)
-        .forEach(group -> subscriptions.seed(group, false));
+        .filter(Group::isSeedingInterrupted) // Its start offsets were still being placed.
+        .forEach(group -> subscriptions.seed(group, /* isNew= */ false));
     groups.values().stream()
         .filter(group -> group.isQueueMode() && !rows.saved.containsKey(group.queue.id))
-        .forEach(group -> group.rotation.sort(rows.nextMicros));
+        .forEach(group -> group.rotation.sort(rows.nextMicros)); // Restores an SQS FIFO order.
     return true;
   }
 
   /** Takes as many as the step allows; true when none is left. */
-  private <T> boolean drain(ArrayDeque<T> left, Consumer<T> each) {
+  private <T> boolean takeSome(ArrayDeque<T> left, Consumer<T> each) {
     for (; stepRowsLeft > 0 && !left.isEmpty(); stepRowsLeft--) {
       each.accept(left.remove());
     }
@@ -113,11 +114,8 @@ public final class TenantLoader {
     return saved.isEmpty();
   }
 
-  private void restore() {
-
-    for (var row : leased) {
-      cursor(row.partitionId(), row.groupId()).stored().load(row);
-    }
+  private void restoreWithWakeups() {
+    leased.forEach(row -> cursor(row.partitionId(), row.groupId()).stored().load(row));
     while (!rows.openMessages.isEmpty()) {
       var row = rows.openMessages.remove();
       withStored(row.partitionId(), row.groupId(), stored -> stored.load(row, clock.now()));
@@ -126,16 +124,16 @@ public final class TenantLoader {
     for (var row : rows.retries) {
       withStored(row.partitionId(), row.groupId(), stored -> stored.load(row));
     }
-    for (var row : rows.rates) {
+    for (var row : rows.rates) { // The logs of rate limits.
       withStored(row.partitionId(), row.groupId(), stored -> stored.load(row, clock.now()));
     }
     rows.saved.forEach((id, state) -> state.restoreCursors(queues.get(id), groups));
     rows.deadLetters.forEach(this::addDeadLetters);
-    // A tenant without queues does not become resident, and so would never be unloaded.
+    // Partition ids from before a move. A tenant without queues keeps none: it is never unloaded.
     rows.formerIds.forEach(
         (tenant, ids) ->
             directory.formerIds.load(tenant, directory.poppedOf(tenant).isEmpty() ? null : ids));
-    queues.values().forEach(retention::followGrace);
+    queues.values().forEach(retention::followGrace); // Retention is lenient after an upgrade.
   }
 
   private void addGroup(GroupRow row) {
@@ -152,18 +150,19 @@ public final class TenantLoader {
       return;
     }
     var partition = new Partition(queue, row, stored.contents());
-    new DueTimes(partition).load(stored.lastDueMicros());
+    new DueTimes(partition).load(stored.lastDueMicros()); // When its last delay ends.
     directory.add(partition);
-    queue.activity.load(partition, stored.idleOffset());
+    queue.activity.load(partition, stored.idleOffset()); // Whether it counts as having work.
     partitions.put(partition.id, partition);
-    stepRowsLeft -= queue.filled.subscribers().size();
-    unwatched.add(partition);
+    stepRowsLeft -= queue.filled.subscribers().size(); // Each subscribed group adds work.
+    inactive.add(partition);
   }
 
   private void addDeadLetters(StoredQueues.DeadLetterSum sum) {
     var queue = queues.get(sum.queueId());
     if (queue != null && !queue.awaited()) {
       directory.addDeadLetterBytes(queue, sum.bytes());
+      // Partition 0 stands for all paged-out ones. The others add to the queue's count below.
       queue.deadLetters.addAndGet(
           sum.partitionId() == 0 && queue.pagedOut().count() > 0 ? sum.count() : 0);
     }
@@ -180,9 +179,9 @@ public final class TenantLoader {
       return;
     }
     var cursor = cursors.add(group, partition, row.committed());
-    cursor.stored().builtFrom(row);
+    cursor.stored().builtFrom(row); // Notes only that it has a row.
     if (row.leaseUntilMicros() != 0) {
-      leased.add(row);
+      leased.add(row); // Loading a lease sets a wakeup.
     } else {
       cursor.stored().load(row);
     }
@@ -195,6 +194,7 @@ public final class TenantLoader {
     return group == null || partition == null ? null : partition.cursor(group);
   }
 
+  /** Passes on the part of a cursor that reads and writes its rows, unless the cursor is gone. */
   private void withStored(long partitionId, long groupId, Consumer<StoredCursor> action) {
     var cursor = cursor(partitionId, groupId);
     if (cursor != null) {
@@ -202,24 +202,23 @@ public final class TenantLoader {
     }
   }
 
-  private void watch(Partition partition) {
-    // In a crowded queue, watching the first partition lets retention delete the empty ones.
+  private void activate(Partition partition) {
+    // It may be gone: in a crowded queue, activating one lets retention delete the empty ones.
     if (directory.isThere(partition)) {
       boolean isSaved = rows.saved.containsKey(partition.queue.id);
       if (!isSaved && partition.isReadByName()) {
-        // No row has the time of its last pop.
-        partition.usedAt(clock.now());
+        partition.usedAt(clock.now()); // Only a SavedQueue has the time of its last pop.
       }
       retention.watchLoaded(partition);
-      partition.queue.activity.follow(partition);
+      partition.queue.activity.follow(partition); // Finds out whether it is idle.
       for (var group : partition.queue.filled.subscribers()) {
         stepRowsLeft--;
         if (!isSaved) {
-          cursors.addIfNeeded(group, partition);
+          cursors.addIfNeeded(group, partition); // Most cursors are made only when read.
         }
       }
       for (var cursor : partition.cursors()) {
-        cursor.stored().loaded(isSaved);
+        cursor.stored().loaded(isSaved); // Makes it ready for pops, or sets its wakeup.
       }
     }
   }

@@ -36,9 +36,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The database rows that a load needs for some tenants, read off the writer's thread. The read is
- * aborted as soon as the tenants' estimated heap exceeds a limit, so that a large tenant can't
- * exhaust it.
+ * The database rows that a load needs for some tenants; the constructor reads them, off the
+ * writer's thread. It stops as soon as their estimated heap exceeds a limit, so that a large tenant
+ * can't exhaust the heap. The {@code _BYTES} constants estimate the object that a row becomes.
  */
 public final class TenantRows {
   /** Most uncompleted messages without a lease get no object: only their rows count, briefly. */
@@ -51,22 +51,23 @@ public final class TenantRows {
   final ArrayDeque<CursorRow> cursors = new ArrayDeque<>();
   final ArrayDeque<OpenRow> openMessages = new ArrayDeque<>();
 
-  final ArrayDeque<PagingRow> paging = new ArrayDeque<>();
-  final List<RateRow> rates = new ArrayList<>();
-  final List<RetryRow> retries = new ArrayList<>();
-  final Map<CursorId, DeferredSummary> deferred = new LinkedHashMap<>();
+  final ArrayDeque<PagingRow> paging = new ArrayDeque<>(); // Totals of partitions not loaded.
+  final List<RateRow> rates = new ArrayList<>(); // The cursors' logs for rate limits.
+  final List<RetryRow> retries = new ArrayList<>(); // Retry states of leased ranges.
   final List<DeadLetterSum> deadLetters = new ArrayList<>();
+
+  /** For each cursor, totals of the open messages that wait only in their rows. */
+  final Map<CursorId, DeferredSummary> deferred = new LinkedHashMap<>();
 
   /** By partition of a FIFO queue, the time of the next new message where it is not the oldest. */
   final Map<Long, Long> nextMicros = new HashMap<>();
 
-  /** For each tenant its former partition ids; null without any. */
+  /** For each tenant, the ids that its partitions had before a move; null without any. */
   final Map<UUID, FormerIds.Table> formerIds = new HashMap<>();
 
-  /** The saved states by queue, and the queues that have one in any format. */
-  final Map<Long, SavedQueue> saved = new LinkedHashMap<>();
+  final Map<Long, SavedQueue> saved = new LinkedHashMap<>(); // By queue; only known formats.
 
-  final List<Long> savedIds = new ArrayList<>();
+  final List<Long> savedIds = new ArrayList<>(); // Queues with a saved state of any format.
   private long bytesLeft;
   private long openRowsLeft;
 
@@ -81,10 +82,7 @@ public final class TenantRows {
     }
   }
 
-  /**
-   * @throws TooLargeException when the tenants would take more than {@code bytesMax} of heap, or
-   *     have more than {@code openRowsMax} rows of open messages to read
-   */
+  /** Throws {@link TooLargeException} beyond either bound: heap, or rows of open messages. */
   TenantRows(StoredQueues stored, List<UUID> tenants, long bytesMax, long openRowsMax)
       throws SQLException {
     openRowsLeft = openRowsMax;
@@ -112,7 +110,7 @@ public final class TenantRows {
     }
   }
 
-  /** Puts the partitions in their saved order: pops first visit them as they were built. */
+  /** Orders the partitions as saved, and the rest by id: pops first visit them as built. */
   private void sortPartitions() {
     var byId =
         partitions.stream()
@@ -125,7 +123,7 @@ public final class TenantRows {
         int at = Arrays.binarySearch(ids, id);
         if (at >= 0) {
           partitions.add(byId[at]);
-          byId[at] = null;
+          byId[at] = null; // Placed already.
         }
       }
     }
@@ -156,12 +154,12 @@ public final class TenantRows {
         row -> cursors.add(counted(row, SPAN_CURSOR_BYTES)),
         row -> rates.add(counted(row, row.log().length)),
         retries::add);
-    var unsaved =
+    var unsaved = // A SavedQueue has the open messages of the other groups.
         groups.stream()
             .filter(row -> !saved.containsKey(row.queueId()))
             .map(GroupRow::id)
             .collect(Collectors.toSet());
-    // A cursor with open messages has handed out an offset.
+    // Only a cursor that has ever handed out an offset (leaseEnd >= 0) can have open messages.
     var withOpenMessages =
         cursors.stream()
             .filter(row -> row.leaseEnd() >= 0 && unsaved.contains(row.groupId()))
@@ -191,19 +189,19 @@ public final class TenantRows {
             .filter(row -> SqsCommands.isFifo(row.name()) && !saved.containsKey(row.id()))
             .map(QueueRow::id)
             .collect(Collectors.toSet());
-    var receivers =
+    var receivers = // SQS receives pop as the default group, QUEUE_MODE.
         groups.stream()
             .filter(row -> fifo.contains(row.queueId()) && row.name().equals(PopRequest.QUEUE_MODE))
             .map(GroupRow::id)
             .collect(Collectors.toSet());
-    var offsets = new HashMap<Long, Long>();
+    var offsets = new HashMap<Long, Long>(); // By partition, the first never delivered.
     for (var row : cursors) {
       if (receivers.contains(row.groupId())) {
         offsets.put(row.partitionId(), Math.max(row.committed(), row.leaseEnd()) + 1);
       }
     }
     if (!offsets.isEmpty()) {
-      for (var one : partitions) {
+      for (var one : partitions) { // Keeps the offsets of stored messages other than the oldest.
         var contents = one.contents();
         offsets.computeIfPresent(
             one.row().id(),

@@ -29,7 +29,8 @@ import java.util.function.ToLongFunction;
 
 /**
  * Removes the queues of tenants from memory, between two commits. Their database rows, and a {@link
- * SavedQueue} for each queue, keep all state that a client could notice.
+ * SavedQueue} for each queue, keep all state that a client could notice. {@link Eviction} calls, in
+ * order: {@link #nextQueues}, {@link #summarize}, {@link #save} and {@code unload}.
  *
  * @param queueWakeMicros when a queue next has work beside that of its partitions in memory
  * @param isWaitedFor whether a tenant has pops over several queues, or commands that wait for a
@@ -40,13 +41,13 @@ public record TenantUnloader(
     OpenCommit commit,
     QueueDirectory directory,
     MemoryAccounting accounting,
-    ColdReader reader,
-    TailCache cache,
-    DedupBudget windows,
+    ColdReader reader, // Runs database reads on another thread.
+    TailCache cache, // Recent messages.
+    DedupBudget windows, // Deduplication keys.
     ParkedPops parked,
     RetentionSchedule retention,
-    BacklogRanking backlogs,
-    TenantHooks hooks,
+    BacklogRanking backlogs, // The backlog metrics by group; keeps copies for unloaded tenants.
+    TenantHooks hooks, // Knows when a delivery to a queue's HTTP endpoint is next due.
     ToLongFunction<Queue> queueWakeMicros,
     Predicate<UUID> isWaitedFor) {
 
@@ -63,7 +64,7 @@ public record TenantUnloader(
   }
 
   private static boolean isAtWork(Queue queue) {
-    return queue.isInUse()
+    return queue.isInUse() // By a read, a task or a pop.
         || queue.partitions.values().stream()
             .anyMatch(one -> PartitionKeys.areBeingRead(one) || RetentionSchedule.isTaken(one));
   }
@@ -78,14 +79,14 @@ public record TenantUnloader(
     for (var queue : queues) {
       for (var partition : queue.partitions.values()) {
         for (var cursor : partition.cursors()) {
-          cursor.stored().writeLease();
+          cursor.stored().writeLease(); // Relaxed durability may have kept it only in memory.
         }
       }
       SavedQueue.save(queue, commit.rows());
     }
   }
 
-  /** When retention, a cursor, a queue or a move task next needs the tenant loaded. */
+  /** When retention, a cursor or a queue next needs the tenant loaded; MAX_VALUE for never. */
   long wakeMicros(UUID tenant) {
     return wakeMicros(directory.queuesOf(tenant));
   }
@@ -94,7 +95,7 @@ public record TenantUnloader(
     long micros = Long.MAX_VALUE;
     for (var queue : queues) {
       if (queue.options().sqs() != null && queue.options().sqs().runningMove() != null) {
-        return 0;
+        return 0; // An SQS task that moves messages needs it now.
       }
       micros = Math.min(micros, queueWakeMicros.applyAsLong(queue));
       for (var partition : queue.partitions.values()) {
@@ -119,11 +120,11 @@ public record TenantUnloader(
 
   /**
    * Sums up some queues of a tenant that are about to leave. The first step also counts the
-   * tenant's heap outside its queues, such as former partition ids.
+   * tenant's heap outside its queues, such as former partition ids; {@code unload} frees that.
    */
-  TenantSummary summarize(UUID tenant, List<Queue> popped, long wakeAtMicrosMin) {
-    long stayingBytes = bytesOf(directory.poppedOf(tenant)) - bytesOf(popped);
-    var queues = popped.stream().filter(queue -> !queue.awaited()).toList();
+  TenantSummary summarize(UUID tenant, List<Queue> leaving, long wakeAtMicrosMin) {
+    long stayingBytes = bytesOf(directory.poppedOf(tenant)) - bytesOf(leaving);
+    var queues = leaving.stream().filter(queue -> !queue.awaited()).toList();
     var views = queues.stream().map(queue -> QueueViews.of(queue, commit.timeline())).toList();
     var deepest =
         views.stream()
@@ -140,12 +141,12 @@ public record TenantUnloader(
         accounting.bytes(tenant) - stayingBytes,
         views.size(),
         views.stream().mapToLong(QueueView::partitionCount).sum(),
-        popped.stream().mapToLong(Queue::namedGroups).sum(),
+        leaving.stream().mapToLong(Queue::namedGroups).sum(),
         views.stream().mapToLong(QueueView::retained).sum(),
         views.stream().mapToLong(QueueView::pending).sum(),
         views.stream().mapToLong(QueueView::retainedBytes).sum(),
-        Inventories.fingerprintOf(queues),
-        backlogs.leave(tenant, queues),
+        Inventories.fingerprintOf(queues), // A hash by which changes are detected for the proxies.
+        backlogs.leave(tenant, queues), // Returns the lag, and copies its metrics.
         deadLetters,
         new TenantSummary.Unfinished(
             views.stream().filter(view -> view.pending() > 0).count(),
@@ -158,7 +159,7 @@ public record TenantUnloader(
     return queues.stream().mapToLong(queue -> queue.charge.bytes()).sum();
   }
 
-  /** Frees the memory of tenants that are not at work; the open commit writes their checkpoint. */
+  /** Frees the memory of tenants that are not at work. It saves no {@link SavedQueue}. */
   public void unload(Collection<UUID> tenants) {
     var queues = new LinkedHashSet<Queue>();
     tenants.forEach(tenant -> queues.addAll(directory.poppedOf(tenant)));
@@ -167,7 +168,7 @@ public record TenantUnloader(
 
   /** The same for some of their queues. */
   public void unload(Collection<UUID> tenants, Set<Queue> queues) {
-    commit.checkpoint(queues);
+    commit.checkpoint(queues); // Brings the rows that lag behind memory up to date.
     forget(queues);
     queues.forEach(directory::unload);
     tenants.forEach(directory.formerIds::unload);
@@ -180,17 +181,16 @@ public record TenantUnloader(
   /** Removes queues from every cache and schedule, and ends their leases without writing a row. */
   public void forget(Set<Queue> queues) {
     queues.forEach(queue -> queue.partitions.values().forEach(this::forget));
-
     cache.drop(queues);
     retention.drop(queues);
   }
 
   private void forget(Partition partition) {
     for (var cursor : partition.cursors()) {
-      cursor.endSuspension();
+      cursor.endSuspension(); // Cancels the wait for a delay or a retry.
       cursor.discard();
-      if (!cursor.fetching()) {
-        reader.drop(cursor);
+      if (!cursor.fetching()) { // No read is under way for it.
+        reader.drop(cursor); // Frees the messages that were read for it.
       }
     }
     windows.remove(partition);
@@ -206,7 +206,7 @@ public record TenantUnloader(
     backlogs.dropCopies(tenant);
   }
 
-  /** Ends a tenant's long polls without messages. */
+  /** Ends a tenant's long polls, in all its groups (null), with an empty response. */
   void endLongPolls(UUID tenant) {
     parked.endEmpty(
         parked.all(directory.groupsOf(tenant, null)).stream()
