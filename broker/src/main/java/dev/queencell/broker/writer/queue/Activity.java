@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.queue;
 
 /**
- * Follows which of a queue's partitions are in use. The queue reports each event here, and never
- * learns what becomes of the idle ones.
+ * Follows which of a queue's partitions are in use, so that its implementation, {@code
+ * IdlePartitions}, can choose those that leave memory. The queue only reports each event here.
  *
  * <p>A partition <em>has work</em>, and counts against a plan's cap, from a new message until every
  * group that reads it has completed all its messages. A later seek or subscription does not change
@@ -17,9 +17,13 @@ public interface Activity {
 
   boolean hasWork(Partition partition);
 
+  /** Takes a new partition, which begins as idle. */
   void add(Partition partition);
 
-  /** Takes a loaded partition. Unless stored as idle, it has work until it is found finished. */
+  /**
+   * Takes a loaded partition. It is idle if it still ends at {@code idleOffset}, which {@link
+   * #storeIfIdleWithBacklog} has stored; else it has work until it is found finished.
+   */
   void load(Partition partition, long idleOffset);
 
   /** Notes that all partitions of a loaded queue are there. */
@@ -34,6 +38,7 @@ public interface Activity {
   /** Reclassifies a partition after a change of its cursors or messages. */
   void follow(Partition partition);
 
+  /** Reclassifies all partitions, since they have lost a reader. */
   void groupRemoved();
 
   /** Forgets a partition that has left its queue. */
@@ -51,13 +56,13 @@ public interface Activity {
   /** Does {@code storeIfIdleWithBacklog} for all partitions in memory, some with each commit. */
   void storeAllIdleWithBacklog();
 
-  /** Has the idle partitions looked at before the open commit closes. */
+  /** Asks that the reads and evictions that are due for the queue run before the commit closes. */
   void review();
 
   /** Whether the queue has more idle partitions in memory than it is granted. */
   boolean isCrowded();
 
-  /** Whether the idle partitions are too many even without those expected to get work again. */
+  /** Like {@link #isCrowded}, but may leave out the partitions expected to get work again. */
   boolean isOverfull();
 
   /** Whether a partition may take state that will keep it in memory for long. */
@@ -69,9 +74,9 @@ public interface Activity {
    */
   boolean hasTooManyLeases(Group group);
 
-  /** Whether a task of several commits goes through the partitions. */
+  /** Whether a <em>walk</em>, a task of several commits, is going through the partitions. */
   boolean isWalked();
 
-  /** Makes such tasks skip the partitions that they have not begun. */
+  /** Makes the walks skip the partitions that they have not begun. */
   void cancelWalks();
 }

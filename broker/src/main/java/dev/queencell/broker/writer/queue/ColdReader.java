@@ -34,16 +34,17 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Runs the writer's database reads on a separate thread, and passes each result back to the
- * writer's thread. A read begins only after the commit that was open when it was requested, so it
- * sees everything that the writer had in memory then: a row that is not found really is gone.
+ * Runs the writer's database reads, one at a time, with a thread and a session of its own, and
+ * passes each result back to the writer's thread. A read begins only after the commit that was open
+ * when it was requested, so it sees everything that the writer had in memory then: a row that is
+ * not found really is gone. It goes through {@link #ask}, {@link #start}, its tenant's turn, and
+ * {@link #run}. A <em>short</em> read, of a few small messages, first tries to share a statement
+ * with others in a {@link ReadBatch}, and else runs <em>alone</em>.
  *
- * <p>Tenants take turns, so a long task requests several short reads. Messages that are read for a
- * pop count against the tenant's memory for responses until the pop has taken them, and none are
- * read while that is used up. Data that is read for a commit, such as dead letters, is throttled:
- * after {@link OpenCommit#COPIED_BYTES_MAX}, the reader waits for that commit.
- *
- * <p>Called by the writer's thread; one database session and one thread, one read at a time.
+ * <p>Tenants take turns, so a long task requests several small reads. Segments that are
+ * <em>fetched</em> for a pop count against the tenant's memory for responses until the pop has
+ * taken them, and none are read while that is used up. Other data, such as dead letters, is read
+ * <em>in steps</em>: after {@link OpenCommit#COPIED_BYTES_MAX}, the reader waits for a commit.
  */
 public final class ColdReader {
   private static final int FETCH_SEGMENTS_MAX = 256;
@@ -54,36 +55,31 @@ public final class ColdReader {
   public static final long BATCH_BYTES_MAX = 1024 * 1024;
 
   private final Callable<Storage.Reader> opener;
-  private final Consumer<Exception> failed;
-  private final Executor later;
+  private final Consumer<Exception> failed; // Ends the term.
+  private final Executor later; // Runs a task on the writer's thread.
   private final TailCache cache;
   private final EngineCounters counters;
-  private final Shares shares;
+  private final Shares shares; // The memory budgets and the throttle that all tenants share.
 
-  /** The heap of each cursor's {@link GroupCursor#fetched}. */
+  /** What each cursor's {@link GroupCursor#fetched} takes of the memory for responses. */
   private final Map<GroupCursor, Share> fetchedShares = new ConcurrentHashMap<>();
 
-  private final Map<UUID, Integer> underWay = new HashMap<>();
-  private final List<Runnable> afterCommit = new ArrayList<>();
+  private final Map<UUID, Integer> underWay = new HashMap<>(); // The unanswered reads by tenant.
+  private final List<Runnable> afterCommit = new ArrayList<>(); // Waits for the next start().
   private final Map<Partition, List<WantedId>> wantedIds = new LinkedHashMap<>();
   private final Set<WantedId> unansweredIds = Collections.synchronizedSet(new LinkedHashSet<>());
-  private final Permits turns;
+  private final Permits turns; // Has one permit, which tenants get in fair order.
   private final List<ReadBatch<?, ?>> batches = new ArrayList<>();
   private final ReadBatch<ScatteredRead, List<Segment>> shortReads =
       newBatch(this::readShort, Segment::bytesOf);
 
-  /** Reads whose turn comes after the term's end are dropped. */
-  private final ExecutorService executor;
+  private final ExecutorService executor; // The reader's thread; drops reads after the term.
 
   private volatile Storage.Reader session;
 
-  /** The bytes read since the reader last waited for a commit; for the reader's thread. */
-  private long stepBytes;
+  private long stepBytes; // Read since the last wait for a commit; for the reader's thread.
 
-  /**
-   * The reader's thread and session start with the first read. {@code failed} ends the term, and
-   * {@code later} runs a task on the writer's thread.
-   */
+  /** The reader's thread and session start with the first read. */
   public ColdReader(
       Callable<Storage.Reader> opener,
       ExecutorService executor,
@@ -102,6 +98,7 @@ public final class ColdReader {
     this.counters = counters;
   }
 
+  /** A call of {@link #messageId}; in {@link #wantedIds} until the next start reads it. */
   private record WantedId(long offset, Consumer<UUID> then) {}
 
   /** Makes a batch whose reads this reader starts; {@code bytesOf} returns the heap of a result. */
@@ -122,11 +119,13 @@ public final class ColdReader {
     return isShort(partition.retainedBytes, partition.segmentCount, messages);
   }
 
+  /** The average segment must be small enough that a full batch of them fits its bytes. */
   public static boolean isShort(long bytes, int segments, long messages) {
     return messages <= SHORT_MESSAGES_MAX
         && bytes <= segments * BATCH_BYTES_MAX / ReadBatch.READS_MAX;
   }
 
+  /** A read at offsets. The group's copies stand in for deleted segments; 0 names no group. */
   private static ScatteredRead at(Partition partition, long groupId, List<Long> offsets) {
     return new ScatteredRead(partition.source(), partition.firstOffset, groupId, offsets);
   }
@@ -157,9 +156,8 @@ public final class ColdReader {
 
   /**
    * Brings the segments from an offset on into the cache, adds them to what was fetched for the
-   * cursor, and makes it ready.
-   *
-   * @param before the segments in front of them, which must still be there when the rest comes
+   * cursor, and makes it ready. {@code before} has the earlier segments of the same delivery, which
+   * the cursor keeps meanwhile.
    */
   public void fetch(
       BooleanSupplier popIsOver,
@@ -170,11 +168,12 @@ public final class ColdReader {
     var partition = cursor.partition;
     var source = partition.source();
     long to = Math.min(partition.nextOffset, from + messages);
-    int moves = cursor.moves;
+    int moves = cursor.moves; // Counts seeks and purges, which outdate this read.
     cursor.fetched = before;
     readFor(
         popIsOver,
         cursor,
+        // One offset beyond the limit is enough to show that the read is not short.
         at(partition, 0, LongStream.range(from, to).limit(SHORT_MESSAGES_MAX + 1).boxed().toList()),
         (reader, bytesMax) -> reader.forward(source, from, to, FETCH_SEGMENTS_MAX, bytesMax),
         segments -> {
@@ -187,13 +186,13 @@ public final class ColdReader {
         });
   }
 
-  /** Brings the segments that a reading finds, and makes the cursor ready. */
+  /** Like {@link #fetch}, for what a search finds. Nothing from an empty segment on is cached. */
   public void fetchBy(BooleanSupplier popIsOver, GroupCursor cursor, BoundedReading reading) {
     cursor.fetched = List.of();
     readFor(
         popIsOver,
         cursor,
-        null,
+        /* shortRead= */ null,
         reading,
         segments ->
             segments.stream()
@@ -207,10 +206,10 @@ public final class ColdReader {
   }
 
   /**
-   * Adds segments to those of a cursor, if its tenant has memory for responses when the read runs.
-   *
-   * @param shortRead is tried before {@code reading}; or null
-   * @param found gets the segments; not called when nothing was read
+   * Adds segments to those of a cursor, which pops skip meanwhile. They are dropped if the cursor
+   * has moved, or the pop has ended. If the tenant has no memory for responses, nothing is read,
+   * and {@code found} is not called. {@code shortRead} is tried before {@code reading}, unless
+   * null.
    */
   private void readFor(
       BooleanSupplier popIsOver,
@@ -220,10 +219,10 @@ public final class ColdReader {
       Consumer<List<Segment>> found) {
     int moves = cursor.beginFetch();
     var share = fetchedShares.computeIfAbsent(cursor, _ -> shares.responses.open(cursor.tenant()));
-    share.resize(Segment.bytesOf(cursor.fetched));
+    share.resize(Segment.bytesOf(cursor.fetched)); // Charges what the cursor has already.
     SqlFunction<StoredSegments, Optional<List<Segment>>> alone =
         reader -> {
-          long bytesMax = shares.responses.popAllowance(cursor.tenant());
+          long bytesMax = shares.responses.popAllowance(cursor.tenant()); // What it may still take.
           if (bytesMax == 0) {
             return Optional.empty();
           }
@@ -282,10 +281,7 @@ public final class ColdReader {
     return underWay.containsKey(tenant) || batches.stream().anyMatch(batch -> batch.has(tenant));
   }
 
-  /**
-   * Finds the id of one message; the zero id when the message is gone or the term ends first. A
-   * pass reads each segment once.
-   */
+  /** Finds a message's id; the zero id if it is gone, or the term ends. Shares segment reads. */
   public void messageId(Partition partition, long offset, Consumer<UUID> then) {
     var wanted = new WantedId(offset, then);
     unansweredIds.add(wanted);
@@ -294,7 +290,7 @@ public final class ColdReader {
 
   private void respond(List<WantedId> all, UUID id) {
     for (var wanted : all) {
-      if (unansweredIds.remove(wanted)) {
+      if (unansweredIds.remove(wanted)) { // Each is answered once, by its read or by close().
         wanted.then().accept(id);
       }
     }
@@ -306,9 +302,9 @@ public final class ColdReader {
         partition,
         at(partition, 0, List.copyOf(byOffset.keySet())),
         found -> {
-          for (var alone : found) {
-            var id = alone.count() == 0 ? PushOutcome.UNKNOWN_ID : alone.frameAt(alone.base()).id();
-            respond(byOffset.remove(alone.base()), id);
+          for (var one : found) { // Each is a segment of one message, or empty if that is gone.
+            var id = one.count() == 0 ? PushOutcome.UNKNOWN_ID : one.frameAt(one.base()).id();
+            respond(byOffset.remove(one.base()), id);
           }
           if (found.getLast().count() == 0) {
             // Retention has deleted this one, so the other expired messages are not worth a search.
@@ -316,7 +312,7 @@ public final class ColdReader {
             expired.values().forEach(all -> respond(all, PushOutcome.UNKNOWN_ID));
             expired.clear();
           }
-          if (!byOffset.isEmpty()) {
+          if (!byOffset.isEmpty()) { // A read is bounded, so the remaining offsets need another.
             readIds(partition, byOffset.values().stream().flatMap(List::stream).toList());
           }
         });
@@ -389,8 +385,7 @@ public final class ColdReader {
             if (segment.count() == 0) {
               gone.accept(segment.base());
             } else if (segment.base() >= partition.firstOffset) {
-              // Below the first offset it may be an open message's copy, which is this group's
-              // alone.
+              // Below the first offset it may be a copy, which other groups must not see.
               cache.add(partition, segment);
             }
           }
@@ -411,7 +406,7 @@ public final class ColdReader {
     ask(tenant, stored -> reading.apply(stored.segments()), then);
   }
 
-  /** Starts the reads requested since the last call, once all earlier commits are durable. */
+  /** Ends a pass: starts its reads through an executor that waits until its commit is durable. */
   public void start(Executor whenDurable) {
     if (!wantedIds.isEmpty()) {
       wantedIds.forEach(this::readIds);
@@ -437,7 +432,7 @@ public final class ColdReader {
       if (stepBytes < OpenCommit.COPIED_BYTES_MAX) {
         turn.end();
       } else {
-        // The turn lasts until the commit, so the commit's time counts towards the tenant's pace.
+        // The only turn is kept until the commit: reads pause, and the tenant pays for that time.
         stepBytes = 0;
         later.execute(() -> afterCommit.add(turn::end));
       }

@@ -14,10 +14,10 @@ public interface CursorStatus {
    * A snapshot of the group's oldest uncompleted message in the partition, and of its delivery,
    * from which lag and status are reported.
    *
-   * @param offset the partition's end without such a message
+   * @param offset the message's; the partition's end if the group has completed all
    * @param dueMicros when the message is due; 0 if that needs a read of its segment
    * @param sinceMicros when an open message was written or is due; 0 if that needs such a read
-   * @param retryInNanos 0 outside of a {@code retryDelay}
+   * @param retryInNanos the time left of the queue's {@code retryDelay} after a failure; else 0
    * @param postponedUntilMicros the end of the postponement of an open message that has not failed,
    *     until its next delivery; else 0
    * @param limited a limit of the partition, or the bound of open messages, holds messages back
@@ -38,12 +38,7 @@ public interface CursorStatus {
     }
   }
 
-  /**
-   * The lease on a {@link Head}.
-   *
-   * @param holder the consumer; null after a crash
-   * @param leasedAtMicros 0 for a span
-   */
+  /** A head's lease. {@code holder} is null after a crash; {@code leasedAtMicros} 0 for a span. */
   record Hold(UUID leaseId, Caller holder, long leasedAtMicros, long leftNanos) {
     public static final Hold NONE = new Hold(null, null, 0, 0);
   }
@@ -56,7 +51,7 @@ public interface CursorStatus {
 
   Head head();
 
-  /** The oldest open message, if it must be reported beside the head; else null. */
+  /** The oldest open message; null without one, or if the head already reports all of it. */
   default Oldest oldestBeside(Head head) {
     return null;
   }
@@ -78,12 +73,12 @@ public interface CursorStatus {
   /** Whether messages have been handed to the group here. */
   boolean wasDelivered();
 
-  /** The cursor's {@code passed}, without the delayed messages that no pop has come upon yet. */
+  /** The cursor's {@code passed} before it looked ahead, without a pop, to defer delayed jobs. */
   long passedByPops();
 
   default void addOpenOffsets(Roaring64NavigableMap offsets) {}
 
-  /** Whether a user may dead-letter a message by hand. */
+  /** Whether a user may give up on the message at an offset, and make it a dead letter. */
   boolean mayGiveUp(long offset);
 
   /** The deliveries of a message in a segment. Only an open message has had any. */

@@ -35,9 +35,9 @@ public final class CursorWrites {
   private static final Logger LOG = LoggerFactory.getLogger(CursorWrites.class);
 
   private final Tenants tenants;
-  private final LongAdder faults;
-  private final int loggedMin;
-  private final List<GroupCursor> dirty = new ArrayList<>();
+  private final LongAdder faults; // Counts the impossible positions that check() finds.
+  private final int loggedMin; // A commit with at least this many changed cursors logs them.
+  private final List<GroupCursor> dirty = new ArrayList<>(); // Changed in the open commit.
 
   /** The cursors whose last change is in the log alone. */
   private final SequencedSet<GroupCursor> lagging = new LinkedHashSet<>();
@@ -45,20 +45,14 @@ public final class CursorWrites {
   /** The last change of each cursor in the log that the last term has left. */
   private final SequencedMap<Key, CursorRow> inherited = new LinkedHashMap<>();
 
-  /** The stamp of the log's first row; 0 while the log is empty. */
-  private long firstStamp;
+  private long firstStamp; // The key (a commit's time) of the log's first row; 0 if empty.
 
-  /** The changes of cursors that this term has in the log. */
-  private int logged;
+  private int logged; // The changes of cursors that this term has in the log.
 
-  private volatile int loggedAtClose;
+  private volatile int loggedAtClose; // A copy of that for other threads.
 
   private record Key(long partitionId, long groupId) {}
 
-  /**
-   * @param loggedMin a commit with at least this many changed cursors logs them
-   * @param faults counts the cursors whose position no rule explains
-   */
   public CursorWrites(Tenants tenants, int loggedMin, LongAdder faults) {
     this.faults = faults;
     this.tenants = tenants;
@@ -95,18 +89,18 @@ public final class CursorWrites {
   }
 
   /**
-   * Adds the changed cursors to a commit that closes, and reports the partition of each.
-   *
-   * @param logStamp a time that no other commit has; 0 when the commit must not log
+   * Adds the changed cursors to a commit that closes, and reports the partition of each. {@code
+   * logStamp} is a time that no other commit has, and the key of its log entry; 0 forbids logging.
    */
   public void close(Commit rows, long logStamp, Consumer<Partition> changed) {
     boolean logs = logStamp != 0 && dirty.size() >= loggedMin;
     for (var cursor : dirty) {
       check(cursor);
       cursor.dirty = false;
-      if (logs && cursor.revision > 0 && tenants.moveRefusal(cursor.tenant()) == null) {
+      boolean hasRow = cursor.revision > 0;
+      if (logs && hasRow && tenants.moveRefusal(cursor.tenant()) == null) { // Null: not moving.
         rows.logCursor(logStamp, cursor.toRow());
-        cursor.written(rows);
+        cursor.written(rows); // Adds the rows that go with the cursor, such as its open messages.
         lagging.add(cursor);
         logged++;
         firstStamp = firstStamp == 0 ? logStamp : firstStamp;
@@ -116,7 +110,7 @@ public final class CursorWrites {
       }
       changed.accept(cursor.partition);
       if (!cursor.gone) {
-        cursor.partition.queue.activity.follow(cursor.partition);
+        cursor.partition.queue.activity.follow(cursor.partition); // Its work may have ended.
       }
     }
     dirty.clear();
@@ -137,7 +131,7 @@ public final class CursorWrites {
   }
 
   private static void writeRow(Commit rows, GroupCursor cursor) {
-    cursor.revision = CursorRow.revisionAfter(cursor.revision);
+    cursor.revision = CursorRow.revisionAfter(cursor.revision); // Supersedes its logged changes.
     rows.cursor(cursor.toRow());
     cursor.written(rows);
   }
@@ -176,7 +170,7 @@ public final class CursorWrites {
     for (var cursor : dirty) {
       if (ofQueue.test(cursor.partition.queue)) {
         cursor.dirty = false;
-        lagging.add(cursor);
+        lagging.add(cursor); // The loop below writes it.
       }
     }
     dirty.removeIf(cursor -> !cursor.dirty);
@@ -193,7 +187,7 @@ public final class CursorWrites {
   void writeNow(Commit rows, GroupCursor cursor) {
     boolean isImplied =
         cursor.group.subscribes() && cursor.committed() == cursor.partition.firstOffset - 1;
-    if (lagging.remove(cursor) || (cursor.revision == 0 && !isImplied)) {
+    if (lagging.remove(cursor) || (cursor.revision == 0 && !isImplied)) { // Revision 0: no row.
       writeRow(rows, cursor);
     }
   }
@@ -206,12 +200,13 @@ public final class CursorWrites {
   }
 
   private void emptyLog(Commit rows) {
-    rows.cursorLogGoneFrom = firstStamp;
+    rows.cursorLogGoneFrom = firstStamp; // The commit deletes the log; 0 if it is empty.
     firstStamp = 0;
     logged = 0;
     loggedAtClose = 0;
   }
 
+  /** Forgets the lagging cursors of a deleted queue. */
   void drop(Queue queue) {
     lagging.removeIf(cursor -> cursor.partition.queue == queue);
   }

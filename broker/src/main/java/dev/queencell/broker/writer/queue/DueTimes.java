@@ -3,9 +3,10 @@ package dev.queencell.broker.writer.queue;
 import dev.queencell.broker.store.Timeline;
 
 /**
- * Maintains an upper bound of the time at which a partition's last delayed message falls due. To
- * survive crashes and moves, it is stored in the partition's row, rounded up to a minute, so
- * messages with equal delays update the row at most once a minute.
+ * Maintains {@link Partition#lastDueMicros}, an upper bound of the time at which a partition's last
+ * delayed message falls due; 0 without such messages. To survive crashes and moves, it is stored in
+ * the partition's row, rounded up to a minute ({@code storedDueMinutes}), so messages with equal
+ * delays update the row at most once a minute.
  */
 public record DueTimes(Partition partition) {
   private static final long SECOND_MICROS = 1_000_000;
@@ -32,16 +33,16 @@ public record DueTimes(Partition partition) {
     }
   }
 
-  /** Whether a delay was running when the queue's last group was deleted. */
+  /** Whether a delay was running when the queue's last group was deleted, so jobs await an heir. */
   public boolean hasOrphanedJobs(Timeline timeline) {
-    long orphanedAt = partition.queue.options.orphanedAtMicros();
+    long orphanedAt = partition.queue.options.orphanedAtMicros(); // 0 if nothing is orphaned.
     return partition.oldestAtMicros < orphanedAt && isRunningAt(orphanedAt, timeline);
   }
 
-  /** Forgets the last due time, unless a seek or an inheritance can bring back a waiting job. */
+  /** Before a page-out, forgets the time, unless a seek or an heir can bring back a waiting job. */
   public void forgetIfEnded(OpenCommit commit) {
     if (partition.openCount() > 0) {
-      // The order of last due times has to list every partition with deferred messages.
+      // Partitions with deferred messages are found by an index of this time, so it must not be 0.
       partition.lastDueMicros = Math.max(partition.lastDueMicros, partition.writtenMicros());
     } else if (!isRunningAt(commit.nowMicros(), commit.timeline())
         && !hasOrphanedJobs(commit.timeline())) {
@@ -51,7 +52,7 @@ public record DueTimes(Partition partition) {
 
   /** Whether a delay runs at a time. Allows for outages that a wrong wall clock has overstated. */
   public boolean isRunningAt(long micros, Timeline timeline) {
-    long oldest = partition.oldestAtMicros;
+    long oldest = partition.oldestAtMicros; // ageFrom(oldest) - oldest is the overstated time.
     return partition.lastDueMicros != 0
         && partition.firstOffset < partition.nextOffset
         && micros <= partition.lastDueMicros + timeline.ageFrom(oldest) - oldest;

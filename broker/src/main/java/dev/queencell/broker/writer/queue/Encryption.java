@@ -29,6 +29,7 @@ public record Encryption(PayloadCipher cipher) {
     }
   }
 
+  /** The item to store: with its payload and headers encrypted, if the queue requires that. */
   public PushItem stored(PushItem item, QueueOptions options) {
     if (!options.encryptionEnabled()) {
       return item;
@@ -46,13 +47,13 @@ public record Encryption(PayloadCipher cipher) {
         item.delaySeconds(),
         item.headers() == null ? null : sealed(item.headers()),
         item.sqs(),
-        null);
+        /* tag= */ null);
   }
 
-  /** Encrypts a stored payload that moves, if its queue now requires that and a key is loaded. */
+  /** Encrypts a stored payload that is copied elsewhere, if its queue now requires that. */
   public Slice moved(Slice payload, QueueOptions options) {
-    boolean wanted = options.encryptionEnabled() && cipher.loaded();
-    return wanted && !cipher.opens(payload) ? sealed(payload) : payload;
+    boolean wanted = options.encryptionEnabled() && cipher.loaded(); // Without a key it stays.
+    return wanted && !cipher.opens(payload) ? sealed(payload) : payload; // Never encrypts twice.
   }
 
   /** Stored headers that move with their payload, as {@link #moved}; null stays null. */

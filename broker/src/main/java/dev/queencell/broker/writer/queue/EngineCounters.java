@@ -40,7 +40,7 @@ public final class EngineCounters {
   private final LongAdder commitMessages = new LongAdder();
   private final LongAdder commitNanos = new LongAdder();
 
-  /** Sums the partitions per pop that the broker chose ("on"), or would have chosen ("shadow"). */
+  /** Sums the partitions per pop that autopilot chose ("on"), or would have chosen ("shadow"). */
   public static final class Widths {
     private final LongAdder pops = new LongAdder();
     private final LongAdder partitions = new LongAdder();

@@ -18,8 +18,7 @@ public final class FilledPartitions {
 
   /** The links that the list keeps in each partition, where they need no object of their own. */
   public abstract static class Entry {
-    /** The partition's number in the list; 0 outside. */
-    long filledAs;
+    long filledAs; // The value of fills when the partition joined the list, from 1; 0 outside.
 
     Partition filledBefore;
     Partition filledAfter;
@@ -30,15 +29,15 @@ public final class FilledPartitions {
   private Partition first;
   private Partition last;
 
-  /** How many partitions have ever joined; orders unread partitions among ready cursors. */
+  /** How many partitions have ever joined. A cursor notes this count when it becomes ready. */
   long fills;
 
   private final List<Group> subscribers = new ArrayList<>(1);
 
-  /** Lists a partition that has got messages, and unlists one that has lost all. */
+  /** Appends a partition that has got sealed messages; unlists one that is emptied or detached. */
   public void follow(Partition partition) {
     boolean isFilled = !partition.isDetached() && partition.firstOffset < partition.sealedEnd();
-    if (isFilled == partition.isFilled()) {
+    if (isFilled == partition.isFilled()) { // The latter says whether it is listed now.
       return;
     }
     for (var group : subscribers) {
@@ -62,7 +61,7 @@ public final class FilledPartitions {
     }
   }
 
-  private void link(Partition before, Partition after) {
+  private void link(Partition before, Partition after) { // Null stands for an end of the list.
     if (before == null) {
       first = after;
     } else {
@@ -114,7 +113,7 @@ public final class FilledPartitions {
       group.firstUnread = null;
     } else if (partition.equals(group.firstUnread)) {
       do {
-        group.firstUnread = group.firstUnread.filledAfter;
+        group.firstUnread = group.firstUnread.filledAfter; // Never null, since unread is above 0.
       } while (group.firstUnread.cursor(group) != null);
     }
   }
@@ -130,7 +129,7 @@ public final class FilledPartitions {
     int high = inOrder.size();
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (ready.isBehind(inOrder.get(middle).filledAs)) {
+      if (ready.isBehind(inOrder.get(middle).filledAs)) { // It joined before the cursor was ready.
         low = middle + 1;
       } else {
         high = middle;

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * counts as its heap. For the writer's thread; {@link #of} for any thread.
  */
 public final class FormerIds {
-  /** No row of former ids lasts longer. */
+  /** No row of former ids lasts longer, so a map is forgotten this long after its load. */
   private static final long KEPT_NANOS = TimeUnit.DAYS.toNanos(7);
 
   private final WriterClock clock;
@@ -42,7 +42,7 @@ public final class FormerIds {
     public void add(PartitionId former, PartitionId present) {
       int at = NUMBERS * count++;
       if (at == numbers.length) {
-        numbers = Arrays.copyOf(numbers, NUMBERS * (count + count / 8));
+        numbers = Arrays.copyOf(numbers, NUMBERS * (count + count / 8)); // Grows by an eighth.
       }
       numbers[at] = former.queue();
       numbers[at + 1] = former.partition();
@@ -50,7 +50,7 @@ public final class FormerIds {
       numbers[at + 3] = present.partition();
     }
 
-    /** The present id of a partition that a client names; null for null. */
+    /** The present id for a former one, by binary search; any other id, or null, stays as it is. */
     public PartitionId present(PartitionId named) {
       int low = 0;
       int high = named == null ? 0 : count;
@@ -82,7 +82,7 @@ public final class FormerIds {
 
   /** Keeps the ids of a tenant that is being loaded; null for none. */
   public void load(UUID tenant, Table table) {
-    unload(tenant);
+    unload(tenant); // Refunds the heap of an earlier table.
     Kept before;
     if (table == null) {
       before = byTenant.remove(tenant);
@@ -92,7 +92,7 @@ public final class FormerIds {
       before = byTenant.put(tenant, new Kept(table, expiry));
     }
     if (before != null) {
-      before.expiry.cancel();
+      before.expiry.cancel(); // It would forget the new table too early.
     }
   }
 
@@ -105,13 +105,13 @@ public final class FormerIds {
     }
   }
 
-  /** The ids of a tenant that was resident a moment ago; null if they have been unloaded. */
+  /** A tenant's ids, empty if it has none; null if they have been unloaded with the tenant. */
   public Table of(UUID tenant) {
     var kept = byTenant.isEmpty() ? null : byTenant.get(tenant);
     return kept == null ? Table.EMPTY : kept.table;
   }
 
-  /** The present id of a partition that a client names in its tenant's turn; null for null. */
+  /** The same as {@link Table#present}, for a command, whose tenant the writer has loaded. */
   public PartitionId present(UUID tenant, PartitionId named) {
     var table = of(tenant);
     return table == null ? named : table.present(named);

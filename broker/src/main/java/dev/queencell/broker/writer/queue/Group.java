@@ -9,8 +9,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A consumer group of one queue, in memory: its subscription, its cursors, its {@link Rotation}
- * through the partitions that have messages for it, and its waiting pops.
+ * A consumer group of one queue, in memory: its {@link Subscription}, its cursors, its {@link
+ * Rotation} through the partitions that have messages for it, and its parked pops. Other packages
+ * drive its changes, and keep its counts of messages up to date with signed differences.
  */
 public final class Group {
   /** The {@link #mode} of a subscription to all stored messages. */
@@ -19,10 +20,9 @@ public final class Group {
   /** A group counts as consuming for this long after a pop. */
   private static final long CONSUMING_MICROS = 10_000_000;
 
-  /** A message that was due for longer shows that its consumers lag. */
-  private static final long BEHIND_MICROS = 50_000;
+  private static final long BEHIND_MICROS = 50_000; // A message due for longer shows a lag.
 
-  private static final long ABANDONED_MICROS = 3_600_000_000L;
+  private static final long ABANDONED_MICROS = 3_600_000_000L; // One hour.
 
   public final Queue queue;
   public final long id;
@@ -34,59 +34,53 @@ public final class Group {
 
   private Subscription subscription;
 
-  /** The subscription's mode: {@code new}, {@code all} or {@code timestamp}. */
-  String mode;
+  String mode; // Where the subscription starts: "new", "all" or "timestamp".
 
-  /** The subscription covers the messages since then; 0 for all. */
-  long subscribedFromMicros;
+  long subscribedFromMicros; // The subscription covers the messages since then; 0 for all.
 
-  /** The group gets only the newest message of each partition. */
-  boolean conflation;
+  boolean conflation; // The group gets only the newest message of each partition.
 
-  /** When a pop last came or ended, and when an acknowledgement last came; 0 for unknown. */
-  private long lastPopMicros;
+  private long lastPopMicros; // When a pop last came or ended; 0 for unknown.
 
-  private long lastAckMicros;
+  private long lastAckMicros; // When an acknowledgement last came; 0 for unknown.
 
-  /** The group lags: its last pop got an old message, so pacing must not slow its consumers. */
+  /** The group lags: its last pop got an old message, so commits must not be delayed for it. */
   private boolean behind;
 
-  /** The group was being seeded when its queue's summary row was last stored. */
-  private boolean wasSeeding;
+  private boolean wasSeeding; // The queue's stored state said at the load: still seeding.
 
-  /** In no order. */
-  private final List<GroupCursor> cursors = new ArrayList<>(0);
+  private final List<GroupCursor> cursors = new ArrayList<>(0); // In no order.
 
-  /** How many filled partitions the subscriber has no cursor in, and the first of them or null. */
-  int unread;
+  int unread; // How many filled partitions the subscriber has no cursor in.
 
-  Partition firstUnread;
+  Partition firstUnread; // The first of them, or null. FilledPartitions maintains both.
 
   public final Rotation rotation;
 
-  /** The cursors whose next segments are being read, plus 1 during a seeding. */
-  int fetching;
+  int fetching; // The cursors whose next segments are being read, plus 1 during a seeding.
 
-  /** Open messages in memory and offloaded ones, in all partitions; see {@code OpenBudget}. */
+  /** The open messages that count towards the group's limit; deferred ones don't. */
   private int openMessages;
 
   private int leasedMessages;
 
-  /** The leased messages whose call of a target (an endpoint that gets them) was cut short. */
+  /** The leased messages whose delivery to an HTTP endpoint a stopping proxy has interrupted. */
   private int cutMessages;
 
-  /** Cursors that wait for capacity in the {@code OpenBudget}. */
-  int cursorsAtOpenLimit;
+  int cursorsAtOpenLimit; // Cursors that wait because a limit on open messages is reached.
 
-  /** The limits on open messages and deferred bytes of the last pop; null for unknown. */
+  /** The last pop's <em>terms</em>: its limits on open messages and deferred bytes; or null. */
   private MessageLimits terms;
 
-  private long defersFromMicros;
+  private long defersFromMicros; // No message is deferred before this time.
 
-  /** Null unless a deletion has had to requeue messages first. */
-  private Deletion deletion;
+  private Deletion deletion; // Null unless a deletion has had to requeue messages first.
 
-  /** How far a group's subscription to all partitions of its queue has come. */
+  /**
+   * How far a group's subscription to all partitions has come. It goes from NONE over UNPLACED to
+   * ACTIVE, so the group reads its queue from the start of its seeding. Only if that has to wait,
+   * it goes on to SEEDING, perhaps to BACKFILLING, and back to ACTIVE.
+   */
   public enum Subscription {
     /** The group only pops partitions by name. */
     NONE,
@@ -96,7 +90,7 @@ public final class Group {
     SEEDING,
     /** The seeding has written the group's cursors, and waits only for its {@code Backfill}. */
     BACKFILLING,
-    ACTIVE;
+    ACTIVE; // The group reads all partitions.
 
     static Subscription of(GroupRow row) {
       if (!row.registered()) {
@@ -109,7 +103,6 @@ public final class Group {
       return switch (next) {
         case NONE -> false;
         case UNPLACED -> this == NONE;
-        // A group reads its queue from the start of its seeding, which most often needs no wait.
         case ACTIVE -> this != NONE && this != ACTIVE;
         case SEEDING -> this == ACTIVE;
         case BACKFILLING -> this == SEEDING;
@@ -118,13 +111,13 @@ public final class Group {
   }
 
   /**
-   * The progress of a group's deletion that first has to append its waiting jobs to the queue again
-   * ({@code Requeue}). It expires, in case the deletion is never finished.
+   * The progress of a deletion that first has to requeue jobs; the groups that one request deletes
+   * share it. It expires unless it is kept alive, in case the deletion is never finished.
    */
   public static final class Deletion {
     public final long startedAtMicros;
     private long expiresAtMicros;
-    private boolean requeued;
+    private boolean requeued; // All jobs are appended, so the groups may go.
 
     /** The requests that go on when the requeue has ended: the first one, and its retries. */
     public final List<Runnable> waiting = new ArrayList<>(1);
@@ -148,10 +141,7 @@ public final class Group {
     }
   }
 
-  /**
-   * A consumer group's parked pops, which wait for messages. Marking the group makes the writer's
-   * next pass match them with its ready partitions.
-   */
+  /** A group's parked pops. <em>Marking</em> the group makes the writer try to serve them again. */
   public interface Consumers {
     int count();
 
@@ -161,10 +151,10 @@ public final class Group {
     /** Whether a pop waits for whichever partition is ready. */
     boolean awaitsAny();
 
-    /** Marks the group for the next match, with its pops by name on a partition, unless null. */
+    /** Marks the group's queue-wide pops, and also those that name a partition, if one is given. */
     void touch(String partition);
 
-    /** Marks the group for the next match, with all its pops by name. */
+    /** Marks the group with all its pops, on whichever partition they wait. */
     void touchAll();
   }
 
@@ -186,6 +176,7 @@ public final class Group {
     return toRow(subscription != Subscription.UNPLACED);
   }
 
+  /** With false, a load finds the group UNPLACED, and so places its cursors again. */
   public GroupRow toRow(boolean isSeeded) {
     return new GroupRow(
         id,
@@ -201,7 +192,7 @@ public final class Group {
 
   // The subscription.
 
-  /** A change that no rule makes throws, which ends the term before it is committed. */
+  /** An illegal transition throws, which ends the term before the fault is committed. */
   private void become(Subscription next) {
     if (!subscription.leadsTo(next)) {
       throw new IllegalStateException(
@@ -216,7 +207,7 @@ public final class Group {
     mode = newMode;
     subscribedFromMicros = fromMicros;
     conflation = conflates;
-    queue.charge.registered(this);
+    queue.charge.registered(this); // A subscriber may need a cursor in every partition.
   }
 
   /** Changes the time from which the group subscribes; moves no cursor. */
@@ -231,7 +222,7 @@ public final class Group {
     queue.subscribe(this);
   }
 
-  /** Blocks delivery until {@link #endSeeding}, like a read of a cursor. */
+  /** Blocks delivery until {@link #endSeeding}. It counts as a read, so the tenant stays loaded. */
   public void beginSeeding() {
     become(Subscription.SEEDING);
     fetching++;
@@ -248,7 +239,7 @@ public final class Group {
   public boolean endSeeding() {
     boolean isWanted = isSeeding();
     fetching = Counts.add(fetching, -1, "a group's reads");
-    cancelSeeding();
+    cancelSeeding(); // Returns to ACTIVE.
     return isWanted;
   }
 
@@ -259,7 +250,7 @@ public final class Group {
     }
   }
 
-  /** Whether the group has a subscription, which may have yet to place its cursors. */
+  /** Whether the group has a subscription; unlike in {@link #subscribes}, it may be UNPLACED. */
   public boolean isRegistered() {
     return subscription != Subscription.NONE;
   }
@@ -305,12 +296,12 @@ public final class Group {
     return (isSeeding() || isUnplaced()) && inherits();
   }
 
-  /** Whether the group takes over the waiting jobs that the queue's last group has left. */
+  /** Whether the group takes over orphaned jobs: it subscribes from the time of that event. */
   public boolean inherits() {
     return subscribedFromMicros != 0 && subscribedFromMicros == queue.options.orphanedAtMicros();
   }
 
-  /** Whether a deletion of the group has begun while it was its queue's last one. */
+  /** Whether an attempt to delete this group, then its queue's last, has orphaned jobs. */
   public boolean hasOrphaned() {
     return queue.options.orphanedAtMicros() > createdAtMicros;
   }
@@ -369,9 +360,9 @@ public final class Group {
         || Math.max(createdAtMicros, Math.max(lastPopMicros, lastAckMicros)) >= sinceMicros;
   }
 
-  /** Marks the group for the match of the next pass, and makes sure that there is one. */
+  /** Marks the group's queue-wide pops in a later pass, and makes sure that there is one. */
   public void touchLater() {
-    commit.later(() -> consumers.touch(null));
+    commit.later(() -> consumers.touch(/* partition= */ null));
   }
 
   public void popped() {
@@ -390,7 +381,7 @@ public final class Group {
 
   private void reportLag() {
     if (behind) {
-      commit.behind.add(queue.key.tenant());
+      commit.behind.add(queue.key.tenant()); // Its pops and acknowledgements end commit pauses.
     }
   }
 
@@ -406,7 +397,6 @@ public final class Group {
     leasedMessages = Counts.add(leasedMessages, messages, "a group's leased messages");
   }
 
-  /** Counts leased messages whose calls of a target were cut; fewer for a negative number. */
   public void cut(int messages) {
     cutMessages = Counts.add(cutMessages, messages, "a group's cut calls");
   }
@@ -426,7 +416,7 @@ public final class Group {
     reportLag();
   }
 
-  /** The cursors in memory, by partition id; {@code Cursors.views} adds the implied ones. */
+  /** The cursors in memory, by partition id. A subscriber has none in its unread partitions. */
   public List<GroupCursor> cursors() {
     return cursors.stream().sorted(Comparator.comparingLong(one -> one.partition.id)).toList();
   }
@@ -441,7 +431,7 @@ public final class Group {
   }
 
   void unlist(GroupCursor cursor) {
-    var last = cursors.removeLast();
+    var last = cursors.removeLast(); // It fills the gap, so nothing has to shift.
     if (!last.equals(cursor)) {
       last.indexInGroup = cursor.indexInGroup;
       cursors.set(last.indexInGroup, last);
@@ -456,7 +446,7 @@ public final class Group {
     return commit.nowMicros();
   }
 
-  /** Saves what the group's row lacks, see {@code SavedQueue}. */
+  /** Saves what the group's row lacks, for {@link #restore}. The order is a stored format. */
   public void save(StateOutput out) {
     out.number(lastPopMicros).number(lastAckMicros).number(defersFromMicros);
     saveTerms(out);
@@ -466,7 +456,7 @@ public final class Group {
     out.optional(terms, last -> out.number(last.openMax()).number(last.deferredBytesMax()));
   }
 
-  /** Restores an unfinished seeding, with the storage quota that its backfill needs. */
+  /** Notes an unfinished seeding at a load, with the {@link #terms} that its backfill needs. */
   public void restoreSeeding(StateInput in) {
     wasSeeding = true;
     restoreTerms(in);

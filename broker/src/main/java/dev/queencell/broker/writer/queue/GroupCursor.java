@@ -15,6 +15,10 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * What lists, timers and loads need of that is behind {@link #status}, {@link #times} and {@link
  * #stored}.
  *
+ * <p>Three offsets ascend: the group needs no segment up to {@link #committed}, which is -1 at
+ * first; messages up to {@link #passed} are completed or open; and {@link #nextWanted} is the next
+ * one that retention has left. For spans, the first two are equal.
+ *
  * <p>Pops don't poll cursors. A push, an acknowledgement, an expired lease or a finished read
  * {@linkplain #markReady marks one as ready}, and the writer then matches it with the waiting pops.
  */
@@ -30,34 +34,26 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   /** A step other than a seek has moved {@link #committed} back since the last commit. */
   private boolean hasSlippedBack;
 
-  /** Number of the last write of the stored row; 0: there is none yet. */
-  int revision;
+  int revision; // Counts the writes of the stored row; 0 while there is none.
 
-  /** A push has come since the cursor's last turn, so it may get the next one early. */
-  boolean isPushed;
+  boolean isPushed; // A push has come since its last turn, so it may get the next one early.
 
-  /** The cursor's place among those of its group. */
-  int indexInGroup;
+  int indexInGroup; // The cursor's index in its group's list, for a removal without a search.
 
-  /** The cursor's next segments are being read from PostgreSQL. */
-  boolean fetching;
+  boolean fetching; // The cursor's next segments are being read from PostgreSQL.
 
-  /** The cursor was deleted; a pending read or wakeup must not revive it. */
-  boolean gone;
+  boolean gone; // It is deleted or has left memory; no pending read or wakeup may revive it.
 
-  private Suspension suspension = Suspension.NONE;
+  private Suspension suspension = Suspension.NONE; // A pause until a deadline, or NONE.
 
   /** Segments that were read for the next delivery; kept here even if the cache evicts them. */
   List<Segment> fetched = List.of();
 
-  /** The open commit will store the cursor, in its row or in the log of cursor changes. */
-  boolean dirty;
+  boolean dirty; // The open commit will store the cursor, in its row or in the cursor log.
 
-  /** Counts seeks and purges; a read that began before one of them is discarded. */
-  int moves;
+  int moves; // Counts seeks and purges; a read that began before one of them is discarded.
 
-  /** Retention has deleted the offsets below this; 0 when no gap is known. */
-  long skipTo;
+  long skipTo; // A read has found the offsets below this deleted; 0 when no gap is known.
 
   /** How many spans or messages a renewal found leased, and the time until the first expires. */
   public record Renewal(int count, long earliestNanos) {}
@@ -87,6 +83,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     group.changed(this);
   }
 
+  /** Marks the cursor as {@link #gone}; for a subclass that discards it. */
   protected final void retire() {
     gone = true;
   }
@@ -95,15 +92,16 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   public void markReady() {
     if (needsTurn()) {
       group.rotation.offer(this);
-      group.consumers.touch(partition.name);
+      group.consumers.touch(partition.name); // The parked pops try again.
     }
   }
 
-  /** Queues the cursor for a turn after its first undelivered message may have changed. */
+  /** Like {@link #markReady}, when the next new message may have changed, and so its due time. */
   public void followHead() {
     markReady();
   }
 
+  /** Like {@link #isReady}, but also true behind a gap, so that a pop will {@link #skipGap}. */
   boolean needsTurn() {
     return !isHeld() && (deliverable() > 0 || isBehindGap());
   }
@@ -154,7 +152,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     return fetching || suspension.isOn() || gone || group.isSeeding() || options().paused().pops();
   }
 
-  /** The first message that has never been handed out, or that a span delivers next. */
+  /** The first job that was never handed out, or the first message of the next or current span. */
   public long nextWanted() {
     return Math.max(Math.max(passed() + 1, partition.firstOffset), skipTo);
   }
@@ -228,10 +226,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     seekTo(offset);
   }
 
-  /**
-   * Says what is wrong with the position that a commit is about to store; null if nothing is.
-   * Either fault would skip or repeat messages.
-   */
+  /** Why the position that a commit is about to store would skip or repeat messages; else null. */
   String takeFault() {
     boolean wentBack = hasSlippedBack;
     hasSlippedBack = false;
@@ -276,8 +271,8 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   }
 
   /**
-   * Whether the group is done with a message. While its start is being read, a cursor stands at the
-   * partition's end, and has completed nothing.
+   * Whether the group is done with a message. While its start is being read, a cursor is put at the
+   * partition's end, so nothing looks pending, but it has completed nothing.
    */
   public boolean hasCompleted(long offset) {
     return !isPending(offset) && !(isUnplaced() && (fetching || group.isSeeding()));
@@ -288,10 +283,10 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     return passed() < segment.end() - 1;
   }
 
-  /** Whether nothing would be lost with the cursor of an empty partition. */
+  /** Whether nothing, such as a lease, would be lost if its empty partition were deleted. */
   protected abstract boolean isIdle(long nowMicros);
 
-  /** The heap of the cursor's span lease, open messages and rate log. */
+  /** The heap of the cursor's span lease, open messages, and delivery times under a rate limit. */
   protected abstract long heldBytes();
 
   // Consumers.
@@ -300,9 +295,8 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   public abstract Renewal renew(UUID leaseId, int seconds);
 
   /**
-   * Ends a lease whose response never reached its consumer, so that no attempt is counted.
-   *
-   * @param popNumber the number of the pop, since pops may share a lease id; 0 for any pop
+   * Ends a lease whose response never reached its consumer, so that no attempt is counted. Pops may
+   * share a lease id, so {@code popNumber} says whose messages are meant; 0 for those of any.
    */
   public abstract void giveBack(UUID leaseId, long popNumber);
 
@@ -312,7 +306,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     skipTo = 0;
     moves++;
     reset(newCommitted, seek);
-    partition.queue.size.readersChanged();
+    partition.queue.size.readersChanged(); // The queue's backlog may have grown.
     markDirty();
   }
 
@@ -332,6 +326,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   /** Notes that a commit has the cursor, and adds the rows of what else has changed with it. */
   protected abstract void written(Commit rows);
 
+  /** Suspends delivery with a wakeup that ends it; restores a saved suspension. */
   protected abstract void suspendUntil(Suspension.Why why, long micros);
 
   // What other packages read.

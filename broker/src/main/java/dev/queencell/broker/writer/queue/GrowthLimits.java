@@ -15,8 +15,9 @@ import java.util.UUID;
 
 /**
  * Checks whether a tenant's memory and plan allow a new queue, partition or group. Commands call
- * this before the {@link QueueDirectory} creates one. {@code CapCheck} checks the caps that come
- * with a request.
+ * this before the {@link QueueDirectory} creates one; {@code CapCheck} checks the caps that come
+ * with a request. {@code findPopped} also finds an <em>awaited</em> queue, which only pops have
+ * named so far, and whose heap is charged already.
  */
 public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAccounting accounting) {
   /** The heap that a new queue takes; 0 if the queue exists or is awaited. */
@@ -26,7 +27,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
 
   /** The heap that the missing queues and partitions of some items take. */
   public long bytesToAppend(UUID tenant, List<PushItem> items) {
-    Map<String, Set<String>> missing = new HashMap<>(0);
+    Map<String, Set<String>> missing = new HashMap<>(0); // Each new name is counted once.
     Queue queue = null;
     long bytes = 0;
     for (var item : items) {
@@ -47,9 +48,9 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
     return accounting.admits(tenant, bytesToAppend(tenant, List.of(item)));
   }
 
-  /** The same for a spooled item, which may exceed the memory limit. */
+  /** The same for an item that was accepted earlier and spooled, and so may overdraw the memory. */
   public boolean admitsSpooled(UUID tenant, PushItem item) {
-    long bytes = bytesToAppend(tenant, List.of(item));
+    long bytes = bytesToAppend(tenant, List.of(item)); // Its groups' future cursors count too.
     return bytes == 0 || accounting.admitsOverdraft(bytes + accounting.potentialBytes(tenant));
   }
 
@@ -57,16 +58,17 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
     return accounting.admits(tenant, bytes);
   }
 
-  /** See {@link MemoryAccounting#require}. */
+  /** Throws without {@link #hasCapacity}; the writer then frees memory and retries, or refuses. */
   public void requireCapacity(UUID tenant, long bytes) {
     accounting.require(tenant, bytes);
   }
 
+  /** Whether over half of the memory for all queues is taken, with the tenant's future cursors. */
   public boolean isShortOfCapacity(UUID tenant) {
     return accounting.isShort(tenant);
   }
 
-  /** Whether a queue has a group of this name, or its tenant may have one more. */
+  /** Whether a group exists, or the tenant may have one more; that of queue mode never counts. */
   public boolean admitsGroup(UUID tenant, Queue queue, String name, int groupsMax) {
     return name.equals(PopRequest.QUEUE_MODE)
         || (queue != null && queue.groups.containsKey(name))
@@ -80,7 +82,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   /** Whether this partition exists, or its tenant's FIFO queues may have one more. */
   public boolean admitsMessageGroup(Queue queue, String partition, long groupsMax) {
     if (!queue.isFifo()
-        || directory.allPartitionCount() < groupsMax
+        || directory.allPartitionCount() < groupsMax // All tenants have fewer: spares the sum.
         || queue.partitions.containsKey(partition)) {
       return true;
     }
@@ -92,8 +94,8 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   }
 
   /**
-   * Whether a queue has the partition for a copy of a message, or its plan allows one more. A
-   * redrive, a move task and a replay run without a request, and so use the stored limits.
+   * Whether a queue has the partition for a message that the broker copies there, as from or to a
+   * dead-letter queue, or may have one more. No request brings limits, so the stored ones apply.
    */
   public boolean admitsCopy(Queue queue, String partition) {
     var plan = tenants.limits(queue.key.tenant());
@@ -114,18 +116,19 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   /** Whether the row of a queue's next partition would count towards no storage quota. */
   public boolean includesAnotherPartition(Queue queue) {
     int included = tenants.limits(queue.key.tenant()).includedPartitions();
-    return included == 0 || queue.partitionCount() < included;
+    return included == 0 || queue.partitionCount() < included; // 0: the plan is unknown.
   }
 
-  /** How many partitions a queue lacks to reach its plan's cap. */
+  /** How many partitions a standard SQS queue, which has all in memory, lacks to its plan's cap. */
   public int partitionsLeft(Queue queue) {
     return tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
         - queue.partitions.size();
   }
 
   /**
-   * What a cap allows a queue, which may be null. A queue whose partitions never leave memory gets
-   * only the included partitions.
+   * What a cap allows a queue, which may be null. A cap from {@code BEYOND_STORAGE} on is nominal,
+   * and counts on partitions leaving memory. Those of a standard SQS queue ({@code
+   * hasFewPartitions}) never do, so it gets only the included ones.
    */
   public int partitionsMax(Queue queue, int cap) {
     if (queue == null || !queue.hasFewPartitions() || cap < QueueCaps.BEYOND_STORAGE) {

@@ -22,7 +22,12 @@ import java.util.function.Consumer;
 
 /**
  * The database commit that the writer is currently filling: its rows, its timestamp, the changed
- * partitions and group positions, and the commands that get their response once it is durable.
+ * partitions and cursors, and the commands that get their response once it is durable.
+ *
+ * <p>One object serves all commits of a term. {@link #begin} and {@link #stamp} open one, and
+ * commands add to it. To close it, the writer seals the {@link #opened} segments, adds the changed
+ * cursors and perhaps a {@link #checkpoint(int)} step, calls {@link #closeContents}, and sends the
+ * {@link #rows}. It empties the public collections itself.
  */
 public final class OpenCommit {
   /** A commit that has copied this many bytes of stored messages takes no more from the cache. */
@@ -37,12 +42,11 @@ public final class OpenCommit {
   /** About what a row takes beside its values, with its index. */
   private static final int ROW_BYTES = 128;
 
-  /** The bytes of stored messages that the commit files as dead letters, or moves. */
-  private long copiedBytes;
+  private long copiedBytes; // Of stored messages that the commit files as dead letters, or moves.
 
   int messagesAppended;
 
-  /** Tenants for which the commit responds to a lagging consumer. */
+  /** Tenants with a lagging consumer, whose pops and acknowledgements may end commit pauses. */
   public final Set<UUID> behind = new HashSet<>();
 
   public final List<Command> responses = new ArrayList<>();
@@ -50,19 +54,19 @@ public final class OpenCommit {
   /** The partitions that have an {@link OpenSegment}. */
   public final List<Partition> opened = new ArrayList<>();
 
-  /** The partitions that were created since segments were last sealed. */
+  /** The partitions created since the last sealing; retention must learn of those left empty. */
   public final List<Partition> created = new ArrayList<>();
 
   /** What adds a queue's summary row when the commit closes, however often that changes before. */
   private final Map<Queue, Consumer<Commit>> queueRows = new LinkedHashMap<>();
 
-  private final Disk disk;
-  private final IdMint mint;
+  private final Disk disk; // Tracks each tenant's writes, to decide who may grow as the disk fills.
+  private final IdMint mint; // Generates message ids.
   private final Executor later;
 
   private final CursorWrites cursors;
-  private final List<Partition> checkpointDue = new ArrayList<>();
-  private final Set<Partition> contentsChanged = new LinkedHashSet<>();
+  private final List<Partition> checkpointDue = new ArrayList<>(); // Outlasts commits.
+  private final Set<Partition> contentsChanged = new LinkedHashSet<>(); // For this commit.
   private Commit rows = new Commit();
   private long nowMicros;
   private Timeline timeline = Timeline.STEADY;
@@ -118,6 +122,7 @@ public final class OpenCommit {
     nowMicros = stamp.micros();
   }
 
+  /** A new message id that carries its request's tag, so that a retry finds the message. */
   public UUID mint(PushTag tag) {
     return mint.next(nowMicros, tag);
   }
@@ -133,7 +138,7 @@ public final class OpenCommit {
 
   /** Marks a cursor as changed: it is written or logged as it stands when the commit closes. */
   void dirty(GroupCursor cursor) {
-    cursor.partition.usedAt(nowMicros);
+    cursor.partition.usedAt(nowMicros); // Postpones the deletion of an empty partition.
     cursors.markDirty(cursor);
   }
 
@@ -142,14 +147,15 @@ public final class OpenCommit {
     contentsChanged.add(partition);
   }
 
-  /** Whether {@link #contentsChanged} has marked a partition. */
+  /** Whether this commit writes the partition's row. */
   public boolean willWrite(Partition partition) {
     return !contentsChanged.isEmpty() && contentsChanged.contains(partition);
   }
 
+  /** Adds the rows (offsets and sizes) of the changed partitions, and the queues' summaries. */
   public void closeContents() {
     for (var partition : contentsChanged) {
-      partition.queue.activity.follow(partition);
+      partition.queue.activity.follow(partition); // Its work may have ended.
       rows.contents(partition.id, partition.contents());
     }
     contentsChanged.clear();
@@ -162,7 +168,7 @@ public final class OpenCommit {
     queueRows.putIfAbsent(queue, adding);
   }
 
-  /** Marks a partition for the next checkpoint: its row lags its segments. */
+  /** Marks a partition for the next checkpoint: its row lags its segments, as after an append. */
   public void checkpointDue(Partition partition) {
     if (partition.state == Partition.State.CURRENT) {
       partition.state = Partition.State.CHECKPOINT_DUE;
@@ -185,11 +191,11 @@ public final class OpenCommit {
     var some = all ? checkpointDue : checkpointDue.subList(0, rowsMax);
     for (var partition : some) {
       partition.state = Partition.State.CURRENT;
-      if (!willWrite(partition)) {
+      if (!willWrite(partition)) { // Otherwise closeContents adds the row.
         rows.contents(partition.id, partition.contents());
       }
     }
-    some.clear();
+    some.clear(); // Removes them from checkpointDue, of which this is a view.
     return cursors.checkpoint(rows, rowsOfEach) && all;
   }
 
@@ -220,12 +226,14 @@ public final class OpenCommit {
     checkpointDue.removeIf(Partition::isDetached);
   }
 
+  /** Forgets the lagging row of a deleted partition. */
   public void drop(Partition partition) {
     if (partition.state == Partition.State.CHECKPOINT_DUE) {
       checkpointDue.remove(partition);
     }
   }
 
+  /** Forgets the lagging rows and the summary of a deleted queue. */
   public void drop(Queue queue) {
     cursors.drop(queue);
     queueRows.remove(queue);

@@ -14,15 +14,14 @@ import java.util.UUID;
  * messages are stored. That happens at the latest when the current commit closes.
  */
 public final class OpenSegment {
-  final long base;
+  final long base; // The offset of the first message.
 
-  /** Messages are framed when the segment is sealed, so that its buffer is allocated once. */
+  /** Messages are encoded, as <em>frames</em>, only at the sealing, so one buffer is allocated. */
   private final List<Message> messages = new ArrayList<>(1);
 
-  private int framesBytes;
+  private int framesBytes; // The size of that buffer.
 
-  /** The number of messages up to the last one with a key. */
-  private int keyed;
+  private int keyed; // The number of messages up to the last one with a deduplication key.
 
   private record Message(UUID id, PushItem item, UUID traceId, TransactionKey key) {}
 
@@ -61,7 +60,7 @@ public final class OpenSegment {
           item.delaySeconds(),
           item.headers());
       if (item.sqs()) {
-        writer.markSqs();
+        writer.markSqs(); // Flags the last frame: its payload is an SQS body with attributes.
       }
     }
     return new Segment(base, messages.size(), createdAtMicros, writer.toBytes());

@@ -22,7 +22,7 @@ public interface PagedOut {
 
   Totals totals();
 
-  /** Whether a recount is under way, until which the totals' backlogs are only upper bounds. */
+  /** Whether a <em>recount</em> is scanning the rows; until it ends, backlogs are upper bounds. */
   boolean isCounting();
 
   /** The queue's backlog; during a recount, a lower bound. */
@@ -41,10 +41,13 @@ public interface PagedOut {
   /** The time of the newest message that was ever paged out. */
   long newestMicros();
 
-  /** Where a group's backlog begins, in the order of last writes; END for none or a null group. */
+  /** The key, by last write, after which a group's backlog lies; END for none or a null group. */
   Position backlogAfter(Group group);
 
-  /** Whether a name may be paged out, and so needs a lookup. No stored name contains a NUL. */
+  /**
+   * Whether a partition that is not in memory may exist, and so needs a {@link #lookUp}. A name
+   * with a NUL character needs none, since PostgreSQL can't store it.
+   */
   boolean mayHold(String name);
 
   /** Pages in some partitions, as far as they exist, and runs a task while they are in memory. */
@@ -59,13 +62,13 @@ public interface PagedOut {
   /** Takes a deleted group out of the totals, and lets retention free what it has kept. */
   void forget(Group group);
 
-  /** Restarts retention's search for completed messages, and discards a read that is under way. */
+  /** Notes that groups have changed: retention searches anew, and a read under way is repeated. */
   void readersChanged();
 
   /** Has delayed jobs found and deferred again, as when a seek back has made them undelivered. */
   void searchJobsToDefer();
 
-  /** Whether a read is under way, or waits for its turn. */
+  /** Whether a database read of these partitions is under way, or waits for its turn. */
   boolean isReading();
 
   /** Whether a group has completed a message that was delivered from one of the partitions. */

@@ -18,6 +18,11 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * A partition in memory: its first and next offsets, its cached messages, and the cursors of the
  * consumer groups that read it.
  *
+ * <p>An append calls {@link #openSegment} and {@link #appended}; the closing commit calls {@link
+ * #closeSegment} and {@link #sealed}. Retention drops segments from the front, and deletes their
+ * rows in a later <em>sweep</em>. An empty partition that stays unused is deleted (its
+ * <em>cleanup</em>).
+ *
  * <p>Deduplication, retention and the queue's {@link Activity} each keep their state here in one
  * field that only they can read. A queue may have millions of partitions, so none of those costs an
  * object before it is needed.
@@ -45,42 +50,42 @@ public class Partition extends FilledPartitions.Entry {
   public final String name;
   public final long createdAtMicros;
 
-  /** Oldest kept offset and next offset to give; the latter counts messages of the open commit. */
+  /** The oldest offset that is kept. */
   long firstOffset;
 
+  /** The next offset to give; counts the open commit's messages too. */
   long nextOffset;
 
-  /** Messages gathered for the commit that is being filled; null when there are none. */
+  /** The messages of the open commit; null when there are none. */
   private OpenSegment open;
 
-  /** Rows of {@code dead_letters} that came from here; see {@link #addDeadLetters}. */
+  /** How many stored dead letters came from this partition. */
   private long deadLetters;
 
   State state = State.CURRENT;
 
-  /** Rows below {@link #firstOffset} may still await their deletion (sweep) by retention. */
+  /** Rows below firstOffset may still await their sweep. */
   private boolean sweepDue;
 
-  /**
-   * When a group last took or completed something, seconds since the epoch; 0 for unknown.
-   * Retention sets a later time to postpone the partition's cleanup.
-   */
+  /** When a cursor last changed; 0 for unknown. Retention may raise it to postpone the cleanup. */
   private int usedAtSeconds;
 
-  /** The stored segments, saturating at the largest integer, and their packed size. */
+  /** The stored segments; stops at the largest integer. */
   int segmentCount;
 
+  /** Their size as stored, which may be compressed. */
   long retainedBytes;
 
-  /** A lower bound on the oldest kept message's time, and the time of the newest message. */
+  /** A lower bound on the oldest kept message's time. */
   long oldestAtMicros;
 
+  /** The time of the newest message. */
   long newestAtMicros;
 
-  /** No message falls due by its own delay after this time; 0 without such messages. */
+  /** No delayed message falls due after this; 0 for none. See DueTimes. */
   long lastDueMicros;
 
-  /** The last due time that the partition's row is known to cover, in minutes since the epoch. */
+  /** What the row is known to have of that, in minutes since the epoch. */
   int storedDueMinutes;
 
   private GroupCursor[] cursors = NO_CURSORS;
@@ -130,7 +135,7 @@ public class Partition extends FilledPartitions.Entry {
 
   public void appended(OpenCommit commit) {
     nextOffset++;
-    queue.size.grew();
+    queue.size.grew(); // Counts towards the queue's maxSize.
     commit.messagesAppended++;
   }
 
@@ -145,9 +150,9 @@ public class Partition extends FilledPartitions.Entry {
       oldestAtMicros = createdAt;
     }
     newestAtMicros = createdAt;
-    segmentCount = Math.max(segmentCount, segmentCount + 1);
+    segmentCount = Math.max(segmentCount, segmentCount + 1); // Does not overflow.
     retainedBytes += packedBytes;
-    queue.filled.follow(this);
+    queue.filled.follow(this); // Lists the partition as filled, if it was empty.
   }
 
   /** Drops the oldest segment, which ends before an offset. Its row stays until a sweep. */
@@ -194,7 +199,7 @@ public class Partition extends FilledPartitions.Entry {
     sweepDue = true;
     firstOffset = offset;
     if (offset == nextOffset) {
-      lastDueMicros = Math.min(lastDueMicros, newestAtMicros);
+      lastDueMicros = Math.min(lastDueMicros, newestAtMicros); // It is empty, so no delay runs.
     }
     queue.filled.follow(this);
   }
@@ -245,12 +250,13 @@ public class Partition extends FilledPartitions.Entry {
     queue.deadLetters.addAndGet(more);
   }
 
-  /** What the partition counts towards its tenant's storage. */
+  /** What the partition counts towards its tenant's storage, with estimates for rows and keys. */
   public long storedBytes() {
     return retainedBytes
         + queue.storedSize().overheadBytes(segmentCount, sealedEnd() - firstOffset, spanMicros());
   }
 
+  /** The time between the oldest and the newest message; no relation to a leased span. */
   public long spanMicros() {
     return segmentCount == 0 ? 0 : newestAtMicros - oldestAtMicros;
   }
@@ -276,6 +282,7 @@ public class Partition extends FilledPartitions.Entry {
   /** Whether the partition is empty, or has readers that have all completed all its messages. */
   public boolean isFinished() {
     for (var cursor : cursors) {
+      // A cursor without a row, whose start is being read, only seems to have nothing pending.
       boolean isBeingPlaced = cursor.revision == 0 && (cursor.fetching || cursor.group.isSeeding());
       if (cursor.hasPending() || (isBeingPlaced && firstOffset < nextOffset)) {
         return false;
@@ -325,12 +332,12 @@ public class Partition extends FilledPartitions.Entry {
     return open == null ? nextOffset : Math.max(firstOffset, open.base);
   }
 
-  /** The table slots that may hold the partition's segments. */
+  /** Where to read the partition's segments: its id, and the tables that may hold them. */
   public Source source() {
     return new Source(id, queue.slots);
   }
 
-  /** The table slots that may hold the partition's transaction keys. */
+  /** The same for the keys by which its messages are deduplicated. */
   public Source keySource() {
     return new Source(id, queue.hashSlots);
   }
@@ -364,7 +371,7 @@ public class Partition extends FilledPartitions.Entry {
     System.arraycopy(cursors, at, grown, at + 1, cursors.length - at);
     grown[at] = cursor;
     cursors = grown;
-    if (!isDetached()) {
+    if (!isDetached()) { // A detached object takes no charge, and its groups don't list it.
       queue.charge.addCursors(cursor.group, 1);
       cursor.group.list(cursor);
     }
@@ -471,16 +478,16 @@ public class Partition extends FilledPartitions.Entry {
     return nextOffset - firstOffset + outliving();
   }
 
-  /** The open messages whose segments are gone. */
+  /** The open messages whose segments are gone; one that several groups have counts once. */
   public long outliving() {
     if (firstOffset == 0 || (isDetached() ? openCount() : queue.copyBytes) == 0) {
-      return 0;
+      return 0; // Nothing is deleted, or nothing has a copy; copyBytes omits detached partitions.
     }
-    var copied = new Roaring64NavigableMap(false, false);
+    var copied = new Roaring64NavigableMap(false, false); // A set of unsigned longs.
     for (var cursor : cursors) {
       cursor.addCopiedOffsets(copied);
     }
-    return copied.rankLong(firstOffset - 1);
+    return copied.rankLong(firstOffset - 1); // Counts the offsets up to this one.
   }
 
   /** What the deferred messages of all groups count towards the storage quota. */

@@ -15,8 +15,8 @@ public final class ProcessSampler {
 
   private final Clock clock;
   private final IntSupplier openSessions;
-  private int minute;
-  private long cpuMicros = cpuMicros();
+  private int minute; // Of the last sample, since the epoch.
+  private long cpuMicros = cpuMicros(); // The process's CPU time at the last sample.
   private long atNanos;
 
   public ProcessSampler(Clock clock, IntSupplier openSessions) {
@@ -34,7 +34,7 @@ public final class ProcessSampler {
     long now = clock.nanoTime();
     long cpu = cpuMicros();
     double seconds = Math.max(1, now - atNanos) / NANOS_PER_SECOND;
-    double percent = 100 * (cpu - cpuMicros) / MICROS_PER_SECOND / seconds;
+    double percent = 100 * (cpu - cpuMicros) / MICROS_PER_SECOND / seconds; // 100 is one core.
     cpuMicros = cpu;
     atNanos = now;
     return new CellMinuteRow(

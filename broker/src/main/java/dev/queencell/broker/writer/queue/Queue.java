@@ -24,8 +24,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * A queue in memory: its options, partitions and groups. Only the writer's thread changes it; any
- * thread may read {@link #id}, {@link #key} and {@link #deadLetters}.
+ * A queue in memory: its options, partitions and groups; the {@link QueueDirectory} creates and
+ * deletes them all. Only the writer's thread changes it; any thread may read {@link #id}, {@link
+ * #key} and {@link #deadLetters}.
  */
 public final class Queue {
 
@@ -41,11 +42,10 @@ public final class Queue {
   public final Map<Long, Partition> partitionsById = new HashMap<>();
   public final Map<String, Group> groups = new HashMap<>();
 
-  /** The queue was popped before any push or configure, see {@link QueueDirectory#awaited}. */
-  boolean awaited;
+  boolean awaited; // Only pops have named the queue so far, so other requests do not see it.
 
   long createdAtMicros;
-  String namespace;
+  String namespace; // This and the task are labels, by which a discovery pop selects queues.
   String task;
   QueueOptions options;
 
@@ -54,45 +54,41 @@ public final class Queue {
   /** The groups with pops parked on a partition, by its name. So nobody has to ask every group. */
   private Map<String, Set<Group>> awaiting = Map.of();
 
-  public final QueueSize size = new QueueSize(this::pending);
-  public final QueueCharge charge;
+  public final QueueSize size = new QueueSize(this::pending); // Enforces maxSize.
+  public final QueueCharge charge; // Charges the queue's heap to its tenant.
   public final Activity activity;
-  PagedOut pagedOut;
+  PagedOut pagedOut; // A shared, empty one until the queue first pages out.
 
-  /** The value of {@link #isCrowded} when retention last scheduled the partitions. */
-  private boolean wasCrowded;
+  private boolean wasCrowded; // The value of isCrowded() at the last takeCrowdingChange().
 
   private boolean isShortOfStorage;
 
-  /** The serial number of the last discovery pop (by namespace or task) that the queue served. */
-  private long served;
+  private long served; // Orders queues by when they last served a discovery pop, for fairness.
 
   private RetentionPolicy retention;
 
-  /** The rings of tables, truncated in turn, for new segments and keys; null: never truncated. */
+  /**
+   * Where new segments go. A <em>ring</em> is a set of tables (<em>slots</em>) that are written and
+   * truncated in turn, which is cheaper than deleting rows. Null means a table without a ring.
+   */
   private Ring segmentRing;
 
-  private Ring hashRing;
+  private Ring hashRing; // The same for deduplication keys, also called hashes.
 
-  /** The table slots (physical tables) that may hold the queue's segments, and below its keys. */
-  SlotRange slots = SlotRange.NONE;
+  SlotRange slots = SlotRange.NONE; // The slots that may hold the queue's segments.
 
-  SlotRange hashSlots = SlotRange.NONE;
+  SlotRange hashSlots = SlotRange.NONE; // Those that may hold its keys.
 
   /** Dead letters of all its partitions; counted with every change, read by the metrics. */
   public final AtomicLong deadLetters = new AtomicLong();
 
-  /** Stored bytes of its dead letters, see {@link QueueDirectory#addDeadLetterBytes}. */
-  long deadLetterBytes;
+  long deadLetterBytes; // Stored bytes of its dead letters; the directory keeps the count.
 
-  /** Stored bytes of the copies in its partitions in memory, see {@code MessageTimeouts}. */
-  long copyBytes;
+  long copyBytes; // Stored bytes of open messages' copies, in its partitions in memory.
 
-  /** What happened since the last minute was written, see {@link QueueMinutes}; null: nothing. */
-  QueueCounts minuteCounts;
+  QueueCounts minuteCounts; // Statistics that QueueMinutes has yet to collect; null for none.
 
-  /** The counters of the queue's tenant, over all its queues. */
-  final Counters meters;
+  final Counters meters; // The counters of the queue's tenant, over all its queues.
 
   /** Makes a queue without options; call {@link #change} before any other use. */
   Queue(long id, Key key, Counters meters, MemoryAccounting accounting, Features features) {
@@ -114,7 +110,7 @@ public final class Queue {
     segmentRing = retention.segmentRing();
     hashRing = retention.hashRing();
     mayBeIn(SlotRange.of(segmentRing), SlotRange.of(hashRing));
-    pagedOut.optionsChanged(before);
+    pagedOut.optionsChanged(before); // Before is null for a new queue.
   }
 
   /** Widens the range of table slots that reads of this queue must cover. */
@@ -168,7 +164,7 @@ public final class Queue {
     return awaiting.getOrDefault(partition, Set.of());
   }
 
-  /** Whether the queue has more partitions than its plan includes, which empty ones may cause. */
+  /** Whether the queue has more partitions than its plan includes; empty ones then go sooner. */
   public boolean isCrowded() {
     return options.partitionsMax() > 0 && partitionCount() > options.partitionsMax();
   }
@@ -247,12 +243,12 @@ public final class Queue {
     return copyBytes > 0 || pagedOut.hasDeferred();
   }
 
-  /** Whether the queue has had delayed jobs, and lets later messages overtake them. */
+  /** Whether the queue has had delayed jobs, and keeps no order, so later ones overtake them. */
   public boolean defersJobs() {
     return options.delaysMessages() && QueueOptions.DELIVERY_SHARED.equals(options.delivery());
   }
 
-  /** Whether this is a standard SQS queue, which chooses among a few partitions by number. */
+  /** Whether it is a standard SQS queue: the broker picks its partitions, and pages none out. */
   public boolean hasFewPartitions() {
     return options.sqs() != null && !isFifo();
   }
@@ -260,7 +256,7 @@ public final class Queue {
   /** Whether a read, a task or a pop keeps the queue from being unloaded. */
   public boolean isInUse() {
     return pagedOut.isReading()
-        || activity.isWalked()
+        || activity.isWalked() // A task of several commits is going through the partitions.
         || groups.values().stream().anyMatch(Group::isInUse);
   }
 
@@ -276,7 +272,7 @@ public final class Queue {
     pagedOut.lookUp(List.of(partition), List.of(), then);
   }
 
-  /** Whether {@link #partitions} has always had all partitions. */
+  /** Whether the queue has never paged out a partition, so {@link #partitions} has them all. */
   public boolean hasStayedWhole() {
     return !pagedOut.hasBegun();
   }
@@ -297,7 +293,7 @@ public final class Queue {
   }
 
   void subscribe(Group group) {
-    size.readersChanged();
+    size.readersChanged(); // Stored messages may be pending again.
     filled.subscribe(group);
     pagedOut.subscribe(group);
   }

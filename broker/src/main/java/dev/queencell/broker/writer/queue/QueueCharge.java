@@ -9,12 +9,13 @@ import java.util.Map;
 
 /**
  * Estimates the heap of one queue, and charges it to its tenant. That covers its partitions, groups
- * and cursors (group positions), and what those <em>hold</em>: range leases, uncompleted messages
- * and rate limiters.
+ * and cursors, and what cursors <em>hold</em>: span leases, open messages and rate limiters. The
+ * methods named {@code of...} only say what a change would add, for a check before it.
  *
- * <p>A partition is charged for its first cursor in advance, and a queue for its first group.
- * Further cursors are charged when they are created, and until then only limit the tenant's growth.
- * A subscribed group is never refused a cursor, so it can always consume.
+ * <p>A queue is charged for its first group in advance, and a partition for its first cursor, which
+ * is <em>prepaid</em> until it exists. Further cursors that subscribers may need are
+ * <em>potential</em>: they only limit the tenant's growth, and are charged when created. So a
+ * subscribed group is never refused a cursor, and can always consume.
  */
 public final class QueueCharge {
   public static final int QUEUE_BYTES = 1_000;
@@ -22,8 +23,7 @@ public final class QueueCharge {
   public static final int PARTITION_BYTES = 290;
   public static final int SPAN_CURSOR_BYTES = 100;
 
-  /** An open message in memory, without its lease. */
-  public static final int OPEN_MESSAGE_BYTES = 300;
+  public static final int OPEN_MESSAGE_BYTES = 300; // In memory, without its lease.
 
   /** A cursor's deferred messages, with a first row, a small bitmap and the cursor's wakeup. */
   public static final int DEFERRED_BYTES = 750;
@@ -34,25 +34,23 @@ public final class QueueCharge {
   /** A queue's span leases may take this much, however full the memory is. */
   private static final int SPAN_LEASES_BYTES_MIN = 64 * 1024;
 
-  /** An attribute or a tag, without its texts. */
-  private static final int SQS_PAIR_BYTES = 100;
+  private static final int SQS_PAIR_BYTES = 100; // An attribute or a tag, without its texts.
 
   private static final int TARGET_BYTES = 512 + 2 * Target.ERROR_CHARS_MAX;
-  private static final int SQS_MOVE_BYTES = 250;
+  private static final int SQS_MOVE_BYTES = 250; // A task that moves dead letters back.
 
   private final Queue queue;
   private final MemoryAccounting accounting;
-  private long describedBytes;
-  private long nameBytes;
-  private int cursorBytes;
-  private int registeredGroups;
+  private long describedBytes; // The queue's name, namespace, task and options.
+  private long nameBytes; // The names of its partitions and groups.
+  private int cursorBytes; // Of one cursor, by the queue's way of delivery.
+  private int registeredGroups; // The groups with a subscription.
   private long cursors;
 
-  /** The cursors of the groups without a subscription, which only pop by name. */
-  private long byNameCursors;
+  private long byNameCursors; // The cursors of the other groups, which only pop by name.
 
   private long heldBytes;
-  private long chargedBytes;
+  private long chargedBytes; // This and the next two are what update() has last reported.
   private long prepaidBytes;
   private long potentialBytes;
   private boolean released;
@@ -67,7 +65,7 @@ public final class QueueCharge {
     return QUEUE_BYTES + GROUP_BYTES + bytesOf(name);
   }
 
-  /** The added bytes if a queue, which may be awaited or null, is created or changed like this. */
+  /** The added bytes if a queue gets these settings; {@code queue} is null for a new one. */
   public static long ofConfiguring(
       Queue queue, String name, String namespace, String task, QueueOptions options) {
     long described = describedBytes(name, namespace, task, options);
@@ -75,7 +73,7 @@ public final class QueueCharge {
       return QUEUE_BYTES + GROUP_BYTES + described;
     }
     var now = queue.charge;
-    long perCursor = (long) cursorBytes(options) - now.cursorBytes;
+    long perCursor = (long) cursorBytes(options) - now.cursorBytes; // If the delivery changes.
     return described - now.describedBytes + now.possibleCursors(0) * perCursor;
   }
 
@@ -91,7 +89,7 @@ public final class QueueCharge {
         + ofTarget(options.target());
   }
 
-  /** What a target takes, with the longest error that it may get; 0 for null. */
+  /** What an HTTP endpoint that gets the messages takes, with its longest error; 0 for null. */
   private static long ofTarget(Target target) {
     if (target == null) {
       return 0;
@@ -122,6 +120,7 @@ public final class QueueCharge {
   /** The added bytes if a group, which may be new, subscribes to all partitions. */
   public long ofRegistering(String groupName) {
     var group = queue.groups.get(groupName);
+    // The first subscriber's cursors are the prepaid ones.
     boolean isPaid = (group != null && group.isRegistered()) || registeredGroups == 0;
     return ofGroup(groupName) + (isPaid ? 0 : (long) queue.partitions.size() * cursorBytes);
   }
@@ -130,7 +129,7 @@ public final class QueueCharge {
   public long ofCursors(String groupName, long more) {
     var group = queue.groups.get(groupName);
     if (group != null && group.isRegistered()) {
-      return 0;
+      return 0; // Its cursors are prepaid or potential already.
     }
     return ofGroup(groupName) + (possibleCursors(more) - possibleCursors(0)) * cursorBytes;
   }
@@ -184,30 +183,32 @@ public final class QueueCharge {
   }
 
   /**
-   * Whether a pop may lease more of the queue's messages. Span leases may use up the overdraft;
-   * {@code OpenBudget} bounds the other leases.
+   * Whether a pop may lease more of the queue's messages. Span leases go on until the memory for
+   * all queues is overdrawn by a tenth; {@code OpenBudget} bounds the leases of jobs instead.
    */
   public boolean admitsLeases(String group) {
     return heldBytes <= SPAN_LEASES_BYTES_MIN
         || !queue.options.leasesSpans()
-        || (accounting.admitsOverdraft(1)
+        || (accounting.admitsOverdraft(1) // At least one byte of the overdraft is left.
             && !queue.activity.hasTooManyLeases(queue.groups.get(group)));
   }
 
-  /** Whether the tenant holds less than the {@link MemoryAccounting} would let it grow to. */
+  /** Whether the {@link MemoryAccounting} would let the tenant grow by another partition. */
   public boolean isWithinShare() {
     return accounting.admits(queue.key.tenant(), PARTITION_BYTES);
   }
 
-  /** Whether cursors may be created that no pop needs yet. */
+  /** Whether cursors may be created that no pop needs yet: memory is not far overdrawn. */
   public boolean admitsSpareCursors() {
     return !accounting.isExceeded();
   }
 
+  /** Whether the tenant may keep more idle partitions in memory than each queue is granted. */
   public boolean admitsExtraPartitions() {
     return accounting.admitsExtraPartitions(queue.key.tenant());
   }
 
+  /** Whether over half of the memory for all queues is taken, with the tenant's potential. */
   public boolean isMemoryShort() {
     return accounting.isShort(queue.key.tenant());
   }
@@ -226,7 +227,7 @@ public final class QueueCharge {
     return chargedBytes;
   }
 
-  /** Brings the {@link MemoryAccounting} up to date with the queue. */
+  /** Recomputes the potential, charged and prepaid bytes, and reports the change of each. */
   public void update() {
     long chargedCursors = Math.max(queue.partitions.size(), cursors);
     long spareCursors = Math.max(0, possibleCursors(0) - chargedCursors);
@@ -255,8 +256,8 @@ public final class QueueCharge {
   }
 
   /**
-   * The cursors that the queue has once each subscriber has one in every partition in memory, with
-   * some more of groups that pop by name; at least one for each partition.
+   * The cursors that the queue has once each subscriber has one in every partition in memory, and
+   * other groups have got {@code moreByName} more; at least one for each partition.
    */
   private long possibleCursors(long moreByName) {
     long partitions = queue.partitions.size();

@@ -30,27 +30,28 @@ import java.util.stream.Stream;
 /**
  * The registry of all queues in memory, with their partitions and consumer groups, by name and id.
  * It also creates and deletes them: in memory and in the open commit at once, with the charge to
- * the {@link MemoryAccounting}. The caller checks the {@link GrowthLimits} first.
+ * the {@link MemoryAccounting}. The caller checks the {@link GrowthLimits} first. The methods
+ * {@code find...} never create, and {@code add} and {@code load} write no row.
  */
 public final class QueueDirectory {
-  private static final QueueOptions IMPLICIT =
+  private static final QueueOptions IMPLICIT = // For a queue that a push or a pop creates.
       QueueOptions.defaults(QueueOptions.LEASE_TIME_IMPLICIT_SECONDS);
 
   /** The options of a queue that is created by an encrypted message. */
   public static final QueueOptions IMPLICIT_ENCRYPTED = OptionsJson.encrypting(IMPLICIT);
 
-  public final FormerIds formerIds;
+  public final FormerIds formerIds; // Partition ids from before a move to this broker.
 
   private final MemoryAccounting accounting;
 
-  private final QueueIndex all;
+  private final QueueIndex all; // By id, also for other threads; without the awaited queues.
   private final OpenCommit commit;
-  private final QueueMinutes history;
+  private final QueueMinutes history; // The statistics by minute.
   private final TenantMeters meters;
   private final Tenants tenants;
 
   private final Features features;
-  private final TenantQueues queues = new TenantQueues();
+  private final TenantQueues queues = new TenantQueues(); // The same queues by name.
 
   /**
    * Queues that are only popped from: nothing was pushed to them or configured yet. They hold the
@@ -58,13 +59,13 @@ public final class QueueDirectory {
    */
   private final TenantQueues awaited = new TenantQueues();
 
-  private long partitionCount;
+  private long partitionCount; // In memory.
   private long pagedOutCount;
-  private long queueId;
+  private long queueId; // This and the next two are the highest ids given so far.
   private long partitionId;
   private long groupId;
 
-  /** What the features put into each new queue and group. */
+  /** What other packages put into each new queue and group; {@code unpaged} holds nothing. */
   public record Features(
       Function<Queue, Activity> activity,
       PagedOut unpaged,
@@ -95,10 +96,8 @@ public final class QueueDirectory {
   }
 
   /**
-   * Keeps numbers free for rows that come from another cell.
-   *
-   * @param partitionFloor all partitions get higher numbers from here on
-   * @return the numbers before the free ones
+   * Keeps ids free for the rows of a tenant that moves here from another broker, and returns the
+   * ids just before those. All partitions get ids above {@code partitionFloor} from here on.
    */
   public HighestIds reserve(long queues, long partitions, long groups, long partitionFloor) {
     var before = new HighestIds(queueId, Math.max(partitionId, partitionFloor), groupId);
@@ -181,7 +180,7 @@ public final class QueueDirectory {
     return queue == null ? null : queue.partitionsById.get(id.partition());
   }
 
-  /** Finds a queue, or creates it with the implicit lease time. */
+  /** Finds a queue, or creates it with the default options. */
   public Queue queue(UUID tenant, String name) {
     return queue(tenant, name, IMPLICIT);
   }
@@ -227,15 +226,15 @@ public final class QueueDirectory {
   public Queue popped(UUID tenant, String name) {
     var queue = findPopped(tenant, name);
     if (queue == null) {
-      // The plan's limit on groups counts an awaited queue that has a named group.
+      // Those with a named group are bounded by the plan's limit on groups, so this skips them.
       forgetOldest(
           tenant,
           tenants.limits(tenant).count(PlanLimit.MAX_QUEUES),
           old -> old.namedGroups() == 0);
-      forgetOldest(tenant, Limits.AWAITED_QUEUES_MAX, _ -> true);
+      forgetOldest(tenant, Limits.AWAITED_QUEUES_MAX, _ -> true); // A fixed bound on all.
       queue = newQueue(++queueId, tenant, name);
       queue.awaited = true;
-      add(queue, "", "", IMPLICIT, commit.nowMicros());
+      add(queue, "", "", IMPLICIT, commit.nowMicros()); // No namespace or task yet.
       write(queue);
     }
     return queue;
@@ -267,13 +266,13 @@ public final class QueueDirectory {
     return queue;
   }
 
-  /** Stores options that differ only in the broker's own notes. */
+  /** Stores options that differ only in facts that the broker notes there, which no user sets. */
   public void note(Queue queue, QueueOptions noted) {
     queue.options = noted;
     write(queue);
   }
 
-  /** Records since when a queue's next group inherits the waiting jobs; 0 for no inheritance. */
+  /** Records when a queue's waiting jobs were orphaned, for its next group; 0 cancels that. */
   public void orphan(Queue queue, long atMicros) {
     if (atMicros != queue.options.orphanedAtMicros()) {
       note(queue, OptionsJson.orphaned(queue.options, atMicros));
@@ -292,9 +291,9 @@ public final class QueueDirectory {
   }
 
   private Queue newQueue(long id, UUID tenant, String name) {
-    if (tenants.state(tenant) == Tenant.State.EMPTY) {
-      tenants.become(tenant, Tenant.State.LOADED, null);
-      tenants.use(tenant, commit.nowMicros());
+    if (tenants.state(tenant) == Tenant.State.EMPTY) { // It has no queues that need a load.
+      tenants.become(tenant, Tenant.State.LOADED, /* summary= */ null);
+      tenants.use(tenant, commit.nowMicros()); // Makes it the last to be unloaded.
     }
     var key = new Queue.Key(tenant, name);
     return new Queue(id, key, meters.of(tenant), accounting, features);
@@ -303,13 +302,13 @@ public final class QueueDirectory {
   /** Puts a queue's row, as it is now, into the open commit. */
   public void write(Queue queue) {
     commit.rows().queues.add(queue.toRow());
-    all.publish(queue);
-    queue.charge.described();
+    all.publish(queue); // Other threads see an SQS queue's new options.
+    queue.charge.described(); // Charges their heap.
   }
 
   public Queue load(QueueRow row) {
     var queue = newQueue(row.id(), row.tenant(), row.name());
-    queue.mayBeIn(row.slots(), row.hashSlots());
+    queue.mayBeIn(row.slots(), row.hashSlots()); // The tables that earlier options have used.
     queue.awaited = row.awaited();
     var options = OptionsJson.read(row.optionsJson());
     add(queue, row.namespace(), row.task(), options, row.createdAtMicros());
@@ -377,7 +376,7 @@ public final class QueueDirectory {
   private Partition create(Queue queue, String name) {
     var row = new PartitionRow(++partitionId, queue.id, name, commit.nowMicros());
     var partition = new Partition(queue, row, Contents.NONE);
-    partition.setDedupPart(Partition.NOTHING_STORED);
+    partition.setDedupPart(Partition.NOTHING_STORED); // No keys need to be read.
     add(partition);
     queue.activity.add(partition);
     commit.created.add(partition);
@@ -387,10 +386,10 @@ public final class QueueDirectory {
     return partition;
   }
 
-  /** Records the plan's included partitions in a queue that outgrows them, and keeps it current. */
+  /** Once a queue outgrows its plan's included partitions, keeps their number in its options. */
   private void noteCap(Queue queue) {
-    int cap = tenants.limits(queue.key.tenant()).includedPartitions();
-    int noted = queue.options.partitionsMax();
+    int cap = tenants.limits(queue.key.tenant()).includedPartitions(); // 0 while unknown.
+    int noted = queue.options.partitionsMax(); // 0 until it is first noted.
     boolean matters = noted != 0 || queue.partitionCount() > cap;
     // The message groups of SQS have a limit and a cleanup of their own.
     if (cap != 0 && cap != noted && matters && queue.options.sqs() == null) {
@@ -407,6 +406,7 @@ public final class QueueDirectory {
     partitionCount++;
   }
 
+  /** Takes a partition and its cursors out of memory; the caller deletes or keeps their rows. */
   public void remove(Partition partition) {
     for (var cursor : partition.cursors()) {
       cursor.discard();
@@ -423,7 +423,7 @@ public final class QueueDirectory {
   /** Takes an idle partition out of memory; its queue's sums go on counting it. */
   public void detach(Partition partition) {
     partition.state = Partition.State.DETACHED;
-    partition.queue.filled.follow(partition);
+    partition.queue.filled.follow(partition); // Unlists it, since it is detached now.
     remove(partition);
     pagedOutCount++;
   }
@@ -451,6 +451,7 @@ public final class QueueDirectory {
     var group = queue.groups.get(name);
     if (group == null) {
       long now = commit.nowMicros();
+      // It is not registered, does not conflate, and counts as seeded: it has no cursors to place.
       var row = new GroupRow(++groupId, queue.id, name, false, Group.MODE_ALL, 0, false, true, now);
       group = add(queue, row);
       commit.rows().groups.add(row);
@@ -499,7 +500,7 @@ public final class QueueDirectory {
     var partition = queue.partitionsById.get(row.partitionId());
     if (partition != null) {
       partition.addDeadLetters(-1);
-    } else if (queue.pagedOut.count() > 0) {
+    } else if (queue.pagedOut.count() > 0) { // The partition may be among those.
       queue.deadLetters.decrementAndGet();
       queue.pagedOut.lostDeadLetter(row.partitionId());
     }
@@ -511,26 +512,26 @@ public final class QueueDirectory {
     tenants.addDeadLetterBytes(queue.key.tenant(), more);
   }
 
-  /** Gives the subscription of a group that is gone to a new group, which has no cursors yet. */
+  /** Recreates a deleted group with only its subscription; its next pop places new cursors. */
   public void resubscribe(Group gone) {
     var row =
         new GroupRow(
             ++groupId,
             gone.queue.id,
             gone.name,
-            true,
+            /* registered= */ true,
             gone.mode,
             gone.subscribedFromMicros,
             gone.conflation,
-            false,
+            /* seeded= */ false,
             gone.createdAtMicros);
     add(gone.queue, row);
     commit.rows().groups.add(row);
   }
 
+  /** The namespace (index 0) or task (1) in a name like "namespace.task.rest"; "" without a dot. */
   private static String part(String name, int index) {
     var parts = name.split("\\.", 3);
-    // Without a dot there is neither namespace nor task in a name.
     return parts.length == 1 ? "" : parts[index];
   }
 }

@@ -13,10 +13,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * find a queue, and read its id, key and atomic fields; only the writer's thread changes anything.
  */
 public final class QueueIndex {
-  /** A queue, a group or a partition is gone, and its rows are left. */
+  /** Tells retention that something deleted may have left rows; true at first, to look once. */
   public final AtomicBoolean rowsLeft = new AtomicBoolean(true);
 
-  /** All partitions of these queues, as of the last commit. */
+  /** The number of all partitions of these queues, as of the last commit. */
   public final AtomicLong partitionsAtCommit = new AtomicLong();
 
   private final Map<Long, Queue> byId = new ConcurrentHashMap<>();
@@ -48,11 +48,12 @@ public final class QueueIndex {
     return sqs.get(new Queue.Key(tenant, name));
   }
 
+  /** The SQS queues from which a task is moving dead letters to other queues. */
   public Collection<SqsQueue> sqsWithRunningMove() {
     return sqsWithRunningMove.values();
   }
 
-  /** Publishes the options of an SQS queue, which every send and receive needs first. */
+  /** Publishes an immutable view of an SQS queue's options, which each send and receive needs. */
   void publish(Queue queue) {
     if (queue.options.sqs() != null) {
       var key = queue.key;

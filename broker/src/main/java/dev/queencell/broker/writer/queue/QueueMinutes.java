@@ -18,18 +18,16 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Collects each queue's statistics (pushes, pops, acknowledgements) by minute, and stores them. The
- * first event of a minute sets a wakeup; when the minute is over, the counts of all queues that had
- * events are written, 500 per commit. So an idle writer writes nothing, and thousands of queues
- * delay no request for long.
+ * Collects each queue's statistics (pushes, pops, acknowledgements) by minute, and stores them.
+ * Events add to the queue's {@code minuteCounts}, and the first of a minute sets a wakeup. When the
+ * minute is over, those counts become {@link #closed} rows, which are written 500 per commit. So an
+ * idle writer writes nothing, and thousands of queues delay no request for long.
  *
  * <p>A queue's minute with nothing but empty pops is shown in the metrics and never stored, so a
  * consumer that only waits takes no disk.
  *
- * <p>A flush, or the unloading of a queue, writes a part of a minute early. The metrics show the
- * sum of all parts.
- *
- * <p>Used by the writer's thread, without a lock; {@link #lastMinute()} is for any thread.
+ * <p>A flush, or the unloading of a queue, writes a <em>part</em> of a minute early; PostgreSQL
+ * adds up the parts. The metrics show their sum through {@link #lastMinute()}, from any thread.
  */
 public final class QueueMinutes {
   private static final long MICROS_PER_MINUTE = 60_000_000;
@@ -43,7 +41,7 @@ public final class QueueMinutes {
   private final OpenCommit commit;
   private final EngineCounters counters;
   private final ProcessSampler sampler;
-  private final Set<Queue> touched = new LinkedHashSet<>();
+  private final Set<Queue> touched = new LinkedHashSet<>(); // Those with minuteCounts.
 
   /** The rows of the minute that is over, until they go into a commit. */
   private final SequencedMap<Queue, MinuteRow> closed = new LinkedHashMap<>();
@@ -51,15 +49,12 @@ public final class QueueMinutes {
   /** For each queue, the sum of the open minute's closed parts; null while no minute is open. */
   private Map<Queue.Key, QueueCounts> parts;
 
-  private int minute;
-  private int unloadedQueues;
-  private long flushes;
+  private int minute; // The open minute, by the wall clock, since the epoch.
+  private int unloadedQueues; // Counts towards UNLOADED_QUEUES_MAX in this minute.
+  private long flushes; // Tells the reader of two snapshots that counts have become rows.
   private volatile Minute last = new Minute(0, Map.of());
 
-  /**
-   * The counts of all queues for one finished minute, numbered since the epoch. The map has keys
-   * instead of queues, so that it retains no deleted queue.
-   */
+  /** All counts of a closed minute. The map has keys, so that it retains no deleted queue. */
   private record Minute(int minute, Map<Queue.Key, QueueCounts> queues) {}
 
   public QueueMinutes(
@@ -96,6 +91,7 @@ public final class QueueMinutes {
     counters.ackMessages.add(messages);
   }
 
+  /** Counts an acknowledgement that names its message by a receipt handle, as SQS does. */
   public void ackedByHandle(Queue queue, boolean succeeded) {
     acked(queue, succeeded ? 1 : 0, succeeded ? 0 : 1);
     counters.ackMessages.add(succeeded ? 1 : 0);
@@ -108,7 +104,7 @@ public final class QueueMinutes {
 
   public void add(Queue queue, QueueCount what, long number) {
     counts(queue).add(what, number);
-    queue.meters.add(what, number);
+    queue.meters.add(what, number); // The tenant's totals since the start.
   }
 
   private QueueCounts counts(Queue queue) {
@@ -164,7 +160,7 @@ public final class QueueMinutes {
     touched.forEach(queue -> parts.put(queue.key, closePart(queue)));
     touched.clear();
     boolean isStored = parts.values().stream().anyMatch(QueueCounts::hasMoreThanEmptyPops);
-    var sample = isStored ? sampler.take(minute) : null;
+    var sample = isStored ? sampler.take(minute) : null; // The process's CPU and memory.
     if (sample != null) {
       commit.rows().cellMinute = sample;
     }
@@ -181,6 +177,7 @@ public final class QueueMinutes {
     var whole = part.copy();
     whole.fold(earlier);
     if (whole.hasMoreThanEmptyPops()) {
+      // Earlier parts with only empty pops were not stored, so this row must include them.
       var unstored = earlier.hasMoreThanEmptyPops() ? part : whole.copy();
       keepClosed(queue, new MinuteRow(queue.id, minute, unstored));
     }
@@ -194,7 +191,7 @@ public final class QueueMinutes {
     if (earlier != null && earlier.minute() == row.minute()) {
       row.counts().fold(earlier.counts());
     } else if (earlier != null) {
-      commit.rows().minutes.add(earlier);
+      commit.rows().minutes.add(earlier); // An older minute's row goes out at once.
     }
   }
 
@@ -220,6 +217,7 @@ public final class QueueMinutes {
     return new Named(queue.key.tenant(), queue.key.name(), queue.namespace, queue.task);
   }
 
+  /** A copy of a queue's counts, with the present values of its two gauges. */
   private static QueueCounts unwritten(Queue queue) {
     var counts = queue.minuteCounts.copy();
     counts.set(QueueCount.PARTITION_COUNT, queue.partitionCount());
@@ -247,7 +245,7 @@ public final class QueueMinutes {
     var earlier = parts == null ? null : parts.get(queue.key);
     if (earlier != null && !earlier.hasMoreThanEmptyPops()) {
       counts(queue).fold(earlier);
-      // The entry stays, so that the queue counts towards the bound only once.
+      // The entry stays, so that the queue counts towards UNLOADED_QUEUES_MAX only once.
       parts.put(queue.key, new QueueCounts());
     }
   }
@@ -263,7 +261,7 @@ public final class QueueMinutes {
   }
 
   public LastMinute lastMinute() {
-    var written = last;
+    var written = last; // Its minute is 0 before the first has closed; the age is then -1.
     var queues = new ArrayList<QueueMinute>();
     written.queues.forEach(
         (key, counts) -> queues.add(new QueueMinute(key.tenant(), key.name(), counts)));

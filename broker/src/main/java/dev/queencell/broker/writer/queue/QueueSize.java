@@ -13,16 +13,16 @@ public final class QueueSize {
   /** The pause between two recounts, in multiples of the last one's duration. */
   private static final long REST_FACTOR = 20;
 
-  private final LongSupplier pending;
-  private long atMost = Long.MAX_VALUE;
-  private long nextCountNanos;
-  private boolean isOutdated;
+  private final LongSupplier pending; // Recounts the backlog, by visiting all partitions.
+  private long atMost = Long.MAX_VALUE; // The bound; Long.MAX_VALUE while it is unknown.
+  private long nextCountNanos; // No recount of a known bound runs before this time.
+  private boolean isOutdated; // The backlog may have risen above the bound.
 
   QueueSize(LongSupplier pending) {
     this.pending = pending;
   }
 
-  /** Whether one more message may be taken. */
+  /** Whether one more message may be taken; a limit of 0 is none. */
   public boolean hasCapacity(int limit, LongSupplier nanoTime) {
     if (limit <= 0) {
       atMost = Long.MAX_VALUE;

@@ -24,7 +24,7 @@ public record QueueTotals(Queue queue) {
         + queue.partitions.values().stream().mapToLong(Partition::storedBytes).sum();
   }
 
-  /** The part of {@link #retainedBytes} that no partition in memory has. */
+  /** The part of {@link #retainedBytes} beside the segments of the partitions in memory. */
   public long bytesBesidePartitions() {
     return queue.copyBytes
         + paged().stored().bytes()
@@ -36,13 +36,14 @@ public record QueueTotals(Queue queue) {
   public long partitionRowBytes() {
     int free = queue.isFifo() ? FIFO_PARTITIONS_FREE : queue.options.partitionsMax();
     int count = queue.partitionCount();
-    if (free == 0 || count <= free) {
+    if (free == 0 || count <= free) { // The option is 0 until the queue outgrows its plan.
       return 0;
     }
     long cursors = 0;
     for (var group : queue.groups.values()) {
       cursors += group.isRegistered() ? count : partitionsReadByName(group);
     }
+    // Each partition beyond the free ones counts with the average number of cursors.
     return (count - free) * (PARTITION_ROW_BYTES + CURSOR_ROW_BYTES * cursors / count);
   }
 
@@ -52,7 +53,7 @@ public record QueueTotals(Queue queue) {
         + Math.max(0, paged().stored().bytes() - paged().backlog().bytes());
   }
 
-  /** A hash of all that the queue's inventory shows, made with an odd multiplier. */
+  /** A hash that changes with the queue's reported sizes; {@code mix} is an odd multiplier. */
   public long fingerprint(long mix) {
     long print = queue.id * mix + bytesBesidePartitions() - mix * paged().backlog().bytes();
     // The number of partitions with work changes at an append, before the bytes do.
@@ -105,7 +106,7 @@ public record QueueTotals(Queue queue) {
       stored += here;
       newestMicros = Math.max(newestMicros, partition.newestAtMicros);
       for (var cursor : partition.cursors()) {
-        // A group with unread partitions starts from all messages, and its cursors correct that.
+        // A group with unread partitions is given all messages below, so subtract this partition's.
         long more = cursor.pending() - (cursor.group.unread > 0 ? here : 0);
         if (more != 0) {
           byGroup.merge(cursor.group, more, Long::sum);
@@ -128,14 +129,14 @@ public record QueueTotals(Queue queue) {
         : new GroupState.PagedCursors(
             count,
             backlog.partitions(),
-            0,
+            /* omitted= */ 0,
             backlog.messages(),
             backlog.open().messages(),
             backlog.open().waiting(),
             queue.pagedOut.hasConsumed(group));
   }
 
-  /** Whether a recount is under way, until which backlogs and bytes are only upper bounds. */
+  /** Whether the paged-out rows are being recounted; until then, totals are only upper bounds. */
   public boolean isCounting() {
     return queue.pagedOut.isCounting();
   }

@@ -29,7 +29,7 @@ public final class ReadBatch<K, V> {
   private record Read<K, V>(K key, Consumer<V> then, Runnable alone) {}
 
   private final Query<K, V> query;
-  private final ToLongFunction<V> bytesOf;
+  private final ToLongFunction<V> bytesOf; // A result's heap, by which reads are throttled.
   private final Map<UUID, List<Read<K, V>>> byTenant = new LinkedHashMap<>();
 
   ReadBatch(Query<K, V> query, ToLongFunction<V> bytesOf) {
@@ -46,7 +46,7 @@ public final class ReadBatch<K, V> {
     return byTenant.containsKey(tenant);
   }
 
-  void start(ColdReader reader) {
+  void start(ColdReader reader) { // Called once in each pass.
     if (!byTenant.isEmpty()) {
       byTenant.forEach(
           (tenant, reads) -> {

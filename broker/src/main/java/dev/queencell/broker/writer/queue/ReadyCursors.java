@@ -8,7 +8,8 @@ import java.util.stream.Stream;
 
 /**
  * A consumer group's <em>ready list</em>: its cursors with messages to deliver, longest ready
- * first. Pops take their partitions from its head.
+ * first. A pop takes cursors from its head, and puts back in front those that it could not serve
+ * yet, as when their segments had to be read.
  *
  * <p>Each cursor has a flag that says whether it is listed, so that adding it needs no search. A
  * cursor that had the flag and no entry would never be added again, and its partition would starve.
@@ -16,20 +17,21 @@ import java.util.stream.Stream;
  * exactly once</b>.
  *
  * <p>An entry may be stale, since its cursor may have been served by name, deleted or detached. A
- * pop skips such an entry. Only the entry of a detached cursor lacks the flag, until a sweep
- * removes it.
+ * pop skips such an entry. Only the entry of a detached cursor lacks the flag, until a
+ * <em>sweep</em> removes all entries without one.
  */
 public final class ReadyCursors {
-  /** A sweep is worth its cost once this part of the entries may be detached. */
-  private static final int SWEEP_PARTS = 16;
+  private static final int SWEEP_PARTS = 16; // Sweep once a sixteenth may be detached.
 
   /** The state that the list keeps in each cursor, where it needs no object of its own. */
   public abstract static class Entry {
     private boolean isListed;
 
     /**
-     * The unread {@code FilledPartitions} up to this number come before the cursor. It is negative
-     * once a pop has taken the cursor out, and then gives the order in which that happened.
+     * Places the cursor among the group's unread partitions, which wait for a turn without a
+     * cursor, and are numbered from 1 in the order in which they were filled. Those up to this
+     * number go first, so a rank of 0 or less precedes them all. A negative rank is a
+     * <em>ticket</em>: a pop has taken the cursor out, and the lower the ticket, the earlier.
      */
     private long rank;
 
@@ -48,11 +50,9 @@ public final class ReadyCursors {
 
   private final ArrayDeque<GroupCursor> cursors = new ArrayDeque<>(0);
 
-  /** An upper bound of the entries whose partitions have left memory. */
-  private int detached;
+  private int detached; // An upper bound of the entries whose partitions have left memory.
 
-  /** The rank of the cursor that a pop has taken out last. */
-  private long takenRank = Long.MIN_VALUE;
+  private long lastTicket = Long.MIN_VALUE; // Counts up, and never reaches 0.
 
   ReadyCursors() {}
 
@@ -69,9 +69,9 @@ public final class ReadyCursors {
     return cursors.stream();
   }
 
-  /** Adds a cursor at the end, behind a number of filled partitions, unless it is listed. */
+  /** Adds a cursor at the end, behind all partitions filled so far, unless it is listed. */
   void addLast(GroupCursor cursor, long filledPartitions) {
-    Entry entry = cursor;
+    Entry entry = cursor; // The private fields are not visible through the subclass.
     if (!entry.isListed) {
       entry.isListed = true;
       entry.rank = filledPartitions;
@@ -87,8 +87,8 @@ public final class ReadyCursors {
     Entry entry = cursor;
     if (!entry.isListed) {
       entry.isListed = true;
-      entry.rank = Math.min(0, entry.rank);
-      var ahead = new ArrayList<GroupCursor>(0);
+      entry.rank = Math.min(0, entry.rank); // Passes all unread partitions; a ticket stays.
+      var ahead = new ArrayList<GroupCursor>(0); // Those with earlier tickets stay in front.
       while (!cursors.isEmpty() && ((Entry) first()).rank < entry.rank) {
         ahead.add(cursors.remove());
       }
@@ -103,7 +103,7 @@ public final class ReadyCursors {
     cursor.isListed = false;
   }
 
-  /** Takes the first cursor out, for a caller that only looks at it and puts it in front again. */
+  /** Takes the first cursor out without a ticket, for a caller that looks and puts it back. */
   public GroupCursor borrowFirst() {
     var cursor = cursors.remove();
     unflag(cursor);
@@ -114,7 +114,7 @@ public final class ReadyCursors {
   public GroupCursor takeFirst() {
     var cursor = borrowFirst();
     Entry entry = cursor;
-    entry.rank = entry.rank < 0 ? entry.rank : ++takenRank;
+    entry.rank = entry.rank < 0 ? entry.rank : ++lastTicket; // One put back keeps its ticket.
     return cursor;
   }
 

@@ -6,28 +6,29 @@ import java.util.Map;
 
 /**
  * Gives a consumer group's next partitions, or says "wait". A pop calls {@link #prepare}, and
- * unless that makes it wait, {@link #take}s cursors while there are any.
+ * unless that makes it wait, calls {@link #first} and {@link #take} while {@link #size} is not 0.
  *
  * <p>This class has the <em>ready list</em>: the ready cursors and the group's unread {@link
  * FilledPartitions}, longest ready first. While all of a backlog is in memory, the ready list alone
- * decides. Otherwise the subclass chooses which cursors join it, and finds the other partitions;
- * each with a due message then gets one turn before any gets a second.
+ * decides. Otherwise the subclass <em>chooses</em> which cursors join it, and <em>searches</em> the
+ * database for the other partitions; each with a due message then gets one turn before any gets a
+ * second.
  */
 public abstract class Rotation {
   protected final Group group;
   protected final ReadyCursors ready = new ReadyCursors();
 
-  /** How far a pop has come with the reads of its messages. */
+  /** A pop's reads of uncached segments. It reads in rounds, and is tried again after each. */
   public interface Reads {
-    /** Whether the pop may wait for another round of reads. */
+    /** Whether the pop may wait for another round: it has rounds left, and time. */
     boolean mayGoOn();
 
-    /** When the pop would have been served without its reads. */
+    /** When the first round began, as of which messages count as due; else the given time. */
     long sinceMicros(long nowMicros);
 
-    boolean haveBegun();
+    boolean haveBegun(); // The pop has had at least one round.
 
-    boolean areUnderWay();
+    boolean areUnderWay(); // It is waiting for a read of its newest round.
   }
 
   protected Rotation(Group group) {
@@ -43,20 +44,20 @@ public abstract class Rotation {
   public abstract long prepare(int width, Reads reads);
 
   /**
-   * 0, or else the pop must wait, so that it takes no partition out of turn. Its group is marked
-   * when more have lined up, and it should ask again at this time at the latest.
+   * 0, or else the pop must wait for a search, so that it takes no partition out of turn. It is
+   * tried again when more have joined the list, and should ask again at this time at the latest.
    */
   public abstract long waitEndMicros(int width);
 
-  /** Looks for more once the ready list is empty; true if some have lined up, or may still. */
+  /** Looks for more once the ready list is empty; true if some have joined it, or may still. */
   public abstract boolean search();
 
-  public abstract boolean isSearching();
+  public abstract boolean isSearching(); // Partitions are being read for the group.
 
   /** Whether a search may have to pass any number of partitions without a due message. */
   public abstract boolean maySearchLong();
 
-  /** Whether partitions outside the ready list are known to need a turn. */
+  /** Whether partitions outside the ready list may need a turn, so the subclass is choosing. */
   public abstract boolean hasMore();
 
   /** When a partition outside the ready list next falls due; {@code Long.MAX_VALUE} for never. */
@@ -70,7 +71,7 @@ public abstract class Rotation {
     return ready.size() + (offersUnread() ? group.unread : 0);
   }
 
-  /** The first cursor of a ready list that is not empty; call it before taking or borrowing. */
+  /** The first cursor of a list that is not empty, made now if an unread partition is next. */
   public final GroupCursor first() {
     if (isUnreadNext()) {
       putFirst(beginReading(group.firstUnread));
@@ -92,7 +93,7 @@ public abstract class Rotation {
 
   // What changes the ready list.
 
-  public abstract void added(GroupCursor cursor);
+  public abstract void added(GroupCursor cursor); // The group has got a new cursor.
 
   /** Notes new messages, which may earn a cursor an early turn. */
   public final void pushed(GroupCursor cursor) {
@@ -108,7 +109,7 @@ public abstract class Rotation {
   }
 
   public void putLast(GroupCursor cursor) {
-    ready.addLast(cursor, group.queue.filled.fills);
+    ready.addLast(cursor, group.queue.filled.fills); // Behind all partitions filled so far.
   }
 
   /** Whether a cursor was chosen for the ready list, and so will be popped soon. */
@@ -121,10 +122,9 @@ public abstract class Rotation {
   public abstract void clear();
 
   /**
-   * Sorts the ready list of an SQS FIFO queue, oldest message group first. A seeding, or a load
-   * after a crash, fills it in no order.
-   *
-   * @param nextMicros by partition, the time of the next new message where it is not the oldest
+   * Sorts the ready list of a FIFO queue, oldest message group first; a seeding, or a load after a
+   * crash, fills it in no order. {@code nextMicros} has, by partition id, the time of the next new
+   * message where that is not the oldest.
    */
   public final void sort(Map<Long, Long> nextMicros) {
     if (group.queue.isFifo()) {
@@ -137,7 +137,7 @@ public abstract class Rotation {
   /** The time of a cursor's first open message; without one, of its next new message. */
   private static long oldestMicros(GroupCursor cursor, Map<Long, Long> nextMicros) {
     var partition = cursor.partition;
-    long since = cursor.status().head().sinceMicros();
+    long since = cursor.status().head().sinceMicros(); // 0 unless the message is open.
     return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
   }
 
@@ -157,7 +157,7 @@ public abstract class Rotation {
     ready.addLast(cursor, filledPartitions);
   }
 
-  // For the subclass.
+  // For the subclass, which lies in another package and can't see a cursor's package members.
 
   /** Gives the group a cursor at the start of an unread partition. */
   protected abstract GroupCursor beginReading(Partition unread);
@@ -176,7 +176,7 @@ public abstract class Rotation {
     return cursor.needsTurn();
   }
 
-  /** Whether a cursor is in the ready list, or has left it only because it is at the open limit. */
+  /** Whether a cursor is in the ready list, or has left it only for the limit on open messages. */
   protected static boolean isInLine(GroupCursor cursor) {
     return cursor.inReady() || cursor.isAtOpenLimit();
   }

@@ -13,8 +13,8 @@ import dev.queencell.broker.store.Rows.OpenRow;
  *       stays, unless the seek also skips messages that were never delivered.
  * </ul>
  *
- * @param sinceMicros the time to which the group seeks. Uncompleted messages written since then are
- *     redelivered, from the group's own copy if retention has deleted the originals
+ * @param sinceMicros the time to which the group seeks, or {@code Long.MAX_VALUE}. Uncompleted
+ *     messages written since then are redelivered, from their copies if their segments are gone
  * @param back the seek moves a cursor of the group back, so it moves none forward
  */
 public record Seek(long sinceMicros, boolean back) {
@@ -25,8 +25,8 @@ public record Seek(long sinceMicros, boolean back) {
   }
 
   /**
-   * Whether an open message before the new position stays as it is. {@code skips} says that the
-   * seek passes messages that were never delivered.
+   * Whether an open message before the new position stays. It is {@code scheduled} if undelivered
+   * and not due before the seek's time; {@code skips} says that the seek passes undelivered ones.
    */
   public boolean keeps(boolean scheduled, boolean skips) {
     return back || (scheduled && !skips);

@@ -36,8 +36,8 @@ public final class StorageQuota {
 
   private final OpenCommit commit;
   private final Tenants tenants;
-  private final ToLongFunction<UUID> storedBytes;
-  private final Function<UUID, Holdings> holdings;
+  private final ToLongFunction<UUID> storedBytes; // Measures a tenant.
+  private final Function<UUID, Holdings> holdings; // Breaks that down, for a refusal.
 
   /** Each tenant's stored bytes; cleared for all at once. Other threads read it too. */
   private final Map<UUID, Long> measured = new ConcurrentHashMap<>();
@@ -45,7 +45,7 @@ public final class StorageQuota {
   /** What takes up each tenant's storage, as a refusal says it; cleared with {@link #measured}. */
   private final Map<UUID, String> usageTexts = new HashMap<>();
 
-  private volatile long measuredSinceMicros;
+  private volatile long measuredSinceMicros; // When the measurements were last cleared.
 
   public StorageQuota(
       OpenCommit commit,
@@ -73,7 +73,7 @@ public final class StorageQuota {
     return isFull(tenant, caps.retainedBytesMax);
   }
 
-  /** Whether a full tenant may store so many bytes more, with the completion of a message. */
+  /** Whether a job's result of so many bytes fits into the quota plus half of the margin. */
   public boolean marginAdmits(UUID tenant, QueueCaps caps, long bytes) {
     long bytesMax = caps.retainedBytesMax;
     return bytesOf(tenant) + bytes - marginBytes(bytesMax) / 2 <= bytesMax;
@@ -84,8 +84,8 @@ public final class StorageQuota {
   }
 
   /**
-   * Like {@link #require}, for the state of a stream. That must grow for its query to consume, so
-   * it gets the largest margin, whatever the quota.
+   * Like {@link #require}, for the state of a stream query, such as its running sums. The query
+   * can't consume unless that grows, so it gets the largest margin, whatever the quota.
    */
   public void requireForStreamState(UUID tenant, QueueCaps caps) {
     long bytesMax = caps.retainedBytesMax;
@@ -95,7 +95,7 @@ public final class StorageQuota {
   }
 
   private HttpProblem refusal(UUID tenant, QueueCaps caps) {
-    if (!caps.showsUse) {
+    if (!caps.showsUse) { // The caller may not learn the names of queues.
       return briefRefusal();
     }
     return refusal(
@@ -118,7 +118,7 @@ public final class StorageQuota {
   public boolean isKnownToPass(UUID tenant, QueueCaps caps, long nowMicros) {
     return nowMicros - measuredSinceMicros < MEASURED_MICROS
         && measured.getOrDefault(tenant, Long.MAX_VALUE) < caps.retainedBytesMax
-        && !tenants.wasFull(tenant);
+        && !tenants.wasFull(tenant); // A full tenant must first get down to nine tenths.
   }
 
   /** Whether a tenant is full by the quota that its last request has named. */
@@ -145,7 +145,7 @@ public final class StorageQuota {
     return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) - marginBytes(bytesMax) > bytesMax;
   }
 
-  public boolean isAbove(UUID tenant, double share) {
+  public boolean isAbove(UUID tenant, double share) { // The share is a fraction of the quota.
     long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);
     return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) > bytesMax * share;
   }

@@ -34,7 +34,7 @@ public interface StoredCursor {
   /** Restores what failed deliveries have left. */
   default void load(RetryRow row) {}
 
-  /** Restores the recent deliveries under a {@code partitionRate}. */
+  /** Restores the recent deliveries, which count towards the option {@code partitionRate}. */
   default void load(RateRow row, long nowMicros) {}
 
   /** Restores one open message. */
@@ -46,20 +46,18 @@ public interface StoredCursor {
   }
 
   /**
-   * Takes the open messages of a detached cursor.
-   *
-   * @param ended those that a seek or a purge has ended, and whose rows are still there
-   * @param waitingFromMicros those that fall due before count as due
+   * Takes the open messages of a detached cursor. A seek or a purge has closed the {@code ended}
+   * ones, whose rows are still there. Those due before {@code waitingFromMicros} count as due.
    */
   default void loadDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {}
 
   /** Applies a seek or a purge that the row of a detached cursor does not show yet. */
   default void moveDetached(long passed) {
-    cursor().pass(passed);
+    cursor().pass(passed); // Every message up to this offset is completed or open.
     outdate();
   }
 
-  /** Notes that a detached cursor differs from its row. */
+  /** Notes that a detached cursor differs from its row; {@link #attach} has it written. */
   default void outdate() {
     cursor().dirty = true;
   }
@@ -67,8 +65,8 @@ public interface StoredCursor {
   /** Starts the wakeups and memory charges of a cursor whose partition has joined its queue. */
   default void attach() {
     if (cursor().dirty) {
-      cursor().dirty = false;
-      cursor().partition.withoutUse(cursor()::markDirty);
+      cursor().dirty = false; // Otherwise markDirty would take it as listed for the commit.
+      cursor().partition.withoutUse(cursor()::markDirty); // Does not postpone its cleanup.
     }
   }
 
@@ -77,7 +75,7 @@ public interface StoredCursor {
     return 0;
   }
 
-  /** Has the open commit write a lease that is only in memory so far. */
+  /** Has the open commit write a lease that is only in memory, as relaxed durability allows. */
   default void writeLease() {}
 
   default boolean hasStateToSave() {

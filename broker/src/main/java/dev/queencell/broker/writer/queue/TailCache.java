@@ -14,12 +14,14 @@ import java.util.function.Predicate;
 
 /**
  * Caches recent segments (batches of messages), unpacked, under one byte budget, so that a pop of
- * recent messages needs no SQL. Eviction is first in, first out.
+ * recent messages needs no SQL. The partitions hold the segments, and this class decides which
+ * stay. A segment passes two lists, each first in, first out: the small {@link #young} one, and
+ * then the {@link #old} one.
  *
- * <p>A segment that all groups complete quickly is evicted early. It would otherwise be promoted to
- * the old generation, where only a long garbage collection frees it. A large segment of a queue
- * without a group is evicted early too: each collection would copy it while all tenants wait, and
- * reading it again is cheap.
+ * <p>A segment that all groups complete while it is young never gets old. It would otherwise reach
+ * the JVM's old generation, where only a long garbage collection frees it. A large segment of a
+ * queue without a group is evicted early too: each collection would copy it while all tenants wait,
+ * and reading it again is cheap.
  *
  * <p>A tenant that holds more than half of a full cache displaces only its own segments. Unlike in
  * a {@code Budget}, a tenant that is alone may fill the cache, since its segments can be evicted at
@@ -38,7 +40,7 @@ public final class TailCache {
   private static final int SHARE_KEPT = 8;
   private static final int SWEEP_PARTS = 16;
 
-  /** The part of the budget that holds the newest segments, completed or not. */
+  /** The budget divided by this holds the young segments, completed or not. */
   private static final int SHARE_YOUNG = 64;
 
   private static final int LARGE_SEGMENT_BYTES = 256 * 1024;
@@ -54,7 +56,7 @@ public final class TailCache {
 
     boolean isCompleted() {
       if (partition.isDetached()) {
-        return true;
+        return true; // No pop can reach this object any more.
       }
       for (var cursor : partition.cursors()) {
         if (cursor.needs(segment)) {
@@ -75,18 +77,13 @@ public final class TailCache {
   private final Map<UUID, Long> oldBytes = new HashMap<>();
 
   private final long budgetBytes;
-  private final LongSupplier plannedBytes;
-  private final IntSupplier unreadPushes;
+  private final LongSupplier plannedBytes; // How much of the budget the heap has room for now.
+  private final IntSupplier unreadPushes; // How many pushes wait with an unread body.
   private long bytes;
   private long youngBytes;
 
-  /** The partitions that have left memory since the last sweep. */
-  private int detached;
+  private int detached; // The partitions that have left memory since the last sweep.
 
-  /**
-   * @param plannedBytes how much of the budget the heap's plan grants now
-   * @param unreadPushes how many pushes wait with an unread body
-   */
   public TailCache(long budgetBytes, LongSupplier plannedBytes, IntSupplier unreadPushes) {
     this.unreadPushes = unreadPushes;
     this.budgetBytes = budgetBytes;
@@ -95,7 +92,7 @@ public final class TailCache {
 
   public void add(Partition partition, Segment segment) {
     if (!partition.cache(segment)) {
-      return;
+      return; // It is cached already.
     }
     young.add(new Entry(partition, segment));
     bytes += cost(segment);
@@ -118,7 +115,7 @@ public final class TailCache {
       if (!oldest.tenant().equals(tenant)
           && !oldest.isCompleted()
           && oldBytes.getOrDefault(tenant, 0L) > available / 2) {
-        old.add(oldest);
+        old.add(oldest); // Spared: the adding tenant has over half, so one of its own will come up.
       } else {
         countOld(oldest, -cost(oldest.segment()));
         forget(oldest);
@@ -146,7 +143,7 @@ public final class TailCache {
     dropIf(partition -> queues.contains(partition.queue));
   }
 
-  /** The same for detached partitions, once they are enough to be worth a sweep. */
+  /** Notes newly detached partitions, and evicts their segments once they are worth a sweep. */
   public void detached(int partitions) {
     detached += partitions;
     if (detached > (young.size() + old.size()) / SWEEP_PARTS) {

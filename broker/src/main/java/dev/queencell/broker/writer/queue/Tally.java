@@ -29,8 +29,8 @@ public record Tally(
   }
 
   /**
-   * Adds (sign 1) or subtracts (-1) another tally. Each count stops at 0, because a recount fills
-   * only the counts that it needs, but subtracts a returning partition from all of them.
+   * Adds (sign 1) or subtracts (-1) another tally. Each count stops at 0: a scan that rebuilds
+   * totals fills only those it needs, but subtracts a partition that enters memory from all.
    */
   public Tally plus(Tally more, int sign) {
     return new Tally(

@@ -4,12 +4,12 @@ import dev.queencell.broker.store.TenantSummary;
 import java.util.Collection;
 import java.util.UUID;
 
-/** Lets a feature keep its work on time while a tenant's queues are not in memory. */
+/** Lets a feature, such as calls of HTTP endpoints, stay on time while a tenant is unloaded. */
 public interface TenantHooks {
-  /** When some queues that leave memory next have such work; {@code Long.MAX_VALUE} for never. */
+  /** When the feature next needs queues that are being unloaded; {@code Long.MAX_VALUE}: never. */
   long wakeMicros(Collection<Queue> leaving);
 
-  /** Notes that a tenant has no queue in memory; a null summary for one without queues. */
+  /** Notes that only a tenant's summary is left in memory; null for a tenant without queues. */
   void unloaded(UUID tenant, TenantSummary summary);
 
   /** Notes that a tenant's queues have come into memory. */

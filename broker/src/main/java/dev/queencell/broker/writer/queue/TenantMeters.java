@@ -52,14 +52,14 @@ public final class TenantMeters {
     }
   }
 
-  /** The counters of a tenant; each queue keeps the result. */
+  /** A tenant's counters, which each queue keeps. The lock makes the bound on tenants exact. */
   synchronized Counters of(UUID tenant) {
     return own.size() < TENANTS_MAX
         ? own.computeIfAbsent(tenant, key -> new Counters())
         : own.getOrDefault(tenant, other);
   }
 
-  /** All series by label. */
+  /** All counters by their label in the metrics: a tenant's id, or {@link #OTHER}. */
   public Map<String, Metering.TenantCounts> read() {
     var all = new HashMap<String, Metering.TenantCounts>();
     own.forEach((tenant, counters) -> all.put(tenant.toString(), counters.read()));
