@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 
 /**
  * Takes each command to its handler, unless its tenant moves or can't be loaded, or the disk is
- * full. Resumes a command after it has waited for a database read or for free memory.
+ * full. A command that needs a read or free memory is held in {@code waiting}, and then runs again.
  */
 record CommandDispatcher(
     OpenCommit commit,
@@ -57,12 +57,12 @@ record CommandDispatcher(
     }
     try {
       if (command instanceof PopCommand) {
-        handler.handle(command);
+        handler.handle(command); // A pop is no WriterCommand: it parks, or is served in this pass.
       } else {
         decide((WriterCommand<?>) command);
       }
       if (tenants.state(command.tenant) == Tenant.State.LOADED) {
-        tenants.storeLimits(command.tenant, commit.rows());
+        tenants.storeLimits(command.tenant, commit.rows()); // if a request has changed them
       }
     } catch (EngineUnavailableException e) {
       if (!e.isForMemory()) {
@@ -75,9 +75,9 @@ record CommandDispatcher(
   /** Why a command is refused before its handler sees it; null when it is not. */
   private EngineUnavailableException refusal(Command command) {
     var refusal = tenants.moveRefusal(command.tenant);
-    refusal = refusal == null ? residency.refusal(command.tenant) : refusal;
+    refusal = refusal == null ? residency.refusal(command.tenant) : refusal; // null if loaded
     if (refusal != null && refusal.isForLoad() && !refusal.isForFailedLoad()) {
-      counters.loadRefusals.increment();
+      counters.loadRefusals.increment(); // There was no memory to load the tenant.
     }
     return refusal == null && command.lacksCapacity(disk)
         ? EngineUnavailableException.diskFull()
@@ -85,7 +85,7 @@ record CommandDispatcher(
   }
 
   private void refuse(Command command, EngineUnavailableException why) {
-    dedup.release(command);
+    dedup.release(command); // unpins the deduplication keys that were kept for it
     command.refuse(why);
   }
 
@@ -94,26 +94,26 @@ record CommandDispatcher(
    * are unloaded. The command is refused once no further tenant can be unloaded.
    */
   private void lacksMemory(Command command, EngineUnavailableException why) throws SQLException {
-    if (command.lackMemoryAt(eviction.steps())) {
+    if (command.lackMemoryAt(eviction.steps())) { // the first lack, or unloading has gone on
       waiting.hold(command);
       commit.later(() -> processHeld(command));
       return;
     }
     counters.memoryRefusals.increment();
     if (command.settleForLess()) {
-      process(command);
+      process(command); // once more, and now it skips what does not fit
     } else {
       refuse(command, why);
     }
   }
 
   private void decide(WriterCommand<?> command) throws SQLException {
-    command.begin(this);
+    command.begin(this); // It waits from now on, until it calls finished or abandon.
     try {
       handler.handle(command);
     } catch (OptionRefusedException | HttpProblem e) {
       if (e instanceof HttpProblem problem && !problem.isLimited()) {
-        throw e;
+        throw e; // It names no exceeded limit, so it is a fault, and ends the term.
       }
       // These refusals have changed nothing, so only this request fails and the term goes on.
       dedup.release(command);
@@ -121,13 +121,13 @@ record CommandDispatcher(
       return;
     }
     if (command.isWaiting()) {
-      waiting.hold(command);
+      waiting.hold(command); // The handler has started a read.
     }
   }
 
   @Override
   public void finished(WriterCommand<?> command) {
-    abandon(command);
+    abandon(command); // only frees what was held for it
     commit.respond(command);
   }
 
@@ -141,7 +141,7 @@ record CommandDispatcher(
   public void resume(Command command) {
     if (command instanceof WriterCommand<?> task && task.flushes()) {
       waiting.release(command);
-      waiting.repeat(command);
+      waiting.repeat(command); // It commits by itself, so it needs a pass of its own.
     } else {
       processHeld(command);
     }

@@ -13,15 +13,14 @@ import java.util.function.Consumer;
 /**
  * The settings of the broker's message engine.
  *
- * @param ownUrl where this broker serves; a standby sends clients to the owner's
- * @param isRehearsal whether the database is a restored copy, whose owner's URL is production's
- * @param tailCacheBytes recent messages cached uncompressed
- * @param dedupBytes deduplication keys kept in memory
+ * @param ownUrl where this broker serves; a standby sends clients to the database owner's URL
+ * @param isRehearsal whether the database is a restored backup, which names production as its owner
+ * @param tailCacheBytes the heap for recent segments, which are cached uncompressed
+ * @param dedupBytes the heap for deduplication keys
  * @param cipher encrypts payloads of queues that ask for it
  * @param retention how old messages are deleted
  * @param watch observes every commit
- * @param responding runs the task that completes a commit's responses, so that they are sent
- *     together
+ * @param responding runs the task that completes a commit's responses, and sends them together
  * @param pace how much of the CPU commits may take
  * @param targetBackoff how unreachable targets are treated
  * @param shares the heap budgets and permits that tenants share
@@ -47,7 +46,7 @@ public record EngineConfig(
     return host.clock();
   }
 
-  /** Entries kept in memory: a quarter as much as of recent segments. */
+  /** The heap for cached entries: a quarter of that for recent segments. */
   long entryCacheBytes() {
     return tailCacheBytes / 4;
   }

@@ -14,19 +14,20 @@ import java.util.stream.Stream;
  * pops wait out the reload by themselves. Thread-safe.
  */
 final class RepeatedCommands {
-  /** A command that waits for a read is never alone in its commit, so its retries are bounded. */
+  /** Bounds the retries of a command that waits for a read, and so is never alone in a commit. */
   private static final int STRIKES_MAX = 3;
 
-  private final Set<Command> repeated = new LinkedHashSet<>();
-  private final Set<Command> waiting = new LinkedHashSet<>();
+  private final Set<Command> repeated = new LinkedHashSet<>(); // Each gets a commit of its own.
+  private final Set<Command> waiting = new LinkedHashSet<>(); // These go to the next inbox.
 
-  /** Takes the commands of a refused commit, and those that were to follow it. */
+  /** Takes the commands of a rejected commit, and those that were to follow it. */
   synchronized void refused(List<Command> inCommit, List<Command> behind) {
     if (inCommit.size() == 1 && inCommit.getFirst().strikes() > 0) {
-      // The command has been refused twice, and this time it was alone in its commit.
+      // Its commit was rejected before, and now it was alone, so it is the faulty one.
       inCommit.getFirst().fail();
     } else {
       for (var command : inCommit) {
+        // strike() counts this rejection; again() resets the command, if it can be retried.
         if (command.strike() < STRIKES_MAX && command.again()) {
           repeated.add(command);
         } else {
@@ -42,7 +43,7 @@ final class RepeatedCommands {
     if (command.again()) {
       waiting.add(command);
     } else {
-      command.refuse(EngineUnavailableException.termOver());
+      command.refuse(EngineUnavailableException.termOver()); // Its caller may send it anew.
     }
   }
 

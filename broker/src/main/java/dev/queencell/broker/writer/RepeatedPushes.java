@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Destination;
-import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushTag;
@@ -29,39 +28,39 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
 /**
- * Makes the proxy's retries of a push, SQS send or transaction idempotent. Finds the messages that
- * an earlier attempt has stored, by searching the last minute of their partitions for ids with the
- * request's idempotency tags. A tenant's concurrent retries share one search. An earlier attempt
- * may still be in flight or buffered on disk, so from then on only the latest attempt may append.
- * Survives reloads of the writer. Thread-safe.
+ * Makes the proxy's retries of a push, SQS send or transaction idempotent. Every attempt gives a
+ * message the same <em>tag</em>, which becomes part of its id. So a retry finds what an earlier
+ * attempt has stored, by searching the last minute of its partitions backwards; if the search may
+ * have missed something, the retry is refused as in doubt. A tenant's concurrent retries share one
+ * search. An earlier attempt may still be in flight or spooled, so a retry <em>supersedes</em> it:
+ * from then on only the latest attempt may append. Outlives terms. Thread-safe.
  */
 public final class RepeatedPushes implements PushCommand.Attempts {
-
   /** Twice the time within which a proxy retries a push. */
   private static final int SEARCH_SECONDS = 60;
 
   private static final long SEARCH_MICROS = SEARCH_SECONDS * 1_000_000L;
 
-  /** A longer gap between two segments may be a jump of the clock between two terms. */
+  /** A gap between segments adds at most this to their age: the clock may jump between terms. */
   private static final long GAP_MICROS_MAX = 5_000_000;
 
-  private static final int PAGE_SEGMENTS = 256;
+  private static final int PAGE_SEGMENTS = 256; // the bounds of one read
   private static final long PAGE_BYTES = 2L * 1024 * 1024;
-  private static final int REPEATS_MAX = 10_000;
+  private static final int REPEATS_MAX = 10_000; // Older retries are forgotten.
 
-  /** The latest attempt of each retried push, by {@code key}. Guarded by this. */
+  /** By {@code key}, the token ({@code tag.repeat()}) of a push's last retry. Guarded by this. */
   private final SequencedMap<Long, Object> latest = new LinkedHashMap<>();
 
-  private final Map<UUID, Line> lines = new ConcurrentHashMap<>();
+  private final Map<UUID, Line> lines = new ConcurrentHashMap<>(); // by tenant
 
   /** Whether any push was ever retried; until then no push takes the lock. */
-  private volatile boolean any;
+  private volatile boolean hasRetries;
 
   /** A tenant's waiting searches. The holder of the lock does them all at once. */
   private record Line(ReentrantLock lock, ConcurrentLinkedQueue<Search> waiting) {}
 
-  /** A partition's end; {@code isWhole} if retention can't have deleted from its last minute. */
-  private record Tail(SegmentReader.Source source, long end, long nowMicros, boolean isWhole) {
+  /** A partition's next offset, and whether retention has surely spared its last minute. */
+  private record Tail(SegmentReader.Source source, long end, long nowMicros, boolean isIntact) {
     Address last() {
       return new Address(source.partitionId(), end - 1);
     }
@@ -70,8 +69,8 @@ public final class RepeatedPushes implements PushCommand.Attempts {
   /** The input and result of one retried push's search. Guarded by its tenant's lock. */
   private static final class Search {
     final List<PushItem> items;
-    boolean isTaken;
-    Optional<Map<Long, UUID>> found = Optional.empty();
+    boolean isTaken; // A holder of the lock has done this search, or failed at it.
+    Optional<Map<Long, UUID>> found = Optional.empty(); // message ids by tag; empty if in doubt
 
     Search(List<PushItem> items) {
       this.items = items;
@@ -80,12 +79,12 @@ public final class RepeatedPushes implements PushCommand.Attempts {
 
   @Override
   public boolean isSuperseded(UUID tenant, PushItem item) {
-    if (!any) {
+    if (!hasRetries) {
       return false;
     }
     if (item.tag() != null) {
       var repeat = latest(tenant, item.tag().value());
-      return repeat != null && !repeat.equals(item.tag().repeat());
+      return repeat != null && !repeat.equals(item.tag().repeat()); // A first attempt has no token.
     }
     // A retry spools its messages without their tags, so a spooled one is a first attempt's.
     return item.wasSpooled() && latest(tenant, PushTag.valueIn(item.id())) != null;
@@ -95,6 +94,7 @@ public final class RepeatedPushes implements PushCommand.Attempts {
     return latest.get(key(tenant, tag));
   }
 
+  /** Identifies a push: {@code nameIn} drops the index of the message from its tag. */
   private static long key(UUID tenant, long tag) {
     return tenant.getLeastSignificantBits() ^ PushTag.nameIn(tag);
   }
@@ -104,10 +104,13 @@ public final class RepeatedPushes implements PushCommand.Attempts {
     while (latest.size() > REPEATS_MAX) {
       latest.pollFirstEntry();
     }
-    any = true;
+    hasRetries = true;
   }
 
-  /** As {@link Engine#findStored}. The map may also hold messages of the tenant's other pushes. */
+  /**
+   * Supersedes the earlier attempts of a push, and returns the ids that they have stored, by tag.
+   * The map may also hold messages of other pushes that shared the search. Throws if in doubt.
+   */
   public Map<Long, UUID> findStored(WriterCalls calls, UUID tenant, List<PushItem> items) {
     supersede(tenant, items);
     var own = new Search(items);
@@ -123,7 +126,7 @@ public final class RepeatedPushes implements PushCommand.Attempts {
           next.isTaken = true;
           batch.add(next);
         }
-        Payer.as(tenant, () -> search(calls, tenant, batch));
+        Payer.as(tenant, () -> search(calls, tenant, batch)); // The reads count as its own.
       }
       return own.found.orElseThrow(PushTag::inDoubt);
     } finally {
@@ -134,6 +137,7 @@ public final class RepeatedPushes implements PushCommand.Attempts {
     }
   }
 
+  /** Sets {@code found} of each search whose messages are all found, or surely not stored. */
   private static Void search(WriterCalls calls, UUID tenant, List<Search> batch) {
     var tags = new HashMap<Destination, Set<Long>>();
     for (var search : batch) {
@@ -141,15 +145,15 @@ public final class RepeatedPushes implements PushCommand.Attempts {
         tags.computeIfAbsent(destination(item), _ -> new HashSet<>()).add(item.tag().value());
       }
     }
-    // The writer responds after its commit, so all that it has appended can be read.
+    // The writer tells the ends only after its commit, so all messages below them can be read.
     var wanted = tags.keySet();
     Consumer<PartitionNames> used =
         names -> wanted.forEach(to -> names.add(to.queue(), to.partition()));
     var tails = calls.onPartitions(tenant, used, writer -> tails(writer, tenant, wanted));
     long deadlineNanos = WriterCalls.deadlineNanos(calls.clock);
     var found = new HashMap<Long, UUID>();
-    var unknown = new HashSet<Destination>();
-    var newest =
+    var unknown = new HashSet<Destination>(); // where a scan may have missed an attempt
+    var newest = // reads the last segments of many partitions with one statement
         ReadAhead.of(calls::readSegments, tails.values().stream().map(Tail::last).toList());
     tails.forEach(
         (destination, tail) -> {
@@ -179,22 +183,22 @@ public final class RepeatedPushes implements PushCommand.Attempts {
       var partition = writer.directory.find(tenant, destination.queue(), destination.partition());
       if (partition != null) {
         var queue = partition.queue;
-        boolean isWhole =
-            partition.firstOffset() == 0
+        boolean isIntact =
+            partition.firstOffset() == 0 // Nothing was ever deleted.
                 || (keepsLongEnough(queue.retention().allSeconds())
                     && keepsLongEnough(queue.options().completedRetentionSeconds()));
-
-        tails.put(destination, new Tail(partition.source(), partition.nextOffset(), now, isWhole));
+        long end = partition.nextOffset();
+        tails.put(destination, new Tail(partition.source(), end, now, isIntact));
       }
     }
     return tails;
   }
 
   private static boolean keepsLongEnough(int retentionSeconds) {
-    return retentionSeconds <= 0 || retentionSeconds >= SEARCH_SECONDS;
+    return retentionSeconds <= 0 || retentionSeconds >= SEARCH_SECONDS; // 0: never deleted
   }
 
-  /** Adds the messages with these tags; false when the scan may have missed an earlier attempt. */
+  /** Moves the tags that it finds to {@code found}; false if it may have missed an attempt. */
   private static boolean scan(
       WriterCalls calls,
       ReadAhead<Segment> newest,
@@ -202,9 +206,9 @@ public final class RepeatedPushes implements PushCommand.Attempts {
       Set<Long> tags,
       Map<Long, UUID> found,
       long deadlineNanos) {
-    boolean isCertain = tail.isWhole;
-    long laterMicros = tail.nowMicros;
-    long ageMicros = 0;
+    boolean isCertain = tail.isIntact;
+    long laterMicros = tail.nowMicros; // the time of the segment that was read last
+    long ageMicros = 0; // how far back the scan has come, with gaps capped
     for (long end = tail.end; end > 0 && ageMicros < SEARCH_MICROS && !tags.isEmpty(); ) {
       if (calls.clock.nanoTime() - deadlineNanos >= 0) {
         return false;
@@ -215,7 +219,7 @@ public final class RepeatedPushes implements PushCommand.Attempts {
               ? newest.at(tail.last()).stream().toList()
               : calls.readSegments(
                   reader -> reader.backward(tail.source, 0, before, PAGE_SEGMENTS, PAGE_BYTES));
-      end = page.isEmpty() ? 0 : page.getLast().base();
+      end = page.isEmpty() ? 0 : page.getLast().base(); // The newest segment comes first.
       for (var segment : page) {
         ageMicros += Math.clamp(laterMicros - segment.createdAtMicros(), 0, GAP_MICROS_MAX);
         laterMicros = segment.createdAtMicros();

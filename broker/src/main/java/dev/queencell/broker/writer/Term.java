@@ -37,8 +37,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One uninterrupted period in which this broker owns the database, like a leader's term. Holds that
- * period's writer and in-memory state, which the next term loads anew, and lets other threads
- * submit commands to the writer. Thread-safe.
+ * period's writer and in-memory state, which the next term loads anew. Other threads submit
+ * commands here, and read gauges. {@link #end} only signals; its runner stops the writer.
+ * Thread-safe.
  */
 public final class Term {
   private static final Logger LOG = LoggerFactory.getLogger(Term.class);
@@ -58,14 +59,13 @@ public final class Term {
   final EngineConfig config;
   private final CountDownLatch ended = new CountDownLatch(1);
 
-  /** An empty term on temporary tables. No owner has its epoch. */
+  /** An empty term on temporary tables, to warm up the JIT compiler. No owner has its epoch, -1. */
   static Term scratch(EngineCounters counters, EngineConfig config) throws SQLException {
     var storage = new ScratchStorage(config.database());
-
     var term =
         new Term(-1, counters, new HighestIds(0, 0, 0), StoredTime.NONE, config, storage, storage);
     for (var ring : Ring.values()) {
-      term.parts.slots.moveOn(ring, Ring.KEPT);
+      term.parts.slots.moveOn(ring, Ring.KEPT); // New rows go to no table that retention rotates.
     }
     return term;
   }
@@ -98,12 +98,13 @@ public final class Term {
   /** Submits a command to the writer; it is refused at once if the term is over. */
   public void post(Command command) {
     if (parts.inbox.put(command)) {
-      config.host().commandArrived();
+      config.host().commandArrived(); // for tests that run the writer on this thread
     } else {
       command.refuse(EngineUnavailableException.termOver());
     }
   }
 
+  /** Like {@link #post}; the result completes once the command's commit is durable. */
   public <T> CompletableFuture<T> start(WriterCommand<T> command) {
     post(command);
     return command.future;
@@ -131,7 +132,7 @@ public final class Term {
 
   /** Runs a task on the writer's thread, in the broker's own turn. */
   void later(Runnable task) {
-    var _ = tell(null, _ -> task.run());
+    var _ = tell(null, _ -> task.run()); // Nobody waits for it.
   }
 
   /**
@@ -140,18 +141,19 @@ public final class Term {
    */
   public CompletableFuture<UnaryOperator<PartitionId>> presentIds(UUID tenant) {
     var former = parts.directory.formerIds;
-    var table = tenants.isUnloaded(tenant) ? null : former.of(tenant);
+    var table = tenants.isUnloaded(tenant) ? null : former.of(tenant); // null while unloaded
     return table != null
         ? CompletableFuture.completedFuture(table::present)
-        : ask(tenant, _ -> former.of(tenant))
+        : ask(tenant, _ -> former.of(tenant)) // Its turn comes only once it is loaded.
             .thenApply(loaded -> loaded == null ? UnaryOperator.identity() : loaded::present);
   }
 
-  /** A session that may write for as long as this term owns the database. */
+  /** A database session, named after its duty, that may write only while this term is the owner. */
   public Connection openFenced(String duty) throws SQLException {
     return FencedSession.enter(config.database(), duty, epoch);
   }
 
+  /** Ends the term after a failed read of the writer, for which commands would wait forever. */
   void readFailed(Exception cause) {
     if (!isOver()) {
       LOG.warn("a read failed, reloading: {}", cause.toString());
@@ -159,7 +161,7 @@ public final class Term {
     end();
   }
 
-  /** Whether the database's disk has passed its first watermark. */
+  /** Whether the database's disk is filled beyond the first of its two watermarks. */
   public boolean isDiskShort() {
     return disk.marksPassed() > 0;
   }
@@ -181,14 +183,14 @@ public final class Term {
     return ended.await(waitMs, TimeUnit.MILLISECONDS);
   }
 
-  /** The open database sessions: for the ownership, the journal, cold reads and loads. */
+  /** The open database sessions: 2 for ownership and commits, and those for reads and loads. */
   int sessions() {
     return 2 + (parts.reader.isOpen() ? 1 : 0) + parts.residency.sessions();
   }
 
-  /** The time by which messages and entries are due; no later message is older. */
+  /** <em>Broker time</em>, which is monotonic, and by which messages and entries are due. */
   public long nowMicros() {
-    return parts.clock.now();
+    return parts.clock.now(); // No later message is older.
   }
 
   /** The present by the wall clock. Compare it, and never broker time, with a response's times. */
@@ -197,10 +199,10 @@ public final class Term {
   }
 
   public Timeline timeline() {
-    return parts.clock.time.timeline();
+    return parts.clock.time.timeline(); // maps broker time to the wall clock
   }
 
-  /** The groups, dead letters and traces of a tenant; of all tenants for null. */
+  /** A tenant's number of groups, and bytes of dead letters and traces; of all tenants for null. */
   public TenantTotals totals(UUID tenant) {
     return tenant == null ? tenants.total() : tenants.sums(tenant);
   }
@@ -212,12 +214,12 @@ public final class Term {
 
   public TermBudgets budgets() {
     return new TermBudgets(
-        parts.accounting.use(),
-        parts.accounting.prepaidBytes.get(),
-        parts.budget.use(),
-        parts.ended.use(),
+        parts.accounting.use(), // the heap of the tenants' queues
+        parts.accounting.prepaidBytes.get(), // its part for cursors that don't exist yet
+        parts.budget.use(), // messages that are leased, retrying or delayed
+        parts.ended.use(), // leases that are remembered after their end
         parts.cursorWrites.logUse(),
-        parts.parked.countWithoutCapacity(),
+        parts.parked.countWithoutCapacity(), // pops that lack memory for their response
         parts.reader.waiting());
   }
 
@@ -236,6 +238,6 @@ public final class Term {
   }
 
   public long ofUnloaded(ToLongFunction<TenantSummary> figure) {
-    return tenants.summaries().mapToLong(figure).sum();
+    return tenants.summaries().mapToLong(figure).sum(); // Only unloaded tenants have a summary.
   }
 }

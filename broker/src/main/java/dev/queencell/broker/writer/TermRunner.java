@@ -17,9 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads, starts and ends a broker's terms, the periods in which it owns the database. Passes on to
- * the next term the commits of unknown outcome, the commands to retry after a rejected commit, and
- * the tenants' limits. The caller decides when this broker owns the database. Used by one thread.
+ * Takes each term through {@link #load}, then {@link #serve} and {@link #end}, or else {@link
+ * #abandon}. Passes on to the next term the commits in doubt, the commands to retry after a
+ * rejected commit, and the tenants' limits. The caller decides when this broker owns the database,
+ * and calls the {@code refuse} methods while it does not. Used by one thread.
  */
 public final class TermRunner {
   private static final Logger LOG = LoggerFactory.getLogger(TermRunner.class);
@@ -40,12 +41,8 @@ public final class TermRunner {
     this.config = config;
   }
 
-  /**
-   * Loads a term and settles the commits in doubt. No earlier epoch may be able to write any more.
-   * {@link #serve} or {@link #abandon} follows.
-   */
+  /** Loads a term, and settles the commits in doubt. Earlier epochs must be fenced already. */
   public Term load(long epoch, Storage storage) throws SQLException {
-
     try (var snapshot = storage.snapshot()) {
       var ids = snapshot.ids();
       var time = snapshot.time();
@@ -53,10 +50,10 @@ public final class TermRunner {
           new Term(epoch, terms.counters, ids, time, config, storage, storage.journal(epoch));
       try {
         term.parts.load(snapshot);
-        term.tenants.inheritLimits(terms.tenants());
+        term.tenants.inheritLimits(terms.tenants()); // plan limits that may not be stored yet
         settleDoubts(snapshot);
       } catch (SQLException | RuntimeException e) {
-        term.parts.journal.close();
+        term.parts.journal.close(); // the session that writes commits
         throw e;
       }
       current = new WriterThread(term, repeated);
@@ -67,7 +64,7 @@ public final class TermRunner {
   /** Resolves the commits in doubt by a snapshot taken after fencing, and sends the responses. */
   private void settleDoubts(Snapshot snapshot) throws SQLException {
     for (var doubt : List.copyOf(doubts)) {
-      boolean happened = CommitProbe.happened(snapshot, doubt.commit());
+      boolean happened = CommitProbe.happened(snapshot, doubt.commit()); // looks for one row
       LOG.info(
           "a commit in doubt {} ({} requests)",
           happened ? "had happened" : "had not happened",
@@ -77,7 +74,7 @@ public final class TermRunner {
         if (happened) {
           command.respond();
         } else {
-          command.refuse(EngineUnavailableException.termOver());
+          command.refuse(EngineUnavailableException.termOver()); // Its caller may send it anew.
         }
       }
     }
@@ -91,12 +88,12 @@ public final class TermRunner {
 
   /** Starts the loaded term's writer, and lets the waiting requests in. */
   public void serve() {
-    int tenants = current.term.unloadedTenants();
+    int tenants = current.term.unloadedTenants(); // A term begins with all tenants unloaded.
     serve(writer -> writer.thread.start());
     LOG.info("owner in epoch {}: {} tenants", current.term.epoch, tenants);
   }
 
-  /** The same for a caller that starts the writer, or steps it itself. */
+  /** The same for a test that starts the writer, or runs its passes itself. */
   void serve(Consumer<WriterThread> start) {
     repeated.handOver(current.term);
     start.accept(current);
@@ -108,24 +105,24 @@ public final class TermRunner {
   public void end() throws InterruptedException {
     var ending = current;
     current = null;
-    terms.become(Role.LOADING, null, null);
-    ending.end().ifPresent(doubts::add);
+    terms.become(Role.LOADING, /* term= */ null, /* ownerUrl= */ null);
+    ending.end().ifPresent(doubts::add); // the last commit, if it is in doubt
   }
 
   /** For when no term can begin: refuses the commands to retry, and those in doubt for too long. */
   public void refuseOverdue() {
-    // The doubts stay, so that a lease which turns out to be committed is released.
+    // The doubts stay: if a refused pop's commit has happened, responding releases its lease.
     for (var doubt : doubts) {
       if (config.clock().nanoTime() - doubt.sinceNanos() >= DOUBT_MAX_NANOS) {
-        doubt.refuse(Command.class);
+        doubt.refuse(Command.class); // of every kind
       }
     }
     repeated.refuse();
   }
 
   /**
-   * Fails pushes as in doubt at once: a standby may stay away for long, and the spool takes those
-   * with transaction ids.
+   * Fails pushes as in doubt at once, since a PostgreSQL standby may stay away for long. The spool
+   * takes those with transaction ids, whose second copy would be recognized as a duplicate.
    */
   public void refusePushesInDoubt() {
     doubts.forEach(doubt -> doubt.refuse(PushCommand.class));
@@ -157,7 +154,7 @@ public final class TermRunner {
           AutoCloseable _ = term.parts.reader::close;
           AutoCloseable _ = term.parts.residency::close) {
         term.writer.stop();
-        writing.get();
+        writing.get(); // The three resources above are only there to be closed after this.
       }
     };
   }

@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.KnownQueues;
@@ -27,11 +26,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tracks this broker's role (owner of the database, standby or loading) and its current {@link
- * Term}, and queues requests while no term serves. Those are requests that arrive while the broker
- * loads or its database is down, and requests whose term ended before they had any effect. They
- * enter the next term oldest first. Tenants share the queue's capacity as a {@link Budget}.
- * Thread-safe.
+ * Tracks this broker's role and its current {@link Term}. As the <em>owner</em> of the database it
+ * serves a term. As a <em>standby</em> it refuses requests, and names the owner. While it is
+ * <em>loading</em>, or its database is down, requests wait here, as do those whose term ended
+ * before they had any effect. They enter the next term oldest first. Tenants share the places for
+ * waiting as a {@link Budget}, so that none takes all. Thread-safe.
  */
 public final class Terms {
   private static final String LOADING = "the broker is loading";
@@ -58,23 +57,20 @@ public final class Terms {
   private volatile State state = new State(Role.LOADING, null, null);
 
   /**
-   * The last term's tenants. While the next term loads, a moving tenant's pushes must not be
-   * spooled, and a spooled push names limits. Written under this.
+   * The current or last term's tenants. Between terms they tell whose pushes must not be spooled,
+   * because the tenant moves, and keep the plan limits that requests name. Written under this.
    */
   private volatile Tenants tenants = new Tenants();
 
   /** The last term's time, for late responses; null on a standby and before the first term. */
   private volatile BrokerTime time;
 
-  /**
-   * By tenant and queue, the numbers of partitions when the last term ended; kept until the next
-   * one. Guarded by this.
-   */
+  /** By tenant and queue, the last term's numbers of partitions, while loading. Guarded by this. */
   private Map<UUID, Map<String, Integer>> lastPartitionCounts = Map.of();
 
   private record State(Role role, Term term, String ownerUrl) {}
 
-  /** A request that waits for the next term. A long poll has its own timeout, and its own bound. */
+  /** A request that waits for the next term. A parked pop has its own timeout and bound. */
   private record Request(UUID tenant, boolean parked, CompletableFuture<Term> next) {}
 
   public Terms(Clock clock) {
@@ -85,6 +81,7 @@ public final class Terms {
     return new EngineUnavailableException(why, null);
   }
 
+  /** Changes the role; only an owner has a term. An owner or standby settles waiting requests. */
   public void become(Role role, Term term, String ownerUrl) {
     var now = new State(role, term, ownerUrl);
     List<Request> leaving;
@@ -92,14 +89,14 @@ public final class Terms {
       if (role != Role.LOADING) {
         var next = term == null ? new Tenants() : term.tenants;
         if (term == null) {
-          next.rememberLimits(tenants);
+          next.rememberLimits(tenants); // as a fallback only: the owner may store newer ones
         } else {
-          next.inheritLimits(tenants);
+          next.inheritLimits(tenants); // including those named while the term was loading
         }
         tenants = next;
         time = term == null ? null : term.parts.clock.time;
         lastPartitionCounts = Map.of();
-      } else if (state.term != null) {
+      } else if (state.term != null) { // A term ends; its tenants and time stay in use.
         lastPartitionCounts = partitionCounts(state.term.queues.all().stream());
       }
       state = now;
@@ -108,7 +105,7 @@ public final class Terms {
     leaving.forEach(request -> settle(request.next, now));
   }
 
-  /** As {@link Engine#knownQueues}. During a term, this passes over all queues in memory. */
+  /** A tenant's queues as memory knows them, also between terms. In a term it scans all queues. */
   public synchronized KnownQueues knownQueues(UUID tenant) {
     var counts =
         state.term == null
@@ -117,7 +114,7 @@ public final class Terms {
                 state.term.queues.all().stream()
                     .filter(queue -> queue.key.tenant().equals(tenant)));
     var unloaded = Objects.requireNonNullElse(tenants.summary(tenant), TenantSummary.UNKNOWN);
-    return new KnownQueues(
+    return new KnownQueues( // An unloaded tenant has only sums; UNKNOWN has zeros.
         counts.getOrDefault(tenant, Map.of()), unloaded.queues(), unloaded.partitions());
   }
 
@@ -131,7 +128,7 @@ public final class Terms {
 
   Timeline timeline() {
     var last = time;
-    return last == null ? Timeline.STEADY : last.timeline();
+    return last == null ? Timeline.STEADY : last.timeline(); // STEADY: the wall clock itself
   }
 
   public Role role() {
@@ -142,10 +139,10 @@ public final class Terms {
     return tenants;
   }
 
-  /** Puts the limits that a request names in force, in this term and the next. */
+  /** Applies the plan limits that the proxy sent with a request, in this term and the next. */
   void nameLimits(UUID tenant, TenantLimits limits) {
     if (!limits.equals(tenants.limits(tenant))) {
-      synchronized (this) {
+      synchronized (this) { // so that they are not lost while become() replaces the tenants
         tenants.nameLimits(tenant, limits);
       }
     }
@@ -171,15 +168,15 @@ public final class Terms {
 
   /** The term that serves now, or the next one; fails if none has begun by the deadline. */
   public CompletableFuture<Term> serving(UUID tenant, long deadlineNanos) {
-    var next = enter(new Request(tenant, false, new CompletableFuture<>()));
+    var next = enter(new Request(tenant, /* parked= */ false, new CompletableFuture<>()));
     WriterCalls.whenLate(
         clock, next, deadlineNanos, () -> next.completeExceptionally(refusal(WAITED)));
     return next;
   }
 
-  /** The same for a pop that ends its wait itself, by completing this. */
+  /** The same for a parked pop, which ends its wait itself by completing the result. */
   public CompletableFuture<Term> servingParked(UUID tenant) {
-    return enter(new Request(tenant, true, new CompletableFuture<>()));
+    return enter(new Request(tenant, /* parked= */ true, new CompletableFuture<>()));
   }
 
   private CompletableFuture<Term> enter(Request request) {
@@ -195,7 +192,7 @@ public final class Terms {
           return CompletableFuture.failedFuture(refusal(FULL));
         }
         waiting.add(request);
-        var _ = request.next.whenComplete((term, refusal) -> leave(request));
+        var _ = request.next.whenComplete((_, _) -> leave(request)); // however its wait ends
         return request.next;
       }
     }

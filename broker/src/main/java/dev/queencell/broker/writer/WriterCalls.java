@@ -40,8 +40,9 @@ import java.util.stream.Stream;
 
 /**
  * Lets request threads run commands on the writer thread and await their commit, or read the
- * database directly. While the broker reloads its state (between terms) a command waits, and one
- * that had no effect in the last term is retried. Thread-safe.
+ * database directly. Between terms a command waits, and one that had no effect in the last term is
+ * retried. {@link #start} does that, and {@link #submit}, {@link #run}, {@link #tell}, {@link
+ * #inSteps} and the {@code on} methods build on it. Those that return no future block. Thread-safe.
  */
 public final class WriterCalls {
   /** A request then ends as not done or in doubt, before published clients give up at 30 s. */
@@ -60,8 +61,8 @@ public final class WriterCalls {
   }
 
   /**
-   * Reads on the request's thread, outside the writer. A database that is down makes the engine
-   * unavailable; a read that fails otherwise is a fault.
+   * Reads on the request's thread, in its tenant's fair turn at the sessions. A database that is
+   * down makes the engine unavailable; a read that fails otherwise is a fault.
    */
   public <T> T read(SqlFunction<Connection, T> reading) {
     try {
@@ -92,13 +93,13 @@ public final class WriterCalls {
   }
 
   public Timeline timeline() {
-    return terms.timeline();
+    return terms.timeline(); // maps the stored, monotonic times to the wall clock
   }
 
   public EngineStats stats() {
     var now = terms.now();
     if (now == null) {
-      return terms.counters.snapshot(0, 0, 0, 0);
+      return terms.counters.snapshot(0, 0, 0, 0); // The four gauges below need a term.
     }
     var writer = now.parts;
     return terms.counters.snapshot(
@@ -109,16 +110,16 @@ public final class WriterCalls {
   }
 
   public Shares shares() {
-    return reads.shares();
+    return reads.shares(); // the heap budgets and permits that tenants share
   }
 
-  /** Reads by the statements of a subject, once this broker owns the database. */
+  /** Reads with a set of named SQL statements, once this broker owns the database. */
   public <T> T read(Statements statements, SqlFunction<Tx, T> query) {
-    term();
+    term(); // only to wait for that
     return read(session -> query.apply(new Tx(session, statements)));
   }
 
-  /** Runs a statement in the shared commit, on rows that the writer does not keep in memory. */
+  /** Runs a statement in the open commit, on rows that the writer does not keep in memory. */
   public void store(UUID tenant, Statements statements, String name, Object... parameters) {
     tell(tenant, writer -> writer.commit.change(statements, name, parameters));
   }
@@ -142,7 +143,7 @@ public final class WriterCalls {
     return new BudgetUse(terms.counters.parked.sum(), Limits.PARKED_CONSUMERS_MAX);
   }
 
-  /** Refuses a tenant that moves or has moved; else notes any limits. Does not block. */
+  /** Refuses a tenant that moves or has moved; else applies its plan's limits, unless null. */
   public void admit(UUID tenant, TenantLimits limits) {
     var refusal = terms.tenants().moveRefusal(tenant);
     if (refusal != null) {
@@ -153,14 +154,14 @@ public final class WriterCalls {
     }
   }
 
-  /** The id in this cell of a partition that a client may know from before a move. */
+  /** The id on this broker of a partition that a client may know from before a move. */
   public UUID presentPartition(UUID tenant, UUID named) {
     var id = PartitionId.of(named);
     var present = inOneTerm(term -> joined(term.presentIds(tenant)).apply(id));
     return present.equals(id) ? named : present.toUuid();
   }
 
-  /** The groups, dead letters and traces of a tenant; none between terms. Does not wait. */
+  /** A tenant's groups, and bytes of dead letters and traces; none between terms. Does not wait. */
   public TenantTotals sumsOf(UUID tenant) {
     var term = terms.now();
     return term == null ? TenantTotals.NONE : term.tenants.sums(tenant);
@@ -176,7 +177,7 @@ public final class WriterCalls {
     return terms.now();
   }
 
-  /** The term that serves now, or the next one. */
+  /** The term that serves now, or else waits for the next one. */
   public Term term() {
     var now = terms.now();
     return now == null ? joined(terms.serving(null, deadlineNanos(clock))) : now;
@@ -184,9 +185,7 @@ public final class WriterCalls {
 
   /**
    * Starts something in the term that serves now, or in the next one; and once more whenever a term
-   * ends before anything of it was done. Does not block.
-   *
-   * @return ends in doubt when it takes too long
+   * ends before anything of it was done. Does not block. The result fails at the deadline.
    */
   public <T> CompletableFuture<T> start(UUID tenant, Function<Term, CompletableFuture<T>> body) {
     return start(tenant, body, deadlineNanos(clock));
@@ -203,16 +202,16 @@ public final class WriterCalls {
     return response.exceptionallyCompose(
         failure ->
             cause(failure) instanceof EngineUnavailableException e && e.isForNextTerm()
-                ? start(tenant, body, deadlineNanos)
+                ? start(tenant, body, deadlineNanos) // not done, so again by the same deadline
                 : CompletableFuture.failedFuture(cause(failure)));
   }
 
-  /** Runs a function on the writer's thread, in a tenant's turn. */
+  /** Runs a function on the writer's thread, in a tenant's turn, and waits for the commit. */
   public <T> T onWriter(UUID tenant, WriterTask.Body<T> body) {
     return joined(start(tenant, term -> term.ask(tenant, body)));
   }
 
-  /** The same with some partitions in memory, as far as they exist. */
+  /** The same, after the partitions that {@code used} names are in memory, as far as they exist. */
   public <T> T onPartitions(UUID tenant, Consumer<PartitionNames> used, WriterTask.Body<T> body) {
     return run(tenant, () -> WriterTask.of(tenant, body).using(used));
   }
@@ -237,10 +236,7 @@ public final class WriterCalls {
     return start(tenant, term -> term.start(command.get()));
   }
 
-  /**
-   * Does something of several steps in the term that serves now, or in the next one; and once more
-   * whenever a term ends before anything of it was done.
-   */
+  /** Like {@link #start}, for blocking steps that must all use the same term. */
   public <T> T inOneTerm(Function<Term, T> steps) {
     long deadlineNanos = deadlineNanos(clock);
     while (true) {
@@ -263,6 +259,7 @@ public final class WriterCalls {
     return inDoubt("the database did not respond in time");
   }
 
+  /** Makes a response fail as in doubt at the deadline. */
   private <T> CompletableFuture<T> limit(CompletableFuture<T> response, long deadlineNanos) {
     whenLate(clock, response, deadlineNanos, () -> response.completeExceptionally(tooLate()));
     return response;
@@ -272,7 +269,7 @@ public final class WriterCalls {
   public static void whenLate(
       Clock clock, CompletableFuture<?> response, long deadlineNanos, Runnable end) {
     if (!response.isDone()) {
-      clock.poll(
+      clock.poll( // calls this a few times a second, until it returns true
           now -> {
             if (!response.isDone() && now - deadlineNanos >= 0) {
               end.run();

@@ -9,14 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Supplies the metrics pages with the message engine's counters and current gauges. */
+/** Supplies the metrics pages with counters and gauges. For any thread, also between terms. */
 final class WriterMetering implements Metering {
-  /** Settings change with a restart, or by hand: they need not be read for every page. */
+  /** How long PostgreSQL's settings are cached: they change only with a restart, or by hand. */
   private static final long SERVER_NANOS_MAX = 300_000_000_000L;
 
   private final WriterCalls calls;
   private final ReadSessions reads;
-  private Server server;
+  private Server server; // PostgreSQL's version and settings; null while it does not respond
   private long serverReadNanos;
 
   WriterMetering(WriterCalls calls, ReadSessions reads) {
@@ -36,7 +36,7 @@ final class WriterMetering implements Metering {
     if (term != null) {
       var unloaded = term.tenants.summariesById();
       for (var queue : term.queues.all()) {
-        // A tenant that is being loaded or unloaded has both queues and a summary.
+        // A tenant that is being loaded or unloaded has queues too, but only its summary counts.
         if (queue.deadLetters.get() > 0 && !unloaded.containsKey(queue.key.tenant())) {
           depths.add(new QueueDepth(queue.key.tenant(), queue.key.name(), queue.deadLetters.get()));
         }
@@ -48,6 +48,7 @@ final class WriterMetering implements Metering {
     return depths;
   }
 
+  /** The numbers of partitions that the broker chose for pops, or only would have (shadow). */
   @Override
   public Autopilot autopilot(boolean applied) {
     return (applied ? calls.terms.counters.autopilotOn : calls.terms.counters.autopilotShadow)
@@ -59,6 +60,7 @@ final class WriterMetering implements Metering {
     return calls.terms.counters.tenants.read();
   }
 
+  /** The queues' counts of the last stored minute; its age is -1 when there is none. */
   @Override
   public LastMinute lastMinute() {
     var term = calls.termNow();
@@ -81,7 +83,7 @@ final class WriterMetering implements Metering {
         var settings = calls.read(Database::settings);
         server = new Server(settings.get("server_version"), settings);
       } catch (EngineUnavailableException e) {
-        server = null;
+        server = null; // The next call tries again.
       }
     }
     return server;

@@ -133,10 +133,10 @@ public final class WriterParts {
   private final EngineConfig config;
   private final Host host;
   private final Storage storage;
-  private final HighestIds ids;
-  private final StoredTime time;
-  final Journal journal;
-  final Shares shares;
+  private final HighestIds ids; // the highest stored ids, after which new ones are given
+  private final StoredTime time; // the stored clock, from which this term's time continues
+  final Journal journal; // the session that writes commits
+  final Shares shares; // the heap budgets and permits that tenants share
   final EngineCounters counters;
   final Disk disk;
   public final Tenants tenants;
@@ -153,19 +153,19 @@ public final class WriterParts {
     counters = term.counters;
     disk = term.disk;
     tenants = term.tenants;
-    // This creates the parts below, which need the fields above.
+    // The initializers of the parts below run in this call, and need the fields above.
     super();
   }
 
-  // The loop.
-  final int loadStepRows = host.loadStepRows();
+  // The loop: its time, its commands, the open commit, and the stage that writes closed ones.
+  final int loadStepRows = host.loadStepRows(); // rows of loading tenants that one pass builds
   public final WriterClock clock = new WriterClock(term.clock, time);
   final CommitPace pace = new CommitPace(config.pace(), clock.nanoTime());
   final JournalStage stage =
       new JournalStage(
           journal,
           host,
-          () -> this.inbox.commitEnded(),
+          () -> this.inbox.commitEnded(), // wakes the writer
           written -> written.reportTo(pace, this.counters));
   public final Inbox inbox =
       new Inbox(term.clock, counters.commands, this::beginTurn, stage.hasThread());
@@ -175,29 +175,29 @@ public final class WriterParts {
   public final OpenCommit commit =
       new OpenCommit(term::later, new IdMint(host.randomSeed()), cursorWrites, disk);
 
-  // Queues, and what is read for them.
+  // Queues, and what is read for them. Other threads may use the index, but not the directory.
   final MemoryAccounting accounting =
       new MemoryAccounting(
           shares.heap.ledgerBytes(), id -> this.tenants.limits(id).capsPartitions());
   private final PagedQueues paged = new PagedQueues(host.pagingSizes());
   public final QueueIndex queues = new QueueIndex();
-  public final QueueMinutes history =
+  public final QueueMinutes history = // each queue's counts by minute
       new QueueMinutes(clock, commit, counters, new ProcessSampler(term.clock, term::sessions));
   public final QueueDirectory directory = newDirectory();
   public final GrowthLimits growth = new GrowthLimits(directory, tenants, accounting);
-  final TailCache cache = newCache(config.tailCacheBytes());
-  public final ColdReader reader = newReader(counters);
+  final TailCache cache = newCache(config.tailCacheBytes()); // recent segments
+  public final ColdReader reader = newReader(counters); // reads what is not cached
   public final Entries entries =
       new Entries(
           term.epoch,
-          time.versionLead(),
+          time.versionLead(), // how far the entries' versions are ahead of the clock
           commit,
           clock,
           new EntryCache(reader, shares.budget(Part.ENTRY_CACHE, config.entryCacheBytes())),
           new TimerDestinations(reader, clock));
   public final Inventories inventories = new Inventories(directory, tenants, entries);
 
-  // Pushes.
+  // Pushes. CapCheck applies a plan's caps; AppendWatch wakes long-polling fetches.
   public final Encryption encryption = new Encryption(config.cipher());
   final DedupWindows dedup =
       new DedupWindows(commit, reader, shares.budget(Part.DEDUP, config.dedupBytes()));
@@ -207,11 +207,11 @@ public final class WriterParts {
   public final AppendWatch appendWatch = new AppendWatch();
   private final CellLoad cellLoad =
       new CellLoad(host.newCpuGauge(), () -> this.counters.commands.read(CommandKind.PUSH));
-  final Overload overload =
+  final Overload overload = // slows the producers of a queue whose consumers fall behind
       new Overload(
           term.clock, clock, shares.pushHolds, cellLoad, config.responding(), config.pace());
 
-  // Delivery.
+  // Delivery: under one lease on a range of messages ("span"), or on each message ("jobs").
   public final DueTargets dueTargets = new DueTargets(clock, tenants, directory, this::beginTurn);
   public final TargetOutcomes targetOutcomes =
       new TargetOutcomes(commit, directory, dueTargets, config.targetBackoff());
@@ -222,7 +222,7 @@ public final class WriterParts {
   public final Leases leases = new Leases(clock, accounting, reader);
   private final SpanLeases spanLeases =
       new SpanLeases(clock, leases, reader, history, deadLetters, ended);
-  final OpenBudget budget = newOpenBudget();
+  final OpenBudget budget = newOpenBudget(); // bounds the leased, retrying and delayed messages
   private final MessageTimeouts timeouts =
       new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
   public final Cursors cursors = newCursors();
@@ -232,7 +232,7 @@ public final class WriterParts {
   final Acknowledgements acks = new Acknowledgements(directory, cursors, reader, history);
   final AckByCount streamAcks = new AckByCount(directory, spanLeases, history);
 
-  // Pops.
+  // Pops arrive, park, are matched with ready partitions, and are served. Discovery spans queues.
   final DiscoveryPops discovery = new DiscoveryPops(clock, directory, growth, subscriptions);
   public final ParkedPops parked =
       new ParkedPops(
@@ -251,12 +251,12 @@ public final class WriterParts {
           counters,
           overload,
           dueTargets);
-  private final Set<GroupPops> touched = new LinkedHashSet<>();
+  private final Set<GroupPops> touched = new LinkedHashSet<>(); // groups for the next match
   private final long pollHoldNanos = config.pace().pollHoldMs() * 1_000_000L;
   final PopMatch match =
       new PopMatch(touched, pollHoldNanos, clock, cursors, discovery, parked, server);
 
-  // Management.
+  // Management: retention, changes of queues and groups, and the figures for views and metrics.
   public final RetentionSchedule retention =
       new RetentionSchedule(
           commit, directory, history, dedup.budget, config.retention().partitionCleanupDays());
@@ -290,7 +290,7 @@ public final class WriterParts {
       new BacklogRanking(commit, directory, tenants, groupStates);
   public final BacklogSamples backlogSamples = new BacklogSamples(commit, directory, tenants);
 
-  // What is in memory.
+  // What is in memory: paging moves single partitions, residency and eviction whole tenants.
   private final PageIn pageIn = new PageIn(commit, paged, directory, cursors, retention, reader);
   final Lookups lookups = new Lookups(directory, reader, pageIn);
   final Pager pager = newPager();
@@ -314,8 +314,8 @@ public final class WriterParts {
   final Eviction eviction =
       new Eviction(clock, commit, tenants, accounting, unloader, residency, unloadsAtOnce);
 
-  // Commits.
-  public final TableSlots slots = new TableSlots();
+  // Commits, and the dispatcher, which takes each command to its handler.
+  public final TableSlots slots = new TableSlots(); // the child tables that new rows go to
   final SegmentPacker packer = new SegmentPacker(Runtime.getRuntime().availableProcessors());
   final SegmentSealer sealer =
       new SegmentSealer(
@@ -364,11 +364,11 @@ public final class WriterParts {
           this::handle);
 
   private QueueDirectory newDirectory() {
-    var former = new FormerIds(clock, accounting);
-    var features =
+    var former = new FormerIds(clock, accounting); // partition ids from before a move
+    var features = // creates the state that other packages keep in each queue and group
         new QueueDirectory.Features(
             queue -> new IdlePartitions(queue, commit, clock, paged),
-            PagedQueue.NONE,
+            PagedQueue.NONE, // shared by the queues that have never paged a partition out
             group -> new Lap(group, cursors, directory),
             group -> new GroupPops(group, touched, discovery, dueTargets));
     return new QueueDirectory(
@@ -443,6 +443,7 @@ public final class WriterParts {
     return new StorageQuota(commit, tenants, this::measureStorage, inventories::holdingsOf);
   }
 
+  /** A tenant's stored bytes. Retention learns them too, and cleans up sooner near the quota. */
   private long measureStorage(UUID tenant) {
     long bytes = inventories.bytesOf(tenant);
     retention.measured(tenant, bytes, tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES));
@@ -455,7 +456,7 @@ public final class WriterParts {
       case PushCommand push -> push.process(capCheck, appends, directory, growth, reader);
       case PopCommand pop -> {
         if (pop.request.lease().id() != null) {
-          leases.releaseRepeated(pop.request);
+          leases.releaseRepeated(pop.request); // If this pop is a retry, its response was lost.
         }
         arrival.arrive(pop);
       }
@@ -482,14 +483,15 @@ public final class WriterParts {
         context, entries, capCheck, appends, acks, shares.responses, directory, history);
   }
 
+  /** Notes that a tenant is active; false if its commands must wait until it is loaded. */
   private boolean beginTurn(UUID tenant) {
-    shares.pace.active(tenant);
+    shares.pace.active(tenant); // Heavy tenants are throttled only while another is active.
     return residency.request(tenant);
   }
 
   /** Reads what a term needs of all tenants, before the writer starts; loads no queue. */
   void load(Snapshot snapshot) throws SQLException {
-    residency.begin(snapshot);
+    residency.begin(snapshot); // marks all tenants as unloaded
     checkpoints.load(snapshot);
     cursorWrites.load(snapshot);
     entries.load(snapshot);

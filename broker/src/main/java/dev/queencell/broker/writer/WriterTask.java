@@ -11,12 +11,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/**
- * A command that runs any function on the writer thread, and returns the function's value once its
- * changes are durable.
- */
+/** A command that runs any function on the writer thread, and returns its value once durable. */
 public final class WriterTask<T> extends WriterCommand<T> {
-
   /** A function that runs once on the writer thread. */
   public interface Body<T> {
     T run(WriterParts writer) throws SQLException;
@@ -36,25 +32,28 @@ public final class WriterTask<T> extends WriterCommand<T> {
     return new WriterTask<T>(tenant, (writer, command) -> command.finish(body.run(writer)));
   }
 
-  /** Runs a function only if the tenant's plan allows some queues and partitions. */
+  /** Runs a function if the plan's caps allow the wanted queues and partitions; else throws 403. */
   public static <T> Steps<T> underCaps(QueueCaps caps, List<Destination> wanted, Body<T> body) {
     return (writer, command) -> {
-      if (writer.capCheck.admit(command, caps, wanted)) {
+      if (writer.capCheck.admit(command, caps, wanted)) { // false: it reads, and resumes this
         command.finish(body.run(writer));
       }
     };
   }
 
+  /** A null tenant stands for the broker itself. The metrics count every task as maintenance. */
   public WriterTask(UUID tenant, Steps<T> steps) {
     super(tenant == null ? BROKER_ITSELF : tenant, CommandKind.MAINT);
     this.steps = steps;
   }
 
+  /** Names the partitions that must be in memory before the function runs. */
   public WriterTask<T> using(Consumer<PartitionNames> used) {
     partitions = used;
     return this;
   }
 
+  /** Declares that the function commits by itself, so that it resumes in a pass of its own. */
   public WriterTask<T> flushing() {
     flushes = true;
     return this;
@@ -74,7 +73,7 @@ public final class WriterTask<T> extends WriterCommand<T> {
     steps.run(writer, this);
   }
 
-  /** The writer's own tasks, such as the result of a read, belong to their term. */
+  /** Allows a retry in the next term, except of the broker's own tasks, such as a read's result. */
   @Override
   public boolean again() {
     return super.again() && !tenant.equals(BROKER_ITSELF);

@@ -30,16 +30,16 @@ final class WriterThread {
   private final Set<PopCommand> leftPops = Collections.synchronizedSet(new LinkedHashSet<>());
 
   /** PostgreSQL has rejected the last commit's rows, so the waiting commands are kept. */
-  private volatile boolean refusal;
+  private volatile boolean rowsWereRefused;
 
-  private volatile Doubt doubt;
+  private volatile Doubt doubt; // null unless the last commit is in doubt
 
   /** A commit of unknown outcome, the commands that wait for it, and since when at the latest. */
   record Doubt(Commit commit, List<Command> responses, long sinceNanos) {
     Doubt {
       for (var command : responses) {
         if (command instanceof PopCommand pop) {
-          pop.markInDoubt();
+          pop.markInDoubt(); // It may hold a lease, so the next term must not run it again.
         }
       }
     }
@@ -65,7 +65,11 @@ final class WriterThread {
     }
   }
 
-  /** Ends the term after a failure of the writer, and sorts the commands of its last pass. */
+  /**
+   * Ends the term after a failure of the writer. If PostgreSQL rejected the rows, the commands are
+   * kept for a retry. If the session was lost, those of the commit are in doubt. All others had no
+   * effect, and are refused as such.
+   */
   void failed(Exception cause) {
     if (!term.isOver()) {
       LOG.warn("the writer of epoch {} failed, reloading: {}", term.epoch, text(cause));
@@ -73,46 +77,46 @@ final class WriterThread {
     }
     var left = term.writer.unfinished();
     if (cause instanceof SQLException e && Database.rowsRefused(e)) {
-      repeat(left);
+      keepForRetry(left);
     } else {
       boolean inDoubt =
           cause instanceof SQLException e && Database.sessionLost(e) && !left.responses().isEmpty();
       if (inDoubt) {
         doubt = new Doubt(left.commit(), left.responses(), term.clock.nanoTime());
       } else {
-        left.responses().forEach(this::leave);
+        left.responses().forEach(this::leaveToNextTerm);
       }
-      left.dropped().forEach(this::leave);
+      left.dropped().forEach(this::leaveToNextTerm);
       left.commands().stream()
           .filter(command -> !left.responses().contains(command))
-          .forEach(this::leave);
+          .forEach(this::leaveToNextTerm);
     }
     term.end();
   }
 
-  private void repeat(Writer.Unfinished left) {
+  private void keepForRetry(Writer.Unfinished left) {
     var commands = left.commands();
     var inCommit = new ArrayList<>(left.responses());
     if (left.turn() < commands.size() && !inCommit.contains(commands.get(left.turn()))) {
-      inCommit.add(commands.get(left.turn()));
+      inCommit.add(commands.get(left.turn())); // It was being processed, and may have added rows.
     }
     int next = Math.min(left.turn() + 1, commands.size());
-    var behind = new ArrayList<>(left.dropped());
+    var behind = new ArrayList<>(left.dropped()); // the commands that were to follow the commit
     behind.addAll(commands.subList(next, commands.size()));
-    inCommit.removeIf(this::isLeftPop);
-    behind.removeIf(this::isLeftPop);
+    inCommit.removeIf(this::keepIfPop);
+    behind.removeIf(this::keepIfPop);
     repeated.refused(inCommit, behind);
-    refusal = true;
+    rowsWereRefused = true;
   }
 
-  private void leave(Command command) {
-    if (!isLeftPop(command)) {
-      command.refuse(EngineUnavailableException.termOver());
+  private void leaveToNextTerm(Command command) {
+    if (!keepIfPop(command)) {
+      command.refuse(EngineUnavailableException.termOver()); // not done, so its caller may retry it
     }
   }
 
-  /** Keeps a pop until the term's end, since it may also be parked; false for other commands. */
-  private boolean isLeftPop(Command command) {
+  /** Collects a pop, which may also be parked, for {@link #end} to pass on once; else false. */
+  private boolean keepIfPop(Command command) {
     if (command instanceof PopCommand pop) {
       leftPops.add(pop);
       return true;
@@ -136,13 +140,13 @@ final class WriterThread {
     term.end();
     writer.stop();
     thread.join(JOIN_MS);
-    // A writer that still waits for its commit waits for a server that does not respond.
+    // If the writer still runs, the server does not respond. This aborts its commit, as in doubt.
     term.parts.journal.close();
     thread.join(JOIN_MS);
-    for (var command : writer.close()) {
-      if (!refusal) {
-        leave(command);
-      } else if (!isLeftPop(command)) {
+    for (var command : writer.close()) { // all that still wait, in the inbox or elsewhere
+      if (!rowsWereRefused) {
+        leaveToNextTerm(command);
+      } else if (!keepIfPop(command)) {
         repeated.waits(command);
       }
     }

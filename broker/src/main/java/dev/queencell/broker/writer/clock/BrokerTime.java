@@ -11,12 +11,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The broker's clock for timestamps and deadlines. It advances with the monotonic clock, so it
- * never jumps; a step of the wall clock changes only the {@link Timeline}, which maps broker time
- * to wall time.
+ * never jumps. The {@link Timeline} maps it to wall time, as a list of <em>periods</em>, each with
+ * the <em>offset</em> by which broker time is ahead. A step of the wall clock only adds a period.
  *
  * <p>After a restart within one boot of the machine, it continues by the same monotonic clock.
- * Otherwise it estimates the length of the outage from the wall clocks of broker and database.
- * Thread-safe.
+ * Otherwise it estimates the outage from the wall clocks of broker and database. Thread-safe.
  */
 public final class BrokerTime {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerTime.class);
@@ -28,12 +27,12 @@ public final class BrokerTime {
   private static final long AGREEMENT_MICROS = 5_000_000;
 
   private final Clock clock;
-  private volatile ClockRow row;
+  private volatile ClockRow row; // the timeline, and one instant by both nanos and micros
 
   /**
-   * Under a wall clock that had lost its date, releases without a timeline continued from the
-   * stored date. The first term on their data does so too, until the clock is set, so that an
-   * upgrade does not move schedules by years.
+   * Set on data of a release that stored no clock, if the wall clock is over a year behind it. Such
+   * a release continued from the stored date, and so does the first term after it, until the clock
+   * is set, so that an upgrade does not move schedules by years.
    */
   private volatile boolean ignoresWallClock;
 
@@ -48,17 +47,18 @@ public final class BrokerTime {
     this.clock = clock;
     row = stored.clock();
     last = Math.max(stored.newestMicros(), row.timeline().periods().getLast().fromMicros());
+    // The stored row is of no use after a reboot, or if it gives a time well before stored ones.
     if (!clock.bootId().equals(row.bootId()) || now() + STEP_MICROS_MIN < last) {
       var timeline = row.timeline();
       long offset = timeline.offsetMicros();
       long start = estimate(clock.wallMicros() + offset, stored.databaseMicros() + offset);
       long startNanos = clock.nanoTime();
-      if (last > 0) {
-        timeline = timeline.with(new Period(start, offset, start - last - 1));
+      if (last > 0) { // An empty database has had no outage.
+        timeline = timeline.with(new Period(start, offset, start - last - 1)); // with the outage
       }
       ignoresWallClock = row.equals(ClockRow.NONE) && timeline.isYearsAheadOf(clock.wallMicros());
       row = new ClockRow(clock.bootId(), start, startNanos, timeline);
-    } else if (now() <= last) {
+    } else if (now() <= last) { // only slightly behind, so it skips ahead
       row = new ClockRow(row.bootId(), last + 1, clock.nanoTime(), row.timeline());
     }
     if (ignoresWallClock) {
@@ -96,7 +96,7 @@ public final class BrokerTime {
   /** The timeline, with every step of the wall clock up to now. */
   public Timeline timeline() {
     if (ignoresWallClock && !row.timeline().isYearsAheadOf(clock.wallMicros())) {
-      ignoresWallClock = false;
+      ignoresWallClock = false; // It has been set.
     }
     if (!ignoresWallClock && stepMicros() != 0) {
       recordStep();
@@ -122,6 +122,7 @@ public final class BrokerTime {
     return Math.abs(step) < STEP_MICROS_MIN ? 0 : step;
   }
 
+  /** Begins a period without an outage, unless another thread has. A tiny offset counts as 0. */
   private synchronized void recordStep() {
     long step = stepMicros();
     if (step != 0) {

@@ -3,8 +3,8 @@ package dev.queencell.broker.writer.clock;
 import java.util.PriorityQueue;
 
 /**
- * A queue of deadlines: holds objects, each with a time, and returns them earliest first once they
- * are due. All times are of one clock, which may wrap around.
+ * A queue of deadlines: holds objects (<em>subjects</em>), and returns them earliest first once
+ * due. All times are of one clock, which may wrap around, so they are compared by subtraction.
  */
 public final class Wakeups<T> {
   /** A smaller heap is not worth a sweep for cancelled wakeups. */
@@ -15,13 +15,10 @@ public final class Wakeups<T> {
           (a, b) -> a.at == b.at ? Integer.compare(a.rank, b.rank) : Long.compare(a.at - b.at, 0));
   private int sweepSize = SWEEP_MIN;
 
-  /**
-   * One scheduled object with its deadline. Cancelling releases the object at once; the entry
-   * leaves the queue later.
-   */
+  /** A subject with its deadline. Cancelling frees the subject; the entry leaves the heap later. */
   public static class Wakeup<T> {
     public final long at;
-    private T subject;
+    private T subject; // null once cancelled
     private int rank;
 
     public Wakeup(long at, T subject) {
@@ -51,7 +48,7 @@ public final class Wakeups<T> {
   public void add(Wakeup<T> wakeup) {
     if (heap.size() > sweepSize) {
       heap.removeIf(old -> old.subject == null);
-      sweepSize = SWEEP_MIN + 2 * heap.size();
+      sweepSize = SWEEP_MIN + 2 * heap.size(); // so that sweeps cost O(1) for each add
     }
     heap.add(wakeup);
   }
@@ -59,13 +56,13 @@ public final class Wakeups<T> {
   /** The time until the next wakeup, at most {@code max}; 0 when one is due. */
   public long untilNext(long now, long max) {
     while (!heap.isEmpty() && heap.peek().subject == null) {
-      heap.remove();
+      heap.remove(); // cancelled
     }
     return heap.isEmpty() ? max : Math.clamp(heap.peek().at - now, 0, max);
   }
 
   /** Takes the earliest subject that is due; null for none. */
   public T takeDue(long now) {
-    return untilNext(now, 1) == 0 ? heap.remove().subject : null;
+    return untilNext(now, /* max= */ 1) == 0 ? heap.remove().subject : null;
   }
 }

@@ -14,8 +14,8 @@ public final class WriterClock {
   public final BrokerTime time;
   private final Wakeups<Runnable> wakeups = new Wakeups<>();
   private final Clock clock;
-  private BrokerTime.Stamp last;
-  private ClockRow stored;
+  private BrokerTime.Stamp last; // the open commit's timestamp
+  private ClockRow stored; // the clock's state as last stored, from which a restart continues
 
   public WriterClock(Clock clock, StoredTime start) {
     this.clock = clock;
@@ -24,6 +24,7 @@ public final class WriterClock {
     last = new BrokerTime.Stamp(start.newestMicros(), stored);
   }
 
+  /** Takes a timestamp for the open commit, which is greater than all earlier ones. */
   public BrokerTime.Stamp stamp(long nanoTime) {
     last = time.stamp(nanoTime);
     return last;
@@ -53,10 +54,10 @@ public final class WriterClock {
 
   /** Runs a task with the first pass at or after a monotonic instant. */
   public Wakeups.Wakeup<Runnable> at(long nanoTime, Runnable task) {
-    return at(nanoTime, 0, task);
+    return at(nanoTime, /* rank= */ 0, task);
   }
 
-  /** The same with a rank: of the wakeups of one instant, the lowest runs first. */
+  /** The same with a rank, such as a partition id: at one instant, the lowest runs first. */
   public Wakeups.Wakeup<Runnable> at(long nanoTime, long rank, Runnable task) {
     return wakeups.at(nanoTime, (int) rank, task);
   }
@@ -74,7 +75,7 @@ public final class WriterClock {
   }
 
   public long untilWakeupNanos(long nanoTime, long nanosMax) {
-    return wakeups.untilNext(nanoTime, nanosMax);
+    return wakeups.untilNext(nanoTime, nanosMax); // at most nanosMax; 0 when one is due
   }
 
   public void runDueWakeups(long nanoTime) {

@@ -1,6 +1,8 @@
 /**
- * The writer's time and its timers. <em>Broker time</em> advances with the monotonic clock, so it
- * orders and measures; the wall clock is only for the calendar. A <em>wakeup</em> is a task that
- * the writer's loop runs at a time, and exists only in memory.
+ * The writer's time and its timers. <em>Broker time</em> (in {@code micros}) advances with the
+ * monotonic clock (in {@code nanos}), so it orders and measures; the wall clock is only for the
+ * calendar. Each <em>pass</em> of the writer's loop takes a timestamp for the commit that it fills
+ * (the <em>open commit</em>), and runs the <em>wakeups</em> that are due: tasks that exist only in
+ * memory. A <em>term</em> is one period in which this broker owns the database.
  */
 package dev.queencell.broker.writer.clock;

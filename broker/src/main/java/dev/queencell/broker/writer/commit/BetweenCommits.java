@@ -35,12 +35,12 @@ public record BetweenCommits(
   void run(Commit rows) {
     publishGauges();
     dedupBudget.trim();
-    entries.closed(stage::whenDurable);
-    reader.start(stage::whenDurable);
-    if (rows.leavesRows()) {
-      stage.whenDurable(() -> queues.rowsLeft.set(true));
+    entries.closed(stage::whenDurable); // schedules the timers that the commit stores
+    reader.start(stage::whenDurable); // Reads must see what the commit writes.
+    if (rows.leavesRows()) { // It deletes a queue, group or partition, but not its dependent rows.
+      stage.whenDurable(() -> queues.rowsLeft.set(true)); // tells retention to delete those
     }
-    inbox.expedite(commit.behind, clock.nanoTime());
+    inbox.expedite(commit.behind, clock.nanoTime()); // tenants whose consumers lag skip pauses
     commit.behind.clear();
   }
 
@@ -48,7 +48,7 @@ public record BetweenCommits(
   private void publishGauges() {
     cache.bytesAtCommit.set(cache.bytes());
     queues.partitionsAtCommit.set(directory.allPartitionCount());
-    shares.ledgerHolds(accounting.use().used());
+    shares.ledgerHolds(accounting.use().used()); // the heap of the tenants' queues
     shares.timerNameBytes.set(entries.timerDestinations.heapBytes());
   }
 }

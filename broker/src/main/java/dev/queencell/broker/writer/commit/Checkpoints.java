@@ -14,9 +14,9 @@ import java.util.SequencedMap;
 /**
  * Decides when a commit carries a checkpoint, and completes the last term's at the start of a term.
  * To save updates, the row of a partition may lag its stored segments, and the row of a cursor may
- * lag the cursor log ({@link CursorWrites}). A <em>checkpoint</em> brings those rows up to date.
- * After a crash they are <em>rolled forward</em> from segments and log, before anything else is
- * decided. Used by the writer thread.
+ * lag the <em>cursor log</em>, to which a busy commit appends its changes. A <em>checkpoint</em>
+ * brings those rows up to date, in steps over several commits. After a crash they are <em>rolled
+ * forward</em> from segments and log, before anything else is decided. Used by the writer thread.
  */
 public final class Checkpoints {
   /** The partitions, and the cursors, of a checkpoint in a commit that requests wait for. */
@@ -27,7 +27,7 @@ public final class Checkpoints {
 
   private static final long CHECKPOINT_INTERVAL_NANOS = 5_000_000_000L;
 
-  private static final long WAIT_NANOS_MAX = 3_600_000_000_000L;
+  private static final long WAIT_NANOS_MAX = 3_600_000_000_000L; // while no row lags
 
   private final WriterClock clock;
   private final OpenCommit commit;
@@ -35,7 +35,7 @@ public final class Checkpoints {
   private final Disk disk;
   private final RetentionSchedule retention;
 
-  /** The checkpoints that the last term has left to write. A load reads a partition's row alone. */
+  /** By partition id, what its row must still be set to. A tenant's load reads only that row. */
   private final SequencedMap<Long, Contents> rolledForward = new LinkedHashMap<>();
 
   private long nextCheckpointNanos;
@@ -62,9 +62,10 @@ public final class Checkpoints {
 
   /** Whether what the last term has left behind its checkpoint is still to be written. */
   public boolean rollsForward() {
-    return !rolledForward.isEmpty() || cursorWrites.isRestoring();
+    return !rolledForward.isEmpty() || cursorWrites.isRestoring(); // partitions, or the log
   }
 
+  /** Adds the next of those rows to the open commit. */
   void addRolledForward() {
     for (int i = 0; i < CHECKPOINT_ROWS_MAX && !rolledForward.isEmpty(); i++) {
       var row = rolledForward.pollFirstEntry();
@@ -72,26 +73,28 @@ public final class Checkpoints {
     }
     cursorWrites.restore(commit.rows(), CHECKPOINT_ROWS_MAX);
     if (rolledForward.isEmpty()) {
-      commit.rows().checkpointMicros = commit.nowMicros() + 1;
+      commit.rows().checkpointMicros = commit.nowMicros() + 1; // covers all older segments
     }
   }
 
   /** Adds the changed cursors to the open commit, and a step of the checkpoint if one is due. */
   void addOffsets(long nanoTime) {
     boolean isDue = !rollsForward() && untilDueNanos(nanoTime) == 0;
-    // The log takes new pages, and an update of a cursor's row does not.
+    // A checkpoint is to empty the log. The log also needs free disk space, unlike an update.
     boolean mayLog = !isDue && !stopping && disk.marksPassed() == 0;
     // A stamp of 0 writes the cursors to their rows instead of the log.
     long logStamp = mayLog ? commit.nowMicros() : 0;
+    // Retention learns of each changed cursor, since old segments may have waited for it.
     cursorWrites.close(commit.rows(), logStamp, retention::completed);
     if (isDue) {
       addCheckpoint(nanoTime);
     }
   }
 
+  /** Adds a step. Unless it is the last, the checkpoint stays due for the next commit. */
   private void addCheckpoint(long nanoTime) {
     if (commit.checkpoint(stopping ? CHECKPOINT_ROWS_MAX : CHECKPOINT_STEP_ROWS)) {
-      commit.rows().checkpointMicros = commit.nowMicros() + 1;
+      commit.rows().checkpointMicros = commit.nowMicros() + 1; // covers all older segments
       nextCheckpointNanos = nanoTime + CHECKPOINT_INTERVAL_NANOS;
     }
   }
@@ -100,7 +103,7 @@ public final class Checkpoints {
     if (cursorWrites.isLogFull()) {
       return 0;
     }
-    return commit.isCheckpointDue()
+    return commit.isCheckpointDue() // whether any row lags
         ? Math.clamp(nextCheckpointNanos - nanoTime, 0, WAIT_NANOS_MAX)
         : WAIT_NANOS_MAX;
   }

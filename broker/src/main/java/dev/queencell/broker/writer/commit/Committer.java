@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Finishes the writer's current group commit: collects its rows, also those of the {@link
- * Checkpoints}, sends the commit to PostgreSQL, and responds to its requests once it is durable.
- * Used by the writer thread.
+ * Finishes the writer's open commit: collects its rows, sends it to PostgreSQL through the {@code
+ * stage}, and responds once it is durable. {@code responding} runs the responses of a commit as one
+ * task, so that they are sent together. Used by the writer thread.
  */
 public record Committer(
     WriterClock clock,
@@ -22,45 +22,45 @@ public record Committer(
     BetweenCommits between,
     Consumer<Runnable> responding) {
 
+  /** Commits some of the rows that the last term left lagging, before any command is decided. */
   public void writeRolledForward() throws SQLException {
     long now = clock.nanoTime();
     commit.stamp(clock, now);
     checkpoints.addRolledForward();
-    flush(now, false);
+    flush(now, /* overlaps= */ false);
   }
 
   /** Returns once all that was decided is durable, and its commands have their responses. */
   public void flush() throws SQLException {
-    flush(clock.nanoTime(), false);
+    flush(clock.nanoTime(), /* overlaps= */ false);
   }
 
   /**
-   * Closes the open commit, and sends it once the commit before is durable.
-   *
-   * @param overlaps whether this may return while the commit is being written
+   * Closes the open commit, and sends it once the commit before is durable. If it {@code overlaps},
+   * this may return while another thread writes it. One without rows is not sent, and stays open.
    */
   public void flush(long nanoTime, boolean overlaps) throws SQLException {
     sealer.seal();
-    checkpoints.addOffsets(nanoTime);
-    commit.closeContents();
+    checkpoints.addOffsets(nanoTime); // the changed cursors
+    commit.closeContents(); // the rows of changed partitions and queues
 
-    stage.await();
+    stage.await(); // for the commit before
     var carried = List.copyOf(commit.responses);
     commit.responses.clear();
     var rows = commit.rows();
     if (!rows.isEmpty()) {
-      clock.addRow(rows);
+      clock.addRow(rows); // the state of the clock, if it has changed
       stage.send(new Closed(rows, carried, commit.messagesAppended()), overlaps);
       if (!stage.isOverlapping()) {
-        stage.await();
+        stage.await(); // writes it on this thread
       }
-      commit.begin();
-      // Later appends of this pass go to a new segment, which needs a later time.
+      commit.begin(); // opens the next one
+      // Messages that are appended next go to a new segment, which needs a later time.
       commit.stamp(clock, clock.nanoTime());
     }
     try {
       between.run(rows);
-    } finally {
+    } finally { // The commit's outcome alone decides the responses.
       if (!carried.isEmpty()) {
         stage.whenDurable(() -> responding.accept(() -> carried.forEach(Command::respond)));
       }
@@ -70,6 +70,6 @@ public record Committer(
   /** Writes the term's last commit, with a checkpoint. */
   public void flushLast(long nanoTime) throws SQLException {
     checkpoints.beginLast(nanoTime);
-    flush(nanoTime, false);
+    flush(nanoTime, /* overlaps= */ false);
   }
 }

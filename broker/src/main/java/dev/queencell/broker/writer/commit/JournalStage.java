@@ -15,8 +15,9 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 
 /**
- * Writes the writer's commits to PostgreSQL, one at a time. If the host has a thread for that, the
- * writer can decide and compress the next commit meanwhile.
+ * Writes the writer's commits to PostgreSQL (the {@code journal}), one at a time. If the host has a
+ * thread for that, a commit may <em>overlap</em>: the writer decides the next one meanwhile. A
+ * commit is <em>pending</em> from {@link #send} until {@link #await} finds it durable.
  *
  * <p>A commit is sent only after the one before is durable. So at most one commit is in doubt, and
  * nothing that was decided after a failed commit reaches the database. Responses and other visible
@@ -31,17 +32,12 @@ public final class JournalStage implements AutoCloseable {
   /** Null where the writer's thread writes all commits. */
   private final ExecutorService executor;
 
-  private final List<Runnable> waiting = new ArrayList<>();
+  private final List<Runnable> waiting = new ArrayList<>(); // the tasks of whenDurable
 
   /** The commit whose outcome the writer has yet to take, or that has failed; null for none. */
   private Sent sent;
 
-  /**
-   * A commit that is complete and ready to be written.
-   *
-   * @param responses the commands that it carries
-   * @param messages the number of messages that it appends
-   */
+  /** A commit that is ready to be written, its commands, and how many messages it appends. */
   public record Closed(Commit rows, List<Command> responses, int messages) {}
 
   /** A commit that has been written, with its times, and the CPU time of the writing thread. */
@@ -71,11 +67,7 @@ public final class JournalStage implements AutoCloseable {
     return executor != null;
   }
 
-  /**
-   * Begins to write a commit, after {@link #await}.
-   *
-   * @param overlaps whether the writer may go on meanwhile; if not, its next {@link #await} writes
-   */
+  /** Makes a commit pending, after {@link #await}. Unless it overlaps, the next await writes it. */
   public void send(Closed commit, boolean overlaps) {
     var writing = new FutureTask<>(() -> write(commit));
     sent = new Sent(commit, writing, overlaps && executor != null);
@@ -121,9 +113,8 @@ public final class JournalStage implements AutoCloseable {
   }
 
   /**
-   * Returns once the pending commit is durable, and the tasks that waited for it have run.
-   *
-   * @throws SQLException as {@link Journal#write}; the commit stays pending
+   * Returns once the pending commit is durable, and the tasks that waited for it have run. If the
+   * commit has failed, this throws, and the commit stays pending.
    */
   public void await() throws SQLException {
     if (sent == null) {
@@ -143,6 +134,7 @@ public final class JournalStage implements AutoCloseable {
     try {
       return writing.get();
     } catch (InterruptedException e) {
+      // This SQLSTATE means a lost session, so the commit counts as in doubt.
       throw new SQLException("the wait for a commit was interrupted", "08006", e);
     } catch (ExecutionException e) {
       switch (e.getCause()) {

@@ -34,19 +34,18 @@ public record SegmentSealer(
   public void seal() {
     for (var partition : commit.created) {
       if (partition.open() == null) {
-        // A pop has created it, or its messages were refused, so no segment will schedule its
-        // cleanup.
-        retention.leave(partition);
+        // It has no messages: a pop has created it, or they were refused.
+        retention.leave(partition); // schedules its cleanup, as a segment would have
       }
     }
     commit.created.clear();
-    var opened = commit.opened;
+    var opened = commit.opened; // the partitions with new messages
     if (opened.isEmpty()) {
       return;
     }
     var segments = new Segment[opened.size()];
     Arrays.setAll(segments, i -> opened.get(i).open().seal(commit.nowMicros()));
-    var packed = packer.pack(segments);
+    var packed = packer.pack(segments); // compresses them
     for (int i = 0; i < segments.length; i++) {
       addSealed(opened.get(i), segments[i], packed[i]);
     }
@@ -54,33 +53,33 @@ public record SegmentSealer(
   }
 
   private void addSealed(Partition partition, Segment segment, SegmentCodec.Packed packed) {
-    var open = partition.closeSegment();
+    var open = partition.closeSegment(); // the new messages, which it now lets go of
     long createdAt = segment.createdAtMicros();
     var rows = commit.rows();
     var row =
         new SegmentRow(
             partition.id,
-            segment.base(),
+            segment.base(), // the offset of its first message
             segment.count(),
             packed.codec(),
-            slots.slot(partition.queue.segmentRing()),
+            slots.slot(partition.queue.segmentRing()), // the child table for rows of its lifetime
             createdAt,
             packed.bytes());
     rows.segment(row);
-    commit.countRow(partition.queue.key.tenant(), packed.bytes().length);
-    var keys = open.keyBytes();
+    commit.countRow(partition.queue.key.tenant(), packed.bytes().length); // its use of the disk
+    var keys = open.keyBytes(); // for deduplication; null if none are kept
     if (keys != null) {
       short slot = slots.slot(partition.queue.hashRing());
       rows.hashes.add(new HashRow(partition.id, segment.base(), slot, createdAt, keys));
       commit.countRow(partition.queue.key.tenant(), keys.length);
     }
     cache.add(partition, segment);
-    partition.sealed(createdAt, packed.bytes().length);
-    commit.checkpointDue(partition);
-    retention.watch(partition);
-    overload.appended(partition.queue, segment);
-    cursors.appended(partition, segment.base() == 0);
-    discovery.mark(partition.queue);
-    appendWatch.appended(partition);
+    partition.sealed(createdAt, packed.bytes().length); // updates its totals in memory
+    commit.checkpointDue(partition); // Its row lags until then.
+    retention.watch(partition); // schedules the expiry
+    overload.appended(partition.queue, segment); // measures the producers, to slow them if needed
+    cursors.appended(partition, /* isFirst= */ segment.base() == 0); // readies it for pops
+    discovery.mark(partition.queue); // for pops that wait on many queues
+    appendWatch.appended(partition); // wakes long-polling fetches
   }
 }

@@ -8,9 +8,10 @@ import dev.queencell.broker.store.Disk;
 import java.util.UUID;
 
 /**
- * A request as the writer thread processes it. The writer decides the command in memory, and
- * responds after the commit that makes it durable. If the writer's term (its ownership of the
- * database) ends before that, the command is refused or left to the next term.
+ * A request as the writer thread processes it. It waits in the {@link Inbox}, is decided in memory
+ * (again from its start, if it had to wait for a read or for memory), and gets {@link #respond}
+ * once its commit is durable. If the term ends before that, it gets {@link #refuse}, or {@link
+ * #again} and a retry in the next term, or {@link #fail} if its own rows are at fault.
  */
 public abstract class Command {
   public final UUID tenant;
@@ -18,13 +19,13 @@ public abstract class Command {
   /** The number of commits with this command that the database has refused. */
   private int strikes;
 
-  /** How often tenants had been unloaded when the command last lacked memory; -1 for never. */
+  /** The count of the steps that unload tenants, when it last lacked memory; -1 for never. */
   private long lackedAtStep = -1;
 
-  /** When the command first waited for the destinations of timers, in broker time. */
-  private long awaitedTimersAtMicros = Long.MAX_VALUE;
+  /** When it first waited for a read of the queues that timers will fill, in broker time. */
+  private long awaitedTimersAtMicros = Long.MAX_VALUE; // never
 
-  /** Identifies the term that has looked up the command's partitions; null before. */
+  /** A token of the term that has read its partitions, so that it does so once; null before. */
   private Object lookedUpIn;
 
   /** When the command entered the inbox. */
@@ -33,7 +34,7 @@ public abstract class Command {
   /** When the writer took the command from the inbox. */
   long admittedNanos;
 
-  /** The {@linkplain Inbox rounds} of the batch in which the writer took the command. */
+  /** The number of rounds of the batch in which the writer took the command; for metrics. */
   int batchRounds = 1;
 
   final CommandKind kind;
@@ -46,16 +47,13 @@ public abstract class Command {
 
   /**
    * Collects the names of the partitions that a command uses, so that those only in the database
-   * are loaded before it runs. The partitions need not exist.
+   * are loaded before it runs. The partitions need not exist, and a null argument names nothing.
    */
   public interface PartitionNames {
-    /** Names nothing if either name is null. */
     void add(String queue, String partition);
 
-    /** Names nothing for null. */
     void add(PartitionId id);
 
-    /** Names nothing for null. */
     default void addOf(PushItem item) {
       if (item != null) {
         add(item.queue(), item.partition());
@@ -68,10 +66,7 @@ public abstract class Command {
     this.kind = kind;
   }
 
-  /**
-   * Names every partition that the command finds by name or id. They are looked up first, and stay
-   * in memory while the command waits.
-   */
+  /** Names each partition that the command will look for. They stay in memory while it waits. */
   public void namePartitions(PartitionNames names) {}
 
   public void lookedUpBy(Object term) {
@@ -83,13 +78,14 @@ public abstract class Command {
     return ++strikes;
   }
 
-  /** Notes that the command lacks memory; false if no unloading came since the last time. */
+  /** Notes a lack of memory; true if it is the first, or tenants were unloaded since the last. */
   public boolean lackMemoryAt(long evictionStep) {
     boolean isNew = lackedAtStep != evictionStep;
     lackedAtStep = evictionStep;
     return isNew;
   }
 
+  /** Notes a wait for a read of timers. Any read since the first wait is fresh enough for it. */
   public void awaitTimers(long nowMicros) {
     awaitedTimersAtMicros = Math.min(awaitedTimersAtMicros, nowMicros);
   }
@@ -99,7 +95,7 @@ public abstract class Command {
     return false;
   }
 
-  /** Lets the command skip what exceeds the memory budget; false if it is all or nothing. */
+  /** Makes its next run skip what exceeds the memory budget; false if it is all or nothing. */
   public boolean settleForLess() {
     return false;
   }

@@ -17,14 +17,14 @@ public final class CommandMeters {
 
   private static final class Counters {
     final LongAdder arrived = new LongAdder();
-    final LongAdder admitted = new LongAdder();
+    final LongAdder admitted = new LongAdder(); // taken from the inbox
     final LongAdder refused = new LongAdder();
-    final LongAdder waitNanos = new LongAdder();
-    final LongAdder commits = new LongAdder();
+    final LongAdder waitNanos = new LongAdder(); // spent in the inbox
+    final LongAdder commits = new LongAdder(); // that carried this kind
     final LongAdder requests = new LongAdder();
     final LongAdder messages = new LongAdder();
-    final LongAdder savedCommits = new LongAdder();
-    final LongAdder savedWaitNanos = new LongAdder();
+    final LongAdder savedCommits = new LongAdder(); // by batches of several rounds
+    final LongAdder savedWaitNanos = new LongAdder(); // in the inbox, by the same
   }
 
   public CommandMeters() {
@@ -53,8 +53,9 @@ public final class CommandMeters {
   }
 
   /**
-   * Counts a commit. Had a batch of several rounds been as many commits, a request would have spent
-   * only one round's part of its time in the commit, and the rest in the inbox.
+   * Counts a commit, and what a batch of several rounds has saved, so that overload is judged as
+   * with usual batches. Had each round been a commit, a request would have spent only one round's
+   * part of its time in the commit, and the rest in the inbox.
    */
   public void committed(List<Command> commands, long nanoTime) {
     var kinds = EnumSet.noneOf(CommandKind.class);
@@ -78,7 +79,7 @@ public final class CommandMeters {
     // Departures are read before arrivals, so that the difference is never too low.
     long left = counters.admitted.sum() + counters.refused.sum();
     return new Metering.Commands(
-        Math.max(0, counters.arrived.sum() - left),
+        Math.max(0, counters.arrived.sum() - left), // those that wait now
         counters.admitted.sum(),
         counters.waitNanos.sum(),
         counters.commits.sum(),

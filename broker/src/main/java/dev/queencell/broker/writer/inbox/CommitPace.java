@@ -8,15 +8,16 @@ import java.util.List;
 /**
  * Decides how long the writer thread waits before its next group commit. A commit costs far more
  * than a request in it, so under steady traffic the writer lets requests accumulate until commits
- * take no more than a share of the CPU.
+ * take no more than a share of the CPU. Each commit is charged to a {@link Throttle}, a token
+ * bucket of CPU time, and the wait lasts until the bucket's debt is paid.
  *
  * <p>Acknowledgements wait first. They then share the next push's commit, which about halves the
- * commits and delays no delivery to a waiting consumer. Pushes and pops wait only if their own
- * commits exceed the share.
+ * commits and delays no delivery to a waiting consumer. Pushes and pops (<em>delivery</em>) wait
+ * only if their own commits exceed the share.
  *
- * <p>The writer does not wait after an idle period, which earns credit for a run of commits. It
- * also stops waiting when no requests accumulate, since every client then waits for a response
- * before it sends more. The {@link Inbox} ends a wait early for urgent commands.
+ * <p>An idle period earns credit for a run of commits. A wait is <em>futile</em> if no requests
+ * accumulate, as when every client awaits a response before it sends more. Several of those begin a
+ * <em>break</em> without waits. The {@link Inbox} ends a wait early for urgent commands.
  */
 public final class CommitPace {
   /** The longest idle time that is saved up for later commits. */
@@ -32,13 +33,13 @@ public final class CommitPace {
   private static final int FUTILE_WAITS_AFTER_BREAK = 3;
 
   /**
-   * A commit's whole CPU time, in multiples of what its thread spends on it: three to six in the
-   * backend, which the broker can't see, and the rest in the writer, the selectors and the pops.
+   * A commit's whole CPU time, in multiples of what its thread spends on it: three to six in
+   * PostgreSQL, which the broker can't see, and the rest in the writer, HTTP's selectors and pops.
    */
   private static final int CPU_FACTOR = 12;
 
   private static final long BREAK_NANOS = 250_000_000;
-  private static final int WELL_SHARED_REQUESTS = 8;
+  private static final int WELL_SHARED_REQUESTS = 8; // the "many small requests" below
 
   private final Throttle allCommits;
 
@@ -57,11 +58,9 @@ public final class CommitPace {
   }
 
   /**
-   * Charges a commit's CPU time, and nothing for its wait for a disk or a network. Many small
-   * requests share a commit well already, and their consumers need two commits for each message, so
-   * the next wait is half as long at most.
-   *
-   * @param threadCpuNanos of the thread that has written the commit
+   * Charges a commit's CPU time, estimated from that of the thread that wrote it, and at most its
+   * duration; a wait for a disk or a network is free. Many small requests share a commit well
+   * already, and their consumers need two commits for each message, so the longest wait halves.
    */
   public void committed(
       long startNanos, long endNanos, long threadCpuNanos, List<Command> requests, long messages) {
@@ -72,7 +71,7 @@ public final class CommitPace {
     }
     boolean wellShared = requests.size() >= WELL_SHARED_REQUESTS && messages <= requests.size();
     long nextWaitNanosMax = wellShared ? waitNanosMax / 2 : waitNanosMax;
-    allCommits.limitWait(nextWaitNanosMax, endNanos);
+    allCommits.limitWait(nextWaitNanosMax, endNanos); // forgives the debt beyond that
     deliveryCommits.limitWait(nextWaitNanosMax, endNanos);
   }
 
@@ -81,20 +80,14 @@ public final class CommitPace {
     return nanoTime - breakEndNanos < 0 ? 0 : allCommits.waitNanos(nanoTime);
   }
 
-  /**
-   * How long a push waits from now on, and a pop unless an acknowledgement waits too; at most
-   * {@link #waitNanos}.
-   */
+  /** The same for a push, and for a pop unless an ack waits too; at most {@link #waitNanos}. */
   long deliveryWaitNanos(long nanoTime) {
     return nanoTime - breakEndNanos < 0 ? 0 : deliveryCommits.waitNanos(nanoTime);
   }
 
   /**
-   * Judges a wait that was not cut short: it was useful if more writes arrived in its second half.
-   * After several futile waits in a row, commits don't wait for a while.
-   *
-   * @param commands the number of commands in the inbox
-   * @param lastWriteNanos when the last push or acknowledgement came
+   * Judges a full wait. It was useful if several {@code commands} are in the inbox, and the last
+   * push or acknowledgement came in its second half. An empty inbox says nothing.
    */
   void waited(long startNanos, long endNanos, int commands, long lastWriteNanos) {
     if (commands > 1 && endNanos - lastWriteNanos < (endNanos - startNanos) / 2) {

@@ -20,13 +20,13 @@ import java.util.function.Predicate;
 /**
  * The queue of commands that wait for the writer thread. Each batch takes commands from all tenants
  * in round robin, so that one tenant's flood can't starve another's acknowledgement; {@link
- * TenantCommands} orders the commands of one tenant. Thread-safe for many producers and one
- * consumer.
+ * TenantCommands} orders the commands of one tenant. Any thread may {@link #put}. The writer waits
+ * in {@link #pause}, or during a commit in {@link #awaitEnough}, and then calls {@link #gather}.
  *
  * <p>A <i>round</i> of turns ends when it has about one large request body, and a batch usually has
  * one round ({@link #roundsAllowed}). The batch then takes the small commands of every tenant too,
  * so these wait for one commit, however many tenants send large bodies. The commands of an unloaded
- * tenant stay here, in order, until the tenant is loaded.
+ * tenant are <i>held</i> here, in order, until the tenant is loaded.
  *
  * <p>This is not a {@code FairQueue}, because a turn takes many commands, a tenant's commands may
  * overtake its pushes, and every request passes here. The HTTP server bounds its memory, by
@@ -57,23 +57,23 @@ public final class Inbox {
   /** The fewest commands to decide during a commit; any later command waits a commit longer. */
   private static final int OVERLAP_COMMANDS_MIN = 16;
 
-  /** How long a lagging tenant's pops and acks end pauses; a slower consumer gains little. */
+  /** How long pops and acks end pauses after a consumer lags; a slower consumer gains little. */
   private static final long EXPEDITE_NANOS = 20_000_000;
 
   private final Clock clock;
   private final CommandMeters meters;
-  private final boolean hasJournalThread;
+  private final boolean hasJournalThread; // Another thread writes the commits.
 
   /** Tested before each turn: whether the writer can take the tenant's commands now. */
   private final Predicate<UUID> admits;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Unlock unlock = lock::unlock;
-  private final Condition filled = lock.newCondition();
-  private final Map<UUID, TenantCommands> byTenant = new HashMap<>();
-  private final ArrayDeque<UUID> turns = new ArrayDeque<>();
+  private final Condition writerWakeup = lock.newCondition();
+  private final Map<UUID, TenantCommands> byTenant = new HashMap<>(); // has no empty queue
+  private final ArrayDeque<UUID> turns = new ArrayDeque<>(); // the keys of byTenant, next first
 
-  /** The commands of tenants that were not admitted. They are uncounted until {@link #resume}. */
+  /** The commands of tenants that were not admitted; not in the counts until {@link #resume}. */
   private final Map<UUID, TenantCommands> held = new LinkedHashMap<>();
 
   /** For each lagging tenant: until when its pops and acknowledgements end a pause early. */
@@ -82,19 +82,19 @@ public final class Inbox {
   /** The sender of the latest command; null before the first. */
   private UUID lastTenant;
 
-  private long aloneFromNanos;
-  private int commands;
+  private long aloneFromNanos; // from when lastTenant counts as alone
+  private int commands; // This and the bytes count what is in byTenant.
   private long bytes;
-  private long lastWriteNanos;
-  private boolean urgent;
-  private boolean hasPush;
+  private long lastWriteNanos; // when the last push or acknowledgement came
+  private boolean urgent; // A waiting command must not wait for the pace.
+  private boolean hasPush; // This and hasAck: whether one has come since the last batch.
   private boolean hasAck;
 
   /** What the writer waits for; null while it does not wait. Producers test it too. */
   private BooleanSupplier endsWait;
 
   private boolean closed;
-  private boolean woken;
+  private boolean woken; // set by wake, until the next batch
 
   /** The number of open bursts, see {@link #beginBurst}. */
   private int openBursts;
@@ -135,9 +135,9 @@ public final class Inbox {
       queue.add(command);
       bytes += command.bytes;
       commands++;
-      note(command);
+      noteUrgency(command);
       if (openBursts == 0 && shouldWakeWriter()) {
-        filled.signal();
+        writerWakeup.signal();
       }
       return true;
     }
@@ -158,7 +158,7 @@ public final class Inbox {
     lastTenant = command.tenant;
   }
 
-  private void note(Command command) {
+  private void noteUrgency(Command command) {
     if (command.kind == CommandKind.PUSH || command.kind == CommandKind.ACK) {
       lastWriteNanos = command.arrivedNanos;
     }
@@ -169,7 +169,7 @@ public final class Inbox {
     } else {
       hasAck |= command.kind == CommandKind.ACK;
       var untilNanos = expedited.get(command.tenant);
-      urgent |= untilNanos != null && command.arrivedNanos - untilNanos < 0;
+      urgent |= untilNanos != null && command.arrivedNanos - untilNanos < 0; // still expedited
     }
   }
 
@@ -181,7 +181,7 @@ public final class Inbox {
     return urgent || commands >= ENOUGH_COMMANDS || bytes >= ENOUGH_BYTES || woken || closed;
   }
 
-  /** Lets the pops and acknowledgements of lagging tenants end the next pauses early. */
+  /** Lets the pops and acks of tenants whose consumers lag end the next pauses early. */
   public void expedite(Set<UUID> tenants, long nanoTime) {
     if (tenants.isEmpty()) {
       return;
@@ -195,18 +195,19 @@ public final class Inbox {
   /** Waits as long as the pace requires; urgent or enough commands end the wait early. */
   public void pause(CommitPace pace) throws InterruptedException {
     long start = clock.nanoTime();
-    long waitNanos = pace.waitNanos(start);
+    long waitNanos = pace.waitNanos(start); // for acknowledgements
     if (waitNanos == 0) {
       return;
     }
-    long deliveryWaitNanos = pace.deliveryWaitNanos(start);
+    long deliveryWaitNanos = pace.deliveryWaitNanos(start); // for pushes and pops; at most as long
     lock.lockInterruptibly();
     try {
       awaitUntil(this::mustCommitNow, deliveryWaitNanos);
       awaitUntil(() -> needsDelivery() || mustCommitNow(), waitNanos - deliveryWaitNanos);
       long end = clock.nanoTime();
+      // A push or pop that did not have to wait has ended the pause in its first half.
       boolean cutShort = deliveryWaitNanos == 0 && end - start < waitNanos / 2;
-      if (!mustCommitNow() && !cutShort) {
+      if (!mustCommitNow() && !cutShort) { // The pace judges only a wait that ran its course.
         pace.waited(start, end, commands, lastWriteNanos);
       }
     } finally {
@@ -214,7 +215,10 @@ public final class Inbox {
     }
   }
 
-  /** Pops stay behind an acknowledgement: they would usually only park, and force its commit. */
+  /**
+   * Whether a push waits, or a pop and no acknowledgement. Beside an acknowledgement, a pop would
+   * usually only park, and force that commit early.
+   */
   private boolean needsDelivery() {
     return hasPush || (commands > 0 && !hasAck);
   }
@@ -224,7 +228,7 @@ public final class Inbox {
     try {
       long left = nanosMax;
       while (left > 0 && !isOver.getAsBoolean()) {
-        left = filled.awaitNanos(left);
+        left = writerWakeup.awaitNanos(left);
       }
     } finally {
       endsWait = null;
@@ -232,10 +236,8 @@ public final class Inbox {
   }
 
   /**
-   * Waits for the end of the commit under way, or until about as many commands wait as that commit
+   * Waits until the commit under way {@code hasEnded}, or about as many commands wait as it
    * carries. Under steady traffic that is just in time for the next commit.
-   *
-   * @param hasEnded is tested again after each {@link #commitEnded}
    */
   public void awaitEnough(int carriedCommands, BooleanSupplier hasEnded)
       throws InterruptedException {
@@ -244,7 +246,7 @@ public final class Inbox {
       int awaitedCommands = Math.clamp(carriedCommands, OVERLAP_COMMANDS_MIN, ENOUGH_COMMANDS);
       endsWait = () -> commands >= awaitedCommands || bytes >= ENOUGH_BYTES;
       while (!endsWait.getAsBoolean() && !hasEnded.getAsBoolean()) {
-        filled.await();
+        writerWakeup.await();
       }
     } finally {
       endsWait = null;
@@ -252,14 +254,14 @@ public final class Inbox {
     }
   }
 
-  /** Wakes a writer that waits in {@link #awaitEnough}. */
+  /** Wakes a writer that waits in {@link #awaitEnough}, to test {@code hasEnded} again. */
   public void commitEnded() {
     try (var _ = locked()) {
-      filled.signal();
+      writerWakeup.signal();
     }
   }
 
-  /** Begins a burst of commands: the writer is not woken until {@link #endBurst}. */
+  /** Begins a burst of commands that should share a commit: only its end wakes the writer. */
   public void beginBurst() {
     try (var _ = locked()) {
       openBursts++;
@@ -271,14 +273,14 @@ public final class Inbox {
       openBursts = Counts.add(openBursts, -1, "open bursts");
       // Other bursts may still be open, but a command waits only for its own burst.
       if (shouldWakeWriter()) {
-        filled.signal();
+        writerWakeup.signal();
       }
     }
   }
 
   /**
-   * Moves waiting commands to the empty list {@code into}, up to the bounds. Waits at most {@code
-   * waitNanos} for the first, and moves none after a timeout or a {@link #wake}.
+   * Moves a batch to the empty list {@code into}; {@code bytesMax} bounds only the small commands
+   * after the rounds. Waits for a first command until {@code waitNanos} pass, or a {@link #wake}.
    */
   public void gather(List<Command> into, long waitNanos, int commandsMax, long bytesMax)
       throws InterruptedException {
@@ -300,7 +302,7 @@ public final class Inbox {
         bytes = Counts.add(bytes, -command.bytes, "bytes in the inbox");
         meters.admitted(command, batchRounds, now);
       }
-      urgent = commands > 0;
+      urgent = commands > 0; // What did not fit goes next, without a pause.
       hasPush = false;
       hasAck = false;
     } finally {
@@ -310,8 +312,7 @@ public final class Inbox {
 
   /**
    * A larger commit raises throughput where the writer decides the next commit meanwhile, but
-   * everybody waits longer for it. So only a tenant that is alone in the cell gets more than one
-   * round.
+   * everybody waits longer for it. So only a tenant that is alone gets more than one round.
    */
   private int roundsAllowed(long nanoTime) {
     return hasJournalThread && nanoTime - aloneFromNanos >= 0 ? ROUNDS_ALONE : 1;
@@ -334,7 +335,7 @@ public final class Inbox {
     var queue = byTenant.get(tenant);
     if (!admits.test(tenant)) {
       held.put(tenant, byTenant.remove(tenant));
-      count(queue, -1);
+      addToCounts(queue, -1);
       return 0;
     }
     long taken = 0;
@@ -348,7 +349,7 @@ public final class Inbox {
     return taken;
   }
 
-  /** Takes the small commands of all tenants, who keep their places in the rotation. */
+  /** Takes small commands of all tenants, who share the room left evenly, and keep their places. */
   private void takeSmall(List<Command> into, int commandsMax, long bytesMax) {
     long taken = 0;
     for (int left = turns.size(); left > 0; left--) {
@@ -369,7 +370,7 @@ public final class Inbox {
     }
   }
 
-  private void count(TenantCommands queue, int sign) {
+  private void addToCounts(TenantCommands queue, int sign) {
     var all = new ArrayList<Command>();
     queue.addAllTo(all);
     commands += sign * all.size();
@@ -383,13 +384,13 @@ public final class Inbox {
       if (queue != null) {
         byTenant.put(tenant, queue);
         turns.add(tenant);
-        count(queue, 1);
+        addToCounts(queue, 1);
         urgent = true;
       }
     }
   }
 
-  /** Whether commands of a tenant wait for its turn. */
+  /** Whether commands of a tenant wait for its turn; held ones don't count. */
   public boolean hasTurn(UUID tenant) {
     try (var _ = locked()) {
       return byTenant.containsKey(tenant);
@@ -400,7 +401,7 @@ public final class Inbox {
   public void wake() {
     try (var _ = locked()) {
       woken = true;
-      filled.signal();
+      writerWakeup.signal();
     }
   }
 
@@ -412,12 +413,12 @@ public final class Inbox {
       byTenant.values().forEach(queue -> queue.addAllTo(left));
       held.values().forEach(queue -> queue.addAllTo(left));
       held.clear();
-      left.forEach(meters::refused);
+      left.forEach(meters::refused); // only counts them; the caller responds
       byTenant.clear();
       turns.clear();
       commands = 0;
       bytes = 0;
-      filled.signal();
+      writerWakeup.signal();
       return left;
     }
   }

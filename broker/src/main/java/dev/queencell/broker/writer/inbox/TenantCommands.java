@@ -6,12 +6,12 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * One tenant's commands in the writer's {@link Inbox}. They leave in FIFO order, except that other
- * commands may overtake the pushes that don't fit into the next commit. Those pushes wait, in
- * order, in a second queue, so that no commit has to scan them. Guarded by the inbox's lock.
+ * One tenant's commands in the writer's {@link Inbox}. They leave {@code line} in FIFO order. It
+ * has only about a commit's worth of pushes; further ones wait {@code aside}, in order, so that
+ * other commands overtake them and no commit has to scan them. Guarded by the inbox's lock.
  */
 final class TenantCommands {
-  private static final int PUSHES_AHEAD_MAX = 256;
+  private static final int PUSHES_AHEAD_MAX = 256; // These two bound the pushes in the line.
   private static final long PUSH_BYTES_AHEAD_MAX = 1024 * 1024;
 
   private final ArrayDeque<Command> line = new ArrayDeque<>();
@@ -21,7 +21,7 @@ final class TenantCommands {
 
   void add(Command command) {
     if (command.kind == CommandKind.PUSH) {
-      aside.add(command);
+      aside.add(command); // always, so that it passes no earlier push
       lineUpPushes();
     } else {
       line.add(command);
@@ -36,17 +36,17 @@ final class TenantCommands {
   }
 
   /**
-   * Takes commands of at most so many bytes together, and returns their bytes. Only pops and
-   * acknowledgements pass a body that does not fit: other commands may rely on all before them.
+   * Takes commands until one exceeds {@code bytesMax} in all, and returns their bytes. From there
+   * on it takes only pops and acknowledgements, of any size: others may rely on all before them.
    */
   long pollSmall(List<Command> into, int commandsMax, long bytesMax) {
     long taken = 0;
-    boolean isBodyLeft = false;
+    boolean isOverBudget = false;
     int end = into.size() + commandsMax;
     for (var commands = line.iterator(); commands.hasNext() && into.size() < end; ) {
       var command = commands.next();
-      isBodyLeft |= taken + command.bytes > bytesMax;
-      if (!isBodyLeft || command.kind == CommandKind.POP || command.kind == CommandKind.ACK) {
+      isOverBudget |= taken + command.bytes > bytesMax;
+      if (!isOverBudget || command.kind == CommandKind.POP || command.kind == CommandKind.ACK) {
         commands.remove();
         countOut(command);
         into.add(command);
@@ -75,7 +75,7 @@ final class TenantCommands {
     }
   }
 
-  /** The second queue has pushes only while the first has commands. */
+  /** Pushes are aside only while the line has commands. */
   boolean isEmpty() {
     return line.isEmpty();
   }

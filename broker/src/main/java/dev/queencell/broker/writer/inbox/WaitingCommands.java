@@ -14,8 +14,7 @@ import java.util.stream.Stream;
  * read or for free memory, and those to retry. Used by the writer thread.
  */
 public final class WaitingCommands {
-
-  private final ArrayDeque<Command> repeated = new ArrayDeque<>();
+  private final ArrayDeque<Command> repeated = new ArrayDeque<>(); // Each gets a commit alone.
 
   /** The commands that wait for a read or for memory; the end of the term refuses them. */
   private final Set<Command> held = new LinkedHashSet<>();
@@ -25,20 +24,20 @@ public final class WaitingCommands {
   }
 
   public void release(Command command) {
-    if (!held.isEmpty()) {
+    if (!held.isEmpty()) { // spares most commands the hashing
       held.remove(command);
     }
   }
 
   /**
-   * Queues a command for a commit of its own. Commands of an earlier term are queued before the
-   * writer thread starts.
+   * Queues a command that commits by itself, or that was in a commit that PostgreSQL rejected. The
+   * latter come from the last term, and are queued before the writer thread starts.
    */
   public void repeat(Command command) {
     repeated.add(command);
   }
 
-  /** The first command to retry whose tenant passes a test; null for none. */
+  /** The first command to retry whose tenant can be served now; null for none. */
   public Command nextRepeated(Predicate<UUID> isServed) {
     return repeated.isEmpty()
         ? null

@@ -6,10 +6,10 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A command that the writer thread decides, and whose future completes with a value after the
- * commit. The writer calls the subclass's {@code process} method with the components that it uses.
- * That method either {@link #finish}es the command, or starts a database read whose callback {@link
- * #resume}s or finishes it.
+ * A command whose future completes with a value after the commit; all but pops are of this kind.
+ * The writer calls {@link #begin}, and then the subclass's {@code process} method with the
+ * components that it uses. That method either {@link #finish}es the command, or starts a database
+ * read whose callback {@link #resume}s or finishes it.
  */
 public abstract class WriterCommand<T> extends Command {
   public final CompletableFuture<T> future = new CompletableFuture<>();
@@ -39,7 +39,7 @@ public abstract class WriterCommand<T> extends Command {
   }
 
   public final boolean isWaiting() {
-    return processor != null;
+    return processor != null; // begun, and neither finished nor abandoned
   }
 
   /** Processes the waiting command again from its start. */
@@ -81,7 +81,7 @@ public abstract class WriterCommand<T> extends Command {
 
   @Override
   public boolean again() {
-    processor = null;
+    processor = null; // The next term begins it anew.
     return true;
   }
 
@@ -96,7 +96,7 @@ public abstract class WriterCommand<T> extends Command {
     }
   }
 
-  /** Whether it commits what was decided before it, and so can't run at the end of a read. */
+  /** Whether it commits by itself. It then resumes in a later batch, not in a read's callback. */
   public boolean flushes() {
     return false;
   }

@@ -10,29 +10,27 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
- * Tracks and limits the heap that each tenant's state takes in the writer: its queues ({@code
- * QueueCharge}), the ids of its leases, and its partition ids from before a move. Code checks here
- * before it creates a queue, a group or a partition. Existing state is never refused here, and is
- * charged even beyond the capacity.
+ * Tracks and limits the heap that each tenant's state takes in the writer: its queues, the ids of
+ * its leases, and its partition ids from before a move. Code asks {@link #admits} before it creates
+ * a queue, a group or a partition. {@link #charge} never refuses, so free bytes may be negative.
  *
  * <p>The largest tenants are refused first. A tenant whose plan caps its partitions may hold as
  * much as stays free, as in any {@link Budget}. A tenant without a cap may fill all but a
  * thirty-second of the capacity, so that it can have a broker to itself. Another thirty-second is
- * reserved for uncompleted messages.
+ * reserved for <em>open</em> messages, which are leased, retrying or delayed.
  *
- * <p>The read positions that a tenant's groups may still need are its <em>potential</em> heap.
- * After the writer's pass that adds it, it counts only against that tenant's own growth. So each
- * tenant always fits by itself, and when several together overdraw the capacity, the largest are
- * unloaded.
+ * <p>The cursors that a tenant's groups may still need are its <em>potential</em> heap. In the pass
+ * that adds it, it counts against everybody's growth, and later only against that tenant's. So each
+ * tenant fits by itself, and when several together overdraw the capacity, the largest are unloaded.
  *
  * <p>For the writer's thread; {@link #use} and {@link #openMessageBytes} for any thread.
  */
 public final class MemoryAccounting {
-  private static final int RESERVE_PARTS = 32;
+  private static final int RESERVE_PARTS = 32; // Each of these is a divisor.
   private static final int OVERDRAFT_PARTS = 10;
   private static final int EXTRA_PARTITIONS_PARTS = 16;
 
-  /** The part of all charges that pays for cursors that are not needed yet; for any thread. */
+  /** For metrics, on any thread: the part of all charges that pays for cursors in advance. */
   public final AtomicLong prepaidBytes = new AtomicLong();
 
   private final Budget<UUID> budget;
@@ -41,7 +39,7 @@ public final class MemoryAccounting {
   /** Whether a tenant's plan caps its partitions. */
   private final Predicate<UUID> isCapped;
 
-  private boolean lacked;
+  private boolean lacked; // Some growth was refused in this pass.
 
   /** Each tenant's potential heap; none for 0. */
   private final Map<UUID, Long> potential = new HashMap<>();
@@ -49,7 +47,7 @@ public final class MemoryAccounting {
   /** The growth of all tenants' potential heap in this pass, whose end may create the cursors. */
   private long newPotentialBytes;
 
-  /** The potential heap of the tenant that was last refused. */
+  /** The potential heap of the tenant last refused, for which unloading must make room too. */
   private long lackingPotentialBytes;
 
   public MemoryAccounting(long capacityBytes, Predicate<UUID> isCapped) {
@@ -62,13 +60,14 @@ public final class MemoryAccounting {
     return lackingPotentialBytes;
   }
 
-  /** Whether a tenant may grow by some bytes. */
+  /** Whether a tenant may grow by some bytes. A refusal is noted, and has tenants unloaded. */
   public boolean admits(UUID tenant, long bytes) {
     if (bytes <= 0) {
       return true;
     }
     long own = potentialBytes(tenant);
-    long needed = bytes + Math.max(own, newPotentialBytes);
+    long needed = bytes + Math.max(own, newPotentialBytes); // The new potential may be its own.
+    // Without a cap, a tenant leaves free as much as it holds, but at most a thirty-second.
     boolean fits =
         isCapped.test(tenant)
             ? budget.allows(tenant, needed)
@@ -87,7 +86,7 @@ public final class MemoryAccounting {
     newPotentialBytes += Math.max(0, moreBytes);
   }
 
-  /** Whether new cursors have taken the use clearly beyond the overdraft. */
+  /** Whether new cursors, which are never refused, have overdrawn a tenth and the reserve too. */
   public boolean isExceeded() {
     return budget.free() < -budget.capacity() / OVERDRAFT_PARTS - reserveBytes;
   }
@@ -98,9 +97,9 @@ public final class MemoryAccounting {
   }
 
   /**
-   * Whether a tenant may keep more idle partitions in memory than each queue is granted, as its
-   * consumers do when they work through a backlog that memory does not hold. No cap counts those,
-   * so a tenant with a cap may hold only a small part of what is free.
+   * Whether a tenant may keep more idle partitions in memory than each queue's fixed allowance, as
+   * its consumers do when they work through a backlog that memory does not hold. No cap counts
+   * those, so a tenant with a cap may hold only a small part of what is free.
    */
   public boolean admitsExtraPartitions(UUID tenant) {
     return budget.held(tenant) + potentialBytes(tenant)
@@ -134,15 +133,12 @@ public final class MemoryAccounting {
     return budget.held(tenant);
   }
 
-  /**
-   * Whether more than half is taken, with a tenant's potential heap. Until then the tenant is not
-   * refused for what others hold.
-   */
+  /** Whether over half is taken, with a tenant's potential; only then may others crowd it out. */
   public boolean isShort(UUID tenant) {
     return budget.free() - potentialBytes(tenant) < budget.capacity() / 2;
   }
 
-  /** The heap that is left for uncompleted messages, with their reserve. */
+  /** The heap that is left for open messages, with their reserve. */
   public long openMessageBytes() {
     return Math.max(0, budget.free()) + reserveBytes;
   }

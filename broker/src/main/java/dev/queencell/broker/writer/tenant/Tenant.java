@@ -13,7 +13,10 @@ import java.util.UUID;
  * refusal; all else is for the writer's thread.
  */
 public final class Tenant {
-  /** Whether a tenant's queues are in memory, only in PostgreSQL, or being loaded or unloaded. */
+  /**
+   * Where a tenant's queues are. They go from UNLOADED through LOADING to LOADED, and back at once
+   * or through UNLOADING. A busy tenant is DRAINING first, and LOADED again if it stays busy.
+   */
   public enum State {
     /** The tenant has no queues. */
     EMPTY,
@@ -22,7 +25,7 @@ public final class Tenant {
     /** The queues are being read or built. */
     LOADING,
     LOADED,
-    /** The tenant is about to be unloaded: its new requests wait, while those under way end. */
+    /** A busy tenant is about to be unloaded: new requests wait, while those under way end. */
     DRAINING,
     /** Some queues have left memory, and the summary is of those. */
     UNLOADING;
@@ -33,8 +36,8 @@ public final class Tenant {
 
     private boolean leadsTo(State next) {
       return switch (next) {
-        case EMPTY, UNLOADED -> true;
-        case LOADING -> this == UNLOADED || this == LOADING;
+        case EMPTY, UNLOADED -> true; // A deletion, a move or a failed load may come at any time.
+        case LOADING -> this == UNLOADED || this == LOADING; // again with a new summary
         case LOADED -> this == EMPTY || this == LOADING || this == DRAINING;
         case DRAINING -> this == LOADED;
         case UNLOADING -> this == LOADED || this == UNLOADING || this == DRAINING;
@@ -46,7 +49,7 @@ public final class Tenant {
   public enum Move {
     NONE,
     UNDER_WAY,
-    GONE
+    GONE // It has left for good.
   }
 
   /** Why an unloaded tenant's requests are refused, and when the next load may be tried. */
@@ -54,10 +57,10 @@ public final class Tenant {
 
   public final UUID id;
 
-  /** When the loaded tenant last had a request. */
+  /** When the loaded tenant last had a request. All times here are the broker's monotonic time. */
   long usedMicros;
 
-  /** The tenant was loaded in the background, and no request has come since. */
+  /** It was loaded in the background, and no request has come since, so it may leave sooner. */
   boolean isUnasked;
 
   /** Idleness alone does not unload the tenant before this time. */
@@ -66,28 +69,28 @@ public final class Tenant {
   /** Before this time the tenant has something due, and is unloaded only for a waiting request. */
   private long dueUntilMicros;
 
-  /** While the tenant is not loaded: the first backlog sample that its load must fill in. */
+  /** Backlogs are sampled each minute. The first sample that an unloaded tenant has missed. */
   private int firstMissedSample;
 
-  /** Backlog samples with lower numbers may lack the tenant's queues. */
+  /** Charts hide the tenant's samples with lower numbers, which may lack its queues. */
   private int firstShownSample;
 
-  /** When the tenant's last load ended. */
+  /** When its last load ended, or draining it was given up; it is not drained soon after. */
   private long loadedMicros;
 
   /** Null unless the last load has failed or lacked memory. */
   private volatile Refusal refusal;
 
   volatile Move move = Move.NONE;
-  volatile TenantTotals sums = TenantTotals.NONE;
+  volatile TenantTotals sums = TenantTotals.NONE; // groups, and bytes of dead letters and traces
 
   /** Whether the storage quota was used up at its last check. */
   volatile boolean wasFull;
 
-  /** The limits that the last request named; null before the first. */
+  /** The limits that the proxy sent with the last request; null before the first. */
   volatile TenantLimits namedLimits;
 
-  volatile TenantLimits storedLimits = TenantLimits.UNKNOWN;
+  volatile TenantLimits storedLimits = TenantLimits.UNKNOWN; // those in the database
   private volatile State state = State.EMPTY;
   private volatile TenantSummary summary;
 
@@ -115,9 +118,8 @@ public final class Tenant {
   }
 
   /**
-   * Changes the state. The summary counts in the sums in place of the queues that it describes.
-   *
-   * @throws IllegalStateException for an illegal transition, which ends the term
+   * Changes the state; an illegal transition throws, which ends the term. The summary counts in the
+   * sums in place of the queues that it describes.
    */
   void become(State next, TenantSummary nextSummary) {
     if (!state.leadsTo(next) || next.hasSummary() != (nextSummary != null)) {
@@ -144,7 +146,7 @@ public final class Tenant {
     refusal = null;
   }
 
-  /** Notes the end of a load, for which a request may have waited. */
+  /** Notes the end of a load; {@code isAsked} if a request has waited for it. */
   public void loaded(long nowMicros, boolean isAsked) {
     isUnasked = !isAsked;
     beginTurn(nowMicros);

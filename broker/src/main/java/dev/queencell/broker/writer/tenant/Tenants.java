@@ -26,10 +26,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The registry of {@link Tenant} records by id, for one term (one period in which this broker owns
- * the database). An id without a record stands for a tenant without queues and limits. Only the
- * writer's thread changes states, stores limits, or calls {@link #use} and {@link #loaded()}; all
- * else is thread-safe.
+ * The registry of {@link Tenant} records by id, for one term. A tenant without queues and limits
+ * needs no record. Limits are <em>named</em> when the proxy sends them with a request; those hold
+ * at once, and a later commit <em>stores</em> them. Only the writer's thread changes states, stores
+ * limits, or calls {@link #use} and {@link #loaded()}; the rest is thread-safe.
  */
 public final class Tenants {
   private static final int SHARED_LIMITS_MAX = 256;
@@ -60,6 +60,7 @@ public final class Tenants {
     return Collections.unmodifiableCollection(byId.values());
   }
 
+  /** Changes a record atomically. Creates it if needed, and drops it if only defaults are left. */
   private void change(UUID id, Consumer<Tenant> change) {
     byId.compute(
         id,
@@ -86,12 +87,12 @@ public final class Tenants {
             loaded.add(tenant);
           } else {
             loaded.remove(tenant);
-            tenant.staysUntilMicros = 0;
+            tenant.staysUntilMicros = 0; // ends its exemption from unloading
           }
         });
   }
 
-  /** See {@link Tenant#summary}. */
+  /** The figures of a tenant's queues that are not in memory; null while there are none. */
   public TenantSummary summary(UUID id) {
     var tenant = find(id);
     return tenant == null ? null : tenant.summary();
@@ -102,7 +103,7 @@ public final class Tenants {
     return summary(id) != null;
   }
 
-  /** Whether a tenant is unloaded, and its summary has no figures yet. */
+  /** Whether a tenant is unloaded with only a placeholder for a summary, as after a crash. */
   public boolean lacksFigures(UUID id) {
     var summary = summary(id);
     return summary != null && !summary.isKnown();
@@ -116,7 +117,7 @@ public final class Tenants {
   /** The same by tenant; a copy. */
   public Map<UUID, TenantSummary> summariesById() {
     var summaries = new HashMap<UUID, TenantSummary>();
-    byId.forEach((id, tenant) -> summaries.compute(id, (_, _) -> tenant.summary()));
+    byId.forEach((id, tenant) -> summaries.compute(id, (_, _) -> tenant.summary())); // skips a null
     return summaries;
   }
 
@@ -125,7 +126,7 @@ public final class Tenants {
     return Collections.unmodifiableSequencedSet(loaded);
   }
 
-  /** Notes that a tenant is in use; returns null for one that is not loaded. */
+  /** Makes a tenant the most recently used, and returns it; null unless its state is LOADED. */
   public Tenant use(UUID id, long nowMicros) {
     var tenant = find(id);
     if (tenant == null || tenant.state() != State.LOADED) {
@@ -133,7 +134,7 @@ public final class Tenants {
     }
     loaded.addLast(tenant);
     tenant.usedMicros = nowMicros;
-    tenant.isUnasked = false;
+    tenant.isUnasked = false; // Its load now counts as one for a request.
     return tenant;
   }
 
@@ -155,7 +156,7 @@ public final class Tenants {
     return move == Move.NONE ? null : EngineUnavailableException.moving(move == Move.GONE);
   }
 
-  // Sums.
+  // Sums, for quotas: consumer groups, and bytes of dead letters and of clients' trace events.
 
   public TenantTotals sums(UUID id) {
     var tenant = find(id);
@@ -214,7 +215,7 @@ public final class Tenants {
 
   private TenantLimits shared(TenantLimits limits) {
     if (sharedLimits.size() >= SHARED_LIMITS_MAX) {
-      sharedLimits.clear();
+      sharedLimits.clear(); // Tenants keep their objects; this only bounds the map.
     }
     return sharedLimits.computeIfAbsent(limits, same -> same);
   }
@@ -230,20 +231,20 @@ public final class Tenants {
         });
   }
 
-  /** Takes over the limits that requests named before this term; they may not be stored yet. */
+  /** Takes earlier named limits, which may not be stored yet; others only where it has none. */
   public void inheritLimits(Tenants earlier) {
     for (var tenant : earlier.all()) {
-      boolean isNewer =
+      boolean takesEarlier =
           tenant.namedLimits != null || limits(tenant.id).equals(TenantLimits.UNKNOWN);
-      if (isNewer && !tenant.limits().equals(TenantLimits.UNKNOWN)) {
+      if (takesEarlier && !tenant.limits().equals(TenantLimits.UNKNOWN)) {
         nameLimits(tenant.id, tenant.limits());
       }
     }
   }
 
   /**
-   * Keeps limits on a standby. The owner may store newer ones, so a later term inherits these only
-   * for tenants without stored limits.
+   * Keeps limits on a standby, as stored rather than named. The database's owner may store newer
+   * ones, so {@link #inheritLimits} takes these only for tenants without limits.
    */
   public void rememberLimits(Tenants earlier) {
     earlier.all().forEach(tenant -> replaceLimits(tenant.id, tenant.limits()));
