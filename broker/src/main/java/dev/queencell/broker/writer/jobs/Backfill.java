@@ -26,8 +26,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * <p>A group that {@linkplain Group#isInheriting takes over} from a deleted one also gets the
  * delayed messages in the range that it skips. For those, the backfill first scans the segments.
  *
- * <p>An instance runs as a chain of {@link #step}s, each of which starts one read or pause. {@link
- * JobHandover} chooses the partitions that need one.
+ * <p>An instance runs as a chain of {@link #step}s, each of which starts one read or pause: first
+ * the scan, then one source after another. {@link JobHandover} chooses the partitions.
  */
 final class Backfill {
   private static final int SCAN_MESSAGES_MAX = 1_000;
@@ -42,20 +42,20 @@ final class Backfill {
 
   private final MessageCursor target;
   private final int targetMoves;
-  private final boolean isInheritance;
+  private final boolean isInheritance; // The target inherited jobs when the backfill began.
   private final ArrayDeque<MessageCursor> sources = new ArrayDeque<>();
 
   /** The offsets that the target has got; it may complete them before the next source is read. */
   private final Roaring64NavigableMap given = new Roaring64NavigableMap(false, false);
 
-  private CopyWalk walk;
+  private CopyWalk walk; // Over the present source's copies; null before the first source.
 
   /** The next offset at which the target's skipped segments are searched for scheduled messages. */
   private long scanFrom;
 
   /**
    * @param sinceMicros copies of older messages are left out
-   * @param skippedUntilMicros messages that are due earlier are left out
+   * @param skippedUntilMicros messages due earlier are left out: a seek has skipped them meanwhile
    * @param then runs at the end, also when the cursor is gone; gets false at a full quota or disk
    */
   Backfill(
@@ -104,10 +104,10 @@ final class Backfill {
         then.accept(true);
         return;
       }
-      walk = new CopyWalk(sources.remove());
+      walk = new CopyWalk(sources.remove()); // Once cancelled, this only empties the sources.
     }
     if (budget.mayDefer(target.group) == OpenBudget.Deferral.LATER || awaitsCapacity()) {
-      var _ =
+      var _ = // The wakeup is never cancelled, since each step checks isCancelled().
           clock.atMicros(commit.nowMicros() + OpenBudget.Deferral.LATER.pauseMicros, this::step);
     } else if (isScanning()) {
       scan();
@@ -116,7 +116,10 @@ final class Backfill {
     }
   }
 
-  /** Whether the quota is full, but a recount of bytes or a group's deletion may free some. */
+  /**
+   * Whether the quota is full, but may not stay so: its bytes are being recounted, or the group
+   * from which the target inherits is still being deleted.
+   */
   private boolean awaitsCapacity() {
     var group = target.group;
     return budget.isFull(group)
@@ -130,17 +133,18 @@ final class Backfill {
   }
 
   private void scan() {
-    var source = target.partition.source();
+    var tables = target.partition.source(); // Where the partition's segments are stored.
     long from = scanFrom;
     long to = Math.min(from + SCAN_MESSAGES_MAX, target.passed() + 1);
     reader.readInSteps(
         target.tenant(),
-        stored -> stored.forward(source, from, to, SCAN_MESSAGES_MAX, OpenCommit.COPIED_BYTES_MAX),
+        stored -> stored.forward(tables, from, to, SCAN_MESSAGES_MAX, OpenCommit.COPIED_BYTES_MAX),
         segments -> giveScheduled(segments, from, to));
   }
 
   /** Gives the target the messages between two offsets whose delay ran at {@link #sinceMicros}. */
   private void giveScheduled(List<Segment> segments, long from, long to) {
+    // A read may stop short. The next scan begins where it has ended, and always makes progress.
     scanFrom = segments.isEmpty() ? to : Math.clamp(segments.getLast().end(), from + 1, to);
     var frames = new Segment.Walk();
     for (var segment : segments) {
@@ -153,7 +157,7 @@ final class Backfill {
           continue;
         }
         if (budget.isFull(target.group)) {
-          scanFrom = offset;
+          scanFrom = offset; // A later step goes on here.
           waitOrGiveUp();
           return;
         }
@@ -171,10 +175,10 @@ final class Backfill {
     }
     budget.chargeDeferral(target.group, content.frames().length);
     message.dueMicros = Math.max(target.dueMicros(content), commit.nowMicros());
-    // The cursor has passed the message, or else retention has deleted its segment.
+    // No open message may lie beyond passed(), not even one whose segment retention has deleted.
     target.handedOut = Math.max(target.passed(), target.partition.firstOffset() - 1);
     target.offloaded().addDeferred(message, content);
-    target.deferred.rewindTo(message.dueMicros);
+    target.deferred.rewindTo(message.dueMicros); // It may be due before rows already counted.
     given.addLong(message.offset);
   }
 
@@ -199,7 +203,7 @@ final class Backfill {
         continue;
       }
       if (budget.isFull(target.group)) {
-        walk = new CopyWalk(walk.cursor);
+        walk = new CopyWalk(walk.cursor); // Starts anew, or the rest of this batch would be lost.
         waitOrGiveUp();
         return;
       }
@@ -222,8 +226,8 @@ final class Backfill {
       return;
     }
     var group = target.group;
-    group.resubscribe(group.mode(), commit.nowMicros());
-    if (!group.isSeeding()) {
+    group.resubscribe(group.mode(), commit.nowMicros()); // Moves no cursor.
+    if (!group.isSeeding()) { // A seeding writes the row when it ends.
       commit.rows().groups.add(group.toRow());
     }
     target.settle();

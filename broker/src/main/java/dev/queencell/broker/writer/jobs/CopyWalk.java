@@ -30,11 +30,9 @@ final class CopyWalk {
   /** The most offsets that one call tests, which bounds the writer's time if few are wanted. */
   private static final int BATCH_OFFSETS_MAX = 20_000;
 
-  /** The group's position in the partition, which knows its uncompleted (open) messages. */
-  final MessageCursor cursor;
+  final MessageCursor cursor; // Knows the group's open messages in the partition.
 
-  /** The offsets not yet tested, of the messages that may have a copy. */
-  private final LongIterator offsets;
+  private final LongIterator offsets; // Those not yet tested, of messages that may have a copy.
 
   /** The wanted offsets that are not read yet, including those that did not fit the last batch. */
   private final List<Long> toRead = new ArrayList<>();
@@ -61,10 +59,8 @@ final class CopyWalk {
   }
 
   /**
-   * Starts the read of the next batch. Call this again only from {@code then}, or after it.
-   *
-   * @param isWanted selects offsets before their rows are read
-   * @param then gets the copies whose messages are still open, on the writer thread; perhaps none
+   * Starts the read of the next batch of wanted offsets. {@code then} gets the copies whose
+   * messages are still open, perhaps none. Call this again only from {@code then}, or after it.
    */
   void next(ColdReader reader, LongPredicate isWanted, Consumer<List<Copy>> then) {
     for (int i = 0;
@@ -76,7 +72,7 @@ final class CopyWalk {
       }
     }
     var asked = List.copyOf(toRead);
-    reader.askInSteps(
+    reader.askInSteps( // Counts the bytes, so that the reader does not run ahead of the commits.
         cursor.tenant(),
         stored -> read(stored.deferred(cursor.partition.id, cursor.group.id), asked),
         Batch::bytes,

@@ -8,9 +8,10 @@ import dev.queencell.broker.writer.queue.GroupCursor;
 
 /**
  * Computes when the one wakeup of a {@link MessageCursor} fires next, and runs what is then due:
- * expires leases and delays, moves open messages out of memory, <em>reviews</em> those that are out
- * (counts the due ones, and expires old ones), and defers delayed new ones ({@link LookAhead}). It
- * has no state and is created on demand, so it costs no lasting heap.
+ * expires leases and delays, moves open messages out of memory, reviews those that are out, and
+ * defers delayed new ones ({@link LookAhead}). As {@link CursorTimes} it also tells whether the
+ * cursor's partition or tenant may leave memory, and when it must be back. It has no state and is
+ * created on demand, so it costs no lasting heap.
  */
 record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   /**
@@ -18,8 +19,8 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
    * never. Also drops the cursor's empty sets of offloaded messages, and starts its look-ahead.
    */
   long planNext() {
-    var nextDue = cursor.overdue ? null : cursor.open.nextDue();
-    long at =
+    var nextDue = cursor.overdue ? null : cursor.open.nextDue(); // The next lease or wait to end.
+    long at = // MessageTimeouts adds the times of dead letters and copies.
         Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, MessageTimeouts.due(cursor));
     at = cursor.headDueMicros == 0 ? at : Math.min(at, cursor.headDueMicros);
     at = cursor.defers() ? Math.min(at, deferralDueMicros()) : at;
@@ -30,13 +31,13 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   private long deferralDueMicros() {
     long now = cursor.nowMicros();
     if (cursor.deferred.isIdle()) {
-      cursor.deferred = DeferredMessages.NONE;
+      cursor.deferred = DeferredMessages.NONE; // Frees its heap.
     }
     long at = cursor.deferred.dueMicros(now);
-    if (!cursor.awaitsRead
+    if (!cursor.awaitsRead // MessageTimeouts reads one batch at a time.
         && !cursor.open.waiting.isEmpty()
         && MessageCursor.waitsLong(cursor.open.waiting.last(), now)) {
-      at = Math.min(at, cursor.defersFromMicros);
+      at = Math.min(at, cursor.defersFromMicros); // If that has passed, it defers at once.
     }
     if (cursor.lookAhead == null && cursor.options().delaysMessages()) {
       cursor.lookAhead = new LookAhead(cursor);
@@ -46,7 +47,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
 
   /** When visible messages are next to be offloaded, or the offloaded ones reviewed. */
   private long offloadDueMicros() {
-    cursor.offloadsAtMicros =
+    cursor.offloadsAtMicros = // Pops get a few seconds from when the first became visible.
         cursor.open.visible.isEmpty()
             ? Long.MAX_VALUE
             : Math.min(
@@ -61,7 +62,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   @Override
   public long wakeMicros() {
     if (cursor.isAtOpenLimit()) {
-      return 0;
+      return 0; // The OpenBudget keeps trying to wake it.
     }
     if (isDeferralRefused() && cursor.openCount() == cursor.deferred.count) {
       // The look-ahead's retries are no reason to keep the tenant in memory.
@@ -74,7 +75,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   /** Does all that is due; the caller settles the cursor. */
   void runDue(MessageTimeouts timeouts, ColdReader reader) {
     cursor.headDueMicros = cursor.headDueMicros <= cursor.nowMicros() ? 0 : cursor.headDueMicros;
-    timeouts.begin(cursor);
+    timeouts.begin(cursor); // Ends leases and waits; starts dead letters, deferrals or copies.
     cursor.deferred.review(cursor.nowMicros());
     if (cursor.offloadsAtMicros <= cursor.nowMicros()) {
       cursor.offloaded().offloadVisible();
@@ -85,7 +86,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     }
   }
 
-  /** Until when nothing is delivered: a suspension, or the wait of an first message in order. */
+  /** Until when nothing is delivered: a suspension, or the wait of the first message in order. */
   @Override
   public long blockedUntilMicros() {
     var first = cursor.keepsOrder() ? cursor.open.after(-1) : null;
@@ -96,6 +97,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     return Math.max(cursor.suspension().untilMicros(), waits ? first.dueMicros : 0);
   }
 
+  /** No new message is delivered before this time; 0 if nothing is known. */
   @Override
   public long delayedUntilMicros() {
     long blocked = blockedUntilMicros();
@@ -123,7 +125,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     return Math.min(nextWaitingDueMicros(), cursor.deferred.expiryMicros());
   }
 
-  /** Whether the look-ahead has yet to decide on the first new message, which may be delayed. */
+  /** Whether the look-ahead has yet to decide on the head, while some delay here is running. */
   private boolean isAboutToDefer() {
     return cursor.lookAhead != null
         && cursor.lookAhead.isPending()
@@ -131,6 +133,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
         && new DueTimes(cursor.partition).isRunningAt(cursor.nowMicros(), cursor.timeline());
   }
 
+  /** Whether some message may be due: not all are known to wait for a delay or a retry. */
   @Override
   public boolean hasDue() {
     return !isDelayed() && !cursor.isWaiting() && !isAboutToDefer();
@@ -143,7 +146,8 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
 
   /**
    * Whether the cursor may leave memory: none of its messages is leased, or soon due or expired.
-   * Retries stay unless the queue is crowded; undeferred ones also while the quota is full.
+   * Retries keep it there unless its queue is <em>crowded</em> with idle partitions, and messages
+   * that are not deferred do so while the quota is full.
    */
   private boolean fitsInRows() {
     return cursor.offloaded().isAllInRows()

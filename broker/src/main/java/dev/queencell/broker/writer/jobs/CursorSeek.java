@@ -7,6 +7,10 @@ import dev.queencell.broker.writer.queue.Seek;
  * Decides where a seek puts a consumer group in a partition, and which of its uncompleted messages
  * are redelivered or completed. Changes nothing.
  *
+ * <p>Those above the new position are closed, and come again as new messages. The others stay open
+ * in a seek back. Any other seek completes them, except for jobs that are scheduled after its time
+ * if it skips nothing ({@link Seek#keeps}). A seek to the end has the time {@code Long.MAX_VALUE}.
+ *
  * @param handedOut the highest offset that counts as handed out after the seek
  * @param firstOffset the partition's first offset; messages below it survive only in the group's
  *     rows
@@ -16,12 +20,12 @@ record CursorSeek(Seek seek, long handedOut, long firstOffset, boolean skips) {
   static CursorSeek of(GroupCursor cursor, long newCommitted, Seek seek) {
     long firstOffset = cursor.partition.firstOffset();
     long passed = cursor.nextWanted() - 1;
-    long place = Math.max(newCommitted, firstOffset - 1);
-    long handedOut = seek.back() ? Math.min(place, passed) : place;
+    long place = Math.max(newCommitted, firstOffset - 1); // Not among deleted messages.
+    long handedOut = seek.back() ? Math.min(place, passed) : place; // Back never moves forward.
     return new CursorSeek(seek, handedOut, firstOffset, place > passed);
   }
 
-  /** Whether a message comes again from its copy, as if it had never been delivered. */
+  /** Whether a message comes again from its copy, since the seek wants it and no segment has it. */
   boolean repeats(OpenMessage message) {
     return message.offset < firstOffset
         && !message.isScheduledAfter(seek.sinceMicros())
@@ -36,6 +40,7 @@ record CursorSeek(Seek seek, long handedOut, long firstOffset, boolean skips) {
 
   /** The offset above which the seek closes deferred messages; -1 for all of them. */
   long closesDeferredAbove() {
-    return seek.keeps(seek.isByTime(), skips) ? handedOut : -1;
+    // Of a seek by time, a DeferredSweep has already ended the messages that are not scheduled.
+    return seek.keeps(/* scheduled= */ seek.isByTime(), skips) ? handedOut : -1;
   }
 }

@@ -31,10 +31,14 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * of their offsets, the number that are due, and the first due and first waiting row. A pop loads
  * due rows; nothing is loaded for a group without consumers.
  *
- * <p>Rows are read on another thread, in the order of their due times, from two positions: up to
- * {@link #counted} the due rows are counted, and up to {@link #loaded} none is deferred any more. A
- * message is deferred only until a later time, so none appears before these positions; adding old
- * messages ({@link Backfill}) may rewind them.
+ * <p>Two positions divide the rows, which sort by {@link DueKey} (due time, then offset). Up to
+ * {@link #loaded}, which pops move, none is deferred any more. Then come {@link #dueCount} due rows
+ * from {@link #firstDue} up to {@link #counted}, which each {@link #review} moves. The rest begin
+ * with {@link #upcoming}. A message is deferred only until a later time, so none appears before
+ * these positions, unless a {@link Backfill} adds old messages and rewinds them.
+ *
+ * <p>A read may bring rows that were completed meanwhile, or loaded: a row says deferred until its
+ * message changes. So the bitmap decides, and only <em>current</em> rows are used.
  */
 final class DeferredMessages {
   /** Shared by all cursors that defer nothing; {@link MessageCursor#deferred()} replaces it. */
@@ -57,32 +61,25 @@ final class DeferredMessages {
   private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
 
   private final List<Read> reads = new ArrayList<>(0);
-  int count;
-  long bytes;
+  int count; // The number of offsets.
+  long bytes; // What the rows count towards the tenant's storage quota.
 
-  /** Counts calls of {@link #add}, to compress the bitmap now and then. */
-  private int additions;
+  private int additions; // Counts calls of add(), to compress the bitmap now and then.
 
-  /** The {@link #bytes} charged to queue and budget; 0 while the partition is detached. */
-  private long chargedBytes;
+  private long chargedBytes; // The bytes charged to queue and budget; 0 while detached.
 
-  /** Null unless the cursor was built detached, and is not attached yet. */
-  private DetachedRows detached;
+  private DetachedRows detached; // Null unless the cursor is detached.
 
-  /** The rows of a detached cursor; see {@code StoredCursor.loadDetached}. */
+  /** A detached cursor's deferred rows, and those that a seek has ended but not yet deleted. */
   private record DetachedRows(List<OpenRow> kept, List<OpenRow> ended) {}
 
-  /** Loading goes on after this key: no row up to it is still deferred. */
-  private DueKey loaded = DueKey.START;
+  private DueKey loaded = DueKey.START; // Loading goes on after this key.
 
-  /** Counting of due rows goes on after this key. */
-  private DueKey counted = DueKey.START;
+  private DueKey counted = DueKey.START; // Counting of due rows goes on after this key.
 
-  /** The deferred rows up to {@link #counted}. */
-  private int dueCount;
+  private int dueCount; // The deferred rows up to counted.
 
-  /** The first row up to {@link #counted}; valid while {@link #dueCount} is above 0. */
-  private OpenRow firstDue;
+  private OpenRow firstDue; // The first of those; valid while dueCount is above 0.
 
   /** The first row after {@link #counted}, or a stand-in ({@link #noteUpcoming}); null for none. */
   private OpenRow upcoming;
@@ -90,27 +87,21 @@ final class DeferredMessages {
   /** {@link #upcoming} has fallen due, and is not counted yet; more rows may have. */
   private boolean upcomingIsDue;
 
-  /**
-   * {@link #firstDue} or {@link #upcoming} may be deferred no more; a read must find its successor.
-   */
+  /** {@link #firstDue} or {@link #upcoming} may be gone; a read must find its successor. */
   private boolean outdated;
 
-  /** No deferred message was written before this time. */
-  private long oldestMicros = Long.MAX_VALUE;
+  private long oldestMicros = Long.MAX_VALUE; // No deferred message was written before.
 
-  private boolean inReview;
+  private boolean inReview; // The read of a review is under way.
 
-  private long nextReviewMicros;
+  private long nextReviewMicros; // No review begins before; 0 lifts the pause.
 
   /** A read in flight, with the messages deferred since it began, whose rows it may miss. */
   private final class Read {
     final Set<Long> added = new HashSet<>(0);
-    OpenRow firstAdded;
+    OpenRow firstAdded; // Of those, the one that falls due first.
 
-    /**
-     * A {@link #recount} came after the read began, so its rows are neither counted nor loaded by
-     * time.
-     */
+    /** A {@link #recount} came after the read began, so its rows must move no position. */
     boolean isVoid;
 
     /** Whether a row that was read is the present state of a deferred message. */
@@ -127,7 +118,7 @@ final class DeferredMessages {
     this.cursor = cursor;
   }
 
-  /** The messages that are known to be due. */
+  /** The messages that are known to be due: the counted ones, and perhaps {@link #upcoming}. */
   int dueCount() {
     return dueCount + (upcomingIsDue ? 1 : 0);
   }
@@ -184,7 +175,8 @@ final class DeferredMessages {
     count++;
     charge(row.copyBytes() + ROW_OVERHEAD_BYTES);
     oldestMicros = Math.min(oldestMicros, row.createdAtMicros());
-    upcoming = count - 1 == dueCount ? row : earlier(upcoming, row);
+    boolean isOnlyUncounted = count - 1 == dueCount;
+    upcoming = isOnlyUncounted ? row : earlier(upcoming, row);
     for (var read : reads) {
       read.added.add(row.offset());
       read.firstAdded = earlier(read.firstAdded, row);
@@ -245,7 +237,7 @@ final class DeferredMessages {
   }
 
   void save(StateOutput out) {
-    out.flag(this != NONE);
+    out.flag(this != NONE); // The caller of restore() reads this flag.
     if (this == NONE) {
       return;
     }
@@ -287,7 +279,7 @@ final class DeferredMessages {
     boolean isCounted = DueKey.of(row).compareTo(counted) <= 0;
     var first = isCounted ? firstDue : upcoming;
     dueCount -= isCounted ? 1 : 0;
-    outdated |= first == null || first.offset() == row.offset();
+    outdated |= first == null || first.offset() == row.offset(); // Its successor is unknown.
     if (--count == 0) {
       clear();
     }
@@ -313,9 +305,9 @@ final class DeferredMessages {
   }
 
   /**
-   * Completes the few messages above an offset that a {@code DeferredSweep} has left, without a
-   * read, so their bytes stay counted until the cursor defers nothing. {@code hasRow} is false for
-   * a message that the open commit has deferred, and now ends.
+   * For a seek, completes the few messages above an offset that a {@code DeferredSweep} has left.
+   * It reads no row, so their bytes stay counted until the cursor defers nothing. {@code hasRow} is
+   * false for a message whose row the open commit has yet to insert.
    */
   void closeAbove(long offset, Predicate<Long> hasRow) {
     var closed = offsetsAt(countBelow(offset + 1), count);
@@ -346,7 +338,7 @@ final class DeferredMessages {
   /** Forgets which rows are due; the next {@link #review} counts them from {@link #loaded}. */
   private void recount() {
     counted = loaded;
-    upcoming = first();
+    upcoming = first(); // A stand-in until then.
     dueCount = 0;
     outdated = true;
     reads.forEach(read -> read.isVoid = true);
@@ -354,16 +346,15 @@ final class DeferredMessages {
 
   /** Reads due rows into memory, earliest first, and then runs a task. */
   void loadDue(int messagesMax, Runnable then) {
-    // The extra row becomes firstDue.
-    readByTime(loaded, messagesMax + 1, messagesMax, then);
+    readByTime(loaded, messagesMax + 1, messagesMax, then); // The extra row becomes firstDue.
   }
 
-  /** Loads the due message without a read, if it is the only one: memory has its row. */
+  /** Loads the only due message from {@link #firstDue}, without a read, if its row is written. */
   void loadIfOnlyDue() {
     if (dueCount == 1 && isSettled() && !cursor.dirty() && contains(firstDue.offset())) {
       loaded = counted;
       load(firstDue);
-      outdated = false;
+      outdated = false; // No counted row is left, so there is no successor to find.
     }
   }
 
@@ -388,7 +379,6 @@ final class DeferredMessages {
 
   /** Loads the first message of each transaction key, given by its halves. */
   void loadByKeys(List<Long> highs, List<Long> lows, Runnable then) {
-
     read(rows -> rows.byKeys(highs, lows), (read, rows) -> load(read.current(rows), then));
   }
 
@@ -434,11 +424,11 @@ final class DeferredMessages {
           if (!read.isVoid && count > 0) {
             countDue(read, due);
             boolean foundAllDue = due.size() < rowsMax;
-            var next = due.size() < rows.size() ? rows.getLast() : null;
+            var next = due.size() < rows.size() ? rows.getLast() : null; // The first not due.
             if (fromLoaded) {
               loadFirst(read, due, loadsMax, foundAllDue);
             }
-            if (count > 0) {
+            if (count > 0) { // The load may have taken the last.
               noteUpcoming(read, foundAllDue ? next : due.getLast(), foundAllDue);
             }
           }
@@ -449,7 +439,7 @@ final class DeferredMessages {
 
   private void countDue(Read read, List<OpenRow> due) {
     for (var row : due) {
-      if (DueKey.of(row).compareTo(counted) > 0) {
+      if (DueKey.of(row).compareTo(counted) > 0) { // Earlier rows are counted already.
         counted = DueKey.of(row);
         if (read.isCurrent(row) && dueCount++ == 0) {
           firstDue = row;
@@ -458,6 +448,7 @@ final class DeferredMessages {
     }
   }
 
+  /** Loads the first {@code loadsMax} current rows, and makes the next one {@link #firstDue}. */
   private void loadFirst(Read read, List<OpenRow> due, int loadsMax, boolean foundAllDue) {
     int loads = 0;
     for (var row : due) {
@@ -471,23 +462,22 @@ final class DeferredMessages {
       }
       loaded = DueKey.of(row).compareTo(loaded) > 0 ? DueKey.of(row) : loaded;
     }
-    outdated = !foundAllDue && count > 0;
+    outdated = !foundAllDue && count > 0; // The next due row may lie beyond this read.
   }
 
   /**
-   * Sets {@link #upcoming} after a read. If due rows remain unread, the next review comes at once.
-   *
-   * @param next if {@code foundAllDue}, the first row that is not due, or null; else the last row
-   *     read, which stands in for the unread due ones
+   * Sets {@link #upcoming} after a read. If {@code foundAllDue}, {@code next} is the first row that
+   * is not due, or null. Else it is the last row read, which stands in for the unread due ones.
    */
   private void noteUpcoming(Read read, OpenRow next, boolean foundAllDue) {
     if (!foundAllDue) {
+      // A row that is known to wait stays, so that its wakeup is not lost.
       upcoming = upcoming == null || upcomingIsDue ? earlier(upcoming, next) : upcoming;
-      nextReviewMicros = 0;
+      nextReviewMicros = 0; // The next review counts on at once.
     } else if (count == dueCount) {
       upcoming = null;
     } else {
-      upcoming = earlier(next, read.firstAdded);
+      upcoming = earlier(next, read.firstAdded); // The read may have missed that one.
       outdated |= next != null && !read.isCurrent(next);
     }
   }
@@ -496,7 +486,7 @@ final class DeferredMessages {
     nextReviewMicros = 0;
   }
 
-  /** Notes the time, and returns when the messages need a {@link #review}. */
+  /** Updates {@link #upcomingIsDue}, and returns when a row falls due or a review is needed. */
   long dueMicros(long nowMicros) {
     if (this == NONE) {
       return Long.MAX_VALUE;
@@ -504,12 +494,13 @@ final class DeferredMessages {
     upcoming = count == dueCount ? null : upcoming;
     upcomingIsDue = upcoming != null && upcoming.dueAtMicros() <= nowMicros;
     countIfOnly();
+    // A row that falls due is noted on time; a review waits for its pause, and for the last one.
     long next = upcomingMicros();
-    long review = outdated || upcomingIsDue ? 0 : expiryMicros();
+    long review = outdated || upcomingIsDue ? 0 : expiryMicros(); // 0 means at once.
     return inReview || count == 0 ? next : Math.min(next, Math.max(review, nextReviewMicros));
   }
 
-  /** When the oldest message may expire by age. Retention misses it if its segment is gone. */
+  /** When the oldest message may reach its maximum age. Retention expires no copies. */
   long expiryMicros() {
     return count == 0 ? Long.MAX_VALUE : cursor.expiryMicros(oldestMicros);
   }
@@ -521,10 +512,10 @@ final class DeferredMessages {
     }
     inReview = true;
     nextReviewMicros = nowMicros + REVIEW_MICROS;
-    if (expiryMicros() <= nowMicros) {
+    if (expiryMicros() <= nowMicros) { // The lowest offsets are the oldest.
       readAt(offsetsAt(0, Math.min(count, EXPIRY_ROWS_MAX)), this::expire);
     } else {
-      readByTime(outdated ? loaded : counted, COUNT_ROWS_MAX, 0, this::endReview);
+      readByTime(outdated ? loaded : counted, COUNT_ROWS_MAX, /* loadsMax= */ 0, this::endReview);
     }
   }
 
@@ -543,7 +534,7 @@ final class DeferredMessages {
       }
       close(row);
     }
-    nextReviewMicros = oldest.isEmpty() ? nextReviewMicros : 0;
+    nextReviewMicros = oldest.isEmpty() ? nextReviewMicros : 0; // More may have expired.
     endReview();
   }
 }

@@ -22,9 +22,9 @@ import java.util.function.Function;
  * A crash between two steps leaves the seek partly applied, and loses no message that the seek
  * keeps.
  *
- * <p>The first step of a seek by time also applies it to messages that await redelivery only in
- * database rows, and whose originals retention has deleted. A step with {@code below} = 0 does only
- * that, and runs after the group has moved.
+ * <p>The first step of a seek by time also applies it to the offloaded redeliveries whose segments
+ * are gone. A step with {@code below} = 0 does only that, after the group has moved, for those that
+ * were offloaded in between. {@link #process} runs again after each read.
  */
 public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   /** For so long after a step its group defers nothing, which would undo a cursor's move back. */
@@ -33,20 +33,17 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   private final SweptCursor subject;
   private final Seek seek;
 
-  /** This step looks below this offset; {@code Long.MAX_VALUE} in the first step. */
-  private final long below;
+  private final long below; // This step looks below this offset; Long.MAX_VALUE in the first.
 
   private boolean hasSoughtRedeliveries;
-  private Swept swept;
+  private Swept swept; // The result, once the step's read has ended.
 
   /** A cursor to sweep, and the offset after which it will start once it has moved. */
   public record SweptCursor(String group, PartitionId partitionId, long committed) {}
 
   /**
-   * The result of one step of a sweep.
-   *
-   * @param below the offset below which the next step looks; 0 for no further step
-   * @param copies the completed messages that no segment held
+   * A step's result: the offset {@code below} which the next step looks, or 0 for no further step,
+   * and how many completed messages were only {@code copies}, which a purge adds to its count.
    */
   public record Swept(long below, long copies) {}
 
@@ -70,7 +67,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
       Queue queue, String group, Function<Partition, Long> committed, Seek seek) {
     var toSweep = new ArrayList<SweptCursor>();
     if (queue.copyBytes() == 0) {
-      return toSweep;
+      return toSweep; // All messages that need a sweep have copies.
     }
     boolean sweepsRedeliveries = seek == null || seek.isByTime();
     for (var partition : queue.partitions.values()) {
@@ -108,7 +105,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
         && seek.isByTime()
         && cursor.redeliveries.count > 0) {
       hasSoughtRedeliveries = true;
-      cursor.redeliveries().seekCopies(seek, 0, this::resume);
+      cursor.redeliveries().seekCopies(seek, /* from= */ 0, this::resume);
     } else if (below == 0 || cursor.deferred.count == 0) {
       finish(new Swept(0, 0));
     } else {
@@ -120,11 +117,12 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     var partition = cursor.partition;
     var deferred = cursor.deferred();
     long place = Math.max(subject.committed, partition.firstOffset() - 1);
+    // These three are ranks among the deferred offsets. A seek back keeps all up to its place.
     long end = deferred.countBelow(below);
     long first = seek.back() ? Math.min(end, deferred.countBelow(place + 1)) : 0;
     long from = Math.max(first, end - OpenCommit.OPEN_MESSAGES_MAX);
     var offsets = deferred.offsetsAt(from, end);
-    if (seek.back() || deferred.countBelow(place + 1) < end) {
+    if (seek.back() || deferred.countBelow(place + 1) < end) { // sweep() may move the cursor back.
       cursor.group.pauseDeferralsUntil(cursor.nowMicros() + REST_MICROS);
     }
     deferred.readAt(
@@ -136,22 +134,23 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
         });
   }
 
+  /** Closes the rows that the seek ends; returns how many of them had no segment. */
   private long sweep(Cursors cursors, MessageCursor cursor, List<OpenRow> rows) {
     long firstOffset = cursor.partition.firstOffset();
     long place = Math.max(subject.committed, firstOffset - 1);
-    boolean skips = place >= cursor.nextWanted();
+    boolean skips = place >= cursor.nextWanted(); // The seek passes new messages.
     long copies = 0;
     long repeatsFrom = Long.MAX_VALUE;
     for (var row : rows) {
-      if (seek.ends(row, place + 1, skips)) {
+      if (seek.ends(row, place + 1, skips)) { // It is completed, or comes again as new.
         cursor.deferred().close(row);
         copies += row.offset() < firstOffset ? 1 : 0;
         repeatsFrom = row.offset() > place ? Math.min(repeatsFrom, row.offset()) : repeatsFrom;
       }
     }
     if (repeatsFrom != Long.MAX_VALUE) {
-      // Without this, a message whose row is gone would count as completed.
-      cursors.move(cursor, repeatsFrom - 1, new Seek(Long.MAX_VALUE, true));
+      // Moves back in the same commit, or a message whose row is gone would count as completed.
+      cursors.move(cursor, repeatsFrom - 1, new Seek(Long.MAX_VALUE, /* back= */ true));
     }
     cursor.settle();
     return copies;

@@ -26,7 +26,8 @@ import java.util.stream.Stream;
  * so that neither they nor the messages with short waits fall behind, and sooner if a pop would
  * otherwise be short.
  *
- * <p>Created on demand, to save heap; the state is the cursor's {@link Turns}.
+ * <p>Created on demand, to save heap. The state is the cursor's {@link Turns}: where the round goes
+ * on and ends, how many returned messages are served until the next load, and which kind begins.
  */
 record DueMessages(MessageCursor cursor) {
   private static final long NONE = Long.MAX_VALUE;
@@ -45,14 +46,14 @@ record DueMessages(MessageCursor cursor) {
       return NONE;
     }
     if (!cursor.keepsOrder()) {
-      return firstFrom(offset, false);
+      return firstFrom(offset, /* returned= */ false);
     }
     long offloaded = cursor.redeliveries.firstFrom(offset);
     var inMemory = cursor.open.after(offset - 1);
     if (inMemory == null || offloaded < inMemory.offset) {
       return offloaded;
     }
-    return inMemory.state() == State.VISIBLE ? inMemory.offset : NONE;
+    return inMemory.state() == State.VISIBLE ? inMemory.offset : NONE; // Else it blocks the rest.
   }
 
   /** Whether a returned message is due, in memory or in its row. */
@@ -89,7 +90,7 @@ record DueMessages(MessageCursor cursor) {
       return false;
     }
     if (cursor.redeliveries == OffloadedRedeliveries.NONE && !cursor.keepsOrder()) {
-      return true;
+      return true; // No redelivery is offloaded, and no message blocks another.
     }
     return cursor.open.at(inOrderFrom(0)) != null || nextRedeliveries().findFirst().isPresent();
   }
@@ -100,25 +101,21 @@ record DueMessages(MessageCursor cursor) {
     return first != null && first.wasLeased();
   }
 
-  /** Loads the first deferred messages, which then take their turns in the round. */
+  /** Loads the first deferred messages; twice as many returned ones are served before the next. */
   void loadDeferred(int messagesMax, Runnable then) {
     var turns = cursor.turns;
     cursor.turns = new Turns(turns.next(), turns.roundEnd(), 2 * messagesMax, turns.othersFirst());
     cursor.deferred.loadDue(messagesMax, then);
   }
 
-  /**
-   * Notes how many messages of each kind a pop has taken.
-   *
-   * @param last the offset of the last message that it took from {@link #returned}, if any
-   */
+  /** Notes how many of each kind a pop has taken, and the offset of the last returned one. */
   void served(int returned, int others, long last) {
     var turns = cursor.turns;
     boolean othersFirst = returned == others ? turns.othersFirst() : returned > others;
     int untilLoad = Math.max(0, turns.untilLoad() - returned);
-    if (!anyReturned()) {
+    if (!anyReturned()) { // The round is over; the two constants save heap.
       cursor.turns = othersFirst && returned > 0 ? Turns.OTHERS_FIRST : Turns.START;
-    } else if (returned == 0) {
+    } else if (returned == 0) { // The round stays where it is.
       cursor.turns = new Turns(turns.next(), turns.roundEnd(), untilLoad, othersFirst);
     } else {
       boolean isSameRound = last >= turns.next() && last < turns.roundEnd();

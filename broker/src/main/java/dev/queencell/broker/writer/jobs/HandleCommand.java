@@ -51,14 +51,14 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
       var message = cursor == null ? null : cursor.open.at(handles.get(i).offset());
       outcomes[i] = queue == null ? HandleOutcome.NO_QUEUE : act(history, i, cursor, message);
       if (message != null) {
-        cursor.group.acknowledged();
+        cursor.group.acknowledged(); // Notes that the group has an active consumer.
         cursor.settle();
       }
     }
     finish(List.of(outcomes));
   }
 
-  /** Loads one partition's offloaded messages that handles name; true when the command waits. */
+  /** Loads named messages that are offloaded, of one partition in each run; true if it waits. */
   private boolean loadsRedeliveries(QueueDirectory directory, Queue queue) {
     for (var handle : handles) {
       var cursor = cursor(directory, queue, handle);
@@ -72,9 +72,9 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
   }
 
   private MessageCursor cursor(QueueDirectory directory, Queue queue, Handle handle) {
+    // The handle may have a partition's id from before its tenant moved to this broker.
     var id = directory.formerIds.present(tenant, PartitionId.of(handle.partitionId()));
     var partition = id.queue() == queue.id ? queue.partitionsById.get(id.partition()) : null;
-
     return partition != null && partition.cursor(PopRequest.QUEUE_MODE) instanceof MessageCursor c
         ? c
         : null;
@@ -103,11 +103,10 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
       }
       boolean late =
           cursor.keepsOrder() && (!isLast(index, message) || hasEnded(message, cursor.nowMicros()));
-      history.ackedByHandle(cursor.partition.queue, !late);
+      history.ackedByHandle(cursor.partition.queue, !late); // Only counts it, for the statistics.
       if (late) {
         return HandleOutcome.EXPIRED;
       }
-
       cursor.close(message);
       return HandleOutcome.DONE;
     }
@@ -127,7 +126,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
     @Override
     HandleOutcome act(QueueMinutes history, int index, MessageCursor cursor, OpenMessage message) {
       if (message == null
-          || message.leaseId == null
+          || message.leaseId == null // Never delivered, or its consumer has given it up.
           || message.state() == State.SPENT
           || (cursor.keepsOrder() && !isLast(index, message))) {
         return HandleOutcome.NOT_HELD;
@@ -139,21 +138,21 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
         return HandleOutcome.EXPIRED;
       }
       if (due - message.leasedAtMicros >= sinceDeliveryMicrosMax + MessageCursor.MICROS) {
-        return HandleOutcome.TOO_LONG;
+        return HandleOutcome.TOO_LONG; // The limit counts in whole seconds.
       }
       if (seconds > 0
-          && message.state() != State.LEASED
+          && message.state() != State.LEASED // Leasing it again needs a slot, and room in memory.
           && (cursor.concurrencyLeft() == 0 || !cursor.mayHide(message))) {
         return HandleOutcome.NOT_HELD;
       }
-      message.leaseSize = OpenMessage.APART;
+      message.leaseSize = OpenMessage.APART; // A retried receive must not repeat this lease.
       var state = seconds == 0 ? State.VISIBLE : State.LEASED;
       cursor.place(message, state, message.leaseId, due);
       return HandleOutcome.DONE;
     }
   }
 
-  /** Whether a cursor, which may be null, has a delivered message in memory. */
+  /** For an SQS move task: whether a cursor, which may be null, has an open message in memory. */
   public static boolean holds(GroupCursor cursor, long offset) {
     return cursor instanceof MessageCursor messages && messages.open.at(offset) != null;
   }

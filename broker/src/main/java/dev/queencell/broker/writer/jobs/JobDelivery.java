@@ -17,7 +17,10 @@ import dev.queencell.broker.writer.targets.TargetOutcomes;
 import java.util.List;
 import java.util.UUID;
 
-/** The way of delivery with a lease for each message: {@code shared} and {@code ordered}. */
+/**
+ * The way of delivery of {@code shared} and {@code ordered} queues, and the writer's door to this
+ * package. It gets only cursors that {@link #newCursor} has made, so the casts are safe.
+ */
 public record JobDelivery(
     OpenCommit commit,
     ColdReader reader,
@@ -38,12 +41,12 @@ public record JobDelivery(
   public void offer(GroupCursor any, Basket basket) {
     var cursor = (MessageCursor) any;
     new MessageOffer(cursor, basket, reader, budget, timeouts).offerNext();
-    if (cursor.fetching()) {
+    if (cursor.fetching()) { // The offer has started a read; tell the pop how much that may bring.
       int inRows = cursor.redeliveries.count + cursor.deferred.dueCount();
       // New messages may follow once the offloaded redeliveries are in memory.
       long behind = cursor.offloaded().anyBeforeNew() ? cursor.undelivered() : 0;
       long messagesMax = Math.min(cursor.deliverable() + behind, cursor.concurrencyLeft());
-      basket.awaitRead(cursor, messagesMax, inRows == 0);
+      basket.awaitRead(cursor, messagesMax, /* mayBeShort= */ inRows == 0); // Only segments.
     }
   }
 
@@ -65,7 +68,7 @@ public record JobDelivery(
     if (isInRow) {
       offloaded.loadAt(List.of(offset), then);
     }
-    return isInRow;
+    return isInRow; // If so, the caller waits for the load, and then gives the message up.
   }
 
   @Override

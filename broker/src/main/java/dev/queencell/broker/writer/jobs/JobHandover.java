@@ -20,8 +20,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Chooses the partitions that need a {@link Backfill} or a {@link Requeue}, in memory or paged out,
- * and has a {@code PartitionWalk} give each its turn.
+ * Chooses the partitions that need a {@link Backfill} or a {@link Requeue}, and has a {@link
+ * PartitionWalk} give each its turn. The walk tests its filter only at a partition's turn.
+ *
+ * <p>A partition may be <em>paged out</em>: it exists only as rows, and the queue keeps totals,
+ * such as the messages that are <em>outliving</em> their segments. The walk reads such partitions
+ * only if those totals say that they may matter. A seek or a subscription <em>places</em> a cursor;
+ * it gets a new <em>epoch</em>, and applies later to the partitions paged out in earlier ones.
  */
 public record JobHandover(
     OpenCommit commit,
@@ -32,20 +37,21 @@ public record JobHandover(
     Appends appends,
     DeadLetterFiling deadLetters)
     implements Handover {
+  /** Plans the backfill of a new subscription, or of one whose seeding was interrupted. */
   @Override
   public Plan planBackfill(Group group, boolean isFirstTry) {
     var queue = group.queue;
     long sinceMicros = group.startMicros();
-    var unplaced =
+    var unplaced = // On the first try, an existing cursor has had a backfill of its own.
         queue.partitions.values().stream().filter(one -> !isFirstTry || one.cursor(group) == null);
     var walk =
         walk(
             group,
-            queue.options().leasesSpans() ? Stream.empty() : unplaced,
+            queue.options().leasesSpans() ? Stream.empty() : unplaced, // Spans have no copies.
             one -> needsBackfill(group, one) || Backfill.inherits(one.cursor(group)));
     if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && queue.defersJobs())) {
       long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group);
-      Predicate<Partition> wasPlaced =
+      Predicate<Partition> wasPlaced = // The same test for a paged-out partition.
           one ->
               BuiltPartition.rowOf(one).epoch() < placedEpoch
                   || (one.cursor(group) != null && one.cursor(group).stored().hasRow());
@@ -55,7 +61,7 @@ public record JobHandover(
                   && (needsBackfillSince(group, one, sinceMicros)
                       || new DueTimes(one).hasOrphanedJobs(commit.timeline())));
     }
-    return new Plan() {
+    return new Plan() { // The caller runs it once the cursors are placed, or closes it.
       @Override
       public boolean isEmpty() {
         return walk.isEmpty();
@@ -94,7 +100,7 @@ public record JobHandover(
   public void backfill(Group group, String partition, long sinceMicros, Runnable then) {
     Predicate<Partition> isWanted = one -> needsBackfillSince(group, one, sinceMicros);
     var walk = walk(group, group.queue.partitionsNamed(partition).filter(isWanted), isWanted);
-    if (partition == null && mayHavePagedSources(group, sinceMicros)) {
+    if (partition == null && mayHavePagedSources(group, sinceMicros)) { // Null stands for all.
       walk.addPagedOut(_ -> true);
     }
     backfill(walk, sinceMicros, then);
@@ -106,7 +112,7 @@ public record JobHandover(
           Consumer<Boolean> end =
               hadCapacity -> {
                 if (!hadCapacity || walk.group.isBeingDeleted()) {
-                  walk.cancel();
+                  walk.cancel(); // No further partition gets a turn.
                 }
                 done.run();
               };
@@ -118,7 +124,7 @@ public record JobHandover(
             done.run();
           }
         };
-    walk.run(turn, () -> {}, then);
+    walk.run(turn, /* onProgress= */ () -> {}, then);
   }
 
   @Override
@@ -139,7 +145,7 @@ public record JobHandover(
   }
 
   private static boolean mayHavePagedCopies(Group group) {
-    var paged = group.queue.pagedOut();
+    var paged = group.queue.pagedOut(); // Copies matter if segments are gone, or may be skipped.
     return paged.hasDeferred(group)
         && (paged.totals().outliving() > 0 || group.queue.groups.size() > 1);
   }
@@ -158,17 +164,18 @@ public record JobHandover(
     return walk;
   }
 
+  /** From when the next group inherits if a queue's last one is deleted now; 0 for nothing. */
   @Override
   public long orphanedAtMicros(Group last) {
     if (last.isBeingDeleted()) {
       return firstTryMicros(last, last.deletion().startedAtMicros);
     }
     boolean hasBacklog =
-        last.unread() > 0
-            || !last.queue.pagedOut().backlogAfter(last).isEnd()
+        last.unread() > 0 // Partitions with messages in which it has no cursor yet.
+            || !last.queue.pagedOut().backlogAfter(last).isEnd() // A paged-out backlog.
             || last.cursors().stream().anyMatch(GroupCursor::hasPending);
     boolean mayHaveJobs = last.queue.defersJobs() && last.queue.options().sqs() == null;
-    return hasBacklog
+    return hasBacklog // Only jobs and copies are inherited.
         ? firstTryMicros(last, mayHaveJobs || holdsCopies(last) ? commit.nowMicros() : 0)
         : 0;
   }
@@ -188,6 +195,7 @@ public record JobHandover(
    * open message counts as the most work.
    */
   private static long work(Partition partition) {
+    // The walk counts messages and KiB alike.
     long work =
         partition.nextOffset() - partition.firstOffset() + partition.deferredBytes() / 1_024;
     for (var cursor : partition.cursors()) {

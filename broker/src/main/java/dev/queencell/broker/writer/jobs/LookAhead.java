@@ -13,10 +13,10 @@ import dev.queencell.broker.writer.queue.StateOutput;
  * then stands at its oldest due message, whose age is its lag, also when all consumers are dead.
  *
  * <p>The cursor's wakeup runs each {@link #look}. A look reads the head's segment, and defers
- * messages until one is due soon, or the {@link OpenBudget} throttles or refuses that.
+ * messages until it <em>stops</em> at one that is due soon, or the {@link OpenBudget} throttles or
+ * <em>refuses</em> that. After a stop no look is needed until pops have moved the head.
  */
 final class LookAhead {
-
   /** The usual pause after a look: about one commit, so that lists follow a pop at once. */
   private static final long LOOK_MICROS = 5_000;
 
@@ -25,18 +25,16 @@ final class LookAhead {
 
   private final MessageCursor cursor;
 
-  /** The head at which the last look has stopped, and when that message is due. */
-  private long stoppedAt = -1;
+  private long stoppedAt = -1; // The head at which the last look has stopped, or -1.
 
-  private long stoppedAtDueMicros;
+  private long stoppedAtDueMicros; // When that message is due.
 
-  /** The head that a full quota or disk kept from being deferred, or -1; and when it is due. */
-  private long refusedAt = -1;
+  private long refusedAt = -1; // The head that a full quota or disk kept from being deferred.
 
-  private long refusedDueMicros;
-  private long nextMicros;
+  private long refusedDueMicros; // When that message is due.
+  private long nextMicros; // No look begins before this time.
   private boolean reading;
-  private int misses;
+  private int misses; // The looks in a row whose segment was not in memory.
 
   LookAhead(MessageCursor cursor) {
     this.cursor = cursor;
@@ -46,7 +44,7 @@ final class LookAhead {
   long dueMicros() {
     if (reading
         || isBlocked()
-        || cursor.nextWanted() >= cursor.partition.sealedEnd()
+        || cursor.nextWanted() >= cursor.partition.sealedEnd() // No finished segment has it.
         || cursor.nextWanted() == stoppedAt) {
       return Long.MAX_VALUE;
     }
@@ -65,9 +63,10 @@ final class LookAhead {
 
   /** Whether the head is a job that neither a look nor a pop could set aside. */
   boolean isRefused() {
-    return refusedDueMicros() > cursor.nowMicros() && cursor.headDueMicros != 0;
+    return refusedDueMicros() > cursor.nowMicros() && cursor.headDueMicros != 0; // Set by a pop.
   }
 
+  /** No new message is due before this time, as far as pops or looks have found out. */
   long delayedUntilMicros() {
     return Math.max(cursor.headDueMicros, isRefused() ? refusedDueMicros : headDueMicros());
   }
@@ -93,7 +92,6 @@ final class LookAhead {
       return;
     }
     long head = cursor.nextWanted();
-
     var cached = cursor.segmentAt(head);
     misses = cached == null ? Math.min(misses + 1, MISSES_MAX) : 0;
     nextMicros = nowMicros + (misses < MISSES_MAX ? LOOK_MICROS : MessageCursor.MICROS);
@@ -102,7 +100,7 @@ final class LookAhead {
       return;
     }
 
-    int moves = cursor.moves();
+    int moves = cursor.moves(); // A seek during the read changes this count.
     reading = true;
     reader.segmentAt(
         cursor.partition,
@@ -118,11 +116,11 @@ final class LookAhead {
 
   private void afterRead(ColdReader reader, long head, Segment found) {
     if (found == null || !found.holds(head)) {
-      stopAt(head, 0);
+      stopAt(head, 0); // Retention has deleted it, which the next pop deals with.
       return;
     }
     passDelayed(found);
-    if (cursor.group.rotation.isChosen(cursor)
+    if (cursor.group.rotation.isChosen(cursor) // It is among the group's next to be popped.
         && !isBlocked()
         && found.holds(cursor.nextWanted())) {
       // Spares the pop that is about to come here a second read.
@@ -135,6 +133,7 @@ final class LookAhead {
     stoppedAtDueMicros = dueMicros;
   }
 
+  /** Defers the segment's messages from the head on, while they have long delays of their own. */
   private void passDelayed(Segment segment) {
     if (isBlocked()) {
       return;
@@ -148,7 +147,7 @@ final class LookAhead {
       long due =
           cursor.ageFrom(segment.createdAtMicros()) + Math.max(delayMicros, queueDelayMicros);
       if (delayMicros <= queueDelayMicros || due <= now + DeferredMessages.WAIT_MICROS_MIN) {
-        stopAt(next, due);
+        stopAt(next, due); // It is due soon, or no later message can be due before it.
         return;
       }
       var deferral = cursor.requestDeferral(frame.sizeBytes());
@@ -162,11 +161,11 @@ final class LookAhead {
       message.dueMicros = due;
       cursor.offloaded().addDeferred(message, walk.only(segment, next));
       long before = Math.min(cursor.beforeLookAhead, cursor.passed());
-      cursor.headDueMicros = 0;
+      cursor.headDueMicros = 0; // Pops need not wait for this head any more.
       cursor.pass(next);
-      cursor.beforeLookAhead = before;
+      cursor.beforeLookAhead = before; // pass() has reset it, as for a pop.
     }
-    nextMicros = now;
+    nextMicros = now; // The whole segment is deferred, so the next look follows at once.
   }
 
   void save(StateOutput out) {

@@ -33,8 +33,16 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Decides and applies acknowledgements on a queue with a lease for each message ({@link
- * MessageCursor}). Each affects only its own message, to which {@link AckRules} is applied alone.
+ * Decides and applies a request's acknowledgements (acks) for one {@link MessageCursor}. An ack
+ * names one message, by transaction id (the <em>key</em>), and perhaps by lease and offset.
+ *
+ * <p>{@link #prepare} runs anew after each read, until it is ready. It loads the named messages
+ * that are offloaded, finds each ack's message and verdict ({@code DONE}, or why it does not
+ * apply), and reads the messages that become dead letters. Only {@link #apply} changes messages.
+ *
+ * <p>The statuses are, from the weakest: completed, given back (never begun), postponed, retry,
+ * failed, and dead letter at once. If a consumer fails a pop's whole batch, the faulty message is
+ * unknown. That usually costs no retry, and the messages then come alone.
  */
 final class MessageAcks implements Acks {
   /** Bounds the dead letters of one call and lease; acks that would add more are refused. */
@@ -50,11 +58,10 @@ final class MessageAcks implements Acks {
   private final TenantShares responses;
   private final RecentErrors errors;
   private final DeadLetterFiling deadLetters;
-  private final TargetOutcomes targets;
-  private final UUID[] leaseIds;
+  private final TargetOutcomes targets; // Tracks the health of the queue's target.
+  private final UUID[] leaseIds; // For each ack the lease that it names, or null.
 
-  /** For each acknowledgement its open message, or null. */
-  private final OpenMessage[] messages;
+  private final OpenMessage[] messages; // For each ack its open message, or null.
 
   private final AckVerdict[] verdicts;
 
@@ -68,16 +75,15 @@ final class MessageAcks implements Acks {
   private final BitSet notInRows = new BitSet(0);
 
   private long letterBytes;
-  private boolean hasLookedUpTarget;
+  private boolean hasLookedUpRedrive;
 
   /** In an ordered partition, the offset of the first message that this call fails or postpones. */
   private long firstUnfinished;
 
-  /** Some named message has no failure yet; only then is a whole batch's failure free of charge. */
+  /** Some named message has no failure yet; only then may a failed batch cost no retry. */
   private boolean hasUnblamed;
 
-  /** Counts the dead letters in the tenant's response memory; null before the first letter. */
-  private TenantShares.Share share;
+  private TenantShares.Share share; // Counts the letters' heap; null before the first.
 
   /**
    * Identifies acknowledged messages by lease id (or null) and transaction id. The n-th ack with
@@ -108,15 +114,15 @@ final class MessageAcks implements Acks {
     for (int i = 0; i < leaseIds.length; i++) {
       var text = batch.items.get(i).leaseId();
       boolean same = i > 0 && Objects.equals(text, batch.items.get(i - 1).leaseId());
-      leaseIds[i] = same ? leaseIds[i - 1] : AckBatch.LeaseRule.of(text).id();
+      leaseIds[i] = same ? leaseIds[i - 1] : AckBatch.LeaseRule.of(text).id(); // Parses once.
     }
   }
 
   @Override
   public Step prepare(WriterCommand<?> waiter) {
     long now = commit.nowMicros();
-    var lookup = batch.lookedUp();
-    var named = new HashMap<Name, OpenMessage>();
+    var lookup = batch.lookedUp(); // What a search in the segments has found; null before one.
+    var named = new HashMap<Name, OpenMessage>(); // The message that each name has found last.
     deciding.clear();
     if (cursor.openCount() > cursor.open.size() && loadsFromRows(waiter, now)) {
       return Step.READING;
@@ -129,25 +135,25 @@ final class MessageAcks implements Acks {
       }
       if (messages[i] != null && status(i) != AckStatus.COMPLETED && !cursor.mayHide(messages[i])) {
         messages[i] = null;
-        verdicts[i] = AckVerdict.NOT_HELD;
+        verdicts[i] = AckVerdict.NOT_HELD; // Refused, as the heap is overdrawn; it stays visible.
       }
       if (messages[i] != null) {
         deciding.merge(messages[i], i, (a, b) -> status(b).compareTo(status(a)) > 0 ? b : a);
       }
     }
     if (!batch.missing.isEmpty()) {
-      return Step.SEARCH;
+      return Step.SEARCH; // The caller looks for those keys in the segments, and prepares again.
     }
     firstUnfinished = Long.MAX_VALUE;
     hasUnblamed = false;
     deciding.forEach(
         (message, index) -> {
           hasUnblamed |= message.failures == 0;
-          if (cursor.keepsOrder() && status(index).isUnfinished()) {
+          if (cursor.keepsOrder() && status(index).isUnfinished()) { // Failed or postponed.
             firstUnfinished = Math.min(firstUnfinished, message.offset);
           }
         });
-    if (readsLetters(waiter) || waitsForNextCommit(waiter) || looksUpTarget(waiter)) {
+    if (readsLetters(waiter) || waitsForNextCommit(waiter) || looksUpRedrive(waiter)) {
       return Step.READING;
     }
     for (int i = 0; i < messages.length; i++) {
@@ -156,8 +162,8 @@ final class MessageAcks implements Acks {
       }
       var letter = letters.get(messages[i].offset);
       if (becomesLetter(messages[i]) && (letter == null || letter.count() == 0)) {
-        verdicts[i] = AckVerdict.NOT_FILED;
-      } else if (status(i) == AckStatus.COMPLETED) {
+        verdicts[i] = AckVerdict.NOT_FILED; // Refused: no room for the letter, or it is deleted.
+      } else if (status(i) == AckStatus.COMPLETED) { // Another ack may fail the same message.
         boolean wins = status(deciding.get(messages[i])) == AckStatus.COMPLETED;
         verdicts[i] = wins ? AckVerdict.DONE : AckVerdict.CONTRADICTED;
       }
@@ -170,7 +176,7 @@ final class MessageAcks implements Acks {
     var offsets = new TreeSet<Long>();
     var byKey = new ArrayList<Integer>(0);
     for (int i = 0; i < messages.length; i++) {
-      long offset = batch.items.get(i).offset();
+      long offset = batch.items.get(i).offset(); // -1 if the ack has only a key.
       boolean mayBeInRow =
           offset >= 0 ? cursor.offloaded().contains(offset) : !notInRows.get(i) && isNotInMemory(i);
       if (mayBeInRow && !isOver(leaseIds[i], now)) {
@@ -197,7 +203,7 @@ final class MessageAcks implements Acks {
     return cursor.open.withKey(batch.keys[index], -1) == null;
   }
 
-  /** Whether a lease holds no message here any more; false for a null lease. */
+  /** Whether a lease has expired, or holds no message here any more; false for a null lease. */
   private boolean isOver(UUID leaseId, long now) {
     var ofLease = leaseId == null ? null : cursor.open.anyOf(leaseId);
     return leaseId != null && (ofLease == null || !ofLease.isHeld(now));
@@ -228,7 +234,7 @@ final class MessageAcks implements Acks {
     var name = new Name(leaseId, key);
     var last = named.get(name);
     if (last == null && named.containsKey(name)) {
-      return null;
+      return null; // An earlier ack with this name has found nothing.
     }
     var message = last;
     do {
@@ -239,13 +245,13 @@ final class MessageAcks implements Acks {
               : cursor.open.withKey(leaseId, key, above);
     } while (message != null && !mayActOn(message, leaseId, now));
     named.put(name, message == null ? last : message);
-    return message == null ? last : message;
+    return message == null ? last : message; // Surplus acks go to the last message found.
   }
 
   private boolean mayActOn(OpenMessage message, UUID leaseId, long now) {
-    var accepted = batch.unnamed.accepted();
+    var accepted = batch.unnamed.accepted(); // The leases that its transaction requires, if any.
     if (leaseId == null && accepted.isEmpty()) {
-      return message.wasDelivered();
+      return message.wasDelivered(); // An ack without any lease acts in every state.
     }
     return message.isHeld(now)
         && (leaseId == null ? accepted.contains(message.leaseId) : leaseId.equals(message.leaseId));
@@ -256,7 +262,7 @@ final class MessageAcks implements Acks {
     var key = batch.keys[index];
     long offset = batch.items.get(index).offset();
     var atOffset = offset < 0 ? cursor.open.withKey(key, -1) : cursor.open.at(offset);
-    if (atOffset != null) {
+    if (atOffset != null) { // It is open, but the ack has the wrong lease or key, or is too early.
       boolean unseen = leaseIds[index] == null && !atOffset.wasDelivered();
       return atOffset.hasKey(key) && !unseen ? AckVerdict.NOT_HELD : AckVerdict.UNKNOWN;
     }
@@ -266,38 +272,40 @@ final class MessageAcks implements Acks {
     if (offset < 0 && lookup == null) {
       return null;
     }
-    long found = offset < 0 ? lookup.resolve(key, cursor.passed(), true) : offset;
+    long found = offset < 0 ? lookup.resolve(key, cursor.passed(), /* leased= */ true) : offset;
     if (found >= 0 && cursor.offloaded().contains(found)) {
       return AckVerdict.NOT_HELD;
     }
     if (found == AckRules.BELOW_CURSOR || (found >= 0 && found <= cursor.passed())) {
+      // The message is completed: completing it again succeeds, and any other status is refused.
       return status(index) == AckStatus.COMPLETED ? AckVerdict.DONE_BEFORE : AckVerdict.TOO_LATE;
     }
+    // Both are refusals: there is no such message, or it has not been delivered yet.
     return found == AckRules.UNKNOWN ? AckVerdict.UNKNOWN : AckVerdict.BEYOND_LEASE;
   }
 
-  /** Applies the rules for a leased range to a range of only this message. */
+  /** Decides on retry or giving up, by the rules for a leased range with only this message. */
   private AckRules.Decision decide(OpenMessage message) {
     var options = cursor.options();
-    var call = batch.items.get(deciding.get(message)).call();
+    var call = batch.items.get(deciding.get(message)).call(); // Null unless a target was called.
     boolean usesNoRetry =
         failsWithItsBatch(message)
             || (fate(message) == AckStatus.FAILED
                 && TargetRules.usesNoRetry(options.target(), targets.backoff(), call));
     var before =
         new AckRules.Before(
-            message.offset - 1,
-            true,
-            message.offset,
-            message.failures,
+            /* committed= */ message.offset - 1,
+            /* leased= */ true,
+            /* leaseEnd= */ message.offset,
+            /* retries= */ message.failures,
             options.retryLimit(),
             options.deadLetters(),
-            options.countsDeliveries() && !usesNoRetry);
+            options.countsDeliveries() && !usesNoRetry); // Only then does RETRY count as a failure.
     var statuses = new AckStatus[] {usesNoRetry ? AckStatus.RETRY : fate(message)};
     return AckRules.decide(before, new long[] {message.offset}, statuses);
   }
 
-  /** A message's status; a {@code retry} behind an unfinished one in order is only given back. */
+  /** The deciding status. In order, a {@code retry} behind an unfinished message is given back. */
   private AckStatus fate(OpenMessage message) {
     var status = status(deciding.get(message));
     return status == AckStatus.RETRY && message.offset > firstUnfinished
@@ -313,7 +321,7 @@ final class MessageAcks implements Acks {
     return hasUnblamed
         && (cursor.options().retryLimit() > 0 || fate(message) != AckStatus.FAILED)
         && countsAsFailure(message)
-        && cursor.singlesOut()
+        && cursor.singlesOut() // Not in an SQS queue.
         && batch.failedBatches.contains(batch.items.get(deciding.get(message)), message.leaseSize);
   }
 
@@ -325,17 +333,17 @@ final class MessageAcks implements Acks {
 
   private boolean becomesLetter(OpenMessage message) {
     return status(deciding.get(message)) != AckStatus.COMPLETED
-        && decide(message).deadLetter() >= 0;
+        && decide(message).deadLetter() >= 0; // Its offset, or -1 for none.
   }
 
   /** Finds the SQS dead-letter queue's partition; only once, or a transaction might never end. */
-  private boolean looksUpTarget(WriterCommand<?> waiter) {
-    if (letters.isEmpty() || hasLookedUpTarget) {
+  private boolean looksUpRedrive(WriterCommand<?> waiter) {
+    if (letters.isEmpty() || hasLookedUpRedrive) {
       return false;
     }
-    hasLookedUpTarget =
+    hasLookedUpRedrive =
         deadLetters.looksUpTarget(cursor, DeadLetterFiling.policyOf(cursor), waiter::resume);
-    return hasLookedUpTarget;
+    return hasLookedUpRedrive;
   }
 
   /** Collects the messages that become dead letters; true when the command waits for a read. */
@@ -377,7 +385,7 @@ final class MessageAcks implements Acks {
         offsets,
         found -> {
           found.forEach(this::keep);
-          if (found.size() < offsets.size() && hasLetterCapacity()) {
+          if (found.size() < offsets.size() && hasLetterCapacity()) { // A read may stop short.
             read(waiter, offsets.subList(found.size(), offsets.size()));
           } else {
             waiter.resume();
@@ -391,7 +399,7 @@ final class MessageAcks implements Acks {
     share.resize(letterBytes);
   }
 
-  /** Whether another dead letter fits. A tenant's concurrent acks share one memory budget. */
+  /** Whether another letter fits. Beyond a small size, a tenant's calls share one heap budget. */
   private boolean hasLetterCapacity() {
     return letterBytes < DEAD_LETTER_BYTES_MAX
         && letters.size() < Limits.BATCH_MAX
@@ -417,8 +425,8 @@ final class MessageAcks implements Acks {
   public AckOutcome[] apply() {
     reportCalls();
     long now = commit.nowMicros();
-    var filed = new boolean[messages.length];
-    var heldBy = new UUID[messages.length];
+    var filed = new boolean[messages.length]; // The ack's message becomes a dead letter.
+    var heldBy = new UUID[messages.length]; // The response says whether this lease has ended here.
     for (int i = 0; i < messages.length; i++) {
       filed[i] = verdicts[i] == AckVerdict.DONE && becomesLetter(messages[i]);
       heldBy[i] =
@@ -439,7 +447,7 @@ final class MessageAcks implements Acks {
             fail(message, item);
           }
         });
-    cursor.group.acknowledged();
+    cursor.group.acknowledged(); // Notes that the group has an active consumer.
     cursor.settle();
     var outcomes = new AckOutcome[messages.length];
     for (int i = 0; i < outcomes.length; i++) {
@@ -449,7 +457,7 @@ final class MessageAcks implements Acks {
     return outcomes;
   }
 
-  /** Applies the outcomes of a target's calls, which the deliverer sends with their messages. */
+  /** Tells the target's health how the proxy's calls have ended, which it sends with its acks. */
   private void reportCalls() {
     for (int i = 0; i < messages.length && !batch.inTransaction; i++) {
       var item = batch.items.get(i);
@@ -465,8 +473,8 @@ final class MessageAcks implements Acks {
   private void giveBack(OpenMessage message, AckItem item) {
     boolean wasCalled = item.call() != null && message.state() == State.LEASED;
     var outcome = wasCalled ? item.call().outcome() : TargetCall.Outcome.NONE;
-    if (outcome == TargetCall.Outcome.CUT) {
-      cursor.cut(message, item.backoffMs(Integer.MAX_VALUE));
+    if (outcome == TargetCall.Outcome.CUT) { // The handler may still run, so the lease stays.
+      cursor.cut(message, item.backoffMs(Integer.MAX_VALUE)); // The ack has the call's time left.
       return;
     }
     boolean holdsUpOthers = !cursor.keepsOrder() && cursor.pending() > 1;
@@ -489,30 +497,30 @@ final class MessageAcks implements Acks {
   private void fail(OpenMessage message, AckItem item) {
     var error = item.error();
     var decision = decide(message);
-
     long offset = message.offset;
-    long now = commit.nowMicros();
-    errors.failed(cursor, offset, decision.committed() == offset ? null : error);
+    boolean isGivenUp = decision.committed() == offset;
+    errors.failed(cursor, offset, isGivenUp ? null : error); // Counts it; null keeps no text.
     if (decision.deadLetter() >= 0) {
       var cause = Objects.requireNonNullElse(error, AckBatch.RETRIES_EXHAUSTED);
       deadLetters.file(cursor, letters.get(offset), offset, cause, message.failures);
     }
-    if (decision.committed() == offset) {
+    if (isGivenUp) {
       cursor.close(message);
       return;
     }
-    long delayMicros = item.backoffMs(backoffMs(message, item)) * 1_000;
+    long delayMicros = item.backoffMs(backoffMs(message, item)) * 1_000; // The ack's own wins.
     message.alone |= comesAlone(message, item, decision.retries());
     message.failures = decision.retries();
     message.unanswered = 0;
     var state = delayMicros == 0 ? State.VISIBLE : State.WAITING;
-    cursor.place(message, state, null, delayMicros == 0 ? 0 : now + delayMicros);
+    cursor.place(message, state, null, delayMicros == 0 ? 0 : commit.nowMicros() + delayMicros);
   }
 
   /**
-   * Whether a failed message is delivered alone from now on, because its consumer may fail several
-   * messages for one of them. A consumer that does so by partition shows it only by the pattern of
-   * its request, which is weak evidence, and so costs only the last attempt a pop of its own.
+   * Whether a failed message comes alone from now on, because its consumer may fail several
+   * messages for one of them. That is assumed if the request completes nothing. If it fails several
+   * and completes none only in this partition, that is weak evidence, and just the last try is
+   * alone.
    */
   private boolean comesAlone(OpenMessage message, AckItem item, int failures) {
     if (item.retriesPerMessage() || !countsAsFailure(message) || !cursor.singlesOut()) {
@@ -527,6 +535,6 @@ final class MessageAcks implements Acks {
     return item.call() == null
         ? cursor.options().retryDelayMs(message.deliveries)
         : TargetRules.backoffMs(
-            cursor.options(), message.deliveries, commit.nowMicros() + message.offset);
+            cursor.options(), message.deliveries, /* seed= */ commit.nowMicros() + message.offset);
   }
 }

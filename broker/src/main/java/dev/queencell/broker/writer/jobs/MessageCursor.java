@@ -35,57 +35,52 @@ import java.util.function.Consumer;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A consumer group's position in one partition of a queue with a lease for each message. It holds
- * the highest offset that was handed out, and the uncompleted (<em>open</em>) messages up to there.
- * Open messages that wait long may leave memory, see {@link OffloadedMessages}. Up to {@link
- * #committed} it needs none of the partition's stored messages.
+ * A consumer group's position in one partition of a queue with a lease for each message. Its open
+ * messages are in memory ({@link #open}), or only in rows ({@link #deferred}, {@link
+ * #redeliveries}). The superclass holds the committed offset, and counts the {@code undelivered}
+ * (new) and the {@code pending} (new or open) messages.
  *
  * <p>In a {@code shared} queue any number of consumers work on a partition at once, and
  * redeliveries take turns with new messages ({@link DueMessages}). In an {@code ordered} queue no
  * message is delivered while an earlier one is leased or waits.
  *
- * <p>Call {@link #settle} after the last change of open messages. {@link CursorSchedule} sets the
- * one wakeup, {@link CursorSeek} decides seeks, and {@link StoredMessageCursor} stores the open
- * messages.
+ * <p>{@link #add}, {@link #place} and {@link #close} change a message and its row; {@link #keep}
+ * and {@link #release} only move it into and out of memory. Call {@link #settle} after the last
+ * change. {@link CursorSchedule} plans the one wakeup, {@link CursorSeek} decides seeks, and {@link
+ * StoredMessageCursor} stores the open messages. They use this class's fields directly.
  */
 final class MessageCursor extends GroupCursor {
   static final long MICROS = 1_000_000;
 
-  OpenMessages open = OpenMessages.NONE;
+  OpenMessages open = OpenMessages.NONE; // NONE is shared and empty; keep() replaces it.
 
-  /** No new message is due before this time; 0 when nothing is known. */
+  /** Pops take no new message before this time, when the wakeup resets it; 0 for no such wait. */
   long headDueMicros;
 
-  /** {@link MessageTimeouts} is reading messages of this cursor, and starts no second read. */
-  boolean awaitsRead;
+  boolean awaitsRead; // MessageTimeouts is reading messages here, and starts no second read.
 
-  /** {@link MessageTimeouts} handles passed deadlines in a later commit, without a wakeup. */
-  boolean overdue;
+  boolean overdue; // MessageTimeouts handles passed deadlines in a later commit, without a wakeup.
 
-  /** New messages wait for capacity in the {@link OpenBudget}. */
-  private boolean isAtOpenLimit;
+  private boolean isAtOpenLimit; // New messages wait for capacity in the OpenBudget.
 
-  /** No waiting message is deferred before this time, after a refusal or a load. */
+  /** No waiting message in memory is deferred before this time, after a refusal or a load. */
   long defersFromMicros;
 
   // The offloaded messages. NONE is shared: add only through deferred() and redeliveries().
   DeferredMessages deferred = DeferredMessages.NONE;
   OffloadedRedeliveries redeliveries = OffloadedRedeliveries.NONE;
 
-  /** When the visible messages are offloaded; the largest number while there are none. */
+  /** When the visible messages that no pop has taken are offloaded; never while there are none. */
   long offloadsAtMicros = Long.MAX_VALUE;
 
-  /** Null until the queue has had a message with a delay. */
-  LookAhead lookAhead;
+  LookAhead lookAhead; // Null until the queue has had a message with a delay.
 
-  /** Where the cursor stood before its {@link LookAhead} moved it; else the largest number. */
+  /** What {@link #passed} was before the {@link LookAhead} moved it; none once a pop has passed. */
   long beforeLookAhead = Long.MAX_VALUE;
 
-  /** Whose turn it is among the {@link DueMessages}. */
-  Turns turns = Turns.START;
+  Turns turns = Turns.START; // Whose turn it is among the DueMessages.
 
-  /** The highest offset that was delivered or set aside, see {@link #passed}. */
-  long handedOut = -1;
+  long handedOut = -1; // The highest offset that was delivered or set aside; see passed().
 
   /** The messages whose rows the open commit inserts, updates or deletes. */
   private List<OpenMessage> unwritten = List.of();
@@ -93,11 +88,9 @@ final class MessageCursor extends GroupCursor {
   PartitionRate rate = PartitionRate.UNUSED;
   private Wakeups.Wakeup<Runnable> wakeup;
 
-  /** The time of the one wakeup; the largest number without one. */
-  long wakeupMicros = Long.MAX_VALUE;
+  long wakeupMicros = Long.MAX_VALUE; // The time of the wakeup, if there is one.
 
-  /** The {@link #heldBytes} that the memory accounting has been charged. */
-  private int chargedBytes;
+  private int chargedBytes; // The heldBytes() that the queue's heap account has been charged.
 
   private final boolean ordered;
   private final OpenCommit commit;
@@ -167,7 +160,7 @@ final class MessageCursor extends GroupCursor {
     return !keepsOrder() && options().sqs() == null;
   }
 
-  /** Whether long-open messages get copies; in order, that would free no later segment. */
+  /** Whether stragglers get copies. That frees nothing in order, or if completed messages stay. */
   boolean copiesStragglers() {
     return !ordered && partition.queue.retention().completedSeconds() > 0;
   }
@@ -188,19 +181,19 @@ final class MessageCursor extends GroupCursor {
     return commit.timeline().ageFrom(createdAtMicros);
   }
 
-  /** When a message expires by age. Retention misses a message whose segment is gone. */
+  /** When a message reaches the queue's maximum age. Retention expires segments, but no copies. */
   long expiryMicros(long createdAtMicros) {
     int seconds = partition.queue.retention().allSeconds();
     return seconds == 0 ? Long.MAX_VALUE : ageFrom(createdAtMicros) + seconds * MICROS;
   }
 
-  /** When a single message is due by its delay; a backoff does not count. */
+  /** When a copy's message is due by its own delay and the queue's; a backoff does not count. */
   long dueMicros(Segment content) {
     return Visibility.dueMicros(
         ageFrom(content.createdAtMicros()), content.frames(), 0, Visibility.delayMicros(options()));
   }
 
-  /** When the first new message is due; 0 when no look-ahead has seen it. */
+  /** When the look-ahead found the head to be due, or 0. Unlike headDueMicros, it stops no pop. */
   long firstNewDueMicros() {
     return lookAhead == null ? 0 : lookAhead.headDueMicros();
   }
@@ -227,7 +220,7 @@ final class MessageCursor extends GroupCursor {
   /** Moves the committed offset up to the first open message that still needs its segment. */
   private void advance() {
     var first = open.after(committed());
-    while (first != null && first.copyBytes > 0) {
+    while (first != null && first.copyBytes > 0) { // A message with a copy needs no segment.
       first = open.after(first.offset);
     }
     long needed = first == null ? passed() + 1 : first.offset;
@@ -261,13 +254,13 @@ final class MessageCursor extends GroupCursor {
   @Override
   protected boolean needs(Segment segment) {
     var first = open.after(segment.base() - 1);
-    return super.needs(segment)
+    return super.needs(segment) // It has new messages.
         || (first != null && first.offset < segment.end())
         || redeliveries.firstFrom(segment.base()) < segment.end();
   }
 
   boolean wasDelivered() {
-    return revision() > 0 || dirty();
+    return revision() > 0 || dirty(); // The cursor has a row, or is about to get its first.
   }
 
   @Override
@@ -280,15 +273,15 @@ final class MessageCursor extends GroupCursor {
   @Override
   public long deliverable() {
     long messages = due().isNextInMemory() ? open.visible.size() : 0;
-    if (!isAtOpenLimit) {
-      messages +=
-          redeliveries.count > 0 && (!ordered || due().anyInOrder()) ? redeliveries.count : 0;
+    if (!isAtOpenLimit) { // All others must be loaded or opened first, which takes capacity.
+      boolean mayRedeliver = redeliveries.count > 0 && (!ordered || due().anyInOrder());
+      messages += mayRedeliver ? redeliveries.count : 0;
       messages += deferred.dueCount() + (headDueMicros == 0 && admitsNew() ? undelivered() : 0);
     }
     return Math.min(messages, concurrencyLeft());
   }
 
-  /** Whether new messages may follow, once those {@link DueMessages#inOrder} are taken. */
+  /** Whether new messages may follow the visible ones; in order, only if all others are visible. */
   boolean admitsNew() {
     return !offloaded().anyBeforeNew() && (!ordered || open.visible.size() == open.size());
   }
@@ -328,13 +321,13 @@ final class MessageCursor extends GroupCursor {
     return pending() > processing() && (lacksCapacity() || usedUp || concurrencyLeft() == 0);
   }
 
-  /** Whether the bound of open messages holds messages back, also between two tries. */
+  /** Whether the budget holds messages back, even if no pop has just run into the open limit. */
   private boolean lacksCapacity() {
     return isAtOpenLimit()
-        || (headDueMicros != 0 && defers() && budget.isFull(group))
-        || (group.terms() != null
+        || (headDueMicros != 0 && defers() && budget.isFull(group)) // A job can't be deferred.
+        || (group.terms() != null // Null until a pop has brought the limits.
             && undelivered() + deferred.dueCount() > 0
-            && budget.available(group, group.terms(), 0) == 0);
+            && budget.available(group, group.terms(), /* redelivering= */ 0) == 0);
   }
 
   @Override
@@ -343,12 +336,12 @@ final class MessageCursor extends GroupCursor {
   }
 
   void setAtOpenLimit(boolean waits) {
-    group.atOpenLimit(Boolean.compare(waits, isAtOpenLimit));
+    group.atOpenLimit(Boolean.compare(waits, isAtOpenLimit)); // Adds 1, 0 or -1 to a count.
     isAtOpenLimit = waits;
   }
 
   void retryAtOpenLimit() {
-    budget.endWaitAtLimit(this);
+    budget.endWaitAtLimit(this); // The next pop finds out whether there is capacity.
   }
 
   boolean mayLoad() {
@@ -356,8 +349,8 @@ final class MessageCursor extends GroupCursor {
   }
 
   /**
-   * Whether a request may lease a message again, or make it wait. Requests load messages whatever
-   * the budget says, and only visible ones leave memory, so those stay so while it is overdrawn.
+   * Whether a request may lease a message again, or make it wait. Requests load messages beyond the
+   * budget, and visible ones can always be offloaded again, so they stay so while it is overdrawn.
    */
   boolean mayHide(OpenMessage message) {
     return message.state() != State.VISIBLE || !budget.isOverdrawn(group);
@@ -383,7 +376,7 @@ final class MessageCursor extends GroupCursor {
     open.add(message);
     list(message);
     budget.opened(this);
-    partition.queue.copied(message.copyBytes);
+    partition.queue.copied(message.copyBytes); // The queue sums up the bytes of all copies.
   }
 
   /** Gives an open message another state, lease or due time. */
@@ -395,7 +388,7 @@ final class MessageCursor extends GroupCursor {
     message.become(state);
     message.leaseId = leaseId;
     message.dueMicros = dueMicros;
-    message.deferred = false;
+    message.deferred = false; // The rewritten row is an ordinary one again.
     message.holder = state == State.LEASED ? message.holder : null;
     list(message);
     changed(message);
@@ -438,7 +431,7 @@ final class MessageCursor extends GroupCursor {
   /** Enters a message into the indexes and counts of its state; {@link #unlist} undoes that. */
   private void list(OpenMessage message) {
     if (message.state() == State.LEASED) {
-      if (open.anyOf(message.leaseId) == null) {
+      if (open.anyOf(message.leaseId) == null) { // The lease's first message in this partition.
         leases.add(message.leaseId, message.holder, this);
       }
       budget.leased(this, 1);
@@ -458,7 +451,7 @@ final class MessageCursor extends GroupCursor {
     } else if (message.state() == State.WAITING
         && message.deferred
         && deferred != DeferredMessages.NONE) {
-      // The row was loaded before its time, and may have hidden the next row from the last review.
+      // Its row still said deferred, so the last search for the next due row may have ended there.
       deferred.reviewSoon();
     }
   }
@@ -466,7 +459,7 @@ final class MessageCursor extends GroupCursor {
   void changed(OpenMessage message) {
     if (unwritten.isEmpty()) {
       unwritten = new ArrayList<>();
-      markDirty();
+      markDirty(); // The commit calls written() when it closes.
     }
     if (!message.dirty) {
       message.dirty = true;
@@ -530,7 +523,7 @@ final class MessageCursor extends GroupCursor {
 
   @Override
   protected void addCopiedOffsets(Roaring64NavigableMap offsets) {
-    open.below(partition.firstOffset()).forEach(offsets::addLong);
+    open.below(partition.firstOffset()).forEach(offsets::addLong); // Their segments are gone.
     offloaded().addOffsetsTo(offsets);
   }
 
@@ -552,7 +545,7 @@ final class MessageCursor extends GroupCursor {
     advance();
     charge();
     long at = new CursorSchedule(this).planNext();
-    if (at < wakeupMicros) {
+    if (at < wakeupMicros) { // A wakeup that comes too early does no harm, so it is left alone.
       Wakeups.cancel(wakeup);
       wakeupMicros = at;
       wakeup = timeouts.wakeupAt(at, this, this::onWakeup);
@@ -566,7 +559,7 @@ final class MessageCursor extends GroupCursor {
   @Override
   public void followHead() {
     if (options().delaysMessages()) {
-      settle();
+      settle(); // There may be a new head, for which the look-ahead needs a wakeup.
     } else {
       markReady();
     }
@@ -576,7 +569,7 @@ final class MessageCursor extends GroupCursor {
   public void endFetch() {
     super.endFetch();
     if (lookAhead != null) {
-      settle();
+      settle(); // The look-ahead has paused during the read, and needs a wakeup again.
     }
   }
 
@@ -605,22 +598,23 @@ final class MessageCursor extends GroupCursor {
     long now = nowMicros();
     long wished = now + seconds * MICROS;
     int renewed = 0;
-    long earliest = Long.MAX_VALUE;
+    long earliestNanos = Long.MAX_VALUE;
     for (var message : open.of(leaseId)) {
       if (message.isHeld(now)) {
         if (wished > message.dueMicros) {
           place(message, State.LEASED, leaseId, wished);
         }
         renewed++;
-        earliest = Math.min(earliest, (message.dueMicros - now) * 1_000);
+        earliestNanos = Math.min(earliestNanos, (message.dueMicros - now) * 1_000);
       }
     }
-    return new Renewal(renewed, earliest);
+    return new Renewal(renewed, earliestNanos);
   }
 
   @Override
   public void giveBack(UUID leaseId, long popNumber) {
     for (var message : open.of(leaseId)) {
+      // Pops may share a lease id. The caller's 0 means any pop, and the message's an unknown one.
       if (popNumber == 0 || message.popNumber == 0 || message.popNumber == popNumber) {
         giveBack(message);
       }
@@ -637,7 +631,7 @@ final class MessageCursor extends GroupCursor {
     place(message, State.VISIBLE, null, 0);
     if (options().partitionRate() > 0) {
       rate = rate.minus(options(), message.leasedAtMicros);
-      endSuspension();
+      endSuspension(); // The refund may have ended a wait for the rate.
     }
   }
 
@@ -676,19 +670,19 @@ final class MessageCursor extends GroupCursor {
     var move = CursorSeek.of(this, newCommitted, seek);
     handedOut = move.handedOut();
     List.copyOf(open.all()).forEach(message -> apply(move, message));
-    offloaded().close(move, offset -> !closeUnwritten(offset));
-    seekTo(Math.min(committed(), handedOut));
+    offloaded().close(move, /* hasRow= */ offset -> !closeUnwritten(offset));
+    seekTo(Math.min(committed(), handedOut)); // Only back; settle() moves it forward.
     beforeLookAhead = Long.MAX_VALUE;
     lookAnew();
   }
 
   /** Applies a seek that skips nothing to one message in memory. */
   void seek(OpenMessage message, Seek seek) {
-    apply(new CursorSeek(seek, handedOut, partition.firstOffset(), false), message);
+    apply(new CursorSeek(seek, handedOut, partition.firstOffset(), /* skips= */ false), message);
   }
 
   private void apply(CursorSeek move, OpenMessage message) {
-    if (move.repeats(message)) {
+    if (move.repeats(message)) { // Its segment is gone, so it can't come again as a new message.
       message.forgetDeliveries();
       place(message, State.VISIBLE, null, 0);
     } else if (move.closes(message)) {
@@ -710,7 +704,7 @@ final class MessageCursor extends GroupCursor {
   /** After retention or new options: closes messages that have neither segment nor copy. */
   @Override
   public void reconsider() {
-    var message = open.after(committed());
+    var message = open.after(committed()); // Those up to there have copies.
     while (message != null && message.offset < partition.firstOffset()) {
       close(message);
       message = open.after(message.offset);
@@ -729,7 +723,7 @@ final class MessageCursor extends GroupCursor {
 
   @Override
   public void discard() {
-    retire();
+    retire(); // Sets gone(), so that no pending read or wakeup revives the cursor.
     budget.endWaitAtLimit(this);
     for (var message : List.copyOf(open.all())) {
       release(message);
@@ -747,8 +741,8 @@ final class MessageCursor extends GroupCursor {
 
   @Override
   public CursorRow toRow() {
-    long deferredAhead = beforeLookAhead == Long.MAX_VALUE ? -1 : beforeLookAhead + 1;
-    var state = new MessageState(passed(), deferredAhead, turns);
+    long firstDeferredAhead = beforeLookAhead == Long.MAX_VALUE ? -1 : beforeLookAhead + 1;
+    var state = new MessageState(passed(), firstDeferredAhead, turns);
     return CursorRow.ofMessages(partition.id, group.id, revision(), committed(), state);
   }
 

@@ -36,7 +36,10 @@ import java.util.stream.LongStream;
  * <p>While {@linkplain DueMessages#returned returned} messages are due, they get half of the offer.
  * The selection stays within the pop's batch, the partition's concurrency and rate, and the limit
  * of open messages ({@link OpenBudget}). If it needs a message that is not in memory, it starts a
- * read, and the pop makes a new offer afterwards. Nothing is leased before {@link #take}.
+ * read, and the pop makes a new offer afterwards.
+ *
+ * <p>The {@link Basket} collects the offers of all partitions that the pop tries, until it is full
+ * or closed. A pop that must wait for a read drops them, so nothing is leased before {@link #take}.
  */
 final class MessageOffer implements Basket.Offer {
   /** A cold read fetches at least this many messages, because the next pops will want them. */
@@ -45,10 +48,10 @@ final class MessageOffer implements Basket.Offer {
   /** The wait before a retry, when the budget is too full to set a delayed message aside. */
   private static final long NO_CAPACITY_MICROS = MessageCursor.MICROS;
 
-  /** A redelivered message at this index of its segment or beyond gets a copy of its frame. */
+  /** A redelivered message at this index of its segment or beyond gets a segment of its own. */
   private static final int WALK_FRAMES_MAX = 64;
 
-  /** Messages that are loaded ahead for the next pops, while half of the budget is free. */
+  /** Messages that are loaded for the next pops, while the tenant may open more than it holds. */
   private static final int LOAD_AHEAD_MESSAGES = 32;
 
   private final MessageCursor cursor;
@@ -57,10 +60,10 @@ final class MessageOffer implements Basket.Offer {
   private final ColdReader reader;
   private final OpenBudget budget;
   private final MessageTimeouts timeouts;
-  private final Visibility visible;
-  private final boolean autoAck;
+  private final Visibility visible; // Applies the queue's delay and ttl at the pop's time.
+  private final boolean autoAck; // The pop completes its messages at once, and so opens none.
 
-  private final List<Piece> pieces = new ArrayList<>(1);
+  private final List<Piece> pieces = new ArrayList<>(1); // The offer.
 
   /** New messages that are not due, and will wait in memory. */
   private final List<OpenMessage> setAside = new ArrayList<>(0);
@@ -74,36 +77,29 @@ final class MessageOffer implements Basket.Offer {
   /** The segments used so far, which must stay in memory during a further read. */
   private final List<Segment> seen = new ArrayList<>(1);
 
-  /** How many more messages the offer may hold. */
-  private int left;
+  private int left; // How many more messages the offer may hold.
 
   /** The part of {@link #left} that is kept for the kind of message whose turn is next. */
   private int reserved;
 
-  /** How many more messages may be opened. */
-  private int openingsLeft;
+  private int openingsLeft; // How many more messages may be opened.
 
-  /** The offset of the first new message that the offer does not cover. */
-  private long next;
+  private long next; // The offset of the first new message that the offer does not cover.
 
   /** Jobs that only seemed due, as a wrong clock made a downtime look longer; with their times. */
   private final Map<OpenMessage, Long> tooEarly = new LinkedHashMap<>();
 
-  /** The offer ends before a new message, to be tried again at this time; else 0. */
-  private long headDueMicros;
+  private long headDueMicros; // When a head that has ended the offer is tried again; else 0.
 
-  /** The limit of open messages has ended the selection. */
-  private boolean isAtOpenLimit;
+  private boolean isAtOpenLimit; // The limit of open messages has ended the selection.
 
-  /** The messages in the offer that were due in order. */
-  private int inOrderCount;
+  private int inOrderCount; // The messages in the offer that were due in order.
 
   // The number of returned messages in the offer, and the offset of the last one that was added.
   private int returnedCount;
   private long lastReturned;
 
-  /** The limit of open messages keeps the message whose turn it is from being loaded. */
-  private boolean cannotLoad;
+  private boolean cannotLoad; // The open limit keeps the next message from being loaded.
 
   /** One selected message with the segment that holds it; a new one is not open yet. */
   private record Piece(OpenMessage message, Segment segment, boolean isNew) {}
@@ -141,18 +137,18 @@ final class MessageOffer implements Basket.Offer {
     }
     left = Math.min(basket.wanted(), Math.min(cursor.concurrencyLeft(), cursor.rateLeft()));
     if (cursor.keepsOrder() && basket.request.terms().isForTarget()) {
-      // The deliverer makes a pop's calls at the same time.
+      // The proxy calls the target with all messages of a pop at once, which would break the order.
       left = Math.min(left, 1);
     }
     if (left == 0 || timeouts.redrives(cursor, basket.request.terms().redrive(), left)) {
-      return;
+      return; // A redrive is a read, after which the pop tries again.
     }
     if (cursor.deferred.dueCount() == 1
         && !due.anyInOrder()
         && !cursor.isAtOpenLimit()
         && wantsMore()
         && (autoAck || available() > 0)) {
-      cursor.deferred().loadIfOnlyDue();
+      cursor.deferred().loadIfOnlyDue(); // Spares the pop a read: memory has the first due row.
     }
     finish(due.anyReturned() ? addInTurns() : addOthers());
   }
@@ -183,7 +179,7 @@ final class MessageOffer implements Basket.Offer {
     if (end == End.GO_ON
         && !cursor.isAtOpenLimit()
         && cursor.deferred.dueCount() > 0
-        && !due.isFirstDeferredReturned()) {
+        && !due.isFirstDeferredReturned()) { // Else addReturned() loads them.
       end = loadDeferred();
     }
     return end == End.GO_ON && mayTakeNew() ? addNew() : end;
@@ -191,7 +187,8 @@ final class MessageOffer implements Basket.Offer {
 
   /** Adds returned messages. A further call goes on where this one stops. */
   private End addReturned() {
-    // When their turn has come, deferred ones are loaded even if others could fill the pop.
+    // Once untilLoad returned messages are served, deferred ones are loaded even if others could
+    // fill the pop. Otherwise they are loaded only below, for a pop that is still short.
     if (returnedCount == 0 && cursor.turns.untilLoad() == 0 && loadsDeferredReturned()) {
       return End.READING;
     }
@@ -206,8 +203,8 @@ final class MessageOffer implements Basket.Offer {
 
   /** Hands the offer to the basket; an empty one still moves the cursor over what it set aside. */
   private void finish(End end) {
-    // A cursor that waits at the open limit is not ready for its offloaded messages. The plan's
-    // limit must not hold back those, so with them it waits only after an empty offer.
+    // A cursor that waits at the open limit gets no turn for its offloaded redeliveries. The plan's
+    // limit must not hold those back, so a cursor that has some waits only after an empty offer.
     isAtOpenLimit =
         pieces.isEmpty()
             ? isAtOpenLimit || cannotLoad
@@ -215,10 +212,10 @@ final class MessageOffer implements Basket.Offer {
     if (end == End.READING) {
       cursor.settle();
     } else if (pieces.isEmpty()) {
-      reader.drop(cursor);
+      reader.drop(cursor); // Frees the segments that were read for the cursor.
       pass();
     } else {
-      // The offer may never be taken, and then nothing settles the cursor.
+      // The cursor's heap may have changed, and nothing settles it if the offer is dropped.
       cursor.charge();
       basket.offer(this);
     }
@@ -232,14 +229,14 @@ final class MessageOffer implements Basket.Offer {
     for (int i = 0; i < added; i++) {
       offsets.nextLong();
     }
-    var walk = new Segment.Walk();
+    var walk = new Segment.Walk(); // Finds ascending frames without scanning anew for each.
     var end = End.GO_ON;
     while (end == End.GO_ON && offsets.hasNext()) {
       long offset = offsets.nextLong();
       var message = cursor.open.at(offset);
       end = message == null ? loadOffloaded(offset, offsets) : addAgain(message, walk);
     }
-    tooOld.forEach(cursor::close);
+    tooOld.forEach(cursor::close); // A further call must find only added ones to skip.
     tooOld.clear();
     tooEarly.forEach((message, dueMicros) -> cursor.place(message, State.WAITING, null, dueMicros));
     tooEarly.clear();
@@ -269,7 +266,7 @@ final class MessageOffer implements Basket.Offer {
       tooOld.add(message);
       return End.GO_ON;
     }
-    if (visible.ageFrom(segment) > segment.createdAtMicros()
+    if (visible.ageFrom(segment) > segment.createdAtMicros() // The clock was corrected since.
         && message.deliveries == 0
         && visible.delayEndMicros(segment, frame) > visible.nowMicros()) {
       tooEarly.put(message, visible.delayEndMicros(segment, frame));
@@ -277,9 +274,9 @@ final class MessageOffer implements Basket.Offer {
     }
     basket.count(frame.sizeBytes());
     if (!autoAck) {
-      basket.countLease(false);
+      basket.countLease(/* isNew= */ false);
     }
-    // The response would scan the segment from its start for each redelivered message.
+    // The response finds a message by scanning its segment, so one that lies deep is cut out of it.
     boolean near = message.offset - segment.base() < WALK_FRAMES_MAX;
     add(new Piece(message, near ? segment : walk.only(segment, message.offset), false));
     if (alone) {
@@ -307,6 +304,7 @@ final class MessageOffer implements Basket.Offer {
     }
   }
 
+  /** Reads the segments of the visible messages from one on, and completes the deleted ones. */
   private End readVisible(OpenMessage first) {
     var offsets = new ArrayList<Long>();
     var message = first;
@@ -347,14 +345,14 @@ final class MessageOffer implements Basket.Offer {
     return End.READING;
   }
 
-  /** Loads an offloaded message, and the offloaded ones that follow in its line. */
+  /** Loads an offloaded redelivery and those after it. Only the heap limits that, not the plan. */
   private End loadOffloaded(long first, PrimitiveIterator.OfLong following) {
     int available = budget.capacityToLoad(cursor.group) - basket.opening();
     cannotLoad = available <= 0 && !autoAck;
     if (cannotLoad || !wantsMore() || !readsMore()) {
       return End.STOP;
     }
-    var known = cursor.redeliveries.first();
+    var known = cursor.redeliveries.first(); // Memory has the row of only this one.
     if (pieces.isEmpty() && known.offset == first) {
       closeIfAlone(known);
     }
@@ -371,13 +369,13 @@ final class MessageOffer implements Basket.Offer {
     return End.READING;
   }
 
-  /** Holds the cursor while some of its messages are loaded from their rows. */
+  /** Keeps pops off the cursor while {@code rows} loads a number of messages and calls back. */
   private void load(BiConsumer<Integer, Runnable> rows, int available) {
     boolean isHalfFree = available - left > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES;
     int messages =
         Math.min(autoAck ? left : Math.min(left, available), READ_AHEAD_MESSAGES)
             + (isHalfFree ? LOAD_AHEAD_MESSAGES : 0);
-    budget.loading(cursor, messages);
+    budget.loading(cursor, messages); // Reserves their capacity during the read.
     cursor.beginFetch();
     rows.accept(
         messages,
@@ -390,9 +388,8 @@ final class MessageOffer implements Basket.Offer {
   // New messages.
 
   /**
-   * Whether the offer may go on to messages that were never delivered. A pop by name tries its
-   * partition even if that is not ready; without this check two such pops would alternate reads for
-   * ever.
+   * Whether the offer may go on to new messages. A pop that names its partition comes here even if
+   * the cursor is not ready; without this check two such pops would alternate reads for ever.
    */
   private boolean mayTakeNew() {
     return cursor.admitsNew() && !cursor.isAtOpenLimit() && cursor.headDueMicros == 0;
@@ -401,12 +398,12 @@ final class MessageOffer implements Basket.Offer {
   private End addNew() {
     openingsLeft = available();
     if (!autoAck && basket.coming() > 0 && openingsLeft <= basket.coming()) {
-      // Only the results of the pop's other reads can show whether any capacity is left.
+      // What is coming from the pop's other reads may use up the capacity; a later try will know.
       keepTurn();
       return End.STOP;
     }
-    if (wantsMore() && mayOpen() && next == cursor.nextWanted()) {
-      new ExpiredMessages(cursor, basket, reader).skip();
+    if (wantsMore() && mayOpen() && next == cursor.nextWanted()) { // The offer is at the head.
+      new ExpiredMessages(cursor, basket, reader).skip(); // Completes those past the ttl.
       if (cursor.fetching()) {
         return End.READING;
       }
@@ -434,7 +431,7 @@ final class MessageOffer implements Basket.Offer {
   }
 
   private void addNew(Segment segment) {
-    long hiddenMicros = visible.untilVisibleMicros(segment);
+    long hiddenMicros = visible.untilVisibleMicros(segment); // The queue's delay.
     if (hiddenMicros > 0) {
       headDueMicros = visible.nowMicros() + hiddenMicros;
       return;
@@ -443,7 +440,7 @@ final class MessageOffer implements Basket.Offer {
     frame.skip((int) (next - segment.base()));
     for (; wantsMore() && frame.next(); next++) {
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
-      message.dueMicros = visible.delayEndMicros(segment, frame);
+      message.dueMicros = visible.delayEndMicros(segment, frame); // Its own delay.
       if (message.dueMicros > visible.nowMicros()) {
         if (!setsAside(message, segment, frame)) {
           return;
@@ -455,11 +452,11 @@ final class MessageOffer implements Basket.Offer {
         }
         if (!autoAck) {
           openingsLeft--;
-          basket.countLease(true);
+          basket.countLease(/* isNew= */ true);
         }
         basket.count(frame.sizeBytes());
-        add(new Piece(message, segment, true));
-      }
+        add(new Piece(message, segment, /* isNew= */ true));
+      } // An expired message is just passed, which completes it.
     }
   }
 
@@ -469,7 +466,7 @@ final class MessageOffer implements Basket.Offer {
 
   private End readNew() {
     if (pieces.isEmpty()) {
-      seen.clear();
+      seen.clear(); // None of them has a message of the offer.
     }
     reader.fetch(basket.pop::isOver, cursor, seen, next, Math.max(left, READ_AHEAD_MESSAGES));
     if (pieces.isEmpty()) {
@@ -481,16 +478,16 @@ final class MessageOffer implements Basket.Offer {
   }
 
   /**
-   * Passes a message whose own delay is not over, or stops before it. A short wait is spent in
-   * memory while half of the budget is free, so that it never keeps due messages from a lease.
+   * Sets aside a message whose own delay is not over; false if the offer must end before it. A
+   * short wait is spent in memory while half of the budget is free, which leaves room for leases.
    */
   private boolean setsAside(OpenMessage delayed, Segment segment, Frames.Reader frame) {
     long now = visible.nowMicros();
     if (cursor.keepsOrder() || !basket.request.terms().passesDelayed()) {
-      headDueMicros = delayed.dueMicros;
+      headDueMicros = delayed.dueMicros; // No later message may pass it.
       return false;
     }
-    boolean fitsMemory =
+    boolean fitsMemory = // The tenant could then still open as many messages as it holds.
         setAside.size() < Limits.BATCH_MAX
             && openingsLeft - 1 > budget.held(cursor.group) + basket.opening() + setAside.size();
     boolean waitsLong = MessageCursor.waitsLong(delayed, now);
@@ -498,15 +495,14 @@ final class MessageOffer implements Basket.Offer {
         !cursor.defers() || (fitsMemory && !waitsLong)
             ? OpenBudget.Deferral.NO
             : budget.defers(cursor.group, frame.sizeBytes());
-    if (deferral == OpenBudget.Deferral.NOW) {
+    if (deferral == OpenBudget.Deferral.NOW) { // frame.alone() is the bytes of just this message.
       var content = new Segment(delayed.offset, 1, segment.createdAtMicros(), frame.alone());
       toDefer.add(new Piece(delayed, content, true));
-    } else if (deferral == OpenBudget.Deferral.LATER) {
+    } else if (deferral == OpenBudget.Deferral.LATER) { // Deferrals are throttled for now.
       headDueMicros = Math.min(delayed.dueMicros, now + deferral.pauseMicros);
     } else if (fitsMemory
         && (!waitsLong || cursor.group.queue.activity.hasRoomFor(cursor.partition))) {
-      // A job that waits in memory keeps its partition there too.
-
+      // A long wait in memory keeps the partition there too, so the queue must have room for it.
       setAside.add(delayed);
     } else {
       headDueMicros = Math.min(delayed.dueMicros, now + NO_CAPACITY_MICROS);
@@ -525,7 +521,7 @@ final class MessageOffer implements Basket.Offer {
     return pieces.isEmpty() || basket.waitsForReads();
   }
 
-  /** How many more messages the limit of open messages lets this pop open. */
+  /** How many more messages this pop may open, beside those in its offers so far. */
   private int available() {
     return budget.available(cursor.group, basket.request.terms(), basket.redelivering())
         - basket.opening();
@@ -569,7 +565,7 @@ final class MessageOffer implements Basket.Offer {
   public List<Run> take() {
     long now = visible.nowMicros();
     var runs = new ArrayList<Run>(1);
-    if (returnedCount > 0) {
+    if (returnedCount > 0) { // The turns have mixed up the offsets.
       pieces.sort(Comparator.comparingLong(piece -> piece.message().offset));
     }
     for (var piece : pieces) {
@@ -580,12 +576,12 @@ final class MessageOffer implements Basket.Offer {
       } else if (!piece.isNew()) {
         cursor.close(message);
       }
-      boolean suspect =
+      boolean suspect = // It may crash its consumer, which is told to run nothing beside it.
           message.alone
               && LeaseExpiry.isSuspect(cursor.options(), message.failures, message.unanswered);
       extend(runs, message, piece.segment(), suspect);
     }
-    cursor.delivered(pieces.size(), now);
+    cursor.delivered(pieces.size(), now); // Counts towards partitionRate.
     due.served(returnedCount, pieces.size() - returnedCount, lastReturned);
     pass();
     return runs;
@@ -596,7 +592,7 @@ final class MessageOffer implements Basket.Offer {
     message.leasedAtMicros = now;
     message.holder = basket.request.lease().holder();
     message.popNumber = basket.pop.number();
-    message.leaseSize = basket.messages();
+    message.leaseSize = basket.messages(); // Of all partitions.
     if (isNew) {
       cursor.add(message, State.LEASED, basket.leaseId, until);
     } else {
@@ -611,23 +607,23 @@ final class MessageOffer implements Basket.Offer {
     toDefer.forEach(piece -> cursor.offloaded().addDeferred(piece.message(), piece.segment()));
     toDefer.clear();
     if (next > cursor.nextWanted()) {
-      cursor.completeBelow(next);
+      cursor.completeBelow(next); // Those that are open stay open.
     }
     if (headDueMicros != 0) {
       cursor.headDueMicros = headDueMicros;
     }
     if (isAtOpenLimit) {
       budget.waitAtLimit(cursor);
-      basket.pop.markLimited();
+      basket.pop.markLimited(); // The response says that a limit has held messages back.
     }
     cursor.settle();
   }
 
-  /** Adds a message to the last run if it continues that run, else as a run of its own. */
+  /** Adds a message to the response's runs: consecutive messages of a segment, delivered alike. */
   static void extend(List<Run> runs, OpenMessage message, Segment segment, boolean suspect) {
     var last = runs.isEmpty() ? null : runs.getLast();
-    int skip = (int) (message.offset - segment.base());
-    int before =
+    int skip = (int) (message.offset - segment.base()); // The message's index in its segment.
+    int before = // The length of the last run, if the message continues it.
         last != null
                 && last.firstOffset() + last.count() == message.offset
                 && last.skip() + last.count() == skip

@@ -8,8 +8,8 @@ import dev.queencell.broker.writer.queue.CursorStatus;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * What a {@link MessageCursor} shows: the message whose age is reported as its group's lag in the
- * partition, and the delivery state of single messages. Changes nothing.
+ * What a {@link MessageCursor} shows: the delivery state of single messages, and a {@code Head}.
+ * Here that is the message, open or new, whose age is the group's lag. Changes nothing.
  */
 record MessageStatus(MessageCursor cursor) implements CursorStatus {
   @Override
@@ -25,16 +25,17 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     if (cursor.keepsOrder()) {
       return earlier(cursor.open.after(-1), cursor.redeliveries.first());
     }
-    var deferred = cursor.deferred.firstMessage();
+    var deferred = cursor.deferred.firstMessage(); // Built from its row, so it may be changed.
     var first = earlier(firstNotWaiting(), cursor.redeliveries.first());
     if (deferred != null && deferred.dueMicros <= cursor.nowMicros()) {
       deferred.become(State.VISIBLE);
       first = first == null || since(deferred) < since(first) ? deferred : first;
     }
-    long newDueMicros = cursor.firstNewDueMicros();
-    if (first != null) {
+    long newDueMicros = cursor.firstNewDueMicros(); // 0 for unknown.
+    if (first != null) { // It is the head, unless a new message has been due for longer.
       return newDueMicros != 0 && newDueMicros <= since(first) ? null : first;
     }
+    // All open messages wait. The head is the first to fall due, unless a new one is due before.
     first = cursor.open.waiting.isEmpty() ? null : cursor.open.waiting.first();
     if (first == null || (deferred != null && deferred.dueMicros < first.dueMicros)) {
       first = deferred;
@@ -57,6 +58,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     return one == null || (other != null && other.offset < one.offset) ? other : one;
   }
 
+  /** Since when a message counts as waiting for a consumer; without order, a delay is left out. */
   private long since(OpenMessage message) {
     return cursor.keepsOrder()
         ? message.createdAtMicros
@@ -77,7 +79,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     boolean retries = oldest != null && !cursor.keepsOrder() && awaitsRetry(oldest);
     return oldest == null || (oldest.offset == head.offset() && !retries)
         ? null
-        : new Oldest(oldest.sinceMicros(false), head(oldest));
+        : new Oldest(oldest.sinceMicros(/* mayBeDelayed= */ false), head(oldest));
   }
 
   private static boolean awaitsRetry(OpenMessage message) {
@@ -95,15 +97,15 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
         message.state() == State.WAITING || (message.deferred && message.deliveries == 0);
     return new Head(
         message.offset,
-        wasDelayed && !cursor.keepsOrder() ? message.dueMicros : 0,
+        /* dueMicros= */ wasDelayed && !cursor.keepsOrder() ? message.dueMicros : 0,
         since(message),
         leased
             ? new Hold(message.leaseId, message.holder, message.leasedAtMicros, leftNanos)
             : Hold.NONE,
         message.deliveries,
         message.failures,
-        awaitsRetry(message) ? leftNanos : 0,
-        // Only a postponement leaves a message that was delivered without an attempt.
+        /* retryInNanos= */ awaitsRetry(message) ? leftNanos : 0,
+        // The end of a postponement, which alone leaves a delivered message without an attempt.
         message.deliveries == 0 && message.wasDelivered() ? message.dueMicros : 0,
         cursor.isLimited());
   }
@@ -116,19 +118,19 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
 
   @Override
   public long passedByPops() {
-    return Math.min(cursor.beforeLookAhead, cursor.passed());
+    return Math.min(cursor.beforeLookAhead, cursor.passed()); // Without the look-ahead's.
   }
 
   @Override
   public boolean mayGiveUp(long offset) {
-    return offset == cursor.nextWanted() || cursor.isOpen(offset);
+    return offset == cursor.nextWanted() || cursor.isOpen(offset); // As a user's dead letter.
   }
 
   @Override
   public Deliveries deliveriesOf(Segment segment, long offset) {
     var message = cursor.open.at(offset);
     return message == null
-        ? CursorStatus.super.deliveriesOf(segment, offset)
+        ? CursorStatus.super.deliveriesOf(segment, offset) // No deliveries.
         : new Deliveries(
             message.deliveries,
             message.firstDeliveredMicros,
@@ -174,7 +176,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     }
     var message = cursor.open.at(offset);
     if (message == null) {
-      return null;
+      return null; // It is offloaded, so the caller must read its row.
     }
     // A spent message is about to become a dead letter, and no retry follows.
     boolean leased = message.state() == State.LEASED || message.state() == State.SPENT;

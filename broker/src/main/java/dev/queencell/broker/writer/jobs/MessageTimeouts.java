@@ -20,18 +20,16 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Handles the timeouts of open (delivered or delayed, but uncompleted) messages: expires leases and
- * delays, dead-letters a message without retries left, copies a straggler, defers a message that
- * waits long, and redrives a message to another queue. For the last four, messages are read on
- * another thread in batches, and may be completed by the time they arrive.
+ * Handles the timeouts of the open messages of all cursors. A cursor's wakeup calls {@link #begin},
+ * which ends leases and waits, and then reads one batch of messages: spent ones to become dead
+ * letters, else long-waiting ones to be deferred, else stragglers to be copied. A pop may also have
+ * messages read for a redrive. They may be completed by the time they arrive.
  *
- * <p>Retention frees only the head of a partition, so one open message would keep all later
- * messages. A message that has been open for five minutes is a <em>straggler</em>: its row takes a
- * copy of the message, and the committed offset passes it. A queue that deletes no completed
- * messages needs no copies, nor does an {@code ordered} one.
+ * <p>A commit handles a bounded number of deadlines, so that a mass expiry delays no other tenant.
+ * Cursors with more are <em>overdue</em>, and take turns in later commits without a wakeup.
  */
 public final class MessageTimeouts {
-  static final long STRAGGLER_MICROS = 300 * MessageCursor.MICROS;
+  static final long STRAGGLER_MICROS = 300 * MessageCursor.MICROS; // Then it gets its copy.
 
   private final WriterClock clock;
   private final OpenCommit commit;
@@ -40,7 +38,6 @@ public final class MessageTimeouts {
   private final QueueMinutes history;
   private final DeadLetterFiling deadLetters;
 
-  /** The cursors whose deadlines wait for a later commit, see {@link MessageCursor#overdue}. */
   private final ArrayDeque<MessageCursor> overdue = new ArrayDeque<>();
 
   /** The deadlines that the commit with the time {@link #deadlinesMicros} has handled. */
@@ -63,29 +60,29 @@ public final class MessageTimeouts {
     this.deadLetters = deadLetters;
   }
 
-  /** Sets a cursor's wakeup, in the order of its partition, for a broker time. */
+  /** Sets a cursor's wakeup; those of one instant run in the order of their partitions' ids. */
   Wakeups.Wakeup<Runnable> wakeupAt(long micros, MessageCursor cursor, Runnable task) {
     return clock.at(clock.wakeupNanos(micros), cursor.partition.id, task);
   }
 
-  /** When a cursor's next timeout is due; {@link Long#MAX_VALUE} for never. */
+  /** When a cursor has a dead letter to read (at once), a straggler to copy or a copy to expire. */
   static long due(MessageCursor cursor) {
     if (cursor.awaitsRead || cursor.open.size() == 0) {
       return Long.MAX_VALUE;
     }
     return cursor.open.spent.isEmpty()
-        ? Math.min(copyDue(cursor, cursor.open.at(cursor.committed() + 1)), copyEnd(cursor))
+        ? Math.min(copyMicros(cursor, cursor.open.at(cursor.committed() + 1)), copyExpiry(cursor))
         : 0;
   }
 
-  private static long copyDue(MessageCursor cursor, OpenMessage message) {
+  private static long copyMicros(MessageCursor cursor, OpenMessage message) {
     return message == null || !cursor.copiesStragglers()
         ? Long.MAX_VALUE
         : message.openedAtMicros + STRAGGLER_MICROS;
   }
 
-  /** When the oldest straggler expires by age; retention misses it if its segment is gone. */
-  private static long copyEnd(MessageCursor cursor) {
+  /** When the oldest straggler reaches the queue's maximum age. Retention expires no copies. */
+  private static long copyExpiry(MessageCursor cursor) {
     var oldest =
         cursor.partition.queue.retention().allSeconds() == 0 ? null : cursor.open.after(-1);
     return oldest == null || oldest.copyBytes == 0
@@ -98,14 +95,14 @@ public final class MessageTimeouts {
     while (!cursor.overdue && message != null && message.dueMicros <= now) {
       if (!takesDeadline(now)) {
         if (overdue.isEmpty()) {
-          commit.later(this::catchUp);
+          commit.later(this::catchUp); // Otherwise it is scheduled already.
         }
         cursor.overdue = true;
         overdue.add(cursor);
         return;
       }
       deadlines++;
-      if (message.isCut()) {
+      if (message.isCut()) { // The proxy is to blame, so the expiry does not count.
         cursor.place(message, State.VISIBLE, null, 0);
       } else if (message.state() == State.LEASED) {
         expire(cursor, message);
@@ -139,7 +136,7 @@ public final class MessageTimeouts {
         return;
       }
     }
-    commit.later(this::catchUp);
+    commit.later(this::catchUp); // This commit is full.
   }
 
   private void expire(MessageCursor cursor, OpenMessage message) {
@@ -147,20 +144,21 @@ public final class MessageTimeouts {
     boolean single = !cursor.singlesOut() || singleOutLease(cursor, message);
     var decision = LeaseExpiry.decide(options, single, message.failures, message.unanswered);
     history.leaseExpired(cursor.partition.queue);
-    var state = State.SPENT;
+    var state = State.SPENT; // Unless it has tries left, or the quota has no room for a letter.
     if (!decision.givesUp() || (options.deadLetters() && deadLetters.isOverQuota(cursor))) {
       state = State.VISIBLE;
       message.failures = decision.retries();
-      message.unanswered = decision.unanswered();
+      message.unanswered = decision.unanswered(); // Its leases that have expired in a row.
       message.alone |= cursor.singlesOut() && message.unanswered > 0;
     }
-    cursor.place(message, state, message.leaseId, message.dueMicros);
+    cursor.place(message, state, message.leaseId, message.dueMicros); // For late SQS handles.
   }
 
   /**
-   * Whether an expiry is this message's fault. If the lease holds several, in any partitions, the
-   * first call marks them all, so that the last of them is not taken for the only one. The last
-   * message of a larger pop may never have run either, so it must not lose a retry.
+   * Whether an expiry is this message's fault, since its lease holds no other. If the lease holds
+   * several, in any partitions, the first call marks them all to come alone, so that the last is
+   * not taken for the only one. Where expiries cost retries, the last message left of a larger pop
+   * is not blamed either, as it may never have run.
    */
   private boolean singleOutLease(MessageCursor cursor, OpenMessage message) {
     message.alone |= message.leaseSize > 1 && cursor.options().countsDeliveries();
@@ -190,7 +188,7 @@ public final class MessageTimeouts {
   void begin(MessageCursor cursor) {
     long now = commit.nowMicros();
     passDeadlines(cursor, now);
-    while (copyEnd(cursor) <= now) {
+    while (copyExpiry(cursor) <= now) {
       cursor.close(cursor.open.after(-1));
     }
     if (cursor.awaitsRead) {
@@ -210,8 +208,8 @@ public final class MessageTimeouts {
     }
     if (due.isEmpty()) {
       action = cursor::copy;
-      var next = cursor.open.at(cursor.committed() + 1);
-      while (copyDue(cursor, next) <= now && due.size() < ScatteredRead.MESSAGES_MAX) {
+      var next = cursor.open.at(cursor.committed() + 1); // It holds the committed offset back.
+      while (copyMicros(cursor, next) <= now && due.size() < ScatteredRead.MESSAGES_MAX) {
         due.add(next);
         next = cursor.open.after(next.offset);
       }
@@ -224,9 +222,8 @@ public final class MessageTimeouts {
   }
 
   /**
-   * Reads messages, runs an action on those still open, and closes those that were deleted.
-   *
-   * @param redrive by which the action moves messages; null for none
+   * Reads messages, runs an action on those still open, and closes those that were deleted. If the
+   * action may redrive them, the dead-letter queue's partition is looked up first; else pass null.
    */
   private void read(
       MessageCursor cursor,
@@ -260,7 +257,7 @@ public final class MessageTimeouts {
   }
 
   private void giveUp(MessageCursor cursor, OpenMessage message, Segment content) {
-    if (message.state() != State.SPENT) {
+    if (message.state() != State.SPENT) { // An acknowledgement or a seek came during the read.
       return;
     }
     if (cursor.options().deadLetters()) {
@@ -278,7 +275,7 @@ public final class MessageTimeouts {
       return;
     }
     long pauseMicros = cursor.requestDeferral(content.frames().length).pauseMicros;
-    if (pauseMicros > 0) {
+    if (pauseMicros > 0) { // The budget throttles or refuses it.
       cursor.defersFromMicros = now + pauseMicros;
       return;
     }
@@ -305,11 +302,11 @@ public final class MessageTimeouts {
       if (message.deliveries >= redrive.deliveriesMax()) {
         due.add(message);
       } else {
-        kept++;
+        kept++; // The pop will deliver this one.
       }
     }
     if (due.isEmpty()
-        || deadLetters.target(cursor, redrive) == null
+        || deadLetters.target(cursor, redrive) == null // No such queue, or no room in it.
         || deadLetters.isOverQuota(cursor)) {
       return false;
     }

@@ -49,7 +49,7 @@ record OffloadedMessages(MessageCursor cursor) {
   boolean anyBeforeNew() {
     return cursor.keepsOrder()
         ? cursor.redeliveries.count > 0
-        : cursor.redeliveries.firstFrom(0, false) != Long.MAX_VALUE;
+        : cursor.redeliveries.firstFrom(0, /* returned= */ false) != Long.MAX_VALUE;
   }
 
   /** Whether an open message is only in its row, and must be loaded before it can change. */
@@ -62,7 +62,7 @@ record OffloadedMessages(MessageCursor cursor) {
     cursor.redeliveries.addOffsetsTo(offsets);
   }
 
-  /** Loads some of the messages: the redeliveries, else the deferred ones. */
+  /** Loads the redeliveries among some messages, or else the deferred ones; one kind in a call. */
   void loadAt(List<Long> offsets, Runnable then) {
     if (offsets.stream().anyMatch(cursor.redeliveries::contains)) {
       cursor.redeliveries.loadAt(offsets, then);
@@ -71,6 +71,7 @@ record OffloadedMessages(MessageCursor cursor) {
     }
   }
 
+  /** Loads the first message of each transaction key, of both kinds, in one read after another. */
   void loadByKeys(List<TransactionKey> keys, Runnable then) {
     var highs = keys.stream().map(TransactionKey::high).toList();
     var lows = keys.stream().map(TransactionKey::low).toList();
@@ -95,7 +96,7 @@ record OffloadedMessages(MessageCursor cursor) {
   /** Defers a waiting message that has a copy, and is not in memory. */
   void storeDeferred(OpenMessage message) {
     message.deferred = true;
-    cursor.changed(message);
+    cursor.changed(message); // The open commit writes its row.
     cursor.deferred().add(message.toRow(cursor));
   }
 
@@ -121,16 +122,19 @@ record OffloadedMessages(MessageCursor cursor) {
       return false;
     }
     var move = CursorSeek.of(cursor, newCommitted, seek);
+    // The seek's move calls close(), which keeps so many rows and ends the others without a read.
     long kept = cursor.deferred.countBelow(move.closesDeferredAbove() + 1);
     // A pop before the move can leave the seek nothing to skip, and the move then keeps the rows.
     boolean dependsOnPops = seek.isByTime() && !seek.back() && move.skips();
     if (kept < count && !dependsOnPops) {
+      // That gets their bytes right only if it ends all of them.
       return kept > 0 || cursor.partition.openCount() > UNSWEPT_MAX;
     }
+    // Unless the seek goes back, only a row tells whether its message stays; memory has the first.
     boolean isOnlyRowKept =
         count == 1
             && cursor.deferred.isSettled()
-            && !seek.ends(cursor.deferred.first(), move.handedOut() + 1, false);
+            && !seek.ends(cursor.deferred.first(), move.handedOut() + 1, /* skips= */ false);
     return !seek.back() && !isOnlyRowKept;
   }
 
@@ -138,7 +142,7 @@ record OffloadedMessages(MessageCursor cursor) {
   void close(CursorSeek move, Predicate<Long> hasRow) {
     // Of a seek by time, a DeferredSweep decides on the messages whose segments are gone.
     long from = move.seek().isByTime() ? move.firstOffset() : 0;
-    cursor.redeliveries.closeBetween(
+    cursor.redeliveries.closeBetween( // A seek back keeps those up to its new position.
         move.seek().back() ? move.handedOut() + 1 : from, Long.MAX_VALUE);
     if (cursor.deferred != DeferredMessages.NONE) {
       cursor.deferred.closeAbove(move.closesDeferredAbove(), hasRow);

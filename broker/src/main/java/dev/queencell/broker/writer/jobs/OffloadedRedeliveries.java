@@ -43,14 +43,13 @@ final class OffloadedRedeliveries {
   private final RedeliveryRuns runs = new RedeliveryRuns();
 
   int count;
-  private int reads;
-  private long copyBytes;
+  private int reads; // Those under way.
+  private long copyBytes; // The size of the copies that some of the rows have.
 
-  /** The row of the first message; of an earlier first one until its successor has been read. */
+  /** The first message's row. Once that message has left, it is stale until the next is read. */
   private OpenRow first;
 
-  /** No message without a copy was opened before this time. */
-  private long openedMicros = Long.MAX_VALUE;
+  private long openedMicros = Long.MAX_VALUE; // No message without a copy was opened before.
 
   OffloadedRedeliveries(MessageCursor cursor, OpenCommit commit, ColdReader reader) {
     this.cursor = cursor;
@@ -72,7 +71,7 @@ final class OffloadedRedeliveries {
 
   /** The first offset from one on; {@link Long#MAX_VALUE} for none. */
   long firstFrom(long offset) {
-    return Math.min(firstFrom(offset, true), firstFrom(offset, false));
+    return Math.min(firstFrom(offset, /* returned= */ true), firstFrom(offset, false));
   }
 
   /** The first offset from one on, among messages that have had a lease, or among the others. */
@@ -96,7 +95,7 @@ final class OffloadedRedeliveries {
             .orElse(to);
   }
 
-  /** The first message, as a copy; null without one. */
+  /** The first message, built from its row only to be looked at; null without one. */
   OpenMessage first() {
     if (count == 0) {
       return null;
@@ -126,10 +125,10 @@ final class OffloadedRedeliveries {
 
   private void charge(int moreMessages, long moreBytes) {
     count = Counts.add(count, moreMessages, "offloaded redeliveries");
-    long bytes = count == 0 ? -copyBytes : moreBytes;
+    long bytes = count == 0 ? -copyBytes : moreBytes; // Drops what closeBetween() has left.
     copyBytes += bytes;
     cursor.partition.queue.copied(bytes);
-    cursor.group.opened(moreMessages);
+    cursor.group.opened(moreMessages); // They count towards the group's limit of open messages.
   }
 
   private void close(long offset, int bytes) {
@@ -162,23 +161,21 @@ final class OffloadedRedeliveries {
   void loadByKeys(List<Long> highs, List<Long> lows, Runnable then) {
     var firsts = runs.from(0).map(Run::first).toList();
     var lasts = runs.from(0).map(Run::last).toList();
-
     read(rows -> rows.byKeysIn(highs, lows, firsts, lasts), rows -> visit(rows, this::load), then);
   }
 
   private OpenMessage load(OpenRow row) {
     runs.remove(row.offset());
     var message = new StoredMessageCursor(cursor).keep(row, commit.nowMicros());
-    charge(-1, -row.copyBytes());
-
+    charge(-1, -row.copyBytes()); // keep() has counted it as a message in memory.
     return message;
   }
 
-  /** Also reads the first other row, which becomes the first if the action takes the wanted. */
+  /** Runs an action on some rows. Also reads the first other row, in case it becomes the first. */
   private void readAt(List<Long> wanted, Consumer<OpenRow> action, Runnable then) {
     var asked = new TreeSet<>(wanted);
     long other = offsetsFrom(0).filter(offset -> !asked.contains(offset)).findFirst().orElse(-1);
-    asked.add(other);
+    asked.add(other); // -1 finds no row.
     var offsets = List.copyOf(asked);
     read(
         rows -> rows.byOffsets(offsets),
@@ -239,7 +236,8 @@ final class OffloadedRedeliveries {
     }
     Runnable next =
         () -> {
-          cursor.offloaded().offloadVisible();
+          cursor.offloaded().offloadVisible(); // Or the batches would pile up in memory.
+          // Not this object, which the cursor may have dropped while it was empty.
           cursor.redeliveries().seekCopies(seek, copies.getLast() + 1, then);
           cursor.settle();
         };
@@ -254,9 +252,9 @@ final class OffloadedRedeliveries {
     return first.offset() == firstFrom(0) ? Math.min(expiryMicros(first), copyMicros()) : 0;
   }
 
-  /** When a message expires by age; retention misses it if its segment is gone. */
+  /** When a copy reaches the queue's maximum age. Retention expires segments, but no copies. */
   private long expiryMicros(OpenRow row) {
-    return row.offset() > cursor.committed()
+    return row.offset() > cursor.committed() // Then it still depends on its segment.
         ? Long.MAX_VALUE
         : cursor.expiryMicros(row.createdAtMicros());
   }
@@ -277,7 +275,7 @@ final class OffloadedRedeliveries {
       copyStragglers();
       return;
     }
-    int expiring = expiryMicros(first) <= nowMicros ? EXPIRY_ROWS_MAX : 0;
+    int expiring = expiryMicros(first) <= nowMicros ? EXPIRY_ROWS_MAX : 0; // 0 reads the first.
     readAt(offsetsFrom(0).limit(expiring).boxed().toList(), this::expire, () -> {});
   }
 
@@ -310,16 +308,16 @@ final class OffloadedRedeliveries {
 
   private void copy(Segment content) {
     if (content.count() == 0) {
-      close(content.base(), 0);
+      close(content.base(), 0); // Retention has deleted the message.
       return;
     }
-    runs.add(content.base(), true, runs.remove(content.base()).returned());
+    runs.add(content.base(), /* copied= */ true, runs.remove(content.base()).returned());
     charge(0, content.frames().length);
     cursor.writeCopy(content.base(), content);
   }
 
   void save(StateOutput out) {
-    out.flag(this != NONE);
+    out.flag(this != NONE); // The caller of restore() reads this flag.
     if (this != NONE) {
       runs.save(out);
       out.number(count).number(copyBytes).number(openedMicros).optional(first, out::row);

@@ -42,20 +42,20 @@ public final class OpenBudget {
   /** A tenant may open this many messages even when other tenants have taken the memory. */
   private static final int TENANT_MESSAGES_MIN = 10;
 
-  /** A group may lease this part of the plan's limit while its tenant is below twice the limit. */
+  /** A group may lease a twentieth of the plan's limit while its tenant is below twice that. */
   private static final int GROUP_PARTS = 20;
 
   /** How often cursors at the limit retry: other tenants and a new plan free capacity too. */
   private static final long RETRY_NANOS = 100_000_000;
 
-  private static final int RETRY_CURSORS = 64;
+  private static final int RETRY_CURSORS = 64; // Of each group, in one retry.
 
   /** About 2,000 small messages at once, and 20,000 a second. */
   private static final int DEFERRAL_BURST_BYTES = 768 * 1024;
 
   private static final int DEFERRAL_BYTES_PER_SECOND = 10 * DEFERRAL_BURST_BYTES;
 
-  /** The bound until a pop of the group has named the tenant's quota. */
+  /** The storage bound until a pop of the group has brought the tenant's quota in its terms. */
   private static final long DEFERRED_BYTES_WITHOUT_TERMS = 256L * 1024 * 1024;
 
   /** Whether a waiting message may be moved from memory to a database row: now, later or not. */
@@ -74,8 +74,8 @@ public final class OpenBudget {
   }
 
   /**
-   * The stored bytes of a tenant's deferred messages whose cursors are not in memory, and whether a
-   * recount may lower them.
+   * The stored bytes of a tenant's deferred messages whose cursors are not in memory, and whether
+   * they are being recounted. Until that ends they are only an upper bound.
    */
   public record Elsewhere(ToLongFunction<UUID> bytes, Predicate<UUID> isCounting) {}
 
@@ -86,22 +86,20 @@ public final class OpenBudget {
 
   private final Elsewhere elsewhere;
 
-  private final Budget<UUID> open;
+  private final Budget<UUID> open; // Counts messages. No tenant may hold more than stays free.
   private final Map<UUID, Account> accounts = new HashMap<>();
 
   /** One tenant's counts of leased, loading and deferred messages, and its cursors at the limit. */
   private static final class Account {
-    final Map<Group, SequencedSet<MessageCursor>> atLimit = new LinkedHashMap<>();
+    final Map<Group, SequencedSet<MessageCursor>> atLimit = new LinkedHashMap<>(); // Oldest first.
 
     int leased;
 
-    /** Offloaded messages that are being read into memory. */
-    int loading;
+    int loading; // Offloaded messages that are being read into memory.
 
     long deferredBytes;
 
-    /** Null before the first deferral. */
-    Throttle deferrals;
+    Throttle deferrals; // Null before the first deferral.
 
     /** Messages that were closed or lost their lease since cursors at the limit were last woken. */
     int freed;
@@ -132,16 +130,16 @@ public final class OpenBudget {
     return (int) open.held(group.queue.key.tenant());
   }
 
-  /** How many more messages a group may open, while some open ones are about to be leased again. */
+  /** How many more messages a group may open, if its pop leases {@code redelivering} ones again. */
   public int available(Group group, MessageLimits terms, int redelivering) {
     var tenant = group.queue.key.tenant();
     var account = accounts.get(tenant);
-    long max = terms.openMax();
+    long max = terms.openMax(); // The plan's limit on the tenant's leased messages.
     long leased = account == null ? 0 : account.leased;
-    long ofPlan =
+    long ofPlan = // What the tenant has left, or else the group's own reserve.
         Math.max(
             max - leased, Math.min(max / GROUP_PARTS - group.leasedMessages(), 2 * max - leased));
-    long ofHeap =
+    long ofHeap = // Likewise; the reserve ends when the tenant holds twice what is free.
         Math.max(
             heapLeft(open, tenant),
             Math.min(TENANT_MESSAGES_MIN - group.openMessages(), 2 * open.free() - held(group)));
@@ -151,7 +149,7 @@ public final class OpenBudget {
     return (int) Math.max(0, Math.min(ofGroup, ofTenant));
   }
 
-  /** How many offloaded redeliveries a group may load. */
+  /** How many offloaded redeliveries a group may load. They are open, so only the heap counts. */
   int capacityToLoad(Group group) {
     var tenant = group.queue.key.tenant();
     var account = accounts.get(tenant);
@@ -159,7 +157,7 @@ public final class OpenBudget {
     return Math.clamp(available, 0, Integer.MAX_VALUE);
   }
 
-  /** Whether the memory is overdrawn, and a group's tenant holds more than its least share. */
+  /** Whether all tenants together exceed the heap, and a group's tenant is above its minimum. */
   boolean isOverdrawn(Group group) {
     return open.free() < 0 && held(group) > TENANT_MESSAGES_MIN;
   }
@@ -199,7 +197,6 @@ public final class OpenBudget {
     if (account.deferrals == null) {
       account.deferrals = new Throttle(DEFERRAL_BYTES_PER_SECOND, DEFERRAL_BURST_BYTES, now);
     }
-
     account.deferrals.take((long) bytes + DeferredMessages.ROW_OVERHEAD_BYTES, now);
   }
 
@@ -214,7 +211,7 @@ public final class OpenBudget {
     return bytes >= bytesMax || lacksDisk.test(tenant);
   }
 
-  /** As {@code isFull}, by the quota that came with the queue's last pop. */
+  /** As {@link #isFull}, by the quota that came with the last pop of any of the queue's groups. */
   public boolean lacksStorageToDefer(Queue queue) {
     return queue.groups.values().stream()
         .filter(group -> group.terms() != null)
@@ -245,8 +242,8 @@ public final class OpenBudget {
     account(cursor).leased += more;
     cursor.group.leased(more);
     if (more < 0 && cursor.options().target() != null) {
-      // The free slot may serve any partition.
-      cursor.group.consumers.touch(null);
+      // One more call of the target is possible, in any partition, so the group is matched anew.
+      cursor.group.consumers.touch(null); // Null names no partition.
     }
   }
 
@@ -261,13 +258,13 @@ public final class OpenBudget {
     capacityFreed(cursor);
   }
 
-  /** Wakes one cursor at the limit in each group, with the next pass. */
+  /** With the writer's next pass, wakes one cursor at the limit in each group for each call. */
   void capacityFreed(MessageCursor cursor) {
     var account = accounts.get(cursor.tenant());
     if (account == null) {
       return;
     }
-    if (!account.atLimit.isEmpty() && account.freed++ == 0) {
+    if (!account.atLimit.isEmpty() && account.freed++ == 0) { // Only the first call sets a wakeup.
       clock.at(
           clock.nanoTime(),
           () -> {
@@ -327,7 +324,7 @@ public final class OpenBudget {
   private void wake(Account account, int cursorsMax) {
     var woken =
         account.atLimit.values().stream().flatMap(all -> all.stream().limit(cursorsMax)).toList();
-    for (var cursor : woken.reversed()) {
+    for (var cursor : woken.reversed()) { // Each goes to the front, so the oldest ends up first.
       endWaitAtLimit(cursor);
       if (cursor.isReady()) {
         cursor.group.rotation.putFirst(cursor);

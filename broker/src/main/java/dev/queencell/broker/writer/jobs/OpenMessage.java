@@ -14,7 +14,7 @@ import java.util.UUID;
  */
 final class OpenMessage {
   enum State {
-    NEW,
+    NEW, // Chosen by a pop or a look-ahead, and not open yet.
     /** A consumer holds the message until it is due. */
     LEASED,
     /** The message waits until it is due, after a failure or for its own delay. */
@@ -23,71 +23,57 @@ final class OpenMessage {
     VISIBLE,
     /** Its last allowed lease has expired; the message is being read to become a dead letter. */
     SPENT,
-    CLOSED
+    CLOSED // The open commit deletes its row.
   }
 
   /** The {@link #leaseSize} of a message whose call was cut. */
   static final int CUT = -2;
 
-  /** The {@link #leaseSize} of a message whose deadline was changed apart from its lease's. */
+  /** The {@link #leaseSize} of a message whose deadline SQS has changed apart from its lease's. */
   static final int APART = -1;
 
   final long offset;
-  final long keyHigh;
+  final long keyHigh; // The two halves of the key of its transaction id.
   final long keyLow;
 
-  /** The creation time of the message's segment. */
-  final long createdAtMicros;
+  final long createdAtMicros; // The creation time of the message's segment.
 
-  long openedAtMicros;
+  long openedAtMicros; // When it was first leased or set aside.
   private State state = State.NEW;
 
-  /** When its lease or its wait ends. */
-  long dueMicros;
+  long dueMicros; // When its lease or its wait ends.
 
   /** The last lease, also after its expiry; null when its consumer has given the message up. */
   UUID leaseId;
 
-  /** When a pop last took the message; 0 for never. */
-  long leasedAtMicros;
+  long leasedAtMicros; // When a pop last took the message; 0 for never.
 
-  /** 0 until a consumer has had the message. */
-  long firstDeliveredMicros;
+  long firstDeliveredMicros; // 0 until a consumer has had the message.
 
-  /** The attempts: all deliveries but those that were given back or postponed. */
-  int deliveries;
+  int deliveries; // The attempts: all deliveries but those that were given back or postponed.
 
-  /** The failures that count towards {@code retryLimit}. */
-  int failures;
+  int failures; // The failures that count towards retryLimit.
 
-  /** The size of the copy in a straggler's row; 0 without a copy. */
-  int copyBytes;
+  int copyBytes; // The size of the copy in its row; 0 without a copy.
 
-  /** The row says that the message is deferred; it says so until the message changes. */
-  boolean deferred;
+  boolean deferred; // Its row says that it is deferred, and does so until the message changes.
 
-  /** Leases in a row that have expired. */
-  int unanswered;
+  int unanswered; // Leases in a row that have expired.
 
-  /** Each pop that takes the message takes no other: it may have made a batch fail. */
-  boolean alone;
+  boolean alone; // Each pop that takes the message takes no other: it may have made a batch fail.
 
-  /** The message had had a lease when it was listed; {@link OpenMessages} sorts by this. */
-  boolean returned;
+  boolean returned; // It had had a lease when OpenMessages indexed it, which sorts by this.
 
   /** Who popped, and the number of that pop; null and 0 after a crash, since no row has them. */
   Caller holder;
 
   long popNumber;
 
-  /** The number of messages in the lease; 0 for unknown, or {@link #APART} or {@link #CUT}. */
-  int leaseSize;
+  int leaseSize; // The number of messages in the lease; 0 for unknown, or APART or CUT.
 
-  /** The message has a row. */
-  boolean stored;
+  boolean stored; // The message has a row.
 
-  /** The open commit writes or deletes the row. */
-  boolean dirty;
+  boolean dirty; // The open commit writes or deletes the row.
 
   OpenMessage(long offset, TransactionKey key, long createdAtMicros) {
     this.offset = offset;
@@ -121,10 +107,8 @@ final class OpenMessage {
   }
 
   /**
-   * Changes the state. A message that is in an {@link OpenMessages} must be unlisted first.
-   *
-   * @throws IllegalStateException for a change that no rule makes; that ends the term before the
-   *     change is committed
+   * Changes the state; a message in an {@link OpenMessages} must be unlisted first. A change that
+   * no rule makes throws, so that the writer commits nothing and loads its state anew.
    */
   void become(State next) {
     boolean allowed =
@@ -156,8 +140,9 @@ final class OpenMessage {
   /** Since when the message waits for a consumer; {@code mayBeDelayed} if its queue has delays. */
   long sinceMicros(boolean mayBeDelayed) {
     if (deliveries == 0) {
-      return Math.max(createdAtMicros, dueMicros);
+      return Math.max(createdAtMicros, dueMicros); // A delay is no lag.
     }
+    // The end of its delay is not kept, so the first delivery stands in for it.
     return mayBeDelayed ? Math.max(createdAtMicros, firstDeliveredMicros) : createdAtMicros;
   }
 
@@ -202,7 +187,7 @@ final class OpenMessage {
     return state == State.LEASED && dueMicros > nowMicros;
   }
 
-  /** A spent message is stored as leased, so the next term sees the same expiry. */
+  /** A spent message is stored as leased, so that a restarted writer sees the same expiry. */
   OpenRow toRow(GroupCursor cursor) {
     return new OpenRow(
         cursor.partition.id,

@@ -12,9 +12,9 @@ import java.util.UUID;
 
 /**
  * The uncompleted messages of a consumer group in one partition that are in memory, indexed by
- * offset, transaction id, lease, state and due time. A lookup or change of one message costs the
- * logarithm of their number, however far apart they are, and even if all have the same transaction
- * id.
+ * offset, transaction id (key), lease, state and due time. A lookup or change costs the logarithm
+ * of their number, even if they are far apart or share one key. To <em>list</em> a message is to
+ * enter it into the sets of its state. Searches compare with a made-up message, a <em>probe</em>.
  */
 final class OpenMessages {
   /** Shared by all cursors without open messages; nothing is ever added to it. */
@@ -30,12 +30,12 @@ final class OpenMessages {
   private final TreeSet<OpenMessage> byKey = new TreeSet<>(OpenMessages::byKey);
   final TreeSet<OpenMessage> leased = new TreeSet<>(OpenMessages::byLease);
 
-  private final TreeSet<OpenMessage> deadlines = new TreeSet<>(OpenMessages::byDueTime);
+  private final TreeSet<OpenMessage> deadlines = new TreeSet<>(OpenMessages::byDueTime); // Leased.
   final TreeSet<OpenMessage> waiting = new TreeSet<>(OpenMessages::byDueTime);
   final TreeSet<OpenMessage> visible = new TreeSet<>(OpenMessages::returnedLast);
   final TreeSet<OpenMessage> spent = new TreeSet<>(OpenMessages::byOffset);
 
-  private int cut;
+  private int cut; // The leased messages whose calls were cut.
 
   private static int byOffset(OpenMessage a, OpenMessage b) {
     return Long.compare(a.offset, b.offset);
@@ -78,7 +78,7 @@ final class OpenMessages {
   }
 
   void list(OpenMessage message) {
-    message.returned = message.leasedAtMicros != 0;
+    message.returned = message.leasedAtMicros != 0; // Fixed while listed, since a set sorts by it.
     setOf(message).add(message);
     if (message.state() == OpenMessage.State.LEASED) {
       leased.add(message);

@@ -5,10 +5,9 @@ import dev.queencell.broker.store.QueueOptions;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Limits a consumer group's deliveries from one partition to the queue's {@code partitionRate}.
+ * Limits a consumer group's deliveries from one partition to the queue's {@code partitionRate}, by
+ * a log of the recent ones, which {@code isUnwritten} from a change until a commit stores it.
  * Immutable, so that all cursors without a rate limit share {@link #UNUSED}.
- *
- * @param isUnwritten the log of recent deliveries has changed since a commit last stored it
  */
 record PartitionRate(DeliveryLog log, boolean isUnwritten) {
   static final PartitionRate UNUSED = new PartitionRate(DeliveryLog.EMPTY, false);

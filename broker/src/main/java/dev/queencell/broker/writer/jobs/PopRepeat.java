@@ -38,10 +38,10 @@ public final class PopRepeat extends WriterCommand<Repeated> {
   private final String queueName;
   private final UUID leaseId;
   private final int leaseSeconds;
-  private final int withinSeconds;
-  private final Share share;
+  private final int withinSeconds; // How long after its first attempt a receive may be repeated.
+  private final Share share; // The response's part of its tenant's response memory.
 
-  /** The segments of the messages that were not in the cache. */
+  /** The segment of each message, from the cache or a read; empty if the message is deleted. */
   private final Map<OpenMessage, Segment> read = new HashMap<>();
 
   public PopRepeat(SqsQueue queue, UUID leaseId, int leaseSeconds, int withinSeconds, Share share) {
@@ -57,7 +57,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
     var held = new LinkedHashMap<MessageCursor, List<OpenMessage>>();
     for (var holder : leases.held(tenant, leaseId)) {
       if (holder instanceof MessageCursor cursor
-          && cursor.group.name.equals(PopRequest.QUEUE_MODE)
+          && cursor.group.name.equals(PopRequest.QUEUE_MODE) // The default group, which SQS uses.
           && cursor.group.queue.key.name().equals(queueName)) {
         var messages = cursor.open.of(leaseId);
         messages.sort(Comparator.comparingLong(message -> message.offset));
@@ -70,17 +70,20 @@ public final class PopRepeat extends WriterCommand<Repeated> {
     if (all.isEmpty()
         || lacksCapacity
         || !all.stream().allMatch(message -> isIntact(message, all.size(), now))) {
-      finish(new Repeated(PopResult.EMPTY, all.isEmpty()));
+      finish(new Repeated(PopResult.EMPTY, /* leaseIdFree= */ all.isEmpty()));
     } else if (held.entrySet().stream().anyMatch(e -> reads(reader, e.getKey(), e.getValue()))) {
-      share.resize(all.size() * UNREAD_BYTES);
+      share.resize(all.size() * UNREAD_BYTES); // The read resumes the command.
     } else {
-      all.forEach(message -> message.leaseSize = all.size());
+      all.forEach(message -> message.leaseSize = all.size()); // It may have been unknown.
       var result = renew(held, now);
       share.resize(result.sharedBytes());
-      finish(new Repeated(result, false));
+      finish(new Repeated(result, /* leaseIdFree= */ false));
     }
   }
 
+  /**
+   * Whether the lease is recent and not known to have lost a message, and this one still exists.
+   */
   private boolean isIntact(OpenMessage message, int stillLeased, long now) {
     return (message.leaseSize == 0 || message.leaseSize == stillLeased)
         && now - message.leasedAtMicros <= withinSeconds * MessageCursor.MICROS
@@ -118,12 +121,12 @@ public final class PopRepeat extends WriterCommand<Repeated> {
           var runs = new ArrayList<Run>();
           for (var message : messages) {
             cursor.place(message, OpenMessage.State.LEASED, leaseId, due);
-            MessageOffer.extend(runs, message, read.get(message), false);
+            MessageOffer.extend(runs, message, read.get(message), /* suspect= */ false);
           }
           cursor.settle();
           claims.add(Basket.claimOf(cursor, runs));
         });
     long bytes = held.values().stream().flatMap(List::stream).mapToLong(this::responseBytes).sum();
-    return new PopResult(leaseId, claims, PopResult.Policy.PLAIN, 0, bytes);
+    return new PopResult(leaseId, claims, PopResult.Policy.PLAIN, /* width= */ 0, bytes);
   }
 }

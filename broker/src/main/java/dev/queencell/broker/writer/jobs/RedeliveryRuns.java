@@ -9,9 +9,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * The offsets of {@link OffloadedRedeliveries}, as ranges. The ranges of messages that have had a
- * lease are kept apart, so that the next message of either line of {@link DueMessages} is found
- * without a search.
+ * The offsets of {@link OffloadedRedeliveries}, as ranges. Those of returned messages, which have
+ * had a lease, are kept apart, so that pops find the next message of either kind without a search.
  */
 final class RedeliveryRuns {
   // The bits of a run's kind in a saved state.
@@ -66,7 +65,7 @@ final class RedeliveryRuns {
     var after = firstFrom(offset + 1, returned) == offset + 1 ? ceiling(offset + 1) : null;
     long from = before != null && before.copied == copied ? runs.remove(offset - 1).first : offset;
     long to = after != null && after.copied == copied ? after.last : offset;
-    put(new Run(from, to, copied, returned));
+    put(new Run(from, to, copied, returned)); // Replaces a joined run after it, by the same key.
   }
 
   private void put(Run run) {

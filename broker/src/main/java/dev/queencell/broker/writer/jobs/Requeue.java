@@ -26,18 +26,19 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * instead, since a group that was deleted long ago may already have completed it.
  *
  * <p>If two groups that both hold a message are deleted concurrently, the later deletion saves it.
+ * The requeue goes through its groups, their partitions, and their copies, in one batch a step.
  */
 final class Requeue {
   private static final String CAUSE = "its consumer group was deleted before the message was run";
 
-  /** How long after a step the groups still count as being deleted. */
+  /** How long after a step the groups count as being deleted, in case the request never ends. */
   private static final long DELETION_MICROS = 60 * MessageCursor.MICROS;
 
   private final OpenCommit commit;
   private final ColdReader reader;
   private final Appends appends;
   private final DeadLetterFiling deadLetters;
-  private final Group.Deletion deletion;
+  private final Group.Deletion deletion; // Shared by the groups; it has the waiting requests.
   private final ArrayDeque<Group> groupsLeft = new ArrayDeque<>();
 
   /** The groups whose deletion began before this one, and which so keep no message. */
@@ -46,12 +47,12 @@ final class Requeue {
   Requeue(OpenCommit commit, ColdReader reader, Appends appends, DeadLetterFiling deadLetters) {
     this.commit = commit;
     this.reader = reader;
-
     this.appends = appends;
     this.deadLetters = deadLetters;
     this.deletion = new Group.Deletion(commit.nowMicros());
   }
 
+  /** Whether a group has copies without a segment, or whose segment others may have skipped. */
   static boolean hasCopies(Group group, Partition partition) {
     return partition.cursor(group) instanceof MessageCursor cursor
         && (cursor.outlivesSegments()
@@ -64,7 +65,7 @@ final class Requeue {
         groups.stream().filter(one -> one.isBeingDeleted() && !one.deletion().requeued()).findAny();
     running.map(one -> one.deletion()).orElse(deletion).waiting.add(then);
     if (running.isPresent()) {
-      return;
+      return; // The request is a retry, and goes on when that requeue ends.
     }
     for (var group : groups) {
       group.beginDeletion(deletion);
@@ -88,12 +89,12 @@ final class Requeue {
         JobHandover.walkOfCopies(group, one -> mayLoseAny((MessageCursor) one.cursor(group)))
             .run(
                 (one, _, done) -> step(new CopyWalk((MessageCursor) one.cursor(group)), done),
-                this::keepAlive,
-                this::nextGroup);
+                /* onProgress= */ this::keepAlive,
+                /* then= */ this::nextGroup);
         return;
       }
     }
-    deletion.finishRequeue();
+    deletion.finishRequeue(); // Runs the waiting requests.
   }
 
   private void step(CopyWalk walk, Runnable done) {
@@ -125,7 +126,7 @@ final class Requeue {
     var partition = cursor.partition;
     if (offset >= partition.firstOffset()
         && (others.stream().allMatch(Group::isBeingDeleted) || hasHeir(cursor.group, others))) {
-      return false;
+      return false; // Its segment is there for the group that inherits it.
     }
     return others.stream()
         .noneMatch(group -> holds(group, partition, offset) && !earlier.contains(group));
@@ -133,10 +134,11 @@ final class Requeue {
 
   /** Whether another group inherits the deleted one's jobs; that one then counts as the last. */
   private static boolean hasHeir(Group deleted, List<Group> others) {
-    return deleted.hasOrphaned()
+    return deleted.hasOrphaned() // Its deletion began while it was the queue's last group.
         && others.stream().anyMatch(one -> one.inherits() && !one.isBeingDeleted());
   }
 
+  /** Whether a group has yet to complete a message; without a cursor it is at the log's start. */
   private static boolean holds(Group group, Partition partition, long offset) {
     var cursor = partition.cursor(group);
     return cursor == null ? offset >= partition.firstOffset() : cursor.isPending(offset);
@@ -148,14 +150,14 @@ final class Requeue {
     if (group.isSeeding() || holds(group, cursor.partition, copy.offset())) {
       return false;
     }
-    boolean wasBackfilled =
+    boolean wasBackfilled = // A younger group has got the message if its subscription covers it.
         group.subscribes() && group.subscribedFromMicros() <= createdAt && cursor.defers();
     // Nobody completes a message before it is due.
     return group.createdAtMicros <= createdAt
         || (wasBackfilled && cursor.dueMicros(copy.content()) <= commit.nowMicros());
   }
 
-  /** Saves the messages that are in memory, and loads the others for the next round. */
+  /** Saves the lost messages up to the first offloaded one, then loads the rest and repeats. */
   private void save(MessageCursor cursor, List<Copy> copies, Runnable next) {
     var others = otherReaders(cursor);
     var visibility = Visibility.of(cursor.options(), commit.timeline(), commit.nowMicros());
@@ -166,7 +168,6 @@ final class Requeue {
             .filter(copy -> mayBeLost(cursor, copy.offset(), others))
             .filter(copy -> others.stream().noneMatch(group -> hasCompleted(group, cursor, copy)))
             .toList();
-
     boolean isLastGroup =
         others.stream().allMatch(group -> group.isSeeding() || group.isBeingDeleted())
             || hasHeir(cursor.group, others);
@@ -179,7 +180,7 @@ final class Requeue {
     if (rest.isEmpty()) {
       next.run();
     } else {
-      var rows = cursor.redeliveries;
+      var rows = cursor.redeliveries; // One load takes either redeliveries or deferred messages.
       boolean isRedelivery = rows.contains(rest.getFirst().offset());
       var alike = rest.stream().map(Copy::offset).filter(one -> rows.contains(one) == isRedelivery);
       cursor.offloaded().loadAt(alike.toList(), () -> save(cursor, rest, next));
@@ -193,7 +194,7 @@ final class Requeue {
       int delaySeconds = (int) Math.ceilDiv(leftMicros, MessageCursor.MICROS);
       appends.requeue(cursor.partition, copy.content().frameAt(copy.offset()), delaySeconds);
     } else {
-      deadLetters.file(cursor, copy.content(), copy.offset(), CAUSE, 0);
+      deadLetters.file(cursor, copy.content(), copy.offset(), CAUSE, /* failures= */ 0);
     }
     cursor.close(message);
   }

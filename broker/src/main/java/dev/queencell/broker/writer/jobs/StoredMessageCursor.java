@@ -16,9 +16,12 @@ import java.util.HashMap;
 import java.util.List;
 
 /**
- * Converts a consumer group's uncompleted messages in one partition to and from their rows, which
- * survive a crash, and the saved state of an unloaded queue. The order of the values in {@link
- * #save} is a stored format.
+ * Converts a cursor's open messages to and from their rows, which survive a crash, and the
+ * <em>saved state</em> of an unloaded queue, which also has what only memory knew. The order of the
+ * values in {@link #save} is a stored format, which {@link #restore} follows.
+ *
+ * <p>A tenant's load calls {@code load} for each row, {@code restore} if a state was saved, and
+ * {@code loaded}. A detached cursor gets {@link #loadDetached}, and later perhaps {@link #attach}.
  */
 record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
   @Override
@@ -27,12 +30,12 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     cursor.handedOut = state.handedOut();
     cursor.beforeLookAhead =
         state.firstDeferredAhead() < 0 ? Long.MAX_VALUE : state.firstDeferredAhead() - 1;
-    cursor.turns = state.turns().equals(Turns.START) ? Turns.START : state.turns();
+    cursor.turns = state.turns().equals(Turns.START) ? Turns.START : state.turns(); // Saves heap.
   }
 
   @Override
   public long deferredBytes() {
-    long others = (long) cursor.openCount() - cursor.deferred.count;
+    long others = (long) cursor.openCount() - cursor.deferred.count; // Count too while detached.
     return others * DeferredMessages.ROW_OVERHEAD_BYTES + cursor.deferred.bytes;
   }
 
@@ -47,7 +50,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     if (wasSaved) {
       cursor.settle();
     } else {
-      cursor.reconsider();
+      cursor.reconsider(); // Also closes the messages that retention has deleted meanwhile.
     }
   }
 
@@ -57,7 +60,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
       if (message.state() != State.CLOSED) {
         (message.stored ? rows.open.changed : rows.open.opened).add(message.toRow(cursor));
         message.stored = true;
-      } else if (message.stored) {
+      } else if (message.stored) { // One that opens and closes in one commit never has a row.
         rows.open.closed.add(new OpenKey(cursor.partition.id, cursor.group.id, message.offset));
       }
     }
@@ -81,7 +84,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     return !row.leased() && (row.dueAtMicros() <= nowMicros || hasLease);
   }
 
-  /** Loads rows without charging them; {@code attach} does that, and deletes the ended ones. */
+  /** Loads rows uncharged. {@link #attach} charges them, and deletes those that a seek ended. */
   @Override
   public void loadDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {
     var deferred = kept.stream().filter(OpenRow::deferred).toList();
@@ -110,7 +113,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     var uncharged = cursor.open;
     cursor.open = OpenMessages.NONE;
     for (var message : uncharged.all()) {
-      if (cursor.mayLoad()) {
+      if (cursor.mayLoad()) { // The heap has room. If not, load() leaves visible messages in rows.
         keep(message.toRow(cursor), cursor.nowMicros());
       } else {
         load(message.toRow(cursor), cursor.nowMicros());
@@ -127,7 +130,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     } else if (isVisible(row, nowMicros)) {
       message.become(State.VISIBLE);
     } else if (row.deferred()) {
-      // A transaction needs all of its messages in memory at once.
+      // It is not deferred again at once: a transaction needs all its messages in memory together.
       cursor.defersFromMicros = nowMicros + DeferredMessages.WAIT_MICROS_MIN;
     }
     cursor.keep(message);
@@ -164,7 +167,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
   @Override
   public void restore(StateInput in) {
     StoredCursor.super.restore(in);
-    var holders = new HashMap<Caller, Caller>();
+    var holders = new HashMap<Caller, Caller>(); // Equal holders share one object.
     in.each(
         () -> {
           var holder = in.optional(() -> holders.computeIfAbsent(in.caller(), same -> same));
@@ -176,7 +179,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
           }
           cursor.keep(message);
         });
-    if (in.flag()) {
+    if (in.flag()) { // The save() of each of these two begins with a flag.
       cursor.deferred().restore(in);
     }
     if (in.flag()) {

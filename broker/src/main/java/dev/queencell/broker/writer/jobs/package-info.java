@@ -3,13 +3,25 @@
  * own lease and is completed by itself. Begin with {@code JobDelivery}. Only this package knows in
  * which form a message is kept.
  *
- * <p>A partition is a log of messages, stored in batches (<em>segments</em>), of which retention
- * deletes the oldest. A {@code MessageCursor} is one consumer group's position there, and has two
- * offsets. Up to <em>passed</em>, every message is completed or <em>open</em>; those beyond are
- * <em>new</em>. Up to <em>committed</em>, the group needs no segment, so retention need not wait
- * for it. {@code MessageOffer} chooses a pop's messages, {@code MessageAcks} decides
- * acknowledgements, and {@code MessageTimeouts} expires leases. A database read runs on another
- * thread, and its callback must expect that the cursor has changed meanwhile.
+ * <p>A partition is a log of messages (<em>frames</em>), stored in batches (<em>segments</em>).
+ * Retention has deleted those below its {@code firstOffset}. A {@code MessageCursor} is one
+ * consumer group's position there, and has two offsets. Up to <em>passed</em>, every message is
+ * completed or <em>open</em>; those beyond are <em>new</em>, and the first of them is the
+ * <em>head</em> ({@code nextWanted}). Up to <em>committed</em>, the group needs no segment, so
+ * retention need not wait for it. {@code MessageOffer} chooses a pop's messages, {@code
+ * MessageAcks} decides acknowledgements, and {@code MessageTimeouts} expires leases.
+ *
+ * <p>One thread, the writer, decides in memory, and adds what is <em>dirty</em> to the <em>open
+ * commit</em>, its next database transaction. The {@code ColdReader} reads on another thread, after
+ * that commit. Its callback runs on the writer, and must expect that the cursor has changed; an
+ * empty segment stands for a deleted message. A command that has waited for a read is
+ * <em>resumed</em>: it runs again from its start. Pops skip a cursor that is <em>fetching</em>
+ * (being read for a pop) or <em>gone</em> (deleted), and a group that is <em>seeding</em> (its
+ * subscription is still placing its cursors). A pop's <em>terms</em> bring the tenant's limits.
+ *
+ * <p>Delays and ages count from {@code ageFrom}: a message's creation time, corrected for outages
+ * that a wrong wall clock made seem longer. {@code Long.MAX_VALUE} means never or none, and the
+ * offset -1 lies before all messages, so {@code open.after(-1)} is the first in memory.
  *
  * <h2>An open message's states</h2>
  *
@@ -35,15 +47,16 @@
  *
  * <p>A message that may have made a batch fail <em>comes alone</em>, in a pop of its own. A
  * <em>target</em> is a URL that the proxy calls with each message; a call is <em>cut</em> if the
- * proxy stops meanwhile. A <em>seek</em> moves a cursor on a user's request. A <em>detached</em>
- * cursor was built from its rows only to be looked at, and is charged nothing until it is attached.
+ * proxy stops meanwhile. A <em>redrive</em> moves a message to an SQS dead-letter queue. A
+ * <em>seek</em> moves a cursor on a user's request. A <em>detached</em> cursor was built from its
+ * rows only to be looked at, and is <em>charged</em> to no heap budget or quota until attached.
  *
  * <h2>Where an open message is</h2>
  *
  * <p>{@code OpenBudget} bounds the open messages in memory, so one without a lease may be
  * <em>offloaded</em>: memory keeps its offset, and the rest is only in its row. A pop or an
- * acknowledgement <em>loads</em> it again. A cursor that the budget holds back is <em>at the open
- * limit</em>.
+ * acknowledgement <em>loads</em> it again. A <em>review</em> reads such rows to count or expire
+ * them. A cursor that the budget holds back is <em>at the open limit</em>.
  *
  * <ul>
  *   <li>In a {@code shared} queue, a message that has long to wait is <em>deferred</em> ({@code
