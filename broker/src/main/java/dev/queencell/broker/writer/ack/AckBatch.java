@@ -65,9 +65,7 @@ public final class AckBatch {
 
   public final List<AckItem> items;
 
-  /**
-   * For each item, the key of its {@code transactionId}, the id that the message was pushed with.
-   */
+  /** For each item, the hash of the id that its message was pushed with. */
   public final TransactionKey[] keys;
 
   /** The rule of the items that name no lease. */
@@ -79,16 +77,16 @@ public final class AckBatch {
   /** In a transaction, which may still claim a message that a later acknowledgement covered. */
   public final boolean inTransaction;
 
-  String refusal;
+  String refusal; // The error for all items of a batch that is Step.REFUSED.
 
   /** The decision on a batch that is {@link Step#READY}. */
   Acks acks;
 
-  /** Not final: {@link AckCommand} translates an id that the tenant had in an earlier cell. */
+  /** Not final: {@link AckCommand} translates an id from before the tenant moved here. */
   PartitionId partitionId;
 
   final String groupName;
-  final Grants grants;
+  final Grants grants; // Which queues, partitions and groups the caller may use.
 
   /** The group's cursor in the partition; null until {@link Acknowledgements} has found it. */
   GroupCursor cursor;
@@ -131,6 +129,9 @@ public final class AckBatch {
 
   public static AckOutcome outcome(
       AckVerdict verdict, boolean leaseReleased, boolean deadLettered) {
+    // The arguments are: success, error, leaseReleased, deadLettered, and "nothing has changed".
+    // DONE_BEFORE completes a message that is completed already, and TOO_LATE fails such a message.
+    // REPEATED means that an earlier transaction has acknowledged the same delivery.
     return switch (verdict) {
       case DONE -> new AckOutcome(true, null, leaseReleased, deadLettered, false);
       case DONE_BEFORE, REPEATED -> new AckOutcome(true, null, leaseReleased, false, true);
@@ -140,7 +141,7 @@ public final class AckBatch {
       case CONTRADICTED ->
           new AckOutcome(false, AckOutcome.CONTRADICTED, leaseReleased, false, false);
       case NOT_HELD -> AckOutcome.refused(AckOutcome.LEASE_INVALID);
-      case NOT_FILED -> AckOutcome.refused(AckOutcome.DLQ_REJECTED);
+      case NOT_FILED -> AckOutcome.refused(AckOutcome.DLQ_REJECTED); // No dead letter made.
       case UNKNOWN, BEYOND_LEASE -> AckOutcome.refused(AckOutcome.UNRESOLVABLE);
     };
   }

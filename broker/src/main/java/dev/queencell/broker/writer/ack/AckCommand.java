@@ -29,22 +29,23 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
       FailedBatches failed) {
     super(tenant, CommandKind.ACK);
     messages = items.size();
-
+    // Outside a transaction (the last argument), an item that names no lease needs none.
     batch = new AckBatch(partitionId, groupName, grants, LeaseRule.NONE, items, failed, false);
   }
 
   @Override
-  public void fail() {
+  public void fail() { // The database has rejected the commit.
     future.complete(refused(AckOutcome.FLUSH_FAILED));
   }
 
   public void process(Acknowledgements acks, FormerIds formerIds) {
+    // The client may still use an id from before its tenant moved to this broker.
     batch.partitionId = formerIds.present(tenant, batch.partitionId);
     var step = acks.prepare(batch, this);
-    if (step != Step.READING) {
+    if (step != Step.READING) { // Else this method runs again after the read.
       var outcomes = step == Step.READY ? batch.acks.apply() : refused(batch.refusal);
       acks.count(tenant, batch, outcomes);
-      finish(outcomes);
+      finish(outcomes); // Responds once the commit is durable.
     }
   }
 
@@ -56,6 +57,6 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
 
   @Override
   public void namePartitions(PartitionNames names) {
-    names.add(batch.partitionId);
+    names.add(batch.partitionId); // The writer has it in memory before process() runs.
   }
 }

@@ -34,10 +34,10 @@ public final class AckLookup {
   /** How often each key is acknowledged. */
   private final Map<TransactionKey, Integer> keys = new HashMap<>();
 
-  private final Set<TransactionKey> missing;
+  private final Set<TransactionKey> missing; // Those that no lease had; finding them ends it.
   private final Source source;
   private final long firstOffset;
-  private final long nextOffset;
+  private final long nextOffset; // The partition's offsets are [firstOffset, nextOffset).
 
   // The search goes on below `from` and at `to`; it has seen so many segments on each side.
   private long from;
@@ -53,7 +53,7 @@ public final class AckLookup {
 
   /** Also notes the batch's other keys, whose messages may leave memory during the search. */
   AckLookup(GroupCursor cursor, AckBatch batch) {
-    this.committed = cursor.passed();
+    this.committed = cursor.passed(); // The last offset that is completed or tracked by itself.
     Stream.of(batch.keys).forEach(key -> keys.merge(key, 1, Integer::sum));
     this.missing = Set.copyOf(batch.missing);
     this.source = cursor.partition.source();
@@ -65,6 +65,7 @@ public final class AckLookup {
 
   /** Reads some more segments on both sides; true when the search is over. */
   boolean step(StoredSegments reader) throws SQLException {
+    // A side that is exhausted or at its limit jumps to the partition's edge, which ends it.
     var below = reader.backward(source, firstOffset, from, STEP_SEGMENTS, STEP_BYTES);
     below.forEach(this::scan);
     seenBelow += below.size();
@@ -79,7 +80,7 @@ public final class AckLookup {
   }
 
   private void scan(Segment segment) {
-    var frame = new Frames.Reader(segment.frames());
+    var frame = new Frames.Reader(segment.frames()); // A frame is one stored message.
     for (long offset = segment.base(); frame.next(); offset++) {
       var key = TransactionKey.of(frame);
       if (keys.containsKey(key)) {
@@ -95,7 +96,10 @@ public final class AckLookup {
     }
   }
 
-  /** A key's offset, or a negative reason; with {@code leased}, one above the cursor is refused. */
+  /**
+   * A key's offset, or a negative reason. If the item must lie in the lease ({@code leased}), a
+   * message above the cursor is refused: the lease would have known it.
+   */
   public long resolve(TransactionKey key, long committedNow, boolean leased) {
     if (!first.containsKey(key)) {
       return AckRules.UNKNOWN;

@@ -35,7 +35,7 @@ public record Acknowledgements(
     if (cursor == null) {
       return batch.refused(AckOutcome.CONSUMER_NOT_FOUND);
     }
-    if (!cursor.equals(batch.cursor)) {
+    if (!cursor.equals(batch.cursor)) { // The first try, or the cursor was replaced since.
       batch.cursor = cursor;
       batch.acks = source.acks(cursor, batch);
       batch.lookedUp = null;
@@ -58,10 +58,10 @@ public record Acknowledgements(
         waiter.tenant,
         lookup::step,
         over -> {
-          if (over) {
+          if (over) { // The search has found all keys, or reached its limits.
             batch.lookedUp = lookup;
             waiter.resume();
-          } else if (waiter.future.isDone()) {
+          } else if (waiter.future.isDone()) { // The request has timed out.
             waiter.abandon();
           } else {
             search(batch, lookup, waiter);
@@ -69,7 +69,7 @@ public record Acknowledgements(
         });
   }
 
-  /** Counts a batch's outcomes in the history of its queue, if the caller may use that. */
+  /** Counts a batch's outcomes in its queue's statistics, if the caller may use that queue. */
   public void count(UUID tenant, AckBatch batch, AckOutcome[] outcomes) {
     var queue = directory.find(tenant, batch.partitionId.queue());
     if (queue != null && batch.grants.hasQueue(queue.key.name())) {

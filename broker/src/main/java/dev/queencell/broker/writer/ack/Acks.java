@@ -6,7 +6,6 @@ import dev.queencell.broker.writer.inbox.WriterCommand;
 
 /** Decides and applies a batch of acknowledgements, for either range or per-message leases. */
 public interface Acks {
-
   /** Decides and changes nothing; called anew after each read, against what is true by then. */
   AckBatch.Step prepare(WriterCommand<?> waiter);
 

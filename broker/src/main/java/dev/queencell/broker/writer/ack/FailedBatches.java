@@ -11,8 +11,7 @@ import java.util.Set;
 /**
  * Counts a request's failed messages by lease, over all partitions, to detect that a pop's whole
  * batch failed. The faulty message is then unknown, so the failure need not cost a retry. Items
- * with {@code retriesPerMessage} are not counted, since their consumer judges each by itself.
- * Immutable.
+ * with {@code retriesPerMessage} are not counted: their consumer judges each alone. Immutable.
  *
  * @param byLease by the lease id as it was sent, which may be null
  * @param completesAny the request also completes a message, so its consumer judges them one by one
@@ -38,7 +37,7 @@ public record FailedBatches(
         completing.add(item.partitionId());
       }
     }
-    byPartition.values().removeIf(failed -> failed == 1);
+    byPartition.values().removeIf(failed -> failed == 1); // One failure names its culprit.
     byPartition.keySet().removeAll(completing);
     return new FailedBatches(byLease, !completing.isEmpty(), byPartition.keySet());
   }

@@ -23,11 +23,12 @@ import java.util.UUID;
 
 /**
  * Collects the messages for one try of a pop, within its batch size and its response's byte limit.
- * Each partition's {@link DeliveryMode} adds an {@link Offer}, or starts a read. Messages are only
- * offered at first, so a pop that has to wait for a read leaves them to other pops.
+ * While it {@link #wantsMore}, a partition's {@link DeliveryMode} adds an {@link Offer}, or starts
+ * a read. The pop then takes all offers; or it leaves them to other pops, waits for its reads, and
+ * tries again with a new basket.
  */
 public final class Basket {
-  /** The cold reads that one try may start, beside one batch of short ones. */
+  /** The long reads that one try may start. Short ones share a query, and have a higher bound. */
   private static final int READS_MAX = 8;
 
   public final Pop pop;
@@ -42,7 +43,7 @@ public final class Basket {
   /** The cursors for which this try has started a read. */
   public final Set<GroupCursor> reading = new LinkedHashSet<>(0);
 
-  /** The pop may still wait for reads; otherwise it takes what is in memory. */
+  /** The pop has time and tries left to wait for reads; otherwise it takes what is in memory. */
   public final boolean mayWaitForReads;
 
   private final long nowMicros;
@@ -54,7 +55,7 @@ public final class Basket {
   /** The allowance, or more for segments that were read for the pop and are charged already. */
   private long bytesMax;
 
-  private long bytes;
+  private long bytes; // Of the offers so far, as is the number of messages.
   private int messages;
 
   /** The messages that the pop's batch lacks after the offers so far. */
@@ -78,9 +79,9 @@ public final class Basket {
     /** Distinguishes pops that name the same lease. */
     long number();
 
-    boolean isOver();
+    boolean isOver(); // The pop has ended, so what is read for it can be dropped.
 
-    Rotation.Reads reads();
+    Rotation.Reads reads(); // The reads of all its tries so far.
 
     /** Notes that the limit of open messages has kept messages from the pop. */
     void markLimited();
@@ -110,7 +111,7 @@ public final class Basket {
     this.mayWaitForReads = pop.reads().mayGoOn();
   }
 
-  public Visibility visibility(GroupCursor cursor) {
+  public Visibility visibility(GroupCursor cursor) { // Which messages are due or expired now.
     return Visibility.of(cursor.options(), timeline, nowMicros);
   }
 
@@ -138,11 +139,11 @@ public final class Basket {
     return mayWaitForReads && bytes < allowance;
   }
 
-  public void count(int frameBytes) {
+  public void count(int frameBytes) { // Counts one stored message towards the byte limit.
     bytes += frameBytes + PopResult.MESSAGE_OVERHEAD_BYTES;
   }
 
-  /** Adds a segment's messages to the response until it is full; returns how many, at least 1. */
+  /** Counts messages from a segment's index {@code skip} on; returns how many fit, at least 1. */
   public int fit(Segment segment, int skip, int count) {
     var frames = new Frames.Reader(segment.frames());
     frames.skip(skip);
@@ -164,6 +165,7 @@ public final class Basket {
     return wanted <= 0 || !hasCapacity();
   }
 
+  /** One partition's part of the response; it names the way of delivery unless that is a span. */
   public static Claim claimOf(GroupCursor cursor, List<Run> runs) {
     var partition = cursor.partition;
     var delivery = cursor.options().leasesSpans() ? null : cursor.options().delivery();
@@ -172,10 +174,10 @@ public final class Basket {
 
   public long leaseSeconds(GroupCursor cursor) {
     int exact = request.terms().leaseSeconds();
-    if (exact != MessageLimits.QUEUE_LEASE) {
+    if (exact != MessageLimits.QUEUE_LEASE) { // The pop sets an exact length, which may be 0.
       return Math.min(exact, Limits.LEASE_SECONDS_MAX);
     }
-    int wished = request.lease().seconds();
+    int wished = request.lease().seconds(); // 0 leaves it to the queue.
     int own = cursor.options().leaseTime();
     return Math.clamp(wished > 0 ? wished : own, 1, Limits.LEASE_SECONDS_MAX);
   }
@@ -183,26 +185,20 @@ public final class Basket {
   public boolean wantsMore(int partitionsMax) {
     return !isClosed
         && wanted - coming > 0
-        && (bytes == 0 || bytes < bytesMax)
+        && (bytes == 0 || bytes < bytesMax) // An empty basket goes on even without allowance.
         && offers.size() + (mayWaitForReads ? reading.size() : 0) < partitionsMax
         && longReads < READS_MAX
         && reading.size() < (mayWaitForReads ? ReadBatch.READS_MAX : READS_MAX);
   }
 
   /**
-   * Notes the read that an offer has started.
-   *
-   * @param messagesMax the most that the pop can get once it has returned
-   * @param mayBeShort it reads only the next segments
+   * Notes that a cursor is being read for the pop, which may bring up to {@code messagesMax}. A
+   * read that wants only the next segments {@code mayBeShort}, and is so if they are few and small.
    */
   public void awaitRead(GroupCursor cursor, long messagesMax, boolean mayBeShort) {
     reading.add(cursor);
-    longReads +=
-        mayBeShort
-                && !cursor.group.conflation()
-                && ColdReader.isShort(cursor.partition, cursor.pending())
-            ? 0
-            : 1;
+    boolean readsForward = mayBeShort && !cursor.group.conflation();
+    longReads += readsForward && ColdReader.isShort(cursor.partition, cursor.pending()) ? 0 : 1;
     if (mayWaitForReads) {
       coming += (int) Math.min(wanted(), Math.max(1, messagesMax));
     }
@@ -226,7 +222,7 @@ public final class Basket {
     return isClosed;
   }
 
-  /** Counts an offered message that will be leased, for the first time or again. */
+  /** Counts an offered message that will be leased, for the limit of open messages. */
   public void countLease(boolean isNew) {
     opening += isNew ? 1 : 0;
     redelivering += isNew ? 0 : 1;

@@ -15,9 +15,10 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
- * Creates the cursors of consumer groups, each of its queue's {@link DeliveryMode}. A subscriber
- * reads a partition from its beginning without a cursor (see {@code FilledPartitions}), and gets
- * one when it is needed. {@link Subscriptions} places those that start elsewhere.
+ * Creates the cursors of consumer groups, each of its queue's {@link DeliveryMode}. To save memory
+ * and rows, a subscriber has no cursor in a partition that it has yet to read from its beginning;
+ * {@link #need} makes one. {@link Subscriptions} places those that start elsewhere. A cursor at
+ * {@code firstOffset() - 1} gets all kept messages; at {@code nextOffset() - 1}, none.
  */
 public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, DeliveryMode jobs)
     implements Acknowledgements.Source {
@@ -49,7 +50,7 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
       cursor = add(group, partition, partition.firstOffset() - 1);
       cursor.followHead();
     }
-    return cursor;
+    return cursor; // Null if the group does not read the partition.
   }
 
   /** A cursor for each partition that a group reads, only to be looked at. */
@@ -86,27 +87,28 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
 
   /** Makes a cursor if {@code needsCursorsAtOnce}; called after a load or a subscription. */
   public void addIfNeeded(Group group, Partition partition) {
-    if (partition.isFilled() && needsCursorsAtOnce(group)) {
-      var _ = need(partition, group.name);
+    if (partition.isFilled() && needsCursorsAtOnce(group)) { // Filled: it has stored messages.
+      var _ = need(partition, group.name); // Called only to make the cursor.
     }
   }
 
   /** Moves a cursor and ends its leases and suspension; later messages count as undelivered. */
   public void move(GroupCursor cursor, long committed, Seek seek) {
-    reader.drop(cursor);
+    reader.drop(cursor); // Frees the segments that were read for it.
     cursor.move(committed, seek);
   }
 
   /** Makes a partition with new messages, perhaps its first ever, ready for all its readers. */
   public void appended(Partition partition, boolean isFirst) {
-    if (partition.isUnread()) {
+    if (partition.isUnread()) { // Some subscriber has no cursor here.
       placeNew(partition.queue.filled.subscribers(), partition, isFirst);
     }
+    // These groups have a pop that waits for this partition by name.
     placeNew(partition.queue.groupsAwaiting(partition.name), partition, isFirst);
     for (var cursor : partition.cursors()) {
-      cursor.group.rotation.pushed(cursor);
+      cursor.group.rotation.pushed(cursor); // New messages may earn it an early turn.
       if (cursor.suspension().isGathering() && cursor.pending() >= Suspension.WINDOW_MESSAGES) {
-        cursor.endSuspension();
+        cursor.endSuspension(); // Enough messages have gathered to end windowBuffer's wait.
       }
       cursor.followHead();
     }
@@ -121,12 +123,12 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
       if (isFirst && group.isRegistered() && commit.nowMicros() < group.subscribedFromMicros()) {
         // The subscription begins in the future, so the group skips this partition's messages.
         add(group, partition, partition.nextOffset() - 1).markDirty();
-      } else if (!group.subscribes()) {
+      } else if (!group.subscribes()) { // It reads by name, so only a stored cursor says so.
         add(group, partition, partition.firstOffset() - 1).markDirty();
       } else if (needsCursorsAtOnce(group)) {
-        var _ = add(group, partition, partition.firstOffset() - 1);
+        var _ = add(group, partition, partition.firstOffset() - 1); // The caller makes it ready.
       } else {
-        group.consumers.touch(partition.name);
+        group.consumers.touch(partition.name); // Wakes its pops, which will make the cursor.
       }
     }
   }

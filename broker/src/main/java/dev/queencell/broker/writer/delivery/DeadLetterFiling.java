@@ -20,11 +20,13 @@ import dev.queencell.broker.writer.queue.QueueMinutes;
 import java.util.List;
 
 /**
- * Stores the messages that a consumer group gives up on as dead letters, in the current commit.
+ * Stores the messages that a consumer group gives up on as dead letters, in the current commit. A
+ * caller checks {@link #isOverQuota}, gets the message with {@link #reads}, calls {@link #file},
+ * and then completes the message in its cursor.
  *
- * <p>A message that the SQS consumers' group gives up on goes to the dead-letter queue of its
- * queue's redrive policy instead, if that queue takes it. A named group keeps dead letters of its
- * own, since the SQS consumers still get the message.
+ * <p>A message that the SQS consumers' group gives up on goes to the dead-letter queue (the
+ * <em>target</em>) of its queue's redrive policy instead, if that queue takes it. A named group
+ * keeps dead letters of its own, since the SQS consumers still get the message.
  */
 public record DeadLetterFiling(
     OpenCommit commit,
@@ -41,8 +43,8 @@ public record DeadLetterFiling(
   /** Holds one future dead letter's segment, from the cache or PostgreSQL; see {@code reads}. */
   public static final class Lookup {
     Segment segment;
-    private long readOffset = -1;
-    private long measuredOffset = -1;
+    private long readOffset = -1; // The offset last read, so that a deleted one is not read again.
+    private long measuredOffset = -1; // The offset whose size is cached in measuredBytes.
     private int measuredBytes;
 
     /** Whether the message was found; retention may have been faster. */
@@ -63,19 +65,18 @@ public record DeadLetterFiling(
     }
   }
 
-  /** Whether the storage quota keeps a cursor's messages from being given up. */
+  /** Whether the tenant is so far beyond its storage quota that it may get no dead letter. */
   public boolean isOverQuota(GroupCursor cursor) {
     return appends.quota().isFarOver(cursor.partition.queue.key.tenant());
   }
 
   /**
-   * The segment of a message that is to be filed; null when the message must be read. A commit that
-   * is full takes nothing from the cache: the reader gives tenants turns, and waits for commits.
+   * The cached segment of a message that is to be filed; null when it must be read. Also null once
+   * the commit has its fill of copies, so that further ones go through the throttled reader.
    */
   public Segment cached(GroupCursor cursor, long offset) {
-    return commit.copiedBytes() < OpenCommit.COPIED_BYTES_MAX
-        ? cursor.partition.cachedAt(offset)
-        : null;
+    boolean hasRoom = commit.copiedBytes() < OpenCommit.COPIED_BYTES_MAX;
+    return hasRoom ? cursor.partition.cachedAt(offset) : null;
   }
 
   /** Fills a lookup from the cache, or starts a read and returns true; {@code then} asks again. */
@@ -99,7 +100,6 @@ public record DeadLetterFiling(
 
   /** Files a message, with a cause for the user and the failures that were counted for it. */
   public void file(GroupCursor cursor, Segment segment, long offset, String cause, int failures) {
-
     var partition = cursor.partition;
     var redrive = policyOf(cursor);
     if (redrive != null && redrive(cursor, redrive, segment, offset)) {
@@ -108,24 +108,23 @@ public record DeadLetterFiling(
     var frame = segment.frameAt(offset);
     var producer = frame.producer();
     var text = cause.replace('\0', ' '); // PostgreSQL's text can't hold NUL.
-
     var letter =
         new DeadLetterRow(
-            commit.mint(),
+            commit.mint(), // A new id.
             partition.queue.id,
             partition.id,
             cursor.group.name,
             offset,
             frame.id(),
             frame.transactionId().toBytes(),
-            encryption.moved(frame.payload(), cursor.options()).toBytes(),
+            encryption.moved(frame.payload(), cursor.options()).toBytes(), // Encrypted if required.
             text.substring(0, Math.min(text.length(), CAUSE_CHARS_MAX)),
             failures,
             segment.createdAtMicros(),
             frame.traceId(),
             producer == null ? null : producer.toBytes(),
             encryption.movedHeaders(frame.headers(), cursor.options()));
-    commit.copied(letter.storedBytes());
+    commit.copied(letter.storedBytes()); // Counts towards the bound in cached().
     appends.quota().copied(partition.queue.key.tenant(), letter.storedBytes());
     directory.file(partition, letter);
   }
@@ -133,7 +132,7 @@ public record DeadLetterFiling(
   /** Files a message that its expired leases have given up; see {@link LeaseExpiry}. */
   public void fileExpired(
       GroupCursor cursor, Segment segment, long offset, int retries, int unanswered) {
-    if (cursor.options().countsDeliveries()) {
+    if (cursor.options().countsDeliveries()) { // Each expiry was a failure; + 1 is the last one.
       file(cursor, segment, offset, LAST_LEASE_EXPIRED, retries + 1);
     } else {
       var cause = "%d leases in a row expired without an acknowledgement".formatted(unanswered + 1);
@@ -148,21 +147,20 @@ public record DeadLetterFiling(
    */
   public Queue target(GroupCursor cursor, Redrive redrive) {
     var source = cursor.partition.queue;
-
     var queue = directory.find(source.key.tenant(), redrive.toQueue());
     boolean takes =
         queue != null
             && queue != source
             && (queue.options().sqs() == null) == (source.options().sqs() == null)
             && !queue.options().paused().pushes()
-            && growth.admitsCopy(queue, cursor.partition.name)
-            && encryption.refusal(queue.options()) == null
+            && growth.admitsCopy(queue, cursor.partition.name) // The plan's cap on partitions.
+            && encryption.refusal(queue.options()) == null // It lacks no encryption key.
             && encryption.refusal(source.options()) == null;
     if (!takes) {
       return null;
     }
     var name = targetName(cursor.partition);
-    boolean fits =
+    boolean fits = // The partition exists, or the tenant has memory for it.
         queue.partitions.containsKey(name)
             || growth.hasCapacity(queue.key.tenant(), QueueCharge.ofPartition(queue, name));
     return fits ? queue : null;
@@ -176,9 +174,9 @@ public record DeadLetterFiling(
   }
 
   /**
-   * Call this before {@link #file}, which can't redrive to a partition that needs a lookup. True
-   * when that partition must be looked up, after which {@code then} runs. Creates a missing
-   * partition, to spare a second lookup. The redrive may be null.
+   * Call this before {@link #file}, which can't redrive to a partition that may exist only in the
+   * database. True when that partition is being loaded, after which {@code then} runs. Creates a
+   * missing one, to spare a second lookup. The redrive may be null.
    */
   public boolean looksUpTarget(GroupCursor cursor, Redrive redrive, Runnable then) {
     var queue = redrive != null && needsLookup(cursor, redrive) ? target(cursor, redrive) : null;
@@ -187,7 +185,7 @@ public record DeadLetterFiling(
       queue.lookUp(
           name,
           () -> {
-            if (target(cursor, redrive) == queue) {
+            if (target(cursor, redrive) == queue) { // It may have changed during the lookup.
               directory.partition(queue, name);
             }
             then.run();
@@ -212,7 +210,7 @@ public record DeadLetterFiling(
       return false;
     }
     var source = cursor.partition.queue;
-    var item = redrive.moved().apply(received(cursor, segment, offset));
+    var item = redrive.moved().apply(received(cursor, segment, offset)); // The copy to append.
     appends.move(source, target, item.id(), item);
     commit.copied(item.contentBytes());
     history.add(source, QueueCount.DEAD_LETTERS, 1);
@@ -228,9 +226,9 @@ public record DeadLetterFiling(
         deliveries.count(),
         deliveries.firstMicros(),
         deliveries.createdAtMicros(),
-        0,
+        /* index= */ 0,
         frame,
-        encryption.opened(frame.payload()),
+        encryption.opened(frame.payload()), // Decrypted.
         encryption.opened(frame.headers()),
         commit.timeline());
   }

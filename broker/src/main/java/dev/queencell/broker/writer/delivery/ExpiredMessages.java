@@ -11,22 +11,21 @@ import dev.queencell.broker.writer.queue.GroupCursor;
 public record ExpiredMessages(GroupCursor cursor, Basket basket, ColdReader reader) {
 
   /**
-   * Completes the expired messages at a cursor's head; may start a read. Call this only if the
-   * offer goes on to the cursor's next new message, or the result would depend on the cache.
+   * Completes the expired messages at a cursor's head; may start a read. Call this only if the pop
+   * goes on to the cursor's next new message, or the result would depend on what is cached.
    */
   public void skip() {
     if (cursor.options().ttl() <= 0) {
       return;
     }
-    // A conflating pop does not deliver the head, and must not chase one that expires during each
-    // read.
+    // A conflating pop delivers no head, and must not chase one that expires during each read.
     var visible =
         cursor.group.conflation()
             ? basket.visibilityBeforeReads(cursor)
             : basket.visibility(cursor);
     long start = cursor.nextWanted();
     long offset = start;
-    boolean cold = false;
+    boolean cold = false; // Stopped at a segment that is not in memory.
     while (offset < cursor.partition.nextOffset()) {
       var segment = cursor.segmentAt(offset);
       if (segment == null) {
@@ -34,7 +33,7 @@ public record ExpiredMessages(GroupCursor cursor, Basket basket, ColdReader read
         break;
       }
       offset += visible.expiredCount(segment, (int) (offset - segment.base()));
-      if (offset < segment.end()) {
+      if (offset < segment.end()) { // The message at offset has not expired.
         break;
       }
     }
@@ -43,14 +42,15 @@ public record ExpiredMessages(GroupCursor cursor, Basket basket, ColdReader read
       cursor.completeBelow(offset);
       // Only its segment records a message's own delay, so with delays each segment is read.
       if (cold && !cursor.options().delaysMessages()) {
-        lookFor(offset, visible.aliveFromMicros());
+        skipByQuery(offset, visible.aliveFromMicros());
       }
     }
   }
 
-  private void lookFor(long from, long aliveFromMicros) {
-    reader.drop(cursor);
-    int moves = cursor.beginFetch();
+  /** Asks the database for the first offset that is young enough, and completes all before. */
+  private void skipByQuery(long from, long aliveFromMicros) {
+    reader.drop(cursor); // Frees the segments that were read for it.
+    int moves = cursor.beginFetch(); // Holds off pops. A seek or a purge changes this count.
     reader.startSince(
         cursor.partition,
         from,

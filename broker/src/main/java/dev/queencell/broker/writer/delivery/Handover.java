@@ -5,9 +5,10 @@ import dev.queencell.broker.writer.queue.Partition;
 import java.util.List;
 
 /**
- * Passes on the messages that only consumer groups still hold, because retention has deleted the
- * originals. A <em>backfill</em> gives them to a group that starts or seeks in the past. A
- * <em>requeue</em> appends them again before their last holder is deleted. Both take many commits.
+ * Passes on the messages that survive only as copies in a consumer group's rows, because retention
+ * has deleted the originals. A <em>backfill</em> gives them to a group that starts or seeks in the
+ * past. A <em>requeue</em> appends them again before their last holder is deleted. Both take many
+ * commits, and run {@code then} at their end.
  */
 public interface Handover {
   /** The partitions that a subscription has to backfill. It must be run or closed. */
@@ -20,10 +21,8 @@ public interface Handover {
   }
 
   /**
-   * Plans for a group that is about to be placed by its subscription.
-   *
-   * @param isFirstTry leaves out the cursors of earlier seeks and of pops on one partition, which
-   *     have had their own backfill
+   * Plans for a group that is about to be placed by its subscription. A first try leaves out the
+   * cursors of earlier seeks and of pops by name, which have had their own backfill.
    */
   Plan planBackfill(Group group, boolean isFirstTry);
 

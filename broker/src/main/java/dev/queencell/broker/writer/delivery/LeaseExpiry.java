@@ -9,7 +9,7 @@ import dev.queencell.broker.store.QueueOptions;
  * its messages are first redelivered with one lease each.
  *
  * @param retries the failures towards {@code retryLimit}; expiries only if {@code countsDeliveries}
- * @param unanswered the leases that have expired in a row; {@code unansweredMax} bounds them
+ * @param unanswered the leases that have expired in a row; the queue's options bound them
  * @param oneByOne the messages are redelivered with one lease each
  * @param givesUp the lease's only message is dead-lettered or dropped
  */
@@ -20,26 +20,24 @@ public record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean
   /** The counts after the expiry of a lease on a {@code single} message or on several. */
   public static LeaseExpiry decide(
       QueueOptions options, boolean single, int retries, int unanswered) {
-    if (options.countsDeliveries()) {
+    if (options.countsDeliveries()) { // An expiry counts as a failure.
       boolean spent = retries >= options.retryLimit();
-      int expiries = Math.min(unanswered + 1, SUSPECT_EXPIRIES);
+      int expiries = Math.min(unanswered + 1, SUSPECT_EXPIRIES); // Here only isSuspect() needs it.
       return single
           ? new LeaseExpiry(spent ? retries : retries + 1, expiries, false, spent)
-          : new LeaseExpiry(retries, expiries, true, false);
+          : new LeaseExpiry(retries, expiries, true, false); // Nobody knows yet which one to blame.
     }
     int most = options.unansweredMax();
-    if (most == 0) {
+    if (most == 0) { // No bound: the messages just come again.
       return new LeaseExpiry(retries, 0, false, false);
     }
-    int now = Math.min(unanswered + 1, most);
+    int now = Math.min(unanswered + 1, most); // A batch is split one expiry before the bound.
     return new LeaseExpiry(retries, now, !single && now >= most - 1, single && now == most);
   }
 
   /**
    * Whether a consumer should run nothing beside a message, in case the message crashes it. That
-   * holds from the second expiry on, and after the first if another would make it a dead letter.
-   *
-   * @param expiries the message's leases that have expired in a row
+   * holds after two {@code expiries} in a row, and after one if the next would give the message up.
    */
   public static boolean isSuspect(QueueOptions options, int retries, int expiries) {
     boolean isLastTry = options.countsDeliveries() && retries >= options.retryLimit();

@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Indexes the live leases by id, and renews and gives them back. One id may cover many partitions.
- * Each way of delivery expires its own leases.
+ * Indexes the live leases by id, and renews and gives them back; it also suspends cursors. One id
+ * may cover many partitions. Each way of delivery expires its own leases.
  */
 public final class Leases {
   private static final int DEFAULT_RENEWAL_SECONDS_MIN = 60;
@@ -30,10 +30,7 @@ public final class Leases {
   private final ColdReader reader;
   private final Map<UUID, Covered> byId = new HashMap<>();
 
-  /**
-   * The cursors with messages under one lease id. The first cursor's tenant is charged the heap of
-   * the id and its caller.
-   */
+  /** The cursors under one lease id; the first one's tenant is charged the id's {@code bytes}. */
   private record Covered(List<GroupCursor> cursors, int bytes) {}
 
   public Leases(WriterClock clock, MemoryAccounting accounting, ColdReader reader) {
@@ -49,13 +46,13 @@ public final class Leases {
 
   /** Gives no lease on a partition before an instant. */
   public void suspend(GroupCursor cursor, Suspension.Why why, long untilNanos) {
-    reader.drop(cursor);
+    reader.drop(cursor); // Frees the segments that were read for it.
     Runnable resume =
         () -> {
           cursor.endSuspension();
           cursor.markReady();
         };
-    var wakeup = clock.at(untilNanos, cursor.partition.id, resume);
+    var wakeup = clock.at(untilNanos, /* rank= */ cursor.partition.id, resume);
     cursor.suspend(new Suspension(why, wakeup, clock.time.microsAt(untilNanos)));
   }
 
@@ -78,6 +75,7 @@ public final class Leases {
 
   public void remove(UUID leaseId, GroupCursor cursor) {
     var covered = byId.get(leaseId);
+    // Clients may choose ids, so the next first cursor may be another tenant's: the charge moves.
     accounting.charge(covered.cursors.getFirst().tenant(), -covered.bytes);
     covered.cursors.remove(cursor);
     if (covered.cursors.isEmpty()) {
@@ -87,26 +85,22 @@ public final class Leases {
     }
   }
 
-  public long recounted() {
+  public long recounted() { // The bytes charged here, for tests of the accounting.
     return byId.values().stream().mapToLong(Covered::bytes).sum();
   }
 
   /** The cursors that a lease id covers for a tenant; a copy. */
   public List<GroupCursor> held(UUID tenant, UUID leaseId) {
-    var held = new ArrayList<GroupCursor>();
     var covered = byId.get(leaseId);
-    for (var cursor : covered == null ? List.<GroupCursor>of() : covered.cursors) {
-      if (cursor.tenant().equals(tenant)) {
-        held.add(cursor);
-      }
-    }
+    var held = new ArrayList<GroupCursor>(covered == null ? List.of() : covered.cursors);
+    held.removeIf(cursor -> !cursor.tenant().equals(tenant));
     return held;
   }
 
   /** Extends the deadlines of a lease, and never shortens them; 0 seconds mean the default. */
   public ExtendOutcome renew(UUID tenant, UUID leaseId, int seconds) {
     int renewed = 0;
-    long earliest = Long.MAX_VALUE;
+    long earliest = Long.MAX_VALUE; // Nanoseconds from now until the first expiry.
     for (var cursor : held(tenant, leaseId)) {
       int byDefault =
           Math.clamp(

@@ -18,11 +18,15 @@ import java.util.function.BooleanSupplier;
 /**
  * Decides where a consumer group starts to read, and places its cursors there (<em>seeding</em>).
  *
- * <p>A group's first queue-wide pop <em>registers</em> it: fixes its start (all messages, new ones,
- * or a time), whatever later pops ask. Seeding places a cursor on each partition whose stored
- * messages the group skips; it then <em>subscribes</em>, reading all others from their beginning.
- * Until the offsets for a start time have been read, the cursors stand, unwritten, at the end. A
- * <em>backfill</em> then adds messages of which only other groups have copies.
+ * <p>First, a group's first queue-wide pop <em>registers</em> it: fixes its start (all messages,
+ * new ones, or a time), whatever later pops ask. Second, it <em>subscribes</em>: it reads each
+ * partition from its beginning, unless it has a cursor there. Third, it gets a cursor wherever it
+ * skips stored messages; until the offsets for a start time are read, these stand unwritten at the
+ * end. Fourth, a <em>backfill</em> adds messages of which only other groups have copies. While the
+ * last two steps wait for reads or commits, the group {@code isSeeding}, and gets nothing.
+ *
+ * <p>A queue's only group <em>inherits</em> the waiting jobs that a deleted last group has left
+ * (<em>orphaned</em>): with the start "new", it begins at that deletion.
  */
 public record Subscriptions(
     OpenCommit commit, ColdReader reader, Cursors cursors, Handover handover) {
@@ -37,25 +41,22 @@ public record Subscriptions(
 
   /** Subscribes a group as a pop asks, unless it has subscribed. */
   public void register(Group group, PopRequest request) {
-    register(group, () -> subscribe(group, request));
+    seedOnce(group, () -> fixStart(group, request));
   }
 
   /** Subscribes a group without a pop, to all stored messages or to none of them. */
   public void register(Group group, boolean skipsStored) {
-    register(
-        group,
-        skipsStored
-            ? () -> subscribeToNew(group, false)
-            : () -> group.register(Group.MODE_ALL, 0, false));
+    Runnable all = () -> group.register(Group.MODE_ALL, 0, /* conflates= */ false);
+    seedOnce(group, skipsStored ? () -> fixStartAtNew(group, /* conflates= */ false) : all);
   }
 
-  private void register(Group group, Runnable subscribe) {
+  private void seedOnce(Group group, Runnable fixStart) {
     if (group.isSeeding() || group.subscribes()) {
       return;
     }
-    boolean isNew = !group.isRegistered();
+    boolean isNew = !group.isRegistered(); // Else its start is stored, but not its cursors.
     if (isNew) {
-      subscribe.run();
+      fixStart.run();
     }
     seed(group, isNew);
   }
@@ -69,21 +70,22 @@ public record Subscriptions(
       group.queue.partitions.values().forEach(partition -> cursors.addIfNeeded(group, partition));
       if (toBackfill.isEmpty()) {
         toBackfill.close();
-        place(group, List.of());
+        storePlaced(group, List.of());
       } else {
         group.beginSeeding();
         writeAndBackfill(group, List.of(), toBackfill);
       }
       group.consumers.touch(null); // Wakes the queue-wide pops.
     } else if (skipsAll) {
-      place(group, addCursorsAtEnds(group));
+      storePlaced(group, addCursorsAtEnds(group));
     } else {
       placeSince(group, toBackfill);
     }
+    // Otherwise a load would count idle partitions with this new backlog against the plan's cap.
     group.queue.activity.storeAllIdleWithBacklog();
   }
 
-  private void subscribe(Group group, PopRequest request) {
+  private void fixStart(Group group, PopRequest request) {
     boolean conflates =
         request.subscriber().conflation()
             && !group.isQueueMode()
@@ -91,18 +93,17 @@ public record Subscriptions(
     if (request.subscribesToAll()) {
       group.register(Group.MODE_ALL, 0, conflates); // 0: no start time
     } else if (request.subscriber().from() == null) {
-      subscribeToNew(group, conflates);
+      fixStartAtNew(group, conflates);
     } else {
       group.register(TIMESTAMP, micros(request.subscriber().from(), commit.timeline()), conflates);
     }
   }
 
-  private void subscribeToNew(Group group, boolean conflates) {
-    // A queue's only group inherits a deleted group's waiting jobs: it starts at that deletion.
-    boolean isOnly =
+  private void fixStartAtNew(Group group, boolean conflates) {
+    boolean isOnly = // Groups whose deletion is under way don't count.
         group.queue.groups.values().stream()
             .allMatch(one -> one == group || (one.hasOrphaned() && !one.isDeletionAbandoned()));
-    long orphanedAt = isOnly ? group.queue.options().orphanedAtMicros() : 0;
+    long orphanedAt = isOnly ? group.queue.options().orphanedAtMicros() : 0; // 0 for none.
     group.register(NEW, orphanedAt == 0 ? commit.nowMicros() : orphanedAt, conflates);
   }
 
@@ -117,36 +118,36 @@ public record Subscriptions(
     return placed;
   }
 
-  private void place(Group group, List<GroupCursor> placed) {
+  private void storePlaced(Group group, List<GroupCursor> placed) {
     if (placed.size() <= CURSORS_PER_COMMIT) {
       placed.forEach(Subscriptions::write);
       sortReady(group);
       commit.rows().groups.add(group.toRow());
     } else {
       group.beginSeeding();
-      writeWhile(group::isSeeding, placed.iterator(), () -> end(group));
+      writeWhile(group::isSeeding, placed.iterator(), () -> endSeeding(group));
     }
   }
 
   private void sortReady(Group group) {
-    group.rotation.sort(Map.of());
-    group.rotation.restart();
+    group.rotation.sort(Map.of()); // Only for an SQS FIFO queue: oldest message group first.
+    group.rotation.restart(); // Pops begin at the oldest partitions again.
   }
 
   /** A crash during the backfill leaves the group unseeded, so that its next pop resumes it. */
   private void writeAndBackfill(Group group, List<GroupCursor> placed, Handover.Plan toBackfill) {
     boolean isNeeded = group.isSeeding() && !toBackfill.isEmpty();
     if (isNeeded) {
-      commit.rows().groups.add(group.toRow(false)); // Stored as not yet seeded.
+      commit.rows().groups.add(group.toRow(/* isSeeded= */ false));
     }
     long sinceMicros = group.startMicros();
     Runnable then =
         () -> {
           if (isNeeded && group.isSeeding()) {
-            // No look-ahead has run in the partitions that left memory during the backfill.
+            // Partitions that left memory meanwhile may have delayed jobs yet to be set aside.
             group.queue.reconsiderDelayed();
           }
-          end(group);
+          endSeeding(group);
         };
     writeWhile(
         group::isSeeding,
@@ -157,7 +158,7 @@ public record Subscriptions(
         });
   }
 
-  /** Writes placed cursors, a bounded number with each commit. */
+  /** Writes cursors, a bounded number with each commit; runs {@code then} even if it ends early. */
   private void writeWhile(BooleanSupplier isWanted, Iterator<GroupCursor> left, Runnable then) {
     boolean goesOn = isWanted.getAsBoolean();
     for (int i = 0; i < CURSORS_PER_COMMIT && goesOn && left.hasNext(); i++) {
@@ -174,14 +175,14 @@ public record Subscriptions(
   }
 
   /** Ends a seeding. Only this stores the group as seeded. */
-  private void end(Group group) {
+  private void endSeeding(Group group) {
     if (group.endSeeding()) {
-      group.queue.size.readersChanged();
+      group.queue.size.readersChanged(); // The backlog for maxSize must be counted anew.
       commit.rows().groups.add(group.toRow());
       group.cursors().forEach(GroupCursor::followHead);
       resumeRetention(group);
       sortReady(group);
-      group.consumers.touchAll();
+      group.consumers.touchAll(); // Wakes all its pops.
     } else {
       // The group's cursors were deleted meanwhile; a pop may still wait for the seeding to end.
       group.consumers.touch(null); // Wakes the queue-wide pops.
@@ -190,7 +191,7 @@ public record Subscriptions(
 
   /** Retention keeps all messages during a seeding, and looks again when a cursor changes. */
   private void resumeRetention(Group group) {
-    group.queue.reconsiderCompleted();
+    group.queue.reconsiderCompleted(); // For the partitions that are not in memory.
     var waiting =
         group.cursors().stream()
             .filter(cursor -> Appointment.waitsForGroup(cursor.partition))
@@ -205,7 +206,7 @@ public record Subscriptions(
         placed.committed() >= placed.partition.firstOffset() || !placed.group.subscribes();
     if (needsRow && !placed.gone()) {
       if (placed.group.subscribes()) {
-        placed.partition.withoutUse(placed::markDirty);
+        placed.partition.withoutUse(placed::markDirty); // Does not postpone its cleanup.
       } else {
         placed.markDirty();
       }
@@ -213,14 +214,15 @@ public record Subscriptions(
     placed.followHead();
   }
 
-  /** Places the cursors by the subscription's instant, once that has been read. */
+  /** Reads where each partition reaches the group's start time, and moves the cursors there. */
   private void placeSince(Group group, Handover.Plan toBackfill) {
     group.beginSeeding();
-    if (group.inherits() || !toBackfill.isEmpty() || !group.queue.hasStayedWhole()) {
-      // A lookup may write the group's cursors, and a crash must not leave them without a backfill.
-      commit.rows().groups.add(group.toRow(false)); // Stored as not yet seeded.
+    boolean hasLeftMemory = !group.queue.hasStayedWhole(); // Some partition, at any time.
+    if (group.inherits() || !toBackfill.isEmpty() || hasLeftMemory) {
+      // Loading a partition may store its cursor, which a crash must not leave without a backfill.
+      commit.rows().groups.add(group.toRow(/* isSeeded= */ false));
     }
-    var _ = addCursorsAtEnds(group);
+    var _ = addCursorsAtEnds(group); // The callback finds them again, as isUnplaced().
     long sinceMicros = group.subscribedFromMicros();
     var ids = group.queue.partitionsById.keySet().stream().mapToLong(Long::longValue).toArray();
     reader.read(
@@ -231,9 +233,8 @@ public record Subscriptions(
           for (var partition : group.queue.partitions.values()) {
             var cursor = partition.cursor(group);
             if (cursor != null && cursor.isUnplaced()) {
-              cursor.startBehind(
-                  Math.min(
-                      cursor.committed(), starts.getOrDefault(partition.id, Long.MAX_VALUE) - 1));
+              long start = starts.getOrDefault(partition.id, Long.MAX_VALUE); // None: stay put.
+              cursor.startBehind(Math.min(cursor.committed(), start - 1));
               if (isNeedless(cursor)) {
                 cursor.discard();
                 partition.removeCursor(cursor);
@@ -243,13 +244,13 @@ public record Subscriptions(
             }
           }
           if (group.isSeeding()) {
-            group.queue.filled.recount(group);
+            group.queue.filled.recount(group); // Counts the partitions where it has no cursor.
           }
           writeAndBackfill(group, placed, toBackfill);
         });
   }
 
-  /** Whether an unwritten cursor says no more than its absence would. */
+  /** Whether an unwritten cursor is at the beginning and unused, so its absence says the same. */
   private static boolean isNeedless(GroupCursor cursor) {
     return cursor.committed() < cursor.partition.firstOffset()
         && cursor.group.isSeeding()
@@ -267,16 +268,15 @@ public record Subscriptions(
     if (partition.cursor(group) != null) {
       return;
     }
-    if (partition.nextOffset() == 0) {
+    Instant from = request.subscriber().from(); // The pop's start time, or null.
+    if (partition.nextOffset() == 0) { // It has never had a message.
       // A start in the future leaves the place open, since the group skips what comes before.
-      if (request.subscriber().from() == null
-          || micros(request.subscriber().from(), commit.timeline()) <= commit.nowMicros()) {
+      if (from == null || micros(from, commit.timeline()) <= commit.nowMicros()) {
         write(cursors.add(group, partition, -1)); // -1: before the first offset
       }
       return;
     }
-    Instant from = request.subscriber().from();
-    long sinceMicros = 0;
+    long sinceMicros = 0; // From the beginning, unless a branch below says otherwise.
     if (group.isRegistered()) {
       sinceMicros = group.subscribedFromMicros();
     } else if (!group.isQueueMode() && from != null) {
@@ -297,13 +297,13 @@ public record Subscriptions(
       return;
     }
     var cursor = cursors.add(group, partition, partition.nextOffset() - 1);
-    cursor.beginFetch();
+    cursor.beginFetch(); // Holds off pops until the start is read and the backfill has ended.
     reader.startSince(
         partition,
         partition.firstOffset(),
         sinceMicros,
         start -> {
-          if (cursor.isUnplaced()) {
+          if (cursor.isUnplaced()) { // Else it was moved or deleted during the read.
             cursor.startBehind(start - 1);
             group.queue.size.readersChanged();
             cursor.markDirty();

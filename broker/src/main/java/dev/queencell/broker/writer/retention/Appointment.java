@@ -23,7 +23,7 @@ public final class Appointment extends Wakeups.Wakeup<Partition> implements Part
   }
 
   static Appointment of(Partition partition) {
-    return partition.retentionPart() instanceof Appointment own ? own : NONE;
+    return partition.retentionPart() instanceof Appointment own ? own : NONE; // Null at first.
   }
 
   /** Whether the partition is scheduled or taken. */
@@ -44,7 +44,7 @@ public final class Appointment extends Wakeups.Wakeup<Partition> implements Part
   public static void setWaiting(Partition partition, boolean waits) {
     if (of(partition).isMade()) {
       of(partition).waitsForGroup = waits;
-    } else {
+    } else { // The constants are shared, so the partition gets the other one.
       partition.setRetentionPart(waits ? NONE_WHILE_WAITING : NONE);
     }
   }

@@ -26,17 +26,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Decides when each partition's old segments (batches of messages) are deleted, by the age of the
- * oldest one, and when an empty partition is removed. A partition whose messages never expire is
- * not scheduled. One whose old segments wait for a slow group is scheduled again when that group
- * completes a message.
+ * Decides when each partition's old segments are deleted, by the age of the oldest one, and when an
+ * empty partition is removed. A queue has two periods: after {@code allSeconds} every segment goes,
+ * and after {@code completedSeconds} one that all groups have completed; 0 means never.
  *
- * <p>The writer alone decides which segments go. Retention's thread reads the oldest segments
- * before, and deletes their rows afterwards. The new first offset is durable before the first row
- * goes.
+ * <p>A partition goes through {@link #watch}, {@link #take}, {@link #expire} and {@link #swept},
+ * and is then watched again. If old segments stay for a slow group, it <em>waits</em> until that
+ * group completes a message. An empty one goes through {@link #unused} to {@link #removeUnused}.
+ * Only the writer decides what goes, and the new first offset is durable before any row goes.
  */
 public final class RetentionSchedule {
-
   private static final long MICROS = 1_000_000L;
   private static final long RETRY_MICROS = 1_000_000L;
 
@@ -49,14 +48,14 @@ public final class RetentionSchedule {
   private final OpenCommit commit;
   private final QueueDirectory directory;
   private final QueueMinutes history;
-  private final DedupBudget windows;
-  private final long cleanupMicros;
+  private final DedupBudget dedup;
+  private final long defaultCleanupMicros;
   private final Wakeups<Partition> due = new Wakeups<>();
 
   /** Partitions that are due for the cleanup; some may be in use again. */
   public final BlockingQueue<Partition> unused = new LinkedBlockingQueue<>();
 
-  /** More partitions are about to be scheduled that are due already. */
+  /** Set while more due partitions are being loaded, so that retention's thread comes back. */
   public final AtomicBoolean moreFollow = new AtomicBoolean();
 
   private volatile long nextMicros = Long.MAX_VALUE;
@@ -68,13 +67,13 @@ public final class RetentionSchedule {
       OpenCommit commit,
       QueueDirectory directory,
       QueueMinutes history,
-      DedupBudget windows,
+      DedupBudget dedup,
       int cleanupDays) {
     this.commit = commit;
     this.directory = directory;
     this.history = history;
-    this.windows = windows;
-    this.cleanupMicros = TimeUnit.DAYS.toMicros(cleanupDays);
+    this.dedup = dedup;
+    this.defaultCleanupMicros = TimeUnit.DAYS.toMicros(cleanupDays);
   }
 
   /** When the next partition is due, in broker time; read from anywhere. */
@@ -112,8 +111,8 @@ public final class RetentionSchedule {
 
   /** Brings the cleanup of empty partitions forward when their queue has become crowded. */
   private void followCrowding(Queue queue) {
-    if (queue.takeCrowdingChange()) {
-      queue.activity.review();
+    if (queue.takeCrowdingChange()) { // True once after each change, in either direction.
+      queue.activity.review(); // Reconsiders its idle partitions.
       watchEmptyIfCrowded(queue);
     }
   }
@@ -121,7 +120,7 @@ public final class RetentionSchedule {
   /** Takes a tenant's size. Above half its quota, {@code cleanupMicros} spares no partition. */
   public void measured(UUID tenant, long storedBytes, long quotaBytes) {
     for (var queue : directory.queuesOf(tenant)) {
-      if (queue.measured(storedBytes > quotaBytes / 2)) {
+      if (queue.measured(storedBytes > quotaBytes / 2)) { // True if it has just passed the half.
         watchEmptyIfCrowded(queue);
       }
     }
@@ -172,17 +171,17 @@ public final class RetentionSchedule {
   }
 
   private void publishNext() {
-    nextMicros = due.untilNext(0, Long.MAX_VALUE);
+    nextMicros = due.untilNext(0, Long.MAX_VALUE); // The time from 0 is the instant itself.
   }
 
   private long dueMicros(Partition partition) {
     if (partition.sweepDue()) {
-      return 0;
+      return 0; // At once: expired rows await their deletion.
     }
     if (partition.segmentCount() == 0) {
       return removalMicros(partition);
     }
-    int seconds = partition.queue.retention().firstSeconds();
+    int seconds = partition.queue.retention().firstSeconds(); // The shorter of the two periods.
     return expiryMicros(partition.oldestAtMicros(), seconds);
   }
 
@@ -199,9 +198,9 @@ public final class RetentionSchedule {
    */
   public long cleanupMicros(Queue queue, boolean isReadByName) {
     var options = queue.options();
-    // The transaction keys go with their partition.
+    // Its deduplication keys go with a partition, so it stays for as long as they count.
     int seconds = Math.max(options.emptyPartitionSeconds(), options.dedupWindowSeconds());
-    long usual = options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
+    long usual = options.emptyPartitionSeconds() == 0 ? defaultCleanupMicros : seconds * MICROS;
     long crowded = Math.max(CROWDED_SECONDS_MIN, options.dedupWindowSeconds()) * MICROS;
     boolean isSpared = isReadByName && !queue.isShortOfStorage();
     return queue.isCrowded() && !isSpared ? Math.min(usual, crowded) : usual;
@@ -217,10 +216,10 @@ public final class RetentionSchedule {
         break;
       }
       Appointment.clear(partition);
-      if (!directory.isThere(partition)) {
+      if (!directory.isThere(partition)) { // It was deleted, or has left memory.
         continue;
       }
-      if (UpgradeGrace.endMicros(partition.queue) <= now) {
+      if (UpgradeGrace.endMicros(partition.queue) <= now) { // Its queue's grace period is over.
         followGrace(partition.queue);
         watchAnew(partition);
       } else if (partition.sweepDue() || mayExpire(partition, now)) {
@@ -231,11 +230,11 @@ public final class RetentionSchedule {
       } else if (partition.segmentCount() == 0) {
         unused.add(partition);
       } else {
-        waitForGroup(partition);
+        waitForGroup(partition); // Old enough only if completed, and it is not.
       }
     }
     publishNext();
-    // Partitions expire in id order, so the ready list is the same after a load.
+    // Expiry queues cursors for pops; by id, their order is the same after a tenant's load.
     taken.sort(Comparator.comparingLong(partition -> partition.id));
     return taken;
   }
@@ -257,8 +256,8 @@ public final class RetentionSchedule {
     if (UpgradeGrace.isPending(queue)) {
       directory.note(queue, OptionsJson.upgraded(queue.options(), commit.nowMicros()));
     } else if (UpgradeGrace.endMicros(queue) <= commit.nowMicros()) {
-      directory.note(queue, OptionsJson.upgraded(queue.options(), 0));
-      queue.reconsiderCompleted();
+      directory.note(queue, OptionsJson.upgraded(queue.options(), 0)); // Stores "no grace".
+      queue.reconsiderCompleted(); // For the partitions that are not in memory.
       queue.partitions.values().forEach(this::completed);
     }
   }
@@ -296,7 +295,7 @@ public final class RetentionSchedule {
                 && isHeadCompleted(partition)));
   }
 
-  /** When a message reaches an age; 0 seconds stand for never. */
+  /** When a message reaches an age, corrected for a wrong wall clock; 0 seconds stand for never. */
   public long expiryMicros(long createdAtMicros, int seconds) {
     return seconds <= 0
         ? Long.MAX_VALUE
@@ -311,16 +310,17 @@ public final class RetentionSchedule {
   private static long completedBelow(Partition partition) {
     if (partition.queue.options().sqs() != null
         && partition.cursor(PopRequest.QUEUE_MODE) == null) {
-      // An SQS queue keeps its messages for queue mode, also before the first receive.
+      // An SQS queue keeps its messages for its receivers' group, also before the first receive.
       return 0;
     }
     if (partition.cursors().length == 0 || partition.isUnread() || UpgradeGrace.keeps(partition)) {
-      return 0;
+      return 0; // Nobody reads it, or some reader has no cursor here yet.
     }
     long below = Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
-      // A group's deletion relies on the segments that it found, and requeues only other messages.
-      // During a seeding, a cursor stands at the end until its start has been read.
+      // A group's deletion requeues only messages outside the segments that it found, so those must
+      // stay, also for the next group, which inherits its jobs. While a new group's start is being
+      // read (seeding), its cursor stands at the end, and says nothing.
       var group = cursor.group;
       boolean needsAll = group.isBeingDeleted() || group.isInheriting() || group.isSeeding();
       below = Math.min(below, needsAll ? 0 : cursor.committed() + 1);
@@ -328,7 +328,7 @@ public final class RetentionSchedule {
     return below;
   }
 
-  /** A partition's first kept offset, with the table slots of its rows. */
+  /** A partition's first kept offset, with the physical tables (slots) that may hold its rows. */
   public static Start start(Partition partition) {
     return new Start(partition.id, partition.firstOffset(), partition.queue.slots());
   }
@@ -347,7 +347,7 @@ public final class RetentionSchedule {
             heads.getOrDefault(partition.id, List.of()).stream()
                 .filter(head -> head.end() > partition.firstOffset())
                 .toList();
-        boolean moved = expire(partition, known, now);
+        boolean moved = expireHeads(partition, known, now);
         if (partition.sweepDue()) {
           dead.add(new Dead(partition, start(partition)));
         } else if (moved || partition.segmentCount() == 0 || dueMicros(partition) > now) {
@@ -364,13 +364,13 @@ public final class RetentionSchedule {
     return dead;
   }
 
-  /** The rule by which a segment goes, or null. */
+  /** The rule by which a segment goes, as the counter that records it; null if it stays. */
   private QueueCount rule(RetentionPolicy policy, Head head, long completedBelow, long now) {
     long createdAt = head.createdAtMicros();
-    if (isOlder(createdAt, policy.ageSeconds(), now)) {
+    if (isOlder(createdAt, policy.ageSeconds(), now)) { // The option retentionSeconds.
       return QueueCount.RETENTION_MESSAGES;
     }
-    if (isOlder(createdAt, policy.waitSeconds(), now)) {
+    if (isOlder(createdAt, policy.waitSeconds(), now)) { // The option maxWaitTimeSeconds.
       return QueueCount.EVICTION_MESSAGES;
     }
     boolean completed = head.end() <= completedBelow;
@@ -379,7 +379,7 @@ public final class RetentionSchedule {
         : null;
   }
 
-  private boolean expire(Partition partition, List<Head> heads, long now) {
+  private boolean expireHeads(Partition partition, List<Head> heads, long now) {
     var policy = partition.queue.retention();
     long completedBelow = completedBelow(partition);
     int gone = 0;
@@ -392,7 +392,7 @@ public final class RetentionSchedule {
       history.add(partition.queue, rule, head.end() - partition.firstOffset());
       partition.expireSegment(head.end(), head.bytes());
     }
-    long boundMicros = partition.oldestAtMicros();
+    long boundMicros = partition.oldestAtMicros(); // Only a lower bound, which the heads improve.
     if (gone < heads.size()) {
       partition.oldestIsSince(heads.get(gone).createdAtMicros());
     } else if (gone > 0) {
@@ -408,12 +408,12 @@ public final class RetentionSchedule {
     history.add(partition.queue, QueueCount.RETENTION_EVENTS, 1);
     partition.uncacheBelow(partition.firstOffset());
     for (var cursor : partition.cursors()) {
-      cursor.reconsider();
+      cursor.reconsider(); // Its next message may be gone.
     }
     return true;
   }
 
-  /** Gives up all segments of a partition that has no open one. */
+  /** Gives up all segments of a partition to which the open commit has appended nothing. */
   public void purge(Partition partition) {
     partition.purge(commit.nowMicros());
     commit.contentsChanged(partition);
@@ -425,8 +425,8 @@ public final class RetentionSchedule {
     for (var one : dead) {
       var partition = one.partition();
       if (partition.firstOffset() == one.start().firstOffset() && directory.isThere(partition)) {
-        partition.swept();
-        commit.checkpointDue(partition);
+        partition.swept(); // Not if a purge has moved the first offset since: more rows must go.
+        commit.checkpointDue(partition); // Its row is updated later.
       }
       leave(partition);
     }
@@ -440,7 +440,7 @@ public final class RetentionSchedule {
     }
   }
 
-  /** Removes the partitions that are still unused, and have no dead letters or stream state. */
+  /** Removes those still unused; {@code stillNeeded} have dead letters or a stream's state. */
   public int removeUnused(List<Partition> partitions, Set<Long> stillNeeded) {
     long now = commit.nowMicros();
     int removed = 0;
@@ -457,7 +457,7 @@ public final class RetentionSchedule {
       } else if (directory.isThere(partition)) {
         if (removalMicros(partition) <= now) {
           boolean isNeeded = stillNeeded.contains(partition.id);
-          partition.usedAt(now + (isNeeded ? backoffMicros(partition.queue) : 0));
+          partition.usedAt(now + (isNeeded ? backoffMicros(partition.queue) : 0)); // Postpones it.
         }
         watch(partition);
       }
@@ -477,8 +477,8 @@ public final class RetentionSchedule {
   private void remove(Partition partition) {
     directory.remove(partition);
     followCrowding(partition.queue);
-    windows.remove(partition);
-    commit.drop(partition);
+    dedup.remove(partition); // Frees its deduplication keys.
+    commit.drop(partition); // Cancels a pending update of its row.
     history.add(partition.queue, QueueCount.PARTITIONS_DELETED, 1);
     commit.rows().deletedPartitions.add(partition.id);
   }

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tracks which table partition (slot) new rows go to, for each ring of slots. Retention rotates
- * through a ring's slots, so that it can truncate old ones.
+ * Tracks which physical table (slot) new rows go to, for each ring: the slots for rows of one kind
+ * and a similar lifetime. Retention rotates through them, so that it can truncate old ones.
  */
 public final class TableSlots {
   private final Map<Ring, Short> slots = new EnumMap<>(Ring.class);
@@ -29,7 +29,7 @@ public final class TableSlots {
     written.remove(ring);
   }
 
-  public boolean isWritten(Ring ring) {
+  public boolean isWritten(Ring ring) { // Whether its current slot has got a row since moveOn().
     return written.contains(ring);
   }
 }

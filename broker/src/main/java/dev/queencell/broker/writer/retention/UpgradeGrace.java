@@ -15,13 +15,13 @@ public final class UpgradeGrace {
 
   private UpgradeGrace() {}
 
-  /** Whether the migration has marked a queue, and no load has given the mark its time. */
+  /** Whether the migration has marked a queue (negative), and no load has begun its grace yet. */
   static boolean isPending(Queue queue) {
     return queue.options().upgradedAtMicros() < 0;
   }
 
   public static boolean isRunning(Queue queue) {
-    return queue.options().upgradedAtMicros() > 0;
+    return queue.options().upgradedAtMicros() > 0; // The time when it began; 0 for no grace.
   }
 
   /** When a queue's grace period ends; {@code Long.MAX_VALUE} without one. */
@@ -36,7 +36,7 @@ public final class UpgradeGrace {
             .anyMatch(group -> wasReader(group, partition) && partition.cursor(group) == null);
   }
 
-  /** The rule of release 0.7. It must not follow {@link Group#predates}, which covers more. */
+  /** The rule of 0.7 for groups without a subscription; not the wider {@link Group#predates}. */
   private static boolean wasReader(Group group, Partition partition) {
     return !group.isRegistered() && group.createdAtMicros < partition.createdAtMicros;
   }

@@ -6,6 +6,8 @@
  * <em>takes</em> it, and reads its oldest segments (<em>heads</em>). The writer moves the first
  * offset past the expired ones, and the thread deletes (<em>sweeps</em>) their rows. The removal of
  * an unused empty partition is its <em>cleanup</em>, which comes sooner in a <em>crowded</em>
- * queue: one with more partitions than its plan includes.
+ * queue: one with more partitions than its plan includes. A consumer group's position in a
+ * partition is its <em>cursor</em>. A group subscribes to all partitions, or reads single ones
+ * <em>by name</em>. <em>Broker time</em> is a clock that never jumps.
  */
 package dev.queencell.broker.writer.retention;

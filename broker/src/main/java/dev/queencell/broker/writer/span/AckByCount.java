@@ -11,13 +11,13 @@ import java.util.UUID;
 
 /**
  * Validates and applies a stream processor's acknowledgement, which completes the next so many
- * leased messages of a partition instead of naming them.
+ * leased messages instead of naming them. The methods come in the order of use.
  */
 public record AckByCount(QueueDirectory directory, SpanLeases leases, QueueMinutes history) {
 
   /** False when the lease's offsets must be read first, for which the command waits. */
   public boolean isReady(StreamAck ack, WriterCommand<?> waiter) {
-    var cursor = held(waiter.tenant, ack);
+    var cursor = cursorUnderLease(waiter.tenant, ack);
     if (cursor == null || cursor.lease.hasKeys()) {
       return true;
     }
@@ -27,28 +27,29 @@ public record AckByCount(QueueDirectory directory, SpanLeases leases, QueueMinut
 
   /** Why the acknowledgement can't be done; null when it can. */
   public String refusal(UUID tenant, StreamAck ack) {
-    var cursor = held(tenant, ack);
+    var cursor = cursorUnderLease(tenant, ack);
     if (cursor == null || !cursor.lease.isLive(leases.nanoTime())) {
       return AckOutcome.LEASE_INVALID;
     }
     return isRepeated(cursor, ack) ? AckOutcome.ALREADY_COMMITTED : null;
   }
 
-  /** A retried cycle that kept its lease names a message that is already completed. */
+  /** Whether this is a retry: it kept its lease, and names a message that is already completed. */
   private static boolean isRepeated(SpanCursor cursor, StreamAck ack) {
     if (!ack.completed()
         || ack.transactionId() == null
         || ack.count() == 0
-        || ack.count() == Integer.MAX_VALUE) {
+        || ack.count() == Integer.MAX_VALUE) { // The whole lease: a retry would find it ended.
       return false;
     }
     var key = TransactionKey.of(ack.transactionId());
-    // A lease loaded from its row (pop number 0) lacks its completed messages; -1 searches all.
+    // No uncompleted message has the key, but a completed one has (-1 searches all). A lease that
+    // was loaded from its row (pop number 0) lacks the completed ones, so there the first suffices.
     return cursor.findLeased(key, cursor.committed()) < 0
         && (cursor.lease.popNumber == 0 || cursor.findLeased(key, -1) >= 0);
   }
 
-  private SpanCursor held(UUID tenant, StreamAck ack) {
+  private SpanCursor cursorUnderLease(UUID tenant, StreamAck ack) {
     var cursor = directory.find(tenant, ack.partition()).cursor(ack.group());
     return cursor instanceof SpanCursor span
             && span.lease != null
@@ -58,23 +59,23 @@ public record AckByCount(QueueDirectory directory, SpanLeases leases, QueueMinut
   }
 
   public StreamAck.Done apply(UUID tenant, StreamAck ack) {
-    var cursor = held(tenant, ack);
+    var cursor = cursorUnderLease(tenant, ack);
     var leased = cursor.lease.offsetsAbove(cursor.committed());
     int done = ack.completed() ? Math.min(ack.count(), leased.length) : 0;
     boolean whole = ack.completed() && done == leased.length;
     if (whole) {
       cursor.pass(cursor.lease.end);
     } else if (done > 0) {
-      cursor.acknowledge(leased[done - 1], 0);
+      cursor.acknowledge(leased[done - 1], /* failures= */ 0);
     }
-    cursor.answered();
-    boolean released = whole || !ack.completed();
+    cursor.answered(); // Resets the count of leases that expired in a row.
+    boolean released = whole || !ack.completed(); // "Not completed" gives the messages back.
     if (released) {
       leases.release(cursor);
     }
     cursor.markReady();
     cursor.markDirty();
-    history.acked(cursor.partition.queue, done, 0);
+    history.acked(cursor.partition.queue, done, /* failed= */ 0);
     return new StreamAck.Done(done, released);
   }
 }

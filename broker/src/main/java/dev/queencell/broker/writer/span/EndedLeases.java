@@ -11,17 +11,14 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Remembers ended leases on message ranges in which some messages were completed only implicitly,
- * by the acknowledgement of a later one. A consumer that processes a batch in parallel may still
- * send a transaction for each of those messages, and the lease distinguishes that transaction from
- * a duplicate.
- *
- * <p>A lease is kept until at most a minute after its deadline, within its tenant's share of a
- * small budget.
+ * Remembers ended leases in which some messages were completed only by the acknowledgement of a
+ * later one. A consumer that processes a batch in parallel may still send a transaction for each of
+ * those, which the lease tells from a duplicate (see {@link LateAcks}). A lease is kept until at
+ * most a minute after its deadline, within its tenant's share of a small budget.
  */
 public final class EndedLeases {
   private static final long AFTER_DEADLINE_NANOS = 60_000_000_000L;
-  private static final int OF_CURSOR_MAX = 64;
+  private static final int LEASES_PER_CURSOR_MAX = 64;
 
   private final TenantShares budget;
 
@@ -43,19 +40,19 @@ public final class EndedLeases {
       return;
     }
     var earlier = byCursor.getOrDefault(cursor, List.of());
-    if (!lease.hasTransactions()) {
+    if (!lease.hasTransactions()) { // No transaction has acknowledged any of its messages.
       // Most consumers without transactions name only a batch's last message, and send nothing
       // later. Their leases get one place for each cursor, and a quarter of the budget.
       if (!earlier.isEmpty() || budget.freeBytes() < budget.budgetBytes() * 3 / 4) {
         return;
       }
-    } else if (earlier.size() == OF_CURSOR_MAX) {
+    } else if (earlier.size() == LEASES_PER_CURSOR_MAX) {
       remove(cursor, earlier.getFirst().lease());
     }
     var tenant = cursor.tenant();
-    if (budget.allowance(tenant) > 0) {
+    if (budget.allowance(tenant) > 0) { // Else the lease is lost, and a late transaction refused.
       var share = budget.open(tenant);
-      share.resize(lease.shrink());
+      share.resize(lease.shrink()); // Charges the bytes that the shrunk lease takes.
       byCursor.computeIfAbsent(cursor, _ -> new ArrayList<>(1)).add(new Kept(lease, share));
       long until = lease.deadlineNanos + AFTER_DEADLINE_NANOS;
       lease.wakeup = clock.at(until, () -> remove(cursor, lease));
@@ -73,9 +70,9 @@ public final class EndedLeases {
 
   /**
    * Whether a cursor's ended leases keep its partition in memory. A consumer that acknowledges only
-   * the last message of each batch leaves one on every partition, for minutes. A queue with too
-   * many idle partitions in memory drops those leases, or its groups could not reach the rest of
-   * their backlog.
+   * each batch's last message leaves one on every partition, for minutes. With too many idle
+   * partitions in memory ({@code isOverfull}), a queue drops those that have seen no transaction,
+   * or its groups could not reach the rest of their backlog.
    */
   boolean needsMemory(GroupCursor cursor) {
     return keepsAnyOf(cursor)

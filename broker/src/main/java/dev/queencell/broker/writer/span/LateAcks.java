@@ -12,10 +12,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Handles a transaction's acknowledgement of a message that is already completed, because the
- * acknowledgement of a later message in the same leased range covered it. The first transaction for
- * such a message commits; only a further one is a duplicate. Created for each decision, on the
- * writer thread.
+ * Judges a transaction's acknowledgement of a message that is completed already. Say a consumer
+ * runs the leased messages 1 and 2 in parallel, each with a transaction. That of 2 comes first, and
+ * completes both. That of 1 is <em>late</em>, but must commit: it <em>claims</em> its message. Only
+ * a second transaction for 1 is a duplicate. Each lease remembers which messages have had one.
+ *
+ * <p>{@code SpanAcks} makes one for each decision, calls {@code claim} for each such
+ * acknowledgement, and {@code apply} to record the claims in the leases.
  */
 final class LateAcks {
   private final SpanCursor cursor;
@@ -28,22 +31,23 @@ final class LateAcks {
 
   private record Message(Lease lease, long offset) {}
 
-  /** Looks for the keys in the cursor's present and ended leases that the rule accepts. */
+  /** Looks for the keys in those present and ended leases that the transaction may use. */
   LateAcks(SpanCursor cursor, EndedLeases ended, LeaseRule rule, TransactionKey[] keys) {
     this.cursor = cursor;
     this.ended = ended;
     var leases = new ArrayList<>(ended.of(cursor));
-    leases.add(cursor.lease);
+    leases.add(cursor.lease); // May be null, or lack its keys after a crash.
     leases.removeIf(lease -> lease == null || !lease.hasKeys() || rule.refuses(lease.id));
     var wanted = new HashSet<>(Arrays.asList(keys));
     for (var lease : leases) {
-      lease.offsetsOf(wanted).forEach((key, offsets) -> add(lease, key, offsets));
+      lease.offsetsOf(wanted).forEach((key, offsets) -> addCompleted(lease, key, offsets));
     }
   }
 
-  private void add(Lease lease, TransactionKey key, List<Long> offsets) {
+  private void addCompleted(Lease lease, TransactionKey key, List<Long> offsets) {
     for (long offset : offsets) {
       if (offset <= lease.completed) {
+        // The key is known from now on, even if all its messages have been claimed.
         var messages = unclaimed.computeIfAbsent(key, _ -> new ArrayDeque<>(1));
         if (!lease.isTransacted(offset)) {
           messages.add(new Message(lease, offset));
@@ -57,24 +61,24 @@ final class LateAcks {
     return unclaimed.containsKey(key);
   }
 
-  /** Judges one acknowledgement; call once for each. {@code apply} then records the claims. */
+  /** Judges one acknowledgement, and uses up one message of its key; so call it once for each. */
   AckVerdict claim(TransactionKey key) {
     if (!knows(key)) {
-      return AckVerdict.DONE_BEFORE;
+      return AckVerdict.DONE_BEFORE; // Completed, but nobody knows whether by a transaction.
     }
     var message = unclaimed.get(key).poll();
     if (message == null) {
-      return AckVerdict.REPEATED;
+      return AckVerdict.REPEATED; // A duplicate: each such message has had its transaction.
     }
     claimed.add(message);
-    return AckVerdict.DONE;
+    return AckVerdict.DONE; // The first transaction for this message, which may commit.
   }
 
   void apply() {
     for (var message : claimed) {
-      message.lease().transacted(message.offset());
+      message.lease().transacted(message.offset()); // From now on, another one is a duplicate.
       if (!message.lease().awaitsTransactions()) {
-        ended.remove(cursor, message.lease());
+        ended.remove(cursor, message.lease()); // Does nothing for the present lease.
       }
     }
   }

@@ -18,18 +18,15 @@ import java.util.UUID;
 
 /**
  * One consumer's exclusive hold, until a deadline, on a partition's messages after its group's
- * position, up to {@link #end}. It has their transaction ids, so that an acknowledgement finds its
- * offset without a read. The deadline is monotonic: a jump of the wall clock neither shortens nor
- * prolongs it.
- *
- * <p>A lease that was loaded after a crash has no ids until they are read back.
+ * position, up to {@link #end}. It has their keys, so that an acknowledgement finds its offset
+ * without a read; after a crash they must be read back first. The deadline is monotonic: a jump of
+ * the wall clock neither shortens nor prolongs it.
  */
 public final class Lease {
   /** Above so many messages, a map from keys to offsets is cheaper than a scan. */
   private static final int SCAN_MAX = 64;
 
-  // Estimates of the heap: a lease with its wakeup, a message's key and offset, its place in the
-  // map.
+  // Estimated heap of a lease with its wakeup, of a message's key and offset, and of its map entry.
   private static final int OWN_BYTES = 150;
   private static final int MESSAGE_BYTES = 3 * Long.BYTES;
   private static final int MAPPED_BYTES = 72;
@@ -38,9 +35,9 @@ public final class Lease {
   private static final int ENDED_BYTES = 512;
 
   final UUID id;
-  final long end;
+  final long end; // The last leased offset.
   long deadlineNanos;
-  Wakeups.Wakeup<Runnable> wakeup;
+  Wakeups.Wakeup<Runnable> wakeup; // Expires the lease; once it has ended, forgets it.
 
   /** The {@link #heapBytes} that the memory accounting has been charged. */
   int chargedBytes;
@@ -57,16 +54,16 @@ public final class Lease {
   /** The highest offset that acknowledgements have completed during this lease; -1 for none. */
   long completed = -1;
 
-  /** A message was completed only by the acknowledgement of a later one. */
+  /** A message was completed only by a later one's acknowledgement; see {@link LateAcks}. */
   boolean skips;
 
-  /** The messages that a transaction has acknowledged, counted back from the end; null for none. */
+  /** Bit {@code end - offset} is set once a transaction has acknowledged that message; or null. */
   private BitSet transacted;
 
-  private long[] keys;
-  private long[] offsets;
+  private long[] keys; // Two longs for each message; null until index() or restore() sets them.
+  private long[] offsets; // Of the same messages, ascending.
   private int count;
-  private Map<TransactionKey, Integer> firstIndex;
+  private Map<TransactionKey, Integer> firstIndex; // Built by the first find() in a large lease.
 
   public Lease(UUID id, long end, long deadlineNanos) {
     this.id = id;
@@ -82,7 +79,7 @@ public final class Lease {
     return keys != null;
   }
 
-  public void index(List<Run> runs) {
+  public void index(List<Run> runs) { // Call once, with the leased messages in order.
     int total = 0;
     for (var run : runs) {
       total += run.count();
@@ -90,7 +87,7 @@ public final class Lease {
     keys = new long[2 * total];
     offsets = new long[total];
     for (var run : runs) {
-      var frame = new Frames.Reader(run.frames());
+      var frame = new Frames.Reader(run.frames()); // A frame is one stored message.
       frame.skip(run.skip());
       for (int i = 0; i < run.count(); i++) {
         frame.next();
@@ -118,7 +115,7 @@ public final class Lease {
     return transacted != null;
   }
 
-  /** Whether a consumer may still be working on a message that counts as completed. */
+  /** Whether a message that counts as completed has had no transaction, and may still get one. */
   boolean awaitsTransactions() {
     return skips
         && (transacted == null
@@ -167,7 +164,7 @@ public final class Lease {
    */
   public boolean findInOrder(TransactionKey[] wanted, long committed, long[] into) {
     int found = Arrays.binarySearch(offsets, committed + 1);
-    int first = found < 0 ? -found - 1 : found;
+    int first = found < 0 ? -found - 1 : found; // The index of the first offset above committed.
     if (wanted.length > count - first) {
       return false;
     }
@@ -208,7 +205,7 @@ public final class Lease {
     return keys[2 * index] == key.high() && keys[2 * index + 1] == key.low();
   }
 
-  /** Saves all but id, end and deadline. */
+  /** Saves all but id, end and deadline, for when the tenant leaves memory; a stored format. */
   void save(StateOutput out) {
     out.optional(holder, out::caller).number(popNumber).number(completed).flag(skips);
     out.optional(transacted, bits -> out.bytes(bits.toByteArray()));

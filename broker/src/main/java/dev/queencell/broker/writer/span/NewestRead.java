@@ -10,11 +10,10 @@ import java.util.List;
 
 /**
  * The database read for a conflating pop, which delivers only a partition's newest due message. It
- * searches the stored batches (segments) backwards, from the offset {@code before} down to {@code
- * head}.
- *
- * @param skipsMax how many segments the read may pass whose messages all have delays of their own
- * @param withHead the pop needs the segment of {@code head} too
+ * searches segments backwards, from below the offset {@code before} down to {@code head}. The query
+ * skips those that the queue's delay hides; the loop passes at most {@code skipsMax} whose messages
+ * all have delays of their own. With {@code withHead}, it also reads the head's segment, which the
+ * pop needs for {@code ttl} or {@code windowBuffer}.
  */
 record NewestRead(
     SegmentReader.Source source,
@@ -31,7 +30,7 @@ record NewestRead(
   /** Returns the searched segments, newest first, then {@link #NONE}, then those at the head. */
   List<Segment> segments(StoredSegments reader, long bytesMax) throws SQLException {
     var segments = new ArrayList<Segment>();
-    long notAfterMicros = visible.nowMicros() - visible.delayMicros();
+    long notAfterMicros = visible.nowMicros() - visible.delayMicros(); // Younger ones are hidden.
     boolean foundDue = false;
     long end = before;
     while (!foundDue
@@ -39,10 +38,11 @@ record NewestRead(
         && segments.size() <= skipsMax
         && Segment.bytesOf(segments) < bytesMax) {
       var segment = reader.newest(source.partitionId(), end, notAfterMicros).orElse(NONE);
-      end = segment.base();
+      end = segment.base(); // NONE has the base 0, which ends the loop.
       if (segment.end() > head) {
         segments.add(segment);
-        foundDue = visible.lastDue(segment, (int) Math.max(0, head - end), segment.count()) >= 0;
+        int firstPending = (int) Math.max(0, head - end); // An index in the segment.
+        foundDue = visible.lastDue(segment, firstPending, segment.count()) >= 0;
       }
     }
     long firstHidden = segments.isEmpty() ? head : segments.getFirst().end();
@@ -59,8 +59,8 @@ record NewestRead(
 
   /** The segments from the head on, up to the first whose last message has not expired. */
   private List<Segment> atHead(StoredSegments reader, long bytesMax) throws SQLException {
-    var found = reader.forward(source, head, head + 1, 1, bytesMax);
-    if (found.stream().anyMatch(this::hasExpired)) {
+    var found = reader.forward(source, head, head + 1, /* segmentsMax= */ 1, bytesMax);
+    if (found.stream().anyMatch(this::hasExpired)) { // Only then are more worth reading.
       found = reader.forward(source, head, before, EXPIRED_SEGMENTS_MAX, bytesMax);
     }
     return found.stream().limit(found.stream().takeWhile(this::hasExpired).count() + 1).toList();

@@ -22,9 +22,12 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Decides and applies acknowledgements on a queue that leases ranges of consecutive messages
- * ({@link SpanCursor}); {@link AckRules} judges them together. Normally the lease in memory has the
- * offsets of its messages. After a restart it has only its range, and its keys are read back first.
+ * Decides and applies one request's acknowledgements (<em>items</em>) for one {@link SpanCursor}.
+ * {@code prepare} checks the lease, finds each item's offset, and has {@link AckRules} judge them
+ * together; it runs again after each read. Only {@code apply} changes the cursor.
+ *
+ * <p>The lowest item that is not {@code COMPLETED} is the <em>signal</em>. Only messages below it
+ * are completed; the lease ends, and the signal's message comes again or is given up.
  */
 final class SpanAcks implements Acks {
   private final SpanCursor cursor;
@@ -37,13 +40,13 @@ final class SpanAcks implements Acks {
   private final TransactionKey[] keys;
   private final AckStatus[] statuses;
 
-  /** Null when the items name several leases: a span has one holder. */
+  /** Which lease the items need; null when they name several, since a span has one holder. */
   private final LeaseRule rule;
 
   private final DeadLetterFiling.Lookup poison = new DeadLetterFiling.Lookup();
 
-  // Of the latest decision: whether items must lie within the lease, their offsets, the result.
-  private boolean leased;
+  // Of the latest decision. A negative offset is a reason of AckRules, such as BELOW_CURSOR.
+  private boolean isLimitedToLease;
   private final long[] offsets;
   private AckRules.Decision decision;
 
@@ -97,16 +100,17 @@ final class SpanAcks implements Acks {
       if (rule == null || !Arrays.stream(keys).allMatch(this::wasCompleted)) {
         return batch.refused(AckOutcome.LEASE_INVALID);
       }
+      // The lease is over, but a transaction may still claim messages that it completed.
       Arrays.fill(offsets, AckRules.BELOW_CURSOR);
       return decide(waiter);
     }
-    leased = rule.limits(live);
-    if (lease != null && !lease.hasKeys()) {
+    isLimitedToLease = rule.limits(live);
+    if (lease != null && !lease.hasKeys()) { // Loaded after a crash, with only its range.
       leases.readKeys(cursor, waiter::resume);
       return Step.READING;
     }
-    resolve();
-    return batch.missing.isEmpty() ? decide(waiter) : Step.SEARCH;
+    findOffsets();
+    return batch.missing.isEmpty() ? decide(waiter) : Step.SEARCH; // SEARCH reads stored messages.
   }
 
   /** Whether this is a transaction, and its lease has completed a message with the key. */
@@ -117,7 +121,10 @@ final class SpanAcks implements Acks {
     return late != null && late.knows(key);
   }
 
-  /** Whether the retry count restarts, because this call completes the message that failed. */
+  /**
+   * Whether the retry count restarts, because the first item completes the message that failed
+   * before, and the item that fails now asks for a count of its own ({@code retriesPerMessage}).
+   */
   private boolean countsAnew() {
     boolean completes = false;
     for (int i = 0; cursor.retries > 0 && i < offsets.length; i++) {
@@ -130,7 +137,7 @@ final class SpanAcks implements Acks {
   }
 
   /** Finds the offsets of the items, or notes their keys as missing. */
-  private void resolve() {
+  private void findOffsets() {
     var lease = cursor.lease;
     if (lease != null && lease.findInOrder(keys, cursor.committed(), offsets)) {
       return;
@@ -140,7 +147,7 @@ final class SpanAcks implements Acks {
       offsets[i] = offsetOf(keys[i]);
       ascending &= i == 0 || offsets[i] > offsets[i - 1];
     }
-    if (!ascending) {
+    if (!ascending) { // Two items may have found the same message.
       resolveRepeatedIds();
     }
   }
@@ -150,35 +157,35 @@ final class SpanAcks implements Acks {
     if (open >= 0) {
       return open;
     }
-    // Without a lease, the item may mean a later message with the same id.
-    if (wasCompleted(key) || (leased && cursor.findLeased(key, -1) >= 0)) {
+    // -1 searches the completed ones too. An item without a lease may mean a later message instead.
+    if (wasCompleted(key) || (isLimitedToLease && cursor.findLeased(key, -1) >= 0)) {
       return AckRules.BELOW_CURSOR;
     }
-    if (batch.lookedUp() == null) {
+    if (batch.lookedUp() == null) { // The stored messages have not been searched yet.
       batch.missing.add(key);
       return AckRules.UNKNOWN;
     }
-    return batch.lookedUp().resolve(key, cursor.committed(), leased);
+    return batch.lookedUp().resolve(key, cursor.committed(), isLimitedToLease);
   }
 
   /** Gives the n-th acknowledgement of an id the n-th message with that id. */
   private void resolveRepeatedIds() {
-    var places = new HashMap<TransactionKey, List<Integer>>();
+    var itemsByKey = new HashMap<TransactionKey, List<Integer>>();
     for (int i = 0; i < keys.length; i++) {
       if (offsets[i] >= 0) {
-        places.computeIfAbsent(keys[i], key -> new ArrayList<>(1)).add(i);
+        itemsByKey.computeIfAbsent(keys[i], key -> new ArrayList<>(1)).add(i);
       }
     }
-    places.values().removeIf(ofKey -> ofKey.size() == 1);
-    if (places.isEmpty()) {
+    itemsByKey.values().removeIf(ofKey -> ofKey.size() == 1);
+    if (itemsByKey.isEmpty()) {
       return;
     }
     Map<TransactionKey, List<Long>> inLease =
-        cursor.lease == null ? Map.of() : cursor.lease.offsetsOf(places.keySet());
-    places.forEach(
+        cursor.lease == null ? Map.of() : cursor.lease.offsetsOf(itemsByKey.keySet());
+    itemsByKey.forEach(
         (key, ofKey) -> {
           var messages = inLease.getOrDefault(key, List.of());
-          if (!messages.contains(offsets[ofKey.getFirst()])) {
+          if (!messages.contains(offsets[ofKey.getFirst()])) { // It was found by the search.
             messages = batch.lookedUp().offsetsAbove(key);
           }
           var paired = AckRules.pair(ofKey.size(), messages, cursor.committed());
@@ -190,28 +197,26 @@ final class SpanAcks implements Acks {
 
   private Step decide(WriterCommand<?> waiter) {
     var options = cursor.options();
-    var lease = cursor.lease;
-    decision =
-        AckRules.decide(
-            new AckRules.Before(
-                cursor.committed(),
-                lease != null,
-                lease == null ? -1 : lease.end,
-                countsAnew() ? 0 : cursor.headFailures(),
-                options.retryLimit(),
-                options.deadLetters(),
-                options.countsDeliveries()),
-            offsets,
-            statuses);
+    var before =
+        new AckRules.Before(
+            cursor.committed(),
+            cursor.lease != null,
+            cursor.leaseEnd(),
+            countsAnew() ? 0 : cursor.headFailures(),
+            options.retryLimit(),
+            options.deadLetters(),
+            options.countsDeliveries());
+    decision = AckRules.decide(before, offsets, statuses);
     lateVerdicts = batch.inTransaction ? new AckVerdict[keys.length] : null;
     for (int i = 0; batch.inTransaction && i < keys.length; i++) {
       if (verdict(i) == AckVerdict.DONE_BEFORE && wasCompleted(keys[i])) {
-        lateVerdicts[i] = late.claim(keys[i]);
+        lateVerdicts[i] = late.claim(keys[i]); // DONE, or REPEATED for a duplicate.
       }
     }
-    return decision.deadLetter() < 0 ? Step.READY : findPoison(waiter);
+    return decision.deadLetter() < 0 ? Step.READY : findPoison(waiter); // Negative: none.
   }
 
+  /** Gets the future dead letter's message; refuses if it is gone or the quota forbids it. */
   private Step findPoison(WriterCommand<?> waiter) {
     boolean files = !deadLetters.isOverQuota(cursor);
     if (files && deadLetters.reads(poison, cursor, decision.deadLetter(), waiter::resume)) {
@@ -234,7 +239,7 @@ final class SpanAcks implements Acks {
       var cause = Objects.requireNonNullElse(error(dead), AckBatch.RETRIES_EXHAUSTED);
       deadLetters.file(cursor, poison.segment(), dead, cause, cursor.headFailures());
     }
-    var signal = decision.signal(); // The first status other than completed, if any.
+    var signal = decision.signal(); // COMPLETED if there is no signal.
     if (signal.isFailure()) {
       long failed = decision.signalAt();
       // An error is kept only while its message comes again.
@@ -245,24 +250,23 @@ final class SpanAcks implements Acks {
     if (conflated > 0) {
       history.add(cursor.partition.queue, QueueCount.CONFLATED, conflated);
     }
-    countUnnamed();
+    countUnnamed(); // Like conflated(), it needs the cursor before it moves.
     noteCompleted();
     long committed = decision.committed();
     if (cursor.lease == null && decision.retries() > 0) {
-      // Commits past the messages that retention deleted, or headFailures() would drop this
-      // failure.
+      // Commits past what retention has deleted, or headFailures() would drop this failure.
       committed = Math.max(committed, cursor.nextWanted() - 1);
     }
     countAttempt(signal, released);
     boolean changed = cursor.acknowledge(committed, decision.retries());
-    cursor.group.acknowledged();
-    if (decision.batchCompleted()) {
+    cursor.group.acknowledged(); // Notes that the group is active.
+    if (decision.batchCompleted()) { // The whole span is completed, or the signal given up.
       cursor.attempts = 0;
     }
     if (released) {
       leases.release(cursor);
     }
-    if (signal.isUnfinished() && !decision.batchCompleted()) {
+    if (signal.isUnfinished() && !decision.batchCompleted()) { // Failed or postponed; comes again.
       backOff();
     }
     cursor.markReady();
@@ -286,7 +290,7 @@ final class SpanAcks implements Acks {
     long millis = cursor.options().retryDelayMs(cursor.attempts);
     for (int i = 0; i < offsets.length; i++) {
       if (offsets[i] == decision.signalAt() && offsets[i] > decision.committed()) {
-        millis = batch.items.get(i).backoffMs(millis);
+        millis = batch.items.get(i).backoffMs(millis); // The item's own delay wins, if it has one.
       }
     }
     if (millis > 0) {
@@ -305,21 +309,19 @@ final class SpanAcks implements Acks {
       cursor.uncountAttempt();
     }
     if (!isTakenBack || signal == AckStatus.POSTPONE) {
-      cursor.answered();
+      cursor.answered(); // A mere give-back does not reset the count of expiries.
     }
   }
 
   /** Counts the leased messages that are completed only by the acknowledgement of a later one. */
   private void countUnnamed() {
-    long unnamed =
-        cursor.lease == null
-            ? 0
-            : cursor.lease.countBetween(cursor.committed(), decision.committed());
+    var lease = cursor.lease;
+    long unnamed = lease == null ? 0 : lease.countBetween(cursor.committed(), decision.committed());
     for (long offset : offsets) {
       unnamed -= offset > cursor.committed() && offset <= decision.committed() ? 1 : 0;
     }
     if (unnamed > 0) {
-      cursor.lease.skips = true;
+      lease.skips = true; // Transactions for them may still come.
       history.completedUnnamed(cursor.partition.queue, unnamed);
     }
   }
@@ -331,6 +333,7 @@ final class SpanAcks implements Acks {
     }
     var lease = cursor.lease;
     if (lease != null) {
+      // A message that is given up is committed, but not completed.
       lease.completed =
           Math.min(lease.end, Math.min(decision.committed(), decision.signalAt() - 1));
       for (int i = 0; batch.inTransaction && i < offsets.length; i++) {
@@ -339,7 +342,7 @@ final class SpanAcks implements Acks {
     }
   }
 
-  /** How many older messages a conflating lease's message completes with it; -1 if it does not. */
+  /** How many older messages a conflating lease's message completes with it; else -1. */
   private long conflated() {
     boolean clean =
         cursor.group.conflation()

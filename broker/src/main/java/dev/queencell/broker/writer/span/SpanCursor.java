@@ -16,18 +16,18 @@ import dev.queencell.broker.writer.queue.Suspension;
 import java.util.UUID;
 
 /**
- * A consumer group's position in one partition under the delivery mode {@code span}: one consumer
- * at a time leases the consecutive messages after the cursor, and an acknowledgement completes all
- * messages up to its own.
+ * A consumer group's position in one partition under the delivery mode {@code span}. {@link
+ * #deliver} gives it a lease, which ends by an acknowledgement, an expiry, {@link #giveBack} or a
+ * seek. Three counts concern the batch at the head: {@link #attempts}, {@link #retries} and {@link
+ * #unanswered}. The other classes of this package change them too.
  */
 public final class SpanCursor extends GroupCursor {
+  Lease lease; // Null without one; past its deadline it stays until SpanLeases expires it.
 
-  Lease lease;
-
-  /** Delivery attempts of the batch that began at {@link #attemptBase}. */
+  /** Deliveries of the batch at {@link #attemptBase}; shown to consumers, and sets the backoff. */
   int attempts;
 
-  long attemptBase = -1;
+  long attemptBase = -1; // The first offset of the last delivered batch; -1 before any.
 
   /** The failures of the batch at the cursor that count towards {@code retryLimit}. */
   int retries;
@@ -38,7 +38,7 @@ public final class SpanCursor extends GroupCursor {
   /** Up to this offset each lease covers one message, to find the poison one; else -1. */
   long singlyUpTo = -1;
 
-  /** The cursor's row has a {@link RetryRow} that is not empty. */
+  /** A stored {@link RetryRow} has {@code unanswered}, {@code singlyUpTo} or a backoff's end. */
   boolean hasStoredRetry;
 
   private final SpanLeases leases;
@@ -65,7 +65,7 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public boolean isHeld() {
-    return lease != null || super.isHeld();
+    return lease != null || super.isHeld(); // Pops skip a held cursor.
   }
 
   @Override
@@ -78,7 +78,7 @@ public final class SpanCursor extends GroupCursor {
 
   void deliver(Lease next) {
     long start = nextWanted();
-    if (attemptBase == start) {
+    if (attemptBase == start) { // A redelivery.
       attempts = Math.max(1, attempts + 1);
     } else {
       // Expired leases and failures of a deleted message don't count against the next message.
@@ -88,8 +88,8 @@ public final class SpanCursor extends GroupCursor {
     }
     attemptBase = start;
     lease = next;
-    lease.unwritten = options().relaxesLeases();
-    leases.watch(this);
+    lease.unwritten = options().relaxesLeases(); // The option leaseDurability=relaxed.
+    leases.watch(this); // Indexes the lease, and schedules its expiry.
   }
 
   /**
@@ -131,14 +131,14 @@ public final class SpanCursor extends GroupCursor {
   public Renewal renew(UUID leaseId, int seconds) {
     long now = leases.nanoTime();
     if (!lease.isLive(now)) {
-      return new Renewal(0, Long.MAX_VALUE);
+      return new Renewal(0, Long.MAX_VALUE); // Nothing is renewed, so no deadline is reported.
     }
     long wished = now + seconds * 1_000_000_000L;
     if (wished - lease.deadlineNanos > 0) {
       lease.deadlineNanos = wished;
       markDirty();
     }
-    return new Renewal(1, lease.deadlineNanos - now);
+    return new Renewal(1, lease.deadlineNanos - now); // One lease, and the time that it has left.
   }
 
   /** Ends the lease at no cost in attempts, if that pop took it; a number of 0 matches any. */
@@ -150,7 +150,7 @@ public final class SpanCursor extends GroupCursor {
     }
   }
 
-  boolean endLease(UUID leaseId) {
+  boolean endLease(UUID leaseId) { // Null matches any lease.
     if (lease == null || (leaseId != null && !leaseId.equals(lease.id))) {
       return false;
     }
@@ -161,8 +161,8 @@ public final class SpanCursor extends GroupCursor {
   }
 
   /**
-   * As {@link #retries}, but 0 if no lease is live and retention has deleted the first message of
-   * the batch that failed.
+   * As {@link #retries}, but 0 if the cursor has no lease and retention has deleted the first
+   * message of the batch that failed, so that the head is another message.
    */
   int headFailures() {
     long head = nextWanted();
@@ -170,19 +170,19 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  protected void reset(long newCommitted, Seek seek) {
+  protected void reset(long newCommitted, Seek seek) { // A seek or a purge.
     leases.release(this);
-    if (newCommitted < committed()) {
+    if (newCommitted < committed()) { // Completed messages will come again.
       leases.forgetEnded(this);
     }
-    seekTo(newCommitted);
-    pass(newCommitted);
+    seekTo(newCommitted); // Unlike pass(), this may move back.
+    pass(newCommitted); // Clears the counts.
     singlyUpTo = -1;
     markReady();
   }
 
   @Override
-  public void reconsider() {
+  public void reconsider() { // After a load, new options, or an expiry of segments.
     if (lease != null && lease.unwritten && !options().relaxesLeases()) {
       markDirty();
     }
@@ -190,7 +190,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public void discard() {
+  public void discard() { // The group, partition or queue is gone.
     leases.release(this);
     leases.forgetEnded(this);
   }
@@ -201,7 +201,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   void chargeLease() {
-    partition.queue.charge.hold(heldBytes() - lease.chargedBytes);
+    partition.queue.charge.hold(heldBytes() - lease.chargedBytes); // Only the change in bytes.
     lease.chargedBytes = lease.heapBytes();
   }
 
@@ -219,20 +219,19 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public long processing() {
-    return lease == null
-        ? 0
-        : Math.max(0, lease.end - Math.max(committed(), partition.firstOffset() - 1));
+    long completedOrDeleted = Math.max(committed(), partition.firstOffset() - 1);
+    return lease == null ? 0 : Math.max(0, lease.end - completedOrDeleted);
   }
 
   @Override
-  protected void written(Commit rows) {
+  protected void written(Commit rows) { // The commit has taken the cursor's row.
     if (lease != null) {
       lease.unwritten = false;
     }
     long retryAtMicros = suspension().awaitsRetry() ? suspension().untilMicros() : 0;
     long singly = singlyUpTo > committed() ? singlyUpTo : -1;
     boolean hasRetry = unanswered > 0 || singly >= 0 || retryAtMicros != 0;
-    if (hasRetry || hasStoredRetry) {
+    if (hasRetry || hasStoredRetry) { // An empty row clears the stored one.
       rows.open.retries.add(
           new RetryRow(partition.id, group.id, unanswered, singly, retryAtMicros));
     }
@@ -241,15 +240,9 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public CursorRow toRow() {
-    boolean leased = lease != null;
-    var state =
-        new SpanState(
-            leased ? lease.id : null,
-            leaseEnd(),
-            leased ? leases.microsAt(lease.deadlineNanos) : 0,
-            attempts,
-            attemptBase,
-            retries);
+    var leaseId = lease == null ? null : lease.id;
+    long untilMicros = lease == null ? 0 : leases.microsAt(lease.deadlineNanos);
+    var state = new SpanState(leaseId, leaseEnd(), untilMicros, attempts, attemptBase, retries);
     return CursorRow.ofSpan(partition.id, group.id, revision(), committed(), state);
   }
 

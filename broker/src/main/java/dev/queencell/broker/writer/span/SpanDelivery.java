@@ -31,12 +31,12 @@ public record SpanDelivery(
 
   @Override
   public void offer(GroupCursor cursor, Basket basket) {
-    new ExpiredMessages(cursor, basket, reader).skip();
+    new ExpiredMessages(cursor, basket, reader).skip(); // Passes those beyond the queue's ttl.
     if (!cursor.fetching() && cursor.hasPending()) {
       new SpanOffer((SpanCursor) cursor, basket, reader).offerNext();
     }
-    if (cursor.fetching()) {
-      basket.awaitRead(cursor, cursor.deliverable(), true);
+    if (cursor.fetching()) { // One of the two steps above has started a read.
+      basket.awaitRead(cursor, cursor.deliverable(), /* mayBeShort= */ true);
     }
   }
 
@@ -52,7 +52,7 @@ public record SpanDelivery(
 
   @Override
   public void giveUp(GroupCursor cursor, long offset) {
-    reader.drop(cursor);
+    reader.drop(cursor); // Frees the segments that were fetched for it.
     // Moves just past the message: the constant only says that nothing before stays open.
     cursor.move(offset, Seek.TO_THE_END);
   }

@@ -17,13 +17,15 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Starts, expires and releases the leases on ranges of messages. {@code ended} keeps some released
- * ones, since a transaction may still come for a message that a later acknowledgement completed. An
- * expiry adds to a cursor's {@code unanswered} (expiries in a row); it adds to {@code retries}
- * (failures) only if the queue counts deliveries. Either count can give a message up.
+ * Manages the life cycle of span leases. {@code watch} starts one: it joins the {@code index} of
+ * lease ids, and gets a wakeup. An acknowledgement or an expiry leads to {@code release}, after
+ * which {@code ended} may keep it for late transactions. An expiry adds to the cursor's {@code
+ * unanswered} (expiries in a row), and to {@code retries} (failures) only if the queue counts
+ * deliveries. At the limit of either, the message is <em>given up</em>: dead-lettered, or dropped.
  *
- * <p>With {@code leaseDurability} "relaxed", a lease is stored only after 0.5 s. Most end sooner,
- * which saves a row and often a commit; a crash before then makes its messages deliverable again.
+ * <p>A relaxed lease is stored only after 0.5 s. Most end sooner, which saves a row and often a
+ * commit; a crash before then makes its messages deliverable again. Deadlines are monotonic {@code
+ * Nanos} in memory, and {@code Micros} of the broker's clock in rows.
  */
 public record SpanLeases(
     WriterClock clock,
@@ -44,7 +46,7 @@ public record SpanLeases(
     return clock.time.microsAt(deadlineNanos);
   }
 
-  /** The monotonic time of a stored deadline. A lease lasts no longer than one may be given. */
+  /** The monotonic time of a stored deadline, but no later than the longest lease from now. */
   long deadlineNanos(long untilMicros) {
     return clock.time.nanosAt(
         Math.min(untilMicros, clock.now() + Limits.LEASE_SECONDS_MAX * 1_000_000L));
@@ -58,15 +60,15 @@ public record SpanLeases(
   void watch(SpanCursor cursor) {
     var lease = cursor.lease;
     index.add(lease.id, lease.holder, cursor);
-    cursor.chargeLease();
+    cursor.chargeLease(); // Counts its heap towards the tenant's memory.
     long first =
         lease.unwritten
             ? Math.min(lease.deadlineNanos, clock.nanoTime() + YOUNG_NANOS)
             : lease.deadlineNanos;
-    lease.wakeup = clock.at(first, cursor.partition.id, () -> due(cursor, lease));
+    lease.wakeup = clock.at(first, /* rank= */ cursor.partition.id, () -> onWakeup(cursor, lease));
   }
 
-  private void due(SpanCursor cursor, Lease lease) {
+  private void onWakeup(SpanCursor cursor, Lease lease) {
     if (cursor.lease != lease) {
       return;
     }
@@ -77,19 +79,20 @@ public record SpanLeases(
     if (lease.unwritten) {
       cursor.markDirty();
     }
-    // The lease was extended meanwhile, or is relaxed and has just been written.
-    lease.wakeup = clock.at(lease.deadlineNanos, cursor.partition.id, () -> due(cursor, lease));
+    long next = lease.deadlineNanos; // Still ahead: the lease was renewed, or is relaxed.
+    lease.wakeup = clock.at(next, /* rank= */ cursor.partition.id, () -> onWakeup(cursor, lease));
   }
 
   private void expire(SpanCursor cursor) {
     var lease = cursor.lease;
-    boolean single = cursor.group.conflation() || lease.end <= cursor.nextWanted();
+    boolean single = cursor.group.conflation() || lease.end <= cursor.nextWanted(); // One message.
     var options = cursor.options();
     var decision = LeaseExpiry.decide(options, single, cursor.retries, cursor.unanswered);
     history.leaseExpired(cursor.partition.queue);
+    // If the storage quota forbids the dead letter, the message comes again instead.
     if (decision.givesUp() && !(options.deadLetters() && deadLetters.isOverQuota(cursor))) {
-      if (lease.end + 1 < cursor.partition.nextOffset()) {
-        // The cursor joins the ready list now, whether or not the dead letter must be read first.
+      if (lease.end + 1 < cursor.partition.nextOffset()) { // More messages follow.
+        // Queues it for pops now, so its turn is the same whether or not giveUp() must read.
         cursor.group.rotation.putLast(cursor);
       }
       giveUp(cursor, lease, new DeadLetterFiling.Lookup());
@@ -98,10 +101,10 @@ public record SpanLeases(
     release(cursor);
     cursor.unanswered = decision.unanswered();
     if (decision.oneByOne()) {
-      cursor.singlyUpTo = lease.end;
+      cursor.singlyUpTo = lease.end; // Each message now gets its own lease, to find the poison.
     }
     cursor.retries = decision.retries();
-    // A load treats a lease that is still in its row as one whose expiry was not counted.
+    // Clears the lease in the row: a load takes one that it finds there as not yet counted.
     cursor.markDirty();
     cursor.markReady();
   }
@@ -112,7 +115,7 @@ public record SpanLeases(
    */
   private void giveUp(SpanCursor cursor, Lease lease, DeadLetterFiling.Lookup poison) {
     boolean files = cursor.options().deadLetters();
-    Runnable again = () -> giveUp(cursor, lease, poison);
+    Runnable again = () -> giveUp(cursor, lease, poison); // Runs when the read has filled poison.
     if (cursor.lease != lease || (files && deadLetters.reads(poison, cursor, lease.end, again))) {
       return;
     }
@@ -134,9 +137,9 @@ public record SpanLeases(
     if (lease != null) {
       cursor.lease = null;
       lease.wakeup.cancel();
-      cursor.partition.queue.charge.hold(-lease.chargedBytes);
+      cursor.partition.queue.charge.hold(-lease.chargedBytes); // Gives its heap back.
       index.remove(lease.id, cursor);
-      ended.add(cursor, lease);
+      ended.add(cursor, lease); // Keeps it only if a late transaction may come.
     }
   }
 
@@ -155,8 +158,8 @@ public record SpanLeases(
         cursor.tenant(),
         stored -> stored.forward(source, from, lease.end + 1, Limits.BATCH_MAX, Long.MAX_VALUE),
         segments -> {
-          if (!lease.hasKeys()) {
-            lease.index(segments.stream().map(segment -> run(segment, from, lease.end)).toList());
+          if (!lease.hasKeys()) { // Another request's read may have been first.
+            lease.index(segments.stream().map(one -> runWithin(one, from, lease.end)).toList());
           }
           if (cursor.lease == lease) {
             cursor.chargeLease();
@@ -165,12 +168,13 @@ public record SpanLeases(
         });
   }
 
-  private static Run run(Segment segment, long from, long last) {
+  private static Run runWithin(Segment segment, long from, long last) {
     int skip = (int) Math.max(0, from - segment.base());
     int count = (int) Math.min(segment.count(), last + 1 - segment.base()) - skip;
     return Run.of(segment, skip, Math.max(0, count));
   }
 
+  /** Saves a cursor's live and ended leases, with their keys, when its tenant leaves memory. */
   void save(SpanCursor cursor, StateOutput out) {
     Consumer<Lease> save =
         lease ->
@@ -182,7 +186,7 @@ public record SpanLeases(
   void restore(SpanCursor cursor, StateInput in) {
     Supplier<Lease> read =
         () -> new Lease(in.id(), in.number(), deadlineNanos(in.number())).restore(in);
-    if (in.flag()) {
+    if (in.flag()) { // Whether a live lease was saved.
       release(cursor);
       cursor.lease = read.get();
       watch(cursor);
@@ -198,7 +202,7 @@ public record SpanLeases(
     index.suspendUntil(cursor, why, micros);
   }
 
-  boolean hasEnded(SpanCursor cursor) {
+  boolean hasEnded(SpanCursor cursor) { // Whether ended leases of the cursor are kept.
     return ended.keepsAnyOf(cursor);
   }
 

@@ -12,18 +12,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Selects the messages that one pop can take from one partition of a queue that leases ranges: the
- * consecutive messages from the group's position on, or only the newest if the group asks for that
- * (conflation). Nothing is leased before {@link #take}.
+ * Selects the messages that one pop can take from one partition: those from the head on, or only
+ * the newest if the group conflates. {@link #offerNext} adds this offer to the pop's basket, starts
+ * a read, or suspends the cursor. Nothing is leased before {@link #take}.
+ *
+ * <p>Three things hold a message back: the queue's delay for all ({@code untilVisibleMicros}), the
+ * message's own delay ({@code untilDueMicros}), and the <em>window</em> ({@code windowBuffer}), in
+ * which the head waits for more messages to gather ({@code untilGatheredMicros}).
  */
 final class SpanOffer implements Basket.Offer {
   /** The delayed segments that a conflating pop skips one by one, in memory or in a read. */
   private static final int NEWEST_SKIPS_MAX = 64;
 
-  /** The longest suspension of a conflated partition whose newest messages are all delayed. */
-  private static final long NEWEST_SUSPENSION_MICROS_MAX = 1_000_000;
+  /** The longest suspension under conflation, since a push of a due message does not end one. */
+  private static final long NEWEST_PERIOD_MICROS = 1_000_000;
 
-  /** A pop's further reads fetch so many extra messages, since some may expire during the read. */
+  /** A pop's later reads fetch so many more messages, since some may outlive the ttl meanwhile. */
   private static final int EXPIRY_READ_AHEAD_MESSAGES = 1_024;
 
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
@@ -32,7 +36,7 @@ final class SpanOffer implements Basket.Offer {
   private final Basket basket;
   private final ColdReader reader;
   private final Visibility visible;
-  private List<Run> runs;
+  private List<Run> runs; // What is offered; with its size and its last offset below.
   private int count;
   private long last;
 
@@ -40,7 +44,6 @@ final class SpanOffer implements Basket.Offer {
     this.cursor = cursor;
     this.basket = basket;
     this.reader = reader;
-
     this.visible = basket.visibility(cursor);
   }
 
@@ -59,11 +62,9 @@ final class SpanOffer implements Basket.Offer {
     long offset = start;
     boolean singly = start <= cursor.singlyUpTo && !basket.request.autoAck();
     int left = singly ? 1 : basket.wanted();
-
-    var seen = new ArrayList<Segment>(1);
-
-    boolean missing = false;
-    boolean hidden = false;
+    var seen = new ArrayList<Segment>(1); // Kept in memory during a read of the rest.
+    boolean missing = false; // The next segment is not in memory.
+    boolean hidden = false; // The next message is not due, and holds back all later ones.
     while (!hidden && left > 0 && basket.hasCapacity() && offset < partition.nextOffset()) {
       var segment = cursor.segmentAt(offset);
       if (segment == null) {
@@ -71,7 +72,7 @@ final class SpanOffer implements Basket.Offer {
         break;
       }
       seen.add(segment);
-      int skip = (int) (offset - segment.base());
+      int skip = (int) (offset - segment.base()); // The index of offset in its segment.
       if (offset == start && suspendsUntilDue(segment, skip)) {
         return;
       }
@@ -80,38 +81,33 @@ final class SpanOffer implements Basket.Offer {
           visible.untilVisibleMicros(segment) > 0 ? 0 : visible.dueCount(segment, skip, there);
       hidden = due < there;
       if (due > 0) {
-        int taken = basket.fit(segment, skip, due);
+        int taken = basket.fit(segment, skip, due); // Fewer if the response gets too large.
         found.add(Run.of(segment, skip, taken));
         left -= taken;
         offset += taken;
       }
     }
     if (missing && (found.isEmpty() || basket.waitsForReads())) {
-      boolean readsAhead = visible.ttlMicros() > 0 && basket.pop.reads().haveBegun();
-      reader.fetch(
-          basket.pop::isOver,
-          cursor,
-          seen,
-          offset,
-          readsAhead ? left + EXPIRY_READ_AHEAD_MESSAGES : left);
-      return;
+      boolean hasReadBefore = basket.pop.reads().haveBegun();
+      int extra = visible.ttlMicros() > 0 && hasReadBefore ? EXPIRY_READ_AHEAD_MESSAGES : 0;
+      reader.fetch(basket.pop::isOver, cursor, seen, offset, left + extra);
+      return; // Offers nothing; the pop tries again after the read.
     }
-
     offer(found, (int) (offset - start), offset - 1);
   }
 
-  /** Suspends the partition until its next message is due; false when that message is due. */
+  /** Suspends the cursor while the head is delayed or in its window; true if it has done so. */
   private boolean suspendsUntilDue(Segment head, int index) {
     long delay = Math.max(visible.untilVisibleMicros(head), visible.untilDueMicros(head, index));
     if (delay > 0) {
       suspend(Suspension.Why.DELAY, delay);
     }
-    return delay > 0 || gathers(head);
+    return delay > 0 || suspendsForWindow(head);
   }
 
-  private boolean gathers(Segment head) {
+  private boolean suspendsForWindow(Segment head) {
     long gathering = visible.untilGatheredMicros(head);
-    if (gathering > 0 && cursor.pending() < Suspension.WINDOW_MESSAGES) {
+    if (gathering > 0 && cursor.pending() < Suspension.WINDOW_MESSAGES) { // Too few to skip it.
       suspend(Suspension.Why.WINDOW, gathering);
       return true;
     }
@@ -123,54 +119,52 @@ final class SpanOffer implements Basket.Offer {
     cursor.suspendUntil(why, visible.nowMicros() + micros + 1);
   }
 
-  /** Offers the newest due message; its acknowledgement completes all older ones. */
+  /** Searches backwards for the newest due message, whose acknowledgement completes all older. */
   private void offerNewest() {
     long start = cursor.nextWanted();
     if (needsHead() && waitsForHead(start)) {
       return;
     }
-    long soonest = Long.MAX_VALUE;
+    long soonest = Long.MAX_VALUE; // The shortest wait of the delayed segments that were passed.
     long end = cursor.partition.nextOffset();
     for (int tries = 0; end > start; tries++) {
       var segment = tries < NEWEST_SKIPS_MAX ? cursor.partition.cachedAt(end - 1) : null;
-      if (segment == null && cursor.fetched().isEmpty()) {
+      if (segment == null && cursor.fetched().isEmpty()) { // Not in memory, and not read yet.
         readNewest(end, NEWEST_SKIPS_MAX - tries);
         return;
       }
       segment = segment == null ? fetchedBelow(end) : segment;
-      long hidden = visible.untilVisibleMicros(segment);
-      int from = (int) Math.max(0, start - segment.base());
+      long hiddenMicros = visible.untilVisibleMicros(segment);
+      int from = (int) Math.max(0, start - segment.base()); // Indexes [from, to) are pending.
       int to = (int) Math.min(segment.count(), end - segment.base());
       if (from >= to) {
         // The newest due segment is below the cursor: every pending message is delayed.
         break;
       }
-      int at = hidden > 0 ? -1 : visible.lastDue(segment, from, to);
+      int at = hiddenMicros > 0 ? -1 : visible.lastDue(segment, from, to); // -1: none is due.
       if (at >= 0 && visible.isExpired(segment, at)) {
-        cursor.completeBelow(segment.base() + at + 1);
+        cursor.completeBelow(segment.base() + at + 1); // Skips it and all older ones: ttl is over.
         break;
       }
       if (at >= 0) {
-        basket.fit(segment, at, 1);
+        basket.fit(segment, at, 1); // Only counts the bytes; one message always fits.
         offer(List.of(Run.of(segment, at, 1)), 1, segment.base() + at);
         return;
       }
-      soonest = Math.min(soonest, hidden > 0 ? hidden : visible.untilDueMicros(segment, from));
+      long wait = hiddenMicros > 0 ? hiddenMicros : visible.untilDueMicros(segment, from);
+      soonest = Math.min(soonest, wait);
       end = segment.base();
     }
-    reader.drop(cursor);
+    reader.drop(cursor); // Nothing to offer, so the fetched segments are freed.
     if (cursor.hasPending()) {
       // Periods count from the last push, so that the duration of a read does not shift them.
-      long periodLeft =
-          NEWEST_SUSPENSION_MICROS_MAX
-              - Math.floorMod(
-                  visible.nowMicros() - cursor.partition.newestAtMicros(),
-                  NEWEST_SUSPENSION_MICROS_MAX);
+      long sincePush = visible.nowMicros() - cursor.partition.newestAtMicros();
+      long periodLeft = NEWEST_PERIOD_MICROS - Math.floorMod(sincePush, NEWEST_PERIOD_MICROS);
       suspend(Suspension.Why.DELAY, Math.min(soonest, periodLeft));
     }
   }
 
-  /** The newest segment below an offset among those that were read; may be empty. */
+  /** The newest fetched segment below an offset (a read lists them newest first); may be empty. */
   private Segment fetchedBelow(long end) {
     return cursor.fetched().stream()
         .filter(segment -> segment.base() < end)
@@ -178,10 +172,7 @@ final class SpanOffer implements Basket.Offer {
         .orElse(NewestRead.NONE);
   }
 
-  /**
-   * Whether a conflating pop depends on the oldest pending message: {@code windowBuffer} begins
-   * with that message, and it is the first to expire.
-   */
+  /** Whether a conflating pop needs the head too: it starts the window, and expires first. */
   private boolean needsHead() {
     return (visible.windowMicros() > 0 && cursor.pending() < Suspension.WINDOW_MESSAGES)
         || visible.ttlMicros() > 0;
@@ -194,7 +185,7 @@ final class SpanOffer implements Basket.Offer {
       readNewest(cursor.partition.nextOffset(), NEWEST_SKIPS_MAX);
       return true;
     }
-    if (head != null && gathers(head)) {
+    if (head != null && suspendsForWindow(head)) {
       reader.drop(cursor);
       return true;
     }
@@ -231,17 +222,17 @@ final class SpanOffer implements Basket.Offer {
     boolean autoAck = basket.request.autoAck();
     if (autoAck) {
       cursor.pass(last);
-      cursor.attemptBase = start;
+      cursor.attemptBase = start; // Records that the group has had a delivery here.
     } else {
       long deadlineNanos =
           basket.nanoTime + Math.max(1, basket.leaseSeconds(cursor)) * NANOS_PER_SECOND;
       var lease = new Lease(basket.leaseId, last, deadlineNanos);
       lease.holder = basket.request.lease().holder();
       lease.popNumber = basket.pop.number();
-      lease.index(runs);
+      lease.index(runs); // Notes the keys, for acknowledgements.
       cursor.deliver(lease);
     }
-    if (autoAck || !cursor.options().relaxesLeases()) {
+    if (autoAck || !cursor.options().relaxesLeases()) { // SpanLeases stores a relaxed one later.
       cursor.markDirty();
     }
     // After an auto-ack the partition may be ready again; a leased partition is not.
@@ -249,13 +240,14 @@ final class SpanOffer implements Basket.Offer {
     int attempt = autoAck ? 1 : cursor.attempts;
     boolean suspect = isSuspect(start);
     return attempt == 1 && !suspect
-        ? runs
-        : runs.stream().map(run -> run.delivered(attempt, 0, suspect)).toList();
+        ? runs // Runs are first, unsuspected deliveries by default.
+        : runs.stream().map(run -> run.delivered(attempt, /* firstMicros= */ 0, suspect)).toList();
   }
 
   /**
-   * Whether the span may crash its consumer. Only its first message keeps a count of expiries; the
-   * others come singly after one expiry where deliveries count, and after several elsewhere.
+   * Whether the consumer is told that the span may crash it, so that it runs it alone. Only the
+   * first message keeps a count of expiries. For the others, coming singly stands for one expiry if
+   * expiries count as failures ({@code countsDeliveries}), and otherwise for enough to be suspect.
    */
   private boolean isSuspect(long start) {
     var options = cursor.options();

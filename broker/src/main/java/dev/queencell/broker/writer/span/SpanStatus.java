@@ -7,30 +7,23 @@ import dev.queencell.broker.writer.queue.CursorStatus;
 import dev.queencell.broker.writer.queue.CursorTimes;
 
 /**
- * What a {@link SpanCursor} shows, and when it next changes: both follow from its one lease and its
- * suspension.
+ * What a {@link SpanCursor} shows to lists and lookups, and when it next changes by itself, which
+ * decides if it may leave memory. Both follow from its lease and its suspension.
  */
 record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus, CursorTimes {
 
   @Override
   public Head head() {
-    long nanoTime = leases.nanoTime();
-
-    return new Head(
-        cursor.nextWanted(),
-        0,
-        0,
-        cursor.lease == null
-            ? Hold.NONE
-            : new Hold(
-                cursor.lease.id, cursor.lease.holder, 0, cursor.lease.deadlineNanos - nanoTime),
-        cursor.lease != null || cursor.attemptBase == cursor.nextWanted() ? cursor.attempts : 0,
-        cursor.headFailures(),
-        cursor.suspension().awaitsRetry()
-            ? Math.max(0, cursor.suspension().wakeup().at - nanoTime)
-            : 0,
-        0,
-        false);
+    long now = leases.nanoTime();
+    long offset = cursor.nextWanted();
+    var lease = cursor.lease;
+    var hold =
+        lease == null ? Hold.NONE : new Hold(lease.id, lease.holder, 0, lease.deadlineNanos - now);
+    int attempts = lease != null || cursor.attemptBase == offset ? cursor.attempts : 0;
+    var suspension = cursor.suspension();
+    long retryInNanos = suspension.awaitsRetry() ? Math.max(0, suspension.wakeup().at - now) : 0;
+    // The zeros are times that only a lease for each message knows; no limit holds a span back.
+    return new Head(offset, 0, 0, hold, attempts, cursor.headFailures(), retryInNanos, 0, false);
   }
 
   @Override
@@ -42,10 +35,9 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
   }
 
   @Override
-  public boolean mayGiveUp(long offset) {
-    return cursor.group.conflation()
-        ? offset >= cursor.nextWanted()
-        : offset == cursor.nextWanted();
+  public boolean mayGiveUp(long offset) { // Whether a user may dead-letter it by hand.
+    long head = cursor.nextWanted();
+    return cursor.group.conflation() ? offset >= head : offset == head;
   }
 
   @Override
@@ -58,22 +50,22 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
 
   @Override
   public boolean wasDelivered() {
-    return cursor.attemptBase >= 0;
+    return cursor.attemptBase >= 0; // The first offset of the last delivered batch, or -1.
   }
 
   @Override
   public long passedByPops() {
-    return cursor.passed();
+    return cursor.passed(); // For a span, the committed offset.
   }
 
   @Override
   public int failuresOf(long offset) {
-    return cursor.headFailures();
+    return cursor.headFailures(); // A span has one count for all its messages.
   }
 
   @Override
   public long blockedUntilMicros() {
-    return cursor.suspension().untilMicros();
+    return cursor.suspension().untilMicros(); // 0 unless the cursor is suspended.
   }
 
   @Override
@@ -88,7 +80,7 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
 
   @Override
   public boolean hasDue() {
-    return !isDelayed() && !cursor.isWaiting();
+    return !isDelayed() && !cursor.isWaiting(); // A span "waits" only if nothing is pending.
   }
 
   @Override

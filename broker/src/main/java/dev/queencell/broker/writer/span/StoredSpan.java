@@ -7,7 +7,11 @@ import dev.queencell.broker.writer.queue.StateOutput;
 import dev.queencell.broker.writer.queue.StoredCursor;
 import dev.queencell.broker.writer.queue.Suspension;
 
-/** Builds a {@link SpanCursor} from its rows, and saves its live and ended leases. */
+/**
+ * Builds a {@link SpanCursor} from its rows, and saves what they lack when its tenant leaves
+ * memory. A <em>detached</em> partition is a copy that is only looked at, and must have no wakeup
+ * until it is attached.
+ */
 record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor {
   @Override
   public void load(CursorRow row) {
@@ -18,7 +22,7 @@ record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor 
     if (state.leaseId() != null) {
       long deadlineNanos = leases.deadlineNanos(state.leaseUntilMicros());
       cursor.lease = new Lease(state.leaseId(), state.leaseEnd(), deadlineNanos);
-      leases.watch(cursor);
+      leases.watch(cursor); // Schedules the expiry. The keys are read when they are needed.
     }
   }
 
@@ -27,10 +31,10 @@ record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor 
     cursor.unanswered = row.unanswered();
     cursor.singlyUpTo = row.singlyUpTo();
     cursor.hasStoredRetry = true;
-    if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) {
+    if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) { // A backoff still runs.
       cursor.suspendUntil(Suspension.Why.RETRY, row.retryAtMicros());
       if (cursor.partition.isDetached()) {
-        cursor.suspension().wakeup().cancel();
+        cursor.suspension().wakeup().cancel(); // attach() sets it again.
       }
     }
   }
@@ -61,14 +65,14 @@ record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor 
   }
 
   @Override
-  public void moveDetached(long passed) {
-    cursor.singlyUpTo = -1;
+  public void moveDetached(long passed) { // A seek or a purge that the row does not show yet.
+    cursor.singlyUpTo = -1; // Ends the search for a poison message.
     StoredCursor.super.moveDetached(passed);
   }
 
   @Override
   public void writeLease() {
-    if (cursor.lease != null && cursor.lease.unwritten) {
+    if (cursor.lease != null && cursor.lease.unwritten) { // A relaxed lease, only in memory so far.
       cursor.markDirty();
     }
   }

@@ -32,7 +32,7 @@ public final class SqsCounts {
   public final int partitions;
 
   private final List<Tail> tails = new ArrayList<>();
-  private long waiting;
+  private long waiting; // Not completed and not in flight; includes the delayed ones.
   private long inFlight;
   private long delayed;
 
@@ -45,17 +45,15 @@ public final class SqsCounts {
     if (queue == null) {
       return;
     }
-
     waiting = new QueueTotals(queue).depth(queue.groups.get(PopRequest.QUEUE_MODE));
     for (var partition : queue.partitions.values()) {
       var cursor = partition.cursor(PopRequest.QUEUE_MODE);
       long from = partition.firstOffset();
       if (cursor != null) {
-        from = Math.max(from, cursor.nextWanted());
-        inFlight += cursor.processing();
+        from = Math.max(from, cursor.nextWanted()); // The first message that was never delivered.
+        inFlight += cursor.processing(); // The leased messages.
         waiting -= cursor.processing();
       }
-
       long delayMicros = delayMicros(partition);
       if (delayMicros > 0 && from < partition.nextOffset()) {
         addDelayed(partition, from, nowMicros - delayMicros);
@@ -68,19 +66,19 @@ public final class SqsCounts {
     if (partition.queue.isFifo()) {
       return ofQueue;
     }
-    var named = DELAY_PARTITION.matcher(partition.name);
+    var named = DELAY_PARTITION.matcher(partition.name); // Such a name ends with its delay.
     return Math.max(
         ofQueue, named.matches() ? Long.parseLong(named.group(1)) * MICROS_PER_SECOND : 0);
   }
 
   private void addDelayed(Partition partition, long from, long sinceMicros) {
-    long sealedEnd = Math.max(from, partition.sealedEnd());
-    delayed += partition.nextOffset() - sealedEnd;
-    if (partition.newestAtMicros() < sinceMicros) {
+    long sealedEnd = Math.max(from, partition.sealedEnd()); // Later ones are in the open commit.
+    delayed += partition.nextOffset() - sealedEnd; // Those are brand new, so they are delayed.
+    if (partition.newestAtMicros() < sinceMicros) { // All stored messages are due.
       return;
     }
     if (partition.oldestAtMicros() >= sinceMicros || tails.size() == SEARCHES_MAX) {
-      delayed += sealedEnd - from;
+      delayed += sealedEnd - from; // All are delayed, or are taken to be.
     } else {
       tails.add(new Tail(partition.source(), from, sealedEnd, sinceMicros));
     }
@@ -90,10 +88,9 @@ public final class SqsCounts {
   public Counts finish(Function<SqlFunction<SegmentReader, Long>, Long> read) {
     long allDelayed = delayed;
     for (var tail : tails) {
-      allDelayed +=
-          tail.to
-              - read.apply(
-                  reader -> reader.firstSince(tail.source, tail.from, tail.to, tail.sinceMicros));
+      long firstDelayed =
+          read.apply(rows -> rows.firstSince(tail.source, tail.from, tail.to, tail.sinceMicros));
+      allDelayed += tail.to - firstDelayed;
     }
     return new Counts(waiting - allDelayed, inFlight, allDelayed);
   }

@@ -25,9 +25,9 @@ import java.util.UUID;
  * whether the step got through all its messages.
  */
 public final class SqsMoveCommand extends WriterCommand<Boolean> {
-  private final SqsQueue addressed;
+  private final SqsQueue addressed; // The dead-letter queue, as the caller saw it.
   private final UUID taskId;
-  private final List<Move> moves;
+  private final List<Move> moves; // Messages that the task has received, each with its copy.
 
   public SqsMoveCommand(SqsQueue source, UUID taskId, List<Move> moves) {
     super(source.tenant(), CommandKind.PUSH);
@@ -40,7 +40,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
   public void process(Appends appends, QueueDirectory directory, GrowthLimits growth) {
     var source = directory.find(addressed);
     var before = source == null ? null : source.options().sqs().runningMove();
-    if (before == null || !before.id().equals(taskId)) {
+    if (before == null || !before.id().equals(taskId)) { // The task or its queue is gone.
       finish(false);
       return;
     }
@@ -55,9 +55,8 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
       passed += task.status() == MoveStatus.FAILED ? 0 : 1;
     }
     if (!task.equals(before)) {
-      directory.note(
-          source,
-          OptionsJson.withSqs(source.options(), source.options().sqs().withNewestMove(task)));
+      var progress = source.options().sqs().withNewestMove(task);
+      directory.note(source, OptionsJson.withSqs(source.options(), progress)); // Stores it.
     }
     finish(passed == moves.size());
   }
@@ -74,7 +73,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     var group = source.groups.get(PopRequest.QUEUE_MODE);
     var cursor = partition == null || group == null ? null : partition.cursor(group);
     if (!HandleCommand.holds(cursor, move.handle().offset())) {
-      return task;
+      return task; // The message is not out for delivery, so it is skipped.
     }
     var item = move.item();
     if (item == null) {
@@ -89,11 +88,11 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     }
     if (SqsSendCommand.obstacle(appends, destination) != null
         || appends.isDiskFull(tenant)
-        || !growth.admits(tenant, item)
-        || appends.refusal(source) != null) {
+        || !growth.admits(tenant, item) // No memory for a new partition.
+        || appends.refusal(source) != null) { // No key to keep the message encrypted.
       return null;
     }
-    if (appends.quota().isAbove(tenant, 1)) {
+    if (appends.quota().isAbove(tenant, /* share= */ 1)) {
       return failed(task, "The cluster stores more than its plan allows (max_retained_bytes).");
     }
     if (!growth.admitsMessageGroup(destination, item.partition(), task.groupsMax())) {
@@ -102,8 +101,8 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     if (!growth.admitsCopy(destination, item.partition())) {
       return failed(task, "The plan allows no more partitions (max_partitions_per_queue).");
     }
-    appends.move(source, destination, null, item);
-    HandleCommand.complete(cursor, move.handle().offset());
+    appends.move(source, destination, /* id= */ null, item);
+    HandleCommand.complete(cursor, move.handle().offset()); // Deletes the original.
     long moved = task.moved() + 1;
     return task.with(
         moved < task.toMove() ? MoveStatus.RUNNING : MoveStatus.COMPLETED, moved, null);

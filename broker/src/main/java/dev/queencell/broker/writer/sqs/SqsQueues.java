@@ -33,7 +33,8 @@ public record SqsQueues(
     if (!knowsDeletion(name, command)) {
       return;
     }
-    // Native consumers that await the queue become its groups, and none of those may conflate.
+    // A missing queue is "awaited" if pops of the native API wait for it. That leaves the name
+    // free, unless one of their groups conflates (takes only the newest messages), as SQS can't.
     var known = directory.findPopped(command.tenant, name);
     var deletion = entries.get(deletion(command.tenant, name));
     if (known != null
@@ -44,7 +45,7 @@ public record SqsQueues(
     } else if (directory.queuesOf(command.tenant).size() >= queuesMax) {
       command.finish(Creation.TOO_MANY_QUEUES);
     } else {
-      admin.create(command.tenant, name, "", "", options);
+      admin.create(command.tenant, name, /* namespace= */ "", /* task= */ "", options);
       command.finish(Creation.CREATED);
     }
   }
@@ -58,7 +59,7 @@ public record SqsQueues(
     }
   }
 
-  private boolean knowsDeletion(String name, WriterCommand<?> command) {
+  private boolean knowsDeletion(String name, WriterCommand<?> command) { // False during its read.
     return entries.knowsSqs(List.of(deletion(command.tenant, name)), command);
   }
 
@@ -72,13 +73,13 @@ public record SqsQueues(
     if (queue == null || !queue.options().sqs().equals(seen.sqs())) {
       return false;
     }
-    growth.requireCapacity(
+    growth.requireCapacity( // Throws unless the tenant has memory for the larger settings.
         seen.tenant(), QueueCharge.ofSqs(change.sqs()) - QueueCharge.ofSqs(seen.sqs()));
     var withSqs = OptionsJson.withSqs(queue.options(), change.sqs());
     if (change.options().isEmpty()) {
-      directory.note(queue, withSqs);
+      directory.note(queue, withSqs); // Only SQS's own settings change, so they are just stored.
     } else {
-      var options = OptionsJson.apply(withSqs, change.options(), false);
+      var options = OptionsJson.apply(withSqs, change.options(), /* replace= */ false);
       admin.change(queue, queue.namespace(), queue.task(), options);
     }
     return true;

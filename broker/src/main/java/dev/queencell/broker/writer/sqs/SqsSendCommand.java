@@ -40,13 +40,13 @@ import java.util.UUID;
 public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   private static final byte[] NO_VALUE = {};
 
-  private final SqsQueue addressed;
+  private final SqsQueue addressed; // The queue as the caller saw it; it may be gone by now.
   private final List<Send> sends;
-  private final int groupsMax;
+  private final int groupsMax; // The plan's limit on the tenant's message groups.
   private final QueueCaps caps;
-  private final Attempts repeats;
+  private final Attempts repeats; // Knows whether a retry has superseded this request.
   private final Map<Long, UUID> stored;
-  private final List<EntryKey> keys = new ArrayList<>(0);
+  private final List<EntryKey> keys = new ArrayList<>(0); // The entries that it needs.
 
   /** The first message sent with a deduplication id, as the id's stored entry records it. */
   private record Original(UUID id, long offset, boolean byGroup) {
@@ -64,7 +64,10 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
     }
   }
 
-  /** For a retried request, {@code stored} has the ids of the messages already stored, by tag. */
+  /**
+   * For a retry, {@code stored} has the ids of the messages that earlier attempts have stored, by
+   * tag: a number that a message has in every attempt.
+   */
   public SqsSendCommand(
       SqsQueue queue,
       List<Send> sends,
@@ -101,42 +104,39 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   }
 
   @Override
-  public boolean lacksCapacity(Disk disk) {
+  public boolean lacksCapacity(Disk disk) { // Whether a full disk refuses the command.
     return disk.refuses(tenant);
   }
 
   public void process(
       Appends appends, QueueDirectory directory, GrowthLimits growth, Entries entries, long now) {
-    appends.quota().require(tenant, caps);
+    appends.quota().require(tenant, caps); // Throws if the tenant's storage is full.
     if (!keys.isEmpty() && !entries.knowsSqs(keys, this)) {
       return;
     }
     if (!sends.isEmpty() && repeats.isSuperseded(tenant, sends.getFirst().item())) {
       refuse(Attempts.superseded());
-      abandon();
+      abandon(); // The refusal was the response; the writer forgets the command.
       return;
     }
     var queue = directory.find(addressed);
-    if (queue != null) {
-      long newBytes = 0;
-      var missing = new HashSet<String>(0);
-      for (var send : sends) {
-        var name = partitionOf(growth, queue, send.item());
-        boolean isNew = !queue.partitions.containsKey(name) && missing.add(name);
-        newBytes += isNew ? QueueCharge.ofPartition(queue, name) : 0;
-      }
-      growth.requireCapacity(tenant, newBytes);
+    if (queue == null) {
+      finish(sends.stream().map(_ -> Sent.refused(Obstacle.NO_QUEUE)).toList());
+      return;
     }
+    long newBytes = 0; // The heap of the partitions that this send creates.
+    var missing = new HashSet<String>(0);
+    for (var send : sends) {
+      var name = partitionOf(growth, queue, send.item());
+      boolean isNew = !queue.partitions.containsKey(name) && missing.add(name);
+      newBytes += isNew ? QueueCharge.ofPartition(queue, name) : 0;
+    }
+    growth.requireCapacity(tenant, newBytes); // Throws, before anything is appended.
     var outcomes = new ArrayList<Sent>(sends.size());
     for (var send : sends) {
-      outcomes.add(
-          queue == null
-              ? Sent.refused(Obstacle.NO_QUEUE)
-              : send(appends, directory, growth, entries, queue, send, now));
+      outcomes.add(send(appends, directory, growth, entries, queue, send, now));
     }
-    if (queue != null) {
-      appends.count(queue, sends.size());
-    }
+    appends.count(queue, sends.size()); // For the queue's statistics.
     finish(outcomes);
   }
 
@@ -150,18 +150,18 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
       long now) {
     var tag = send.item().tag();
     if (!stored.isEmpty() && stored.containsKey(tag.value())) {
-      return new Sent(stored.get(tag.value()), 0, 0, false, null);
+      return new Sent(stored.get(tag.value()), 0, 0, false, null); // Time and offset are unknown.
     }
     var key = send.deduplicationId() == null ? null : keyOf(send.deduplicationId());
     var groupKey = send.deduplicationGroup() == null ? null : groupKeyOf(send);
     var first = key == null ? null : entries.get(key);
     if (groupKey != null
         && (first == null || !isInForce(first, queue, now) || Original.of(first).byGroup())) {
-      first = entries.get(groupKey);
+      first = entries.get(groupKey); // No queue-wide record counts, so the group's decides.
     }
     if (first != null && isInForce(first, queue, now)) {
       var original = Original.of(first);
-      boolean duplicate = !PushTag.isOwn(send.item(), original.id());
+      boolean duplicate = !PushTag.isOwn(send.item(), original.id()); // Not its own earlier try.
       return new Sent(original.id(), first.updatedAtMicros(), original.offset(), duplicate, null);
     }
     var obstacle = obstacle(appends, queue);
@@ -173,7 +173,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
     }
     var partition = directory.partition(queue, partitionOf(growth, queue, send.item()));
     long offset = partition.nextOffset();
-    var id = appends.append(partition, null, send.item(), null, null);
+    var id = appends.append(partition, /* id= */ null, send.item(), null, /* key= */ null);
     if (key != null) {
       var attributes = new Original(id, offset, groupKey != null).attributes();
       long dueMicros = now + SqsCommands.DEDUPLICATION_MICROS;

@@ -26,16 +26,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Lists the targets that have a message to get to the proxies' long polls, so that no pop has to
- * wait on each target and keep its tenant in memory. An idle target has no state here.
+ * Tells the proxies' long polls which targets have a message to get, so that no pop has to wait on
+ * each target and keep its tenant in memory. An idle target has no state here.
  *
- * <p>Whatever may make a message ready or free a slot marks the target's group, and the marked
- * targets are reviewed at the end of the writer's pass. A listing is only a hint, and goes to one
- * poll. It is repeated with backoff until the deliverer pops, so a lost response heals, and a
- * tenant whose pops are refused can be unloaded.
+ * <p>Whatever may make a message ready or free a slot <em>marks</em> the target. {@link #run} then
+ * <em>reviews</em> it: it is forgotten, gets a wakeup, or is <em>due</em>, and the next poll gets
+ * it in a listing. A listing is only a hint. It is repeated with backoff until the deliverer pops,
+ * so a lost response heals, and a tenant whose pops are refused can be unloaded.
  *
  * <p>An unloaded tenant's summary says when one of its targets is next due. From then on the tenant
- * is loaded as for a request, but only while a poll waits: a cell without a deliverer loads nobody.
+ * is loaded as for a request, but only while a poll waits: without a deliverer, nobody is loaded.
  */
 public final class DueTargets implements PopHooks, TenantHooks {
   private static final int LISTED_MAX = 256;
@@ -67,10 +67,10 @@ public final class DueTargets implements PopHooks, TenantHooks {
 
   private final Map<Queue.Key, Watch> watches = new HashMap<>();
 
-  /** The wakeups of unloaded tenants, and the tenants whose wakeups have fired. */
-  private final Map<UUID, Wakeups.Wakeup<Runnable>> wakes = new HashMap<>();
+  /** For each unloaded tenant, the wakeup that adds it to {@link #dueTenants}. */
+  private final Map<UUID, Wakeups.Wakeup<Runnable>> tenantWakeups = new HashMap<>();
 
-  private final SequencedSet<UUID> dueTenants = new LinkedHashSet<>();
+  private final SequencedSet<UUID> dueTenants = new LinkedHashSet<>(); // To be loaded for a poll.
 
   /** A target that waits for a time, or for the pop that follows its listing. */
   private static final class Watch {
@@ -82,9 +82,10 @@ public final class DueTargets implements PopHooks, TenantHooks {
 
     long listedMicros;
 
-    /** A pop has followed the last listing. */
+    /** A pop has followed the last listing, and has got nothing so far. */
     boolean isPopped;
 
+    /** The earliest time of the next listing; {@code hasReady} if a partition waits for a pop. */
     long repeatMicros(boolean hasReady) {
       if (listings == 0) {
         return 0;
@@ -92,7 +93,7 @@ public final class DueTargets implements PopHooks, TenantHooks {
       if (isPopped && hasReady) {
         return listedMicros + EMPTY_POP_MICROS;
       }
-      long backoff = REPEAT_MICROS_MIN << Math.min(listings - 1, Short.SIZE);
+      long backoff = REPEAT_MICROS_MIN << Math.min(listings - 1, Short.SIZE); // No overflow.
       return listedMicros + Math.min(backoff, isPopped ? SEARCH_MICROS_MAX : REPEAT_MICROS_MAX);
     }
   }
@@ -149,20 +150,20 @@ public final class DueTargets implements PopHooks, TenantHooks {
   }
 
   @Override
-  public boolean popsFor(Group group) {
+  public boolean popsFor(Group group) { // Whether the group has a target that is not stopped.
     return group.isQueueMode()
         && TargetRules.restUntilMicros(group.queue.options()) != Long.MAX_VALUE;
   }
 
   @Override
-  public void served(PopRequest request, Group group) {
+  public void served(PopRequest request, Group group) { // The pop has taken messages.
     if (request.terms().isForTarget()) {
       advanced(group.queue);
     }
   }
 
   @Override
-  public void parked(PopRequest request, Group group) {
+  public void parked(PopRequest request, Group group) { // The pop begins to wait.
     var watch = request.terms().isForTarget() ? watches.get(group.queue.key) : null;
     if (watch != null) {
       watch.isPopped = true;
@@ -191,7 +192,7 @@ public final class DueTargets implements PopHooks, TenantHooks {
     polls.removeIf(CompletableFuture::isDone);
     while (!polls.isEmpty() && !dueTenants.isEmpty()) {
       var tenant = dueTenants.removeFirst();
-      loadAt(tenant, nowMicros + LOAD_AGAIN_MICROS);
+      loadAt(tenant, nowMicros + LOAD_AGAIN_MICROS); // loaded() cancels this retry.
       load.accept(tenant);
     }
     while (!polls.isEmpty() && !due.isEmpty()) {
@@ -199,6 +200,7 @@ public final class DueTargets implements PopHooks, TenantHooks {
     }
   }
 
+  /** Decides whether a target is due now, gets a wakeup, or is forgotten. */
   private void review(Queue.Key key, long now) {
     due.remove(key);
     if (tenants.isUnloaded(key.tenant())) {
@@ -214,13 +216,13 @@ public final class DueTargets implements PopHooks, TenantHooks {
       forget(key);
     } else if (at > now) {
       setWakeup(key, at, () -> onWakeup(key));
-    } else if (!isAwaited(queue)) {
+    } else if (!hasParkedPop(queue)) {
       due.add(key);
     }
   }
 
   /** A parked pop will take the messages, and its group is marked when it leaves. */
-  private static boolean isAwaited(Queue queue) {
+  private static boolean hasParkedPop(Queue queue) {
     var group = TargetGroup.of(queue);
     return group != null && group.consumers.awaitsAny();
   }
@@ -229,8 +231,8 @@ public final class DueTargets implements PopHooks, TenantHooks {
   private void onWakeup(Queue.Key key) {
     marked.add(key);
     var queue = directory.find(key.tenant(), key.name());
-    if (queue != null && isAwaited(queue)) {
-      TargetGroup.of(queue).consumers.touch(null);
+    if (queue != null && hasParkedPop(queue)) {
+      TargetGroup.of(queue).consumers.touch(null); // Null names no single partition.
     }
   }
 
@@ -245,14 +247,14 @@ public final class DueTargets implements PopHooks, TenantHooks {
     var listed = new ArrayList<Due>();
     while (!due.isEmpty() && listed.size() < LISTED_MAX) {
       var key = due.getFirst();
-      review(key, now);
+      review(key, now); // Puts it back into the set only if it is still due.
       if (due.remove(key)) {
         var queue = directory.find(key.tenant(), key.name());
         var watch = watches.computeIfAbsent(key, _ -> new Watch());
         watch.listings++;
         watch.listedMicros = now;
         watch.isPopped = false;
-        setWakeup(key, dueMicros(queue), () -> onWakeup(key));
+        setWakeup(key, dueMicros(queue), () -> onWakeup(key)); // Repeats the listing, with backoff.
         int slots = TargetGroup.slots(queue, now);
         listed.add(new Due(key.tenant(), key.name(), queue.options().target(), slots));
       }
@@ -298,7 +300,7 @@ public final class DueTargets implements PopHooks, TenantHooks {
             Math.min(micros, isListed ? at : Math.min(at, TargetGroup.nextWakeupMicros(queue)));
       }
     }
-    return micros;
+    return micros; // When the tenant must be back in memory for the targets of these queues.
   }
 
   @Override
@@ -309,9 +311,9 @@ public final class DueTargets implements PopHooks, TenantHooks {
   /** Sets when an unloaded tenant has a due target; {@code Long.MAX_VALUE} for never. */
   private void loadAt(UUID tenant, long dueMicros) {
     dueTenants.remove(tenant);
-    Wakeups.cancel(wakes.remove(tenant));
+    Wakeups.cancel(tenantWakeups.remove(tenant));
     if (dueMicros != Long.MAX_VALUE) {
-      wakes.put(tenant, clock.atMicros(dueMicros, () -> dueTenants.add(tenant)));
+      tenantWakeups.put(tenant, clock.atMicros(dueMicros, () -> dueTenants.add(tenant)));
     }
   }
 

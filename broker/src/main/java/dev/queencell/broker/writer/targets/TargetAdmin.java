@@ -29,7 +29,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Applies management requests to the targets of queues: sets, shows and removes them. */
+/**
+ * Applies management requests to the targets of queues: sets, shows and removes them. A request
+ * sends only what changes. The URL's query, the signing keys and the headers are <em>secrets</em>,
+ * stored encrypted (<em>sealed</em>). A target needs a lease for each message (delivery "shared" or
+ * "ordered"), so a queue that leases ranges ("span") is converted while it has no group.
+ */
 public record TargetAdmin(
     OpenCommit commit,
     QueueDirectory directory,
@@ -43,20 +48,16 @@ public record TargetAdmin(
   private static final String USE_A_NEW_QUEUE =
       "set the target on a new queue and push there, and let the workers finish this one";
 
-  /**
-   * Sets a target, and creates its queue if necessary.
-   *
-   * @throws HttpProblem before anything has changed
-   */
+  /** Sets a target, and creates its queue if necessary. A refusal throws before any change. */
   public Changed put(UUID tenant, Change sent) {
-    if (!cipher.loaded()) {
+    if (!cipher.loaded()) { // The broker has no key.
       throw new HttpProblem(
           409,
           "this cell has no encryption key for a target's secrets; its operator must set one",
           "no_encryption_key");
     }
     var queue = directory.find(tenant, sent.queue());
-    var before =
+    var before = // The options so far; for a new queue, the defaults of the tenant's plan.
         queue == null ? directory.underPlan(tenant, OptionsJson.read("{}")) : queue.options();
     if (before.target() == null) {
       requireFit(queue, directory.findPopped(tenant, sent.queue()), sent.from());
@@ -65,24 +66,27 @@ public record TargetAdmin(
     if (target.equals(before.target())) {
       return new Changed(view(queue).orElseThrow(), false);
     }
-    var options = fitted(OptionsJson.withTarget(before, target));
+    var options = withLeasePerMessage(OptionsJson.withTarget(before, target));
     if (queue == null) {
-      queue = queues.create(tenant, sent.queue(), "", "", options);
+      queue = queues.create(tenant, sent.queue(), /* namespace= */ "", /* task= */ "", options);
     } else {
-      growth.requireCapacity(
+      growth.requireCapacity( // Memory for the new options and the group.
           tenant,
           QueueCharge.ofConfiguring(queue, sent.queue(), queue.namespace(), queue.task(), options)
               + queue.charge.ofRegistering(PopRequest.QUEUE_MODE));
       change(queue, options);
     }
-    subscriptions.register(
+    subscriptions.register( // Does nothing if the group has subscribed before.
         directory.group(queue, PopRequest.QUEUE_MODE),
-        sent.from() == From.NEW && queue.namedGroups() > 0);
-    due.advanced(queue);
+        /* skipsStored= */ sent.from() == From.NEW && queue.namedGroups() > 0);
+    due.advanced(queue); // Has the target looked at anew, without backoff.
     return new Changed(view(queue).orElseThrow(), true);
   }
 
-  /** Checks that a queue (null if missing) can get a target; {@code popped} may be only awaited. */
+  /**
+   * Checks that a queue can get a target. For a missing one, {@code queue} is null, but {@code
+   * popped} may be a placeholder with the groups whose pops wait for it.
+   */
   private static void requireFit(Queue queue, Queue popped, From from) {
     if (queue != null && queue.options().sqs() != null) {
       throw unsupported("an SQS queue can't have a target; set it on a new queue, and push there");
@@ -111,14 +115,14 @@ public record TargetAdmin(
     return new HttpProblem(409, why, "target_unsupported");
   }
 
-  /** The options of a queue with a target; what the tenant has set stays. */
-  private static QueueOptions fitted(QueueOptions options) {
+  /** Turns delivery "span" into "shared"; whatever else the tenant has set stays. */
+  private static QueueOptions withLeasePerMessage(QueueOptions options) {
     var changes = Json.object();
     if (options.leasesSpans()) {
       changes.put("delivery", QueueOptions.DELIVERY_SHARED);
     }
     try {
-      return OptionsJson.apply(options, changes, false);
+      return OptionsJson.apply(options, changes, /* replace= */ false);
     } catch (IllegalArgumentException e) {
       throw unsupported("a target needs delivery \"shared\", and " + e.getMessage());
     }
@@ -128,14 +132,14 @@ public record TargetAdmin(
   private Target changed(Target before, Change sent, long now) {
     var old = before == null ? null : before.settings();
     var stored = old == null ? null : TargetSecrets.open(old.sealed(), cipher).orElse(null);
-    if (sent.url() == null && stored == null) {
+    if (sent.url() == null && stored == null) { // A new target, or no key opens its secrets.
       throw HttpProblem.badRequest("bad body: url is missing");
     }
     var whole = sent.url() == null ? old.url() + stored.query() : sent.url();
     var url = whole.split("\\?", 2)[0];
     var secrets = secrets(sent, whole.substring(url.length()), isOnHost(old, url) ? stored : null);
     boolean isSameUrl = stored != null && whole.equals(old.url() + stored.query());
-    boolean isSameCall = isSameUrl && secrets.equals(stored);
+    boolean isSameCall = isSameUrl && secrets.equals(stored); // Same URL, keys and headers.
     int timeoutSeconds =
         old == null ? TargetCommands.TIMEOUT_SECONDS_DEFAULT : old.timeoutSeconds();
     int concurrency = old == null ? TargetCommands.CONCURRENCY_DEFAULT : old.concurrency();
@@ -149,12 +153,13 @@ public record TargetAdmin(
             sent.timeoutSeconds().orElse(timeoutSeconds),
             sent.concurrency().orElse(concurrency));
     if (before == null) {
-      return new Target(settings, now, false, TargetRules.fresh(now, null));
+      return new Target(settings, now, /* consented= */ false, TargetRules.fresh(now, null));
     }
+    // A revision is a time, so it also differs from that of a target that was removed earlier.
     return new Target(
         settings,
         settings.equals(old) ? before.revision() : Math.max(now, before.revision() + 1),
-        before.consented() && isSameUrl,
+        before.consented() && isSameUrl, // A new URL must answer the challenge anew.
         health(before.health(), isSameCall, sent.resumes(), now));
   }
 
@@ -177,16 +182,16 @@ public record TargetAdmin(
   /** The health after a request. A resumed target stops resting, and is failing until reached. */
   private static Target.Health health(
       Target.Health before, boolean isSameCall, boolean resumes, long now) {
-    if (!isSameCall || before.stoppedBecause() != null) {
+    if (!isSameCall || before.stoppedBecause() != null) { // Any request restarts a stopped one.
       return TargetRules.fresh(now, isSameCall ? before.lastError() : null);
     }
     return resumes && before.restUntilMicros() > now
-        ? new Target.Health(
+        ? new Target.Health( // The same health, without its rest (0).
             before.sinceMicros(), null, before.outage(), 0, before.window(), before.lastError())
         : before;
   }
 
-  /** Changes a queue's options, and ends the pops of the deliverer, whose settings are stale. */
+  /** Changes a queue's options, and ends the deliverer's parked pops, whose settings are stale. */
   private void change(Queue queue, QueueOptions options) {
     var group = queue.groups.get(PopRequest.QUEUE_MODE);
     if (group != null) {

@@ -35,13 +35,13 @@ public final class TargetGroup {
     return group == null ? 0 : group.leasedMessages();
   }
 
-  /** The leased messages whose calls a stopping proxy has broken off. */
+  /** The leased messages whose calls a stopping proxy has broken off; they are not in flight. */
   private static int cut(Queue queue) {
     var group = of(queue);
     return group == null ? 0 : group.cutMessages();
   }
 
-  /** Null after the group's deletion, until the next pop. */
+  /** The group that the target reads as; null after its deletion, until the next pop. */
   static Group of(Queue queue) {
     return queue.groups.get(PopRequest.QUEUE_MODE);
   }
@@ -57,9 +57,9 @@ public final class TargetGroup {
     }
     var group = of(queue);
     if (group == null || !group.subscribes() || hasReady(queue) || group.rotation.hasMore()) {
-      return slotAt;
+      return slotAt; // A message may be there now: only a pop can tell, or a partition is in line.
     }
-    return Math.max(slotAt, group.rotation.dueMicros());
+    return Math.max(slotAt, group.rotation.dueMicros()); // When a partition out of memory is due.
   }
 
   /** Whether a partition in memory waits for a pop. */
@@ -74,10 +74,10 @@ public final class TargetGroup {
     if (group == null || queue.options().paused().pops()) {
       return Long.MAX_VALUE;
     }
-    long micros = group.rotation.deferredDueMicros();
+    long micros = group.rotation.deferredDueMicros(); // Of the partitions that are not in memory.
     for (var cursor : group.cursors()) {
       micros = Math.min(micros, cursor.times().wakeMicros());
-      if (cursor.suspension().isOn()) {
+      if (cursor.suspension().isOn()) { // Its delivery pauses for a delay, a backoff or a rate.
         micros = Math.min(micros, cursor.times().blockedUntilMicros());
       }
     }

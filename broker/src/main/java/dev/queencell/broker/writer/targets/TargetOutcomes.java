@@ -20,15 +20,13 @@ public record TargetOutcomes(
   private static final Logger LOG = LoggerFactory.getLogger(TargetOutcomes.class);
 
   /**
-   * Records a call, unless the target has changed since.
-   *
-   * @param queue null for one that is gone
-   * @param isFirstAttempt the call was the first delivery of a message
+   * Records a call, unless the target has changed since or the queue is gone (null). {@code
+   * isFirstAttempt} says that it was a message's first delivery; {@code error} may be null.
    */
   public void called(Queue queue, TargetCall call, boolean isFirstAttempt, String error) {
     if (!TargetGroup.isCurrent(queue, call.revision())
-        || call.outcome() == TargetCall.Outcome.NONE
-        || call.outcome() == TargetCall.Outcome.CUT) {
+        || call.outcome() == TargetCall.Outcome.NONE // No call was made.
+        || call.outcome() == TargetCall.Outcome.CUT) { // A stopping proxy broke it off.
       return;
     }
     var before = queue.options().target();
@@ -37,12 +35,12 @@ public record TargetOutcomes(
     int otherCalls = Math.max(0, TargetGroup.calls(queue) - 1);
     var after = TargetRules.after(before, backoff, call, isFirstAttempt, otherCalls, error, now);
     if (!after.equals(before)) {
-      directory.note(queue, OptionsJson.withTarget(queue.options(), after));
+      directory.note(queue, OptionsJson.withTarget(queue.options(), after)); // Stores the options.
     }
     if (backoff == TargetBackoff.DEVELOPMENT) {
       logChangeOfState(queue, before.health(), after.health());
     }
-    due.advanced(queue);
+    due.advanced(queue); // A slot is free, so the target may be listed again.
   }
 
   /** {@code dev-watch.sh} shows this logger's lines. In production, tenants could flood the log. */

@@ -32,7 +32,6 @@ import java.util.UUID;
  * Valid only on the writer thread, during the participant's method that receives it.
  */
 public final class ParticipantContext {
-
   /** A group without a lease counts as idle so long after its last pop or acknowledgement. */
   private static final long IDLE_MICROS = 300_000_000;
 
@@ -77,12 +76,12 @@ public final class ParticipantContext {
     return commit.nowMicros();
   }
 
-  /** The commit's time by the wall clock, which may jump, unlike broker time. */
+  /** The commit's time by the wall clock. */
   public long wallMicros() {
     return commit.wallMicros();
   }
 
-  public Timeline timeline() {
+  public Timeline timeline() { // Converts between the two clocks.
     return commit.timeline();
   }
 
@@ -90,10 +89,7 @@ public final class ParticipantContext {
     return commit.mint();
   }
 
-  /**
-   * The entry of one of the participant's {@link TransactionParticipant#keys}, or null. Only an
-   * entry of the key-value state comes with its value.
-   */
+  /** The entry of one of the participant's keys, or null; only key-value state has its value. */
   public Entry entry(EntryKey key) {
     return entries.get(key);
   }
@@ -109,21 +105,21 @@ public final class ParticipantContext {
 
   public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
     if (key.kind() == EntryKey.Kind.TIMER) {
-      // Stores the default for the queue that the timer may make.
+      // Called for its effect: it stores the plan's limits, for a queue that the timer may make.
       var _ = directory.defaultRetentionSeconds(tenant);
     }
     return entries.put(key, dueAtMicros, attributes, value);
   }
 
   public Entry prolong(Entry before, long dueAtMicros) {
-    return entries.prolong(before, dueAtMicros);
+    return entries.prolong(before, dueAtMicros); // Another expiry, with the same version.
   }
 
   public void remove(EntryKey key) {
     entries.remove(key);
   }
 
-  /** A value that belongs to no queue, as it is stored: encrypted if there is a general key. */
+  /** A value of no queue, as it is stored: encrypted if the broker has a key for general use. */
   public byte[] stored(Slice value) {
     return (encryption.cipher().hasGeneralKey() ? encryption.sealed(value) : value).toBytes();
   }
@@ -171,7 +167,7 @@ public final class ParticipantContext {
   /** Whether all deduplication keys are in memory; if not, the transaction waits for a read. */
   public boolean areKnown(List<PushItem> items) {
     var keys = items.stream().map(Appends::key).toArray(TransactionKey[]::new);
-    return appends.originals(command, items, keys) != null;
+    return appends.originals(command, items, keys) != null; // Null: a read has begun.
   }
 
   /** The offset of the message that has the item's transaction id; negative when there is none. */
@@ -179,7 +175,7 @@ public final class ParticipantContext {
     return appends.originalOffset(tenant, item);
   }
 
-  /** Why a queue takes no message; null when it does. */
+  /** Why a queue takes no message (it lacks its encryption key); null if it does, or is missing. */
   public String refusal(String queueName) {
     var queue = queue(queueName);
     return queue == null ? null : appends.refusal(queue);
@@ -204,13 +200,13 @@ public final class ParticipantContext {
     return appends.isDiskFull(tenant);
   }
 
-  public boolean isStorageFull() {
+  public boolean isStorageFull() { // The tenant's quota, while isDiskFull() is about the disk.
     return appends.quota().isFull(tenant);
   }
 
   /**
-   * Fails the transaction unless the memory budget covers those of some queues, and of some items'
-   * partitions, that don't exist yet. For {@link TransactionParticipant#decide}.
+   * Throws unless the tenant's memory has room for the queues and the items' partitions that don't
+   * exist yet, on top of earlier calls. For {@link TransactionParticipant#decide}.
    */
   public void requireCapacity(List<String> queueNames, List<PushItem> items) {
     for (var name : queueNames) {
@@ -225,17 +221,16 @@ public final class ParticipantContext {
     return growth.admits(tenant, item);
   }
 
-  /** Whether a tenant moves or has moved to another cell; background tasks skip its entries. */
+  /** Whether a tenant moves or has moved to another broker; background tasks skip its entries. */
   public boolean isMoving(UUID other) {
     return tenants.moveRefusal(other) != null;
   }
 
   /**
-   * The groups that have yet to complete a message of a queue that exists, by name. Once one group
-   * has completed the message, idle groups are left out.
-   *
-   * @param appendedAtMicros tells the message's partition from a later one of the same name
-   * @return null when the message waits for nobody; empty when it is stored and no group reads it
+   * The names of the groups that have yet to complete a message of a queue that exists; once one
+   * has completed it, idle ones are left out. Null when it waits for nobody, and empty when it is
+   * stored but no group reads it. {@code appendedAtMicros} tells its partition from a later one of
+   * the same name.
    */
   public List<String> awaitedGroups(
       String queueName, String partitionName, long offset, long appendedAtMicros) {
@@ -243,11 +238,12 @@ public final class ParticipantContext {
     if (partition == null || partition.createdAtMicros > appendedAtMicros) {
       return null;
     }
-    boolean isStored = offset >= partition.firstOffset();
-    boolean isCompleted = false;
+    boolean isStored = offset >= partition.firstOffset(); // Retention has not deleted it.
+    boolean isCompleted = false; // By at least one group.
     var awaited = new ArrayList<Group>();
     for (var group : partition.readers()) {
       var cursor = partition.cursor(group);
+      // A subscriber without a cursor has yet to read the partition from its beginning.
       if (cursor == null ? group.subscribes() && isStored : cursor.isPending(offset)) {
         awaited.add(group);
       } else {
@@ -272,24 +268,24 @@ public final class ParticipantContext {
     directory.queueForEncrypted(tenant, queueName);
   }
 
+  /** The item to append for a decrypted message, so that it is stored encrypted in any queue. */
   public PushItem keptEncrypted(PushItem opened) {
     return appends.keptEncrypted(tenant, opened);
   }
 
   /** Appends a message, also a duplicate; returns its offset. */
   public long append(PushItem item) {
-    var partition = directory.partition(tenant, item, null);
+    var partition = directory.partition(tenant, item, /* previous= */ null);
     long offset = partition.nextOffset();
     boolean newKey = item.transactionId() != null && originalOffset(item) < 0;
     appends.append(partition, item.id(), item, null, newKey ? Appends.key(item) : null);
-    appends.count(partition.queue, 1);
+    appends.count(partition.queue, 1); // For the queue's statistics.
     return offset;
   }
 
   /** Files a timer's message, which never had an offset, as a dead letter of its queue. */
   public void deadLetter(PushItem item, String cause, int failures) {
-    var partition = directory.partition(tenant, item, null);
-
+    var partition = directory.partition(tenant, item, /* previous= */ null);
     var payload = encryption.moved(item.payload(), partition.queue.options());
     directory.file(
         partition,
@@ -298,14 +294,14 @@ public final class ParticipantContext {
             partition.queue.id,
             partition.id,
             DeadLetterCommands.TIMER_GROUP,
-            -1,
+            /* offset= */ -1,
             item.id(),
             item.transactionId().toBytes(),
             payload.toBytes(),
             cause,
             failures,
             commit.nowMicros(),
-            null,
+            /* traceId= */ null,
             item.producer() == null ? null : item.producer().toBytes(),
             encryption.movedHeaders(item.headers(), partition.queue.options())));
   }

@@ -55,9 +55,11 @@ import java.util.stream.Stream;
 
 /**
  * The command for a transaction: pushes, acknowledgements and {@link TransactionParticipant}s that
- * are applied atomically. It first validates everything without changing anything, and restarts
- * after each database read that it needs. It then applies participants, pushes and
- * acknowledgements, in that order, in one commit.
+ * are applied atomically. {@code process} first checks the quota, the caps, the participants, the
+ * pushes and the acknowledgements, and changes nothing. Only then does it apply them all.
+ *
+ * <p>Each check returns a {@code Step}. After {@code READING}, {@code process} runs again when the
+ * read ends; after {@code REFUSED}, the command has its outcome. Some limits throw instead.
  */
 public final class TransactionCommand extends WriterCommand<Outcome> {
   /** Of an id in a refusal's text; the index of the operation says the rest. */
@@ -66,7 +68,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   /** Dead letters that are allowed even when the tenant's response memory is used up. */
   private static final long LETTER_BYTES_MIN = 1024 * 1024;
 
-  /** The acknowledgements of each partition and batch, with the indices of their operations. */
+  /** The acknowledgements by partition and group, and their operations' indices; set by callers. */
   public final Map<AckBatch, List<Integer>> batches = new LinkedHashMap<>();
 
   /** Tells if a retry has superseded this request; null for the broker's own transactions. */
@@ -85,7 +87,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
 
   private final List<TransactionParticipant> participants;
   private final QueueCaps caps;
-  private final List<Destination> destinations = new ArrayList<>(0);
+  private final List<Destination> destinations = new ArrayList<>(0); // For the check of the caps.
   private final List<EntryKey> entryKeys;
 
   /** Charges the dead letters to the tenant's response memory until the commit; or null. */
@@ -112,10 +114,8 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       if (operations.get(i) instanceof Push(var item, _, _)) {
         items[i] = item;
         var key = Appends.key(item);
-        var leader =
-            key == null
-                ? null
-                : firstOf.putIfAbsent(new OwnKey(item.queue(), item.partition(), key), i);
+        var own = new OwnKey(item.queue(), item.partition(), key);
+        var leader = key == null ? null : firstOf.putIfAbsent(own, i);
         if (leader == null) {
           keys[i] = key;
         } else {
@@ -135,7 +135,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   @Override
-  public boolean lacksCapacity(Disk disk) {
+  public boolean lacksCapacity(Disk disk) { // Whether a full disk refuses the command.
     return disk.refuses(tenant)
         && (operations.stream().anyMatch(Push.class::isInstance)
             || participants.stream().anyMatch(TransactionParticipant::grows));
@@ -152,10 +152,10 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       QueueMinutes history) {
     if (repeats != null && pushes().anyMatch(item -> repeats.isSuperseded(tenant, item))) {
       refuse(Attempts.superseded());
-      abandon();
+      abandon(); // The refusal was the response; the writer forgets the command.
       return;
     }
-    if (!entries.knows(entryKeys, this)) {
+    if (!entries.knows(entryKeys, this)) { // They are being read, after which this runs again.
       return;
     }
     boolean needsMargin = requireStorage(context, appends.quota());
@@ -188,15 +188,14 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   /**
-   * Refuses a transaction that adds to a full tenant's storage, unless it may complete a message.
-   *
-   * @return true when the transaction fits only into the quota's margin
+   * Throws if the transaction adds to a full tenant's storage, unless it may complete a message.
+   * Returns true in that case: it fits only into the quota's margin.
    */
   private boolean requireStorage(ParticipantContext context, StorageQuota quota) {
     if (pushes().findAny().isEmpty()
         && participants.stream().noneMatch(participant -> participant.needsQuota(context))) {
       if (participants.stream().anyMatch(TransactionParticipant::grows)) {
-        quota.requireForStreamState(tenant, caps);
+        quota.requireForStreamState(tenant, caps); // A much looser bound than the quota.
       }
       return false;
     }
@@ -222,9 +221,9 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private void useMargin(StorageQuota quota) {
     if (!hasCompletingParticipant()
         && batches.keySet().stream().noneMatch(AckBatch::completesLeased)) {
-      quota.require(tenant, caps);
+      quota.require(tenant, caps); // Throws, since the tenant is full.
     }
-    quota.copied(tenant, bytes);
+    quota.copied(tenant, bytes); // Counts them before the storage is next measured.
   }
 
   private Stream<PushItem> pushes() {
@@ -232,10 +231,10 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   /**
-   * The outcome of an earlier attempt, reconstructed from its stored messages; null when no attempt
-   * has committed, and then none will. Blocks.
-   *
-   * @throws HttpProblem without messages, or when a part of the outcome can't be reconstructed
+   * For a retried request: the outcome of an earlier attempt, rebuilt from its stored messages;
+   * null when none has committed, and then none will. {@code findStored} blocks, and gives their
+   * ids by <em>tag</em>, a number that is the same in every attempt. Throws {@link HttpProblem}
+   * ("in doubt") without pushes, or when a part of the outcome can't be rebuilt.
    */
   public Outcome earlierOutcome(Function<List<PushItem>, Map<Long, UUID>> findStored) {
     var pushes = pushes().toList();
@@ -254,7 +253,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       if (operations.get(i) instanceof Ack(_, var ack) ? ack.status().isFailure() : id == null) {
         throw PushTag.inDoubt();
       }
-      results[i] = new Result(true, id, leaders.containsKey(i), null, false, -1);
+      results[i] = new Result(true, id, leaders.containsKey(i), null, false, /* offset= */ -1);
     }
     return Outcome.done(List.of(results));
   }
@@ -279,19 +278,19 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private Step preparePushes(ParticipantContext context, Appends appends) {
     for (var item : items) {
       var queue = item == null ? null : context.queue(item.queue());
-      if (queue == null) {
+      if (queue == null) { // An acknowledgement, or a queue that the push will create.
         continue;
       }
       if (queue.options().paused().pushes()) {
         return refused(Outcome.refused(Reason.QUEUE_PAUSED, PushOutcome.QUEUE_PAUSED.text()));
       }
-      var problem = appends.refusal(queue);
+      var problem = appends.refusal(queue); // It may lack its encryption key.
       problem = problem == null ? queue.retention().delayRefusal(item.delaySeconds()) : problem;
       if (problem != null) {
         return refused(Outcome.refused(Reason.DB_ERROR, problem));
       }
     }
-    var originals = appends.originals(this, Arrays.asList(items), keys);
+    var originals = appends.originals(this, Arrays.asList(items), keys); // Offsets of duplicates.
     if (originals == null) {
       return Step.READING;
     }
@@ -304,7 +303,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
         return refused(new Outcome(Reason.DUPLICATE, error, i, List.of(result), null));
       }
     }
-    context.requireCapacity(List.of(), pushes().toList());
+    context.requireCapacity(List.of(), pushes().toList()); // Memory for new queues and partitions.
     return checkDelays(context);
   }
 
@@ -332,8 +331,9 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     }
     for (int i = 0; i < batch.items.size() && step == Step.READY; i++) {
       var verdict = batch.acks().verdict(i);
-      if (verdict != AckVerdict.DONE) {
-        return refuse(acks, batches.get(batch).get(i), why(verdict, batch.items.get(i)), verdict);
+      if (verdict != AckVerdict.DONE) { // Also if completed before, or a retry would push twice.
+        int index = batches.get(batch).get(i);
+        return refuseAck(acks, index, why(verdict, batch.items.get(i)), verdict);
       }
     }
     return step;
@@ -357,8 +357,11 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     return refused(rejected(batches.get(batch).getFirst(), error, null));
   }
 
-  /** Refuses the transaction; as a repetition only if no partition has a new acknowledgement. */
-  private Step refuse(Acknowledgements acks, int index, String error, AckVerdict verdict) {
+  /**
+   * Refuses the transaction for one acknowledgement. A code that says "committed before" is sent
+   * only if no other acknowledgement is new, since otherwise this is not a mere retry.
+   */
+  private Step refuseAck(Acknowledgements acks, int index, String error, AckVerdict verdict) {
     boolean mayRepeat = verdict == AckVerdict.REPEATED || verdict == AckVerdict.DONE_BEFORE;
     boolean hasNew = false;
     for (var each = batches.keySet().iterator(); mayRepeat && !hasNew && each.hasNext(); ) {
@@ -377,8 +380,8 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
 
   private static String code(AckVerdict verdict) {
     return switch (verdict) {
-      case REPEATED -> "already_committed";
-      case DONE_BEFORE -> "maybe_committed";
+      case REPEATED -> "already_committed"; // An earlier transaction acknowledged it.
+      case DONE_BEFORE -> "maybe_committed"; // It is completed, but by what is unknown.
       case NOT_HELD -> "lease_invalid";
       default -> null;
     };
@@ -389,17 +392,17 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       case NOT_HELD -> AckOutcome.LEASE_INVALID;
       case NOT_FILED -> AckOutcome.DLQ_REJECTED;
       case BEYOND_LEASE -> "ack is beyond the leased batch";
-      case REPEATED -> of(item, "already committed by an earlier call");
+      case REPEATED -> about(item, "already committed by an earlier call");
       case DONE_BEFORE ->
-          of(item, "already committed, and the broker can't tell whether by this transaction");
-      case TOO_LATE -> of(item, "already committed, and can't fail any more");
-      case BEHIND_FAILURE -> of(item, "a message before it fails in the same transaction");
-      case CONTRADICTED -> of(item, "the same transaction also lets this message fail");
+          about(item, "already committed, and the broker can't tell whether by this transaction");
+      case TOO_LATE -> about(item, "already committed, and can't fail any more");
+      case BEHIND_FAILURE -> about(item, "a message before it fails in the same transaction");
+      case CONTRADICTED -> about(item, "the same transaction also lets this message fail");
       default -> "ack references unknown transactionId";
     };
   }
 
-  private static String of(AckItem item, String why) {
+  private static String about(AckItem item, String why) {
     var id = item.transactionId().text();
     var begin = id.length() <= ID_CHARS_MAX ? id : id.substring(0, ID_CHARS_MAX) + "…";
     return "ack of \"%s\" can't be done: %s".formatted(begin, why);
@@ -414,15 +417,15 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private void applyPushes(
       Appends appends, QueueDirectory directory, Result[] results, Set<Queue> touched) {
     for (int i = 0; i < results.length; i++) {
-      if (leaders.containsKey(i)) {
+      if (leaders.containsKey(i)) { // Not stored; reported as a duplicate of its leader.
         var first = results[leaders.get(i)];
         results[i] = new Result(true, first.messageId(), true, null, false, first.offset());
       } else if (operations.get(i) instanceof Push(var sent, var traceId, var wasEncrypted)) {
         var item = wasEncrypted ? appends.keptEncrypted(tenant, sent) : sent;
-        var partition = directory.partition(tenant, item, null);
+        var partition = directory.partition(tenant, item, /* previous= */ null);
         long offset = partition.nextOffset();
-        var id = appends.append(partition, null, item, traceId, keys[i]);
-        results[i] = new Result(true, id, false, null, false, offset);
+        var id = appends.append(partition, /* id= */ null, item, traceId, keys[i]);
+        results[i] = new Result(true, id, /* duplicate= */ false, null, false, offset);
         touched.add(partition.queue);
         appends.count(partition.queue, 1);
       }
@@ -443,12 +446,12 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   @Override
-  public void fail() {
+  public void fail() { // The database has rejected the commit.
     future.complete(Outcome.refused(Reason.DB_ERROR, Transactions.REFUSED));
   }
 
   @Override
-  public void namePartitions(PartitionNames names) {
+  public void namePartitions(PartitionNames names) { // The writer loads these before process().
     pushes().forEach(names::addOf);
     CapCheck.name(caps, destinations, names);
     batches.keySet().forEach(batch -> names.add(batch.partitionId()));

@@ -21,18 +21,17 @@ public interface TransactionParticipant {
   }
 
   private static TransactionParticipant removing(
-      List<Entry> read, BiPredicate<ParticipantContext, Entry> goes) {
+      List<Entry> read, BiPredicate<ParticipantContext, Entry> mayRemove) {
     return new TransactionParticipant() {
       @Override
       public List<EntryKey> keys() {
         return read.stream().map(Entry::key).toList();
       }
 
-      /** Makes the changes, once nothing can refuse the transaction any more; must not fail. */
       @Override
       public void apply(ParticipantContext context) {
         for (var entry : read) {
-          if (context.isCurrent(entry) && goes.test(context, entry)) {
+          if (context.isCurrent(entry) && mayRemove.test(context, entry)) {
             context.remove(entry.key());
           }
         }
@@ -51,7 +50,7 @@ public interface TransactionParticipant {
     return List.of();
   }
 
-  /** Names every partition that the participant reads or appends to, by name or by id. */
+  /** Names each partition that it uses, by queue and name or by id, so that it is in memory. */
   default void partitions(BiConsumer<String, String> named, Consumer<PartitionId> numbered) {}
 
   /** The bytes that the participant adds to a commit, roughly. */
@@ -69,7 +68,7 @@ public interface TransactionParticipant {
     return grows();
   }
 
-  /** True promises to complete a leased message or else refuse, which opens the quota's margin. */
+  /** True promises to complete a leased message or else refuse; it may then use the margin. */
   default boolean completesLeased() {
     return false;
   }
@@ -89,5 +88,6 @@ public interface TransactionParticipant {
     return true;
   }
 
+  /** Makes the changes, once nothing can refuse the transaction any more; must not fail. */
   void apply(ParticipantContext context);
 }
