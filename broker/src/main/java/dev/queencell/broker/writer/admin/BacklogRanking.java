@@ -29,14 +29,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Chooses which consumer groups get their own backlog series on the metrics page, which has a
- * bounded number of them.
+ * Chooses which consumer groups get their own backlog series (a labelled metric) on the metrics
+ * page, which has a bounded number of them. The other groups only add to sums.
  *
  * <p>A group is <em>dormant</em> after a day without a pop, an acknowledgement or a message; it
  * only adds to one sum. The other groups with a backlog are chosen in round robin: first by plan
  * and by whether a consumer is active, then by tenant. So neither many tenants of one plan, nor
  * many groups of one tenant, nor many healthy groups hide a consumer that has died. An unloaded
- * tenant takes part with its cached last values; groups without any add to the sums.
+ * tenant takes part with the <em>copies</em> that {@link #leave} made, and else with its summary.
  */
 public final class BacklogRanking {
   private static final long DORMANT_MICROS = TimeUnit.DAYS.toMicros(1);
@@ -45,7 +45,7 @@ public final class BacklogRanking {
   /** Groups without a backlog fill a bounded page up to so many. */
   private static final int FILLED_TO = 50;
 
-  /** The partitions whose lag's age is looked up, shared evenly by the lagging groups. */
+  /** The cursors that a page lists to show the age of lags, shared evenly by the lagging groups. */
   private static final int AGES_MAX = 2_000;
 
   /** The same for one group of an unloaded tenant. */
@@ -61,12 +61,11 @@ public final class BacklogRanking {
   private final OpenCommit commit;
   private final QueueDirectory directory;
   private final Tenants tenants;
-
   private final GroupStates states;
 
   /** The lagging groups and the dead-letter counts of tenants unloaded in the last day. */
   private final SeriesCopies<Count> unloadedGroups =
-      new SeriesCopies<>(
+      new SeriesCopies<>( // A copy takes one place of the cache for each of its cursors.
           count -> count.copy == null ? 1 : Math.max(1, count.copy.cursors().size()), this::lane);
 
   private final SeriesCopies<QueueDepth> unloadedDeadLetters =
@@ -74,27 +73,24 @@ public final class BacklogRanking {
 
   public BacklogRanking(
       OpenCommit commit, QueueDirectory directory, Tenants tenants, GroupStates states) {
-
     this.commit = commit;
     this.directory = directory;
     this.tenants = tenants;
-
     this.states = states;
   }
 
-  private enum Consumer {
-    ABSENT,
+  private enum Consumer { // In the order of urgency.
+    ABSENT, // No pop waits, and the last pop or acknowledgement is ABSENT_MICROS old.
     PRESENT,
-    NO_GROUP
+    NO_GROUP // The count is of a queue that no group reads.
   }
 
   /**
    * The backlog of a group, or of a queue that no group reads.
    *
    * @param group null for a queue that no group reads, and for an unloaded tenant
-   * @param copy of an unloaded tenant's group; else null
-   * @param seenMicros a consumer's last sign of life; before the first one in this term, when the
-   *     group was made
+   * @param copy the snapshot of an unloaded tenant's group; else null
+   * @param seenMicros a consumer's last sign of life; if none is known, when the group was made
    * @param pushedMicros the time of the queue's newest message
    */
   private record Count(
@@ -110,7 +106,7 @@ public final class BacklogRanking {
     }
   }
 
-  /** The groups of one plan and one consumer state share their turns. */
+  /** The groups of one plan and one consumer state, which get one turn in each round together. */
   private record Lane(String plan, Consumer consumer) {}
 
   /** The backlogs of all tenants; with {@code all}, every group is listed, also if dormant. */
@@ -118,7 +114,7 @@ public final class BacklogRanking {
     long nowMicros = commit.nowMicros();
     var counts = new ArrayList<Count>();
     directory.queues().forEach(queue -> count(queue, nowMicros, counts));
-    var copies = unloadedGroups.all().stream().filter(count -> isShown(count, nowMicros)).toList();
+    var copies = unloadedGroups.all().stream().filter(count -> isValid(count, nowMicros)).toList();
     counts.addAll(copies);
     var lagging = new ArrayList<Count>();
     var dormant = new ArrayList<Count>();
@@ -131,29 +127,31 @@ public final class BacklogRanking {
         caughtUp.add(count);
       }
     }
+    // The ranking has the lagging groups in turns, then the dormant ones if all are wanted, and
+    // last those without a backlog.
     lagging.sort(URGENT_FIRST);
     var ranked = new ArrayList<>(inTurns(inTurns(lagging, one -> one.queue.tenant()), this::lane));
     if (all) {
       ranked.addAll(dormant);
       dormant.clear();
     }
-    int aged = Math.min(ranked.size(), ListedBacklogs.GROUPS_MAX);
+    int withAges = Math.min(ranked.size(), ListedBacklogs.GROUPS_MAX); // These list cursors too.
     ranked.addAll(caughtUp);
-    int shown = all ? ranked.size() : Math.min(ranked.size(), Math.max(aged, FILLED_TO));
+    int shown = all ? ranked.size() : Math.min(ranked.size(), Math.max(withAges, FILLED_TO));
     var listed = new ArrayList<GroupBacklog>();
-    var cursors = states.lagging();
+    var cursors = states.lagging(); // Finds the lagging cursors of groups.
     for (var count : ranked.subList(0, shown)) {
-      listed.add(backlog(count, cursors, listed.size() < aged ? AGES_MAX / aged : 0));
+      listed.add(backlog(count, cursors, listed.size() < withAges ? AGES_MAX / withAges : 0));
     }
     return new ListedBacklogs(
         listed,
-        sum(ranked.stream().skip(shown))
+        sum(ranked.stream().skip(shown)) // The messages of unlisted groups that are not dormant.
             + sumOfUnloaded(lag -> nowMicros < lag.dormantAtMicros())
-            - sum(copies.stream()),
+            - sum(copies.stream()), // The summaries include the copies, which are ranked already.
         sum(dormant.stream()) + sumOfUnloaded(lag -> nowMicros >= lag.dormantAtMicros()));
   }
 
-  private boolean isShown(Count ofUnloadedTenant, long nowMicros) {
+  private boolean isValid(Count ofUnloadedTenant, long nowMicros) {
     var summary = tenants.summary(ofUnloadedTenant.queue.tenant());
     return summary != null && summary.isKnown() && nowMicros < ofUnloadedTenant.dormantAtMicros();
   }
@@ -169,13 +167,13 @@ public final class BacklogRanking {
     return counts;
   }
 
-  /** Copies the series of some queues that leave memory, and returns their backlogs. */
+  /** Copies the series of queues that leave memory, perhaps in several calls; returns their lag. */
   public Lag leave(UUID tenant, Collection<Queue> queues) {
     long nowMicros = commit.nowMicros();
     unloadedGroups.expire(nowMicros);
     unloadedDeadLetters.expire(nowMicros);
     var counts = lagging(queues);
-    int available = unloadedGroups.available(tenant);
+    int available = unloadedGroups.available(tenant); // Places in the cache, one a cursor.
     int cursorsMax = Math.clamp(available / Math.max(1, counts.size()), 1, COPIED_CURSORS_MAX);
     var cursors = states.lagging();
     var groups =
@@ -189,11 +187,8 @@ public final class BacklogRanking {
         queues.stream()
             .filter(queue -> queue.deadLetters.get() > 0)
             .map(queue -> new QueueDepth(tenant, queue.key.name(), queue.deadLetters.get()));
-    unloadedDeadLetters.add(
-        tenant,
-        depths,
-        Comparator.comparingLong(QueueDepth::deadLetters).reversed(),
-        nowMicros + DORMANT_MICROS);
+    var deepestFirst = Comparator.comparingLong(QueueDepth::deadLetters).reversed();
+    unloadedDeadLetters.add(tenant, depths, deepestFirst, nowMicros + DORMANT_MICROS);
     return lag(counts);
   }
 
@@ -207,7 +202,7 @@ public final class BacklogRanking {
         null,
         state,
         count.messages,
-        Consumer.ABSENT,
+        Consumer.ABSENT, // An unloaded tenant has no waiting pop.
         count.seenMicros,
         count.pushedMicros);
   }
@@ -224,7 +219,7 @@ public final class BacklogRanking {
       return List.of();
     }
     var depths = new ArrayList<>(unloadedDeadLetters.of(tenant));
-    if (depths.isEmpty()) {
+    if (depths.isEmpty()) { // Without copies, the summary knows only the queue with the most.
       depths.add(new QueueDepth(tenant, sum.deepestQueue(), sum.deepestCount()));
     }
     long rest = sum.count() - depths.stream().mapToLong(QueueDepth::deadLetters).sum();
@@ -240,7 +235,7 @@ public final class BacklogRanking {
     var groups =
         counts.stream()
             .filter(count -> count.copy != null)
-            .map(count -> count.copy.later(now, COPIED_CURSORS_MAX));
+            .map(count -> count.copy.later(now, COPIED_CURSORS_MAX)); // As of now.
     return sum(counts.stream()) == lag.backlog() ? Optional.of(groups.toList()) : Optional.empty();
   }
 
@@ -255,6 +250,7 @@ public final class BacklogRanking {
         counts.stream().filter(BacklogRanking::mayRaiseAlert).count());
   }
 
+  /** Whether a lagging group has messages that wait for no delay or retry, or is paused. */
   private static boolean mayRaiseAlert(Count count) {
     if (count.group == null) {
       return false;
@@ -263,12 +259,13 @@ public final class BacklogRanking {
     return count.messages > waiting || count.group.queue.options().paused().pops();
   }
 
+  /** Adds a count for each group of a queue, or one for the queue's messages if it has no group. */
   private void count(Queue queue, long nowMicros, List<Count> into) {
     var backlogs = new QueueTotals(queue).backlogs();
     long pushedMicros = backlogs.newestMicros();
     for (var group : queue.groups.values()) {
       long lastMicros = Math.max(group.lastPopMicros(), group.lastAckMicros());
-      long seenMicros =
+      long seenMicros = // A waiting pop is a sign of life now.
           group.consumers.count() > 0 ? nowMicros : Math.max(lastMicros, group.createdAtMicros);
       var consumer = nowMicros - seenMicros < ABSENT_MICROS ? Consumer.PRESENT : Consumer.ABSENT;
       long messages = backlogs.byGroup().get(group);
@@ -289,8 +286,8 @@ public final class BacklogRanking {
   }
 
   /**
-   * The first count of each key, then the second of each, and so on. Unlike a {@code FairQueue},
-   * each round keeps the order of the list.
+   * Orders counts in round robin: the first of each key, then the second of each, and so on. Unlike
+   * a {@code FairQueue}, each round keeps the order of the list, so two calls can be nested.
    */
   private static List<Count> inTurns(List<Count> counts, Function<Count, ?> key) {
     Map<Object, Integer> turnsTaken = new HashMap<>();
@@ -325,7 +322,7 @@ public final class BacklogRanking {
       for (var cursor : cursors.of(group).cursors()) {
         longest.add(cursor);
         if (longest.size() > cursorsMax) {
-          longest.remove();
+          longest.remove(); // Drops the shortest.
         }
       }
     }

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
  * counts can't give the backlog, because seeks, purges and new groups change it too. With too many
  * partitions or queues with a backlog, the whole sample is skipped, so none is partial.
  *
- * <p>A sample covers the tenants in memory. An unloaded tenant's backlog does not change, so
- * loading it records one {@link Gap} per queue for all the samples that it missed.
+ * <p>Samples are numbered, and cover the tenants in memory. An unloaded tenant's backlog does not
+ * change, so its load records one {@link Gap} per queue: a backlog for a range of missed samples.
  */
 public final class BacklogSamples {
   private static final int MINUTES_KEPT = 60;
@@ -45,7 +45,7 @@ public final class BacklogSamples {
   private final List<Sample> samples = new ArrayList<>();
   private final Map<UUID, List<Gap>> gaps = new HashMap<>();
   private final Budget<UUID> gapBudget = new Budget<>(GAPS_MAX);
-  private int nextNumber;
+  private int nextNumber; // Of the next sample.
 
   private record Backlog(long queueId, long messages) {}
 
@@ -58,14 +58,14 @@ public final class BacklogSamples {
   /** Takes the current minute's sample, or replaces it. */
   public void take() {
     int minute = (int) TimeUnit.MICROSECONDS.toMinutes(commit.wallMicros());
+    // A sample of a later minute exists only if the wall clock was set back.
     samples.removeIf(old -> old.minute() < minute - MINUTES_KEPT || old.minute() >= minute);
     dropGapsBefore(samples.isEmpty() ? nextNumber : samples.getFirst().number());
     if (directory.partitionCount() > PARTITIONS_MAX) {
       return;
     }
-    var backlogs =
-        backlogsOf(
-            directory.queues().stream().filter(queue -> !tenants.isUnloaded(queue.key.tenant())));
+    var loaded = directory.queues().stream().filter(one -> !tenants.isUnloaded(one.key.tenant()));
+    var backlogs = backlogsOf(loaded);
     if (backlogs.size() <= QUEUES_MAX) {
       var ids = backlogs.stream().mapToLong(Backlog::queueId).toArray();
       var messages = backlogs.stream().mapToLong(Backlog::messages).toArray();
@@ -83,7 +83,7 @@ public final class BacklogSamples {
   private void dropGapsBefore(int number) {
     gaps.forEach(
         (tenant, own) -> {
-          own.removeIf(gap -> gap.endSample() <= number);
+          own.removeIf(gap -> gap.endSample() <= number); // The end is exclusive.
           gapBudget.giveBack(tenant, gapBudget.held(tenant) - own.size());
         });
     gaps.values().removeIf(List::isEmpty);
@@ -94,7 +94,7 @@ public final class BacklogSamples {
     var tenant = tenants.find(id);
     if (tenant != null && !tenants.isUnloaded(id)) {
       if (tenant.state() == Tenant.State.EMPTY) {
-        // The tenant moves here from another cell; earlier samples would show its backlog as 0.
+        // Without queues, it is about to move here from another cell; old samples would show 0.
         startOver(tenant);
       }
       tenant.missSamplesFrom(nextNumber);
@@ -102,13 +102,13 @@ public final class BacklogSamples {
   }
 
   /**
-   * Fills in the samples that a tenant has missed. If the gaps exceed the tenant's share, its
-   * earlier samples are hidden instead. Call this before a wakeup can change the loaded queues.
+   * Fills in the samples that a tenant has missed, or hides its earlier ones if the gaps exceed its
+   * share. Call this as its load ends, before a deadline can change the backlogs.
    */
   public void fillIn(Tenant tenant) {
     int first = tenant.firstMissedSample();
     tenant.missSamplesFrom(nextNumber);
-    if (samples.isEmpty() || first == nextNumber) {
+    if (samples.isEmpty() || first == nextNumber) { // No kept sample lacks it.
       return;
     }
     var backlogs = backlogsOf(directory.queuesOf(tenant.id).stream());
@@ -124,6 +124,7 @@ public final class BacklogSamples {
     backlogs.forEach(one -> own.add(new Gap(first, nextNumber, one.queueId, one.messages)));
   }
 
+  /** Makes a tenant's charts begin with the next sample. */
   private void startOver(Tenant tenant) {
     tenant.hideSamplesBefore(nextNumber);
     gaps.remove(tenant.id);

@@ -26,8 +26,12 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
  * Counts the uncompleted messages that a shorter retention or {@code ttl} would discard: those that
- * are too old already, and those that will be before they are due. The writer thread lists the
- * waiting messages, and the background reader gets their times from the database in short steps.
+ * are too old already, and those that will be before they are due. Retention counts from a
+ * message's write, and the {@code ttl} from when it is first due. Changes nothing.
+ *
+ * <p>The writer thread plans reads for each partition: of the segments with undelivered messages,
+ * and of the rows of open ones. The reader thread runs them one at a time. Partitions that are only
+ * in the database (paged out) follow, page by page. After 3 seconds the count ends as inexact.
  */
 public final class ExpiryForecast {
   /** The options that can discard messages; a change of any other option needs no forecast. */
@@ -42,15 +46,15 @@ public final class ExpiryForecast {
   private final OpenCommit commit;
   private final ColdReader reader;
   private final Queue queue;
-  private final boolean mayBeDelayed;
-  private final long ageMicros;
-  private final Visibility visibility;
+  private final boolean mayBeDelayed; // The queue has had a message with a delay of its own.
+  private final long ageMicros; // The new retention; 0 unless it is shorter.
+  private final Visibility visibility; // The new ttl and queue delay, at the forecast's start.
 
   // The writer and the reader use these in turn.
   private final ArrayDeque<Read> reads = new ArrayDeque<>();
   private long count;
 
-  /** Where the paged-out partitions are to be read on; null when none is left. */
+  /** Where the next page of paged-out partitions begins; null when none is left. */
   private Position pagedOutAfter;
 
   /** One database read that counts expiring messages, and may queue a further read. */
@@ -84,6 +88,7 @@ public final class ExpiryForecast {
     step(then);
   }
 
+  /** Ends the count, or starts the next read or page, whose callback calls this again. */
   private void step(Consumer<ExpiringMessages> then) {
     boolean isComplete = reads.isEmpty() && pagedOutAfter == null;
     if (isComplete || commit.nowMicros() > visibility.nowMicros() + COUNT_MICROS_MAX) {
@@ -92,7 +97,7 @@ public final class ExpiryForecast {
     }
     if (reads.isEmpty()) {
       PagedQueue.of(queue)
-          .list(
+          .list( // True asks for the partitions' cursors too.
               new PagedReads.Listing(Order.LAST_WRITE, pagedOutAfter, READ_ROWS_MAX, true),
               page -> {
                 page.partitions().forEach(this::plan);
@@ -105,14 +110,14 @@ public final class ExpiryForecast {
         queue.key.tenant(),
         stored -> {
           reads.remove().run(stored);
-          return then;
+          return then; // Becomes the argument of the next step, on the writer thread.
         },
         this::step);
   }
 
   private void plan(Partition partition) {
-    long end = partition.sealedEnd();
-    long undelivered =
+    long end = partition.sealedEnd(); // Leaves out the messages that are not stored yet.
+    long undelivered = // The first offset that some group has yet to receive.
         partition.cursors().length == 0 || partition.isUnread() ? partition.firstOffset() : end;
     for (var cursor : partition.cursors()) {
       undelivered = Math.min(undelivered, cursor.nextWanted());
@@ -120,11 +125,12 @@ public final class ExpiryForecast {
     long from = undelivered;
     var source = partition.source();
     if (from < end && partition.newestAtMicros() < keptFromMicros() && !mayBeDelayed) {
-      count += end - from;
+      count += end - from; // Even the newest is too old, so no read is needed.
     } else if (from < end && (mayBeDelayed || partition.oldestAtMicros() < keptFromMicros())) {
       reads.add(stored -> countSegments(stored, source, from, end));
     }
-    var planned = new Roaring64NavigableMap(false, false);
+    // A message may be open in several groups, and is counted only for the first of them.
+    var planned = new Roaring64NavigableMap(false, false); // A compact set of offsets.
     for (var cursor : partition.cursors()) {
       if (cursor.openCount() > 0) {
         var offsets = new Roaring64NavigableMap(false, false);
@@ -138,13 +144,12 @@ public final class ExpiryForecast {
 
   /** Of the messages without a delay of their own, those written since then stay. */
   private long keptFromMicros() {
-    return Math.max(
-        ageMicros == 0
-            ? 0
-            : visibility.timeline().storedSince(visibility.nowMicros() - ageMicros + 1),
-        visibility.ttlMicros() == 0 ? 0 : visibility.aliveFromMicros());
+    long youngFromMicros = visibility.nowMicros() - ageMicros + 1;
+    long byRetention = ageMicros == 0 ? 0 : visibility.timeline().storedSince(youngFromMicros);
+    return Math.max(byRetention, visibility.ttlMicros() == 0 ? 0 : visibility.aliveFromMicros());
   }
 
+  /** Whether retention deletes a message by now, or by the time when it is due. */
   private boolean isTooOld(long createdAtMicros, long dueMicros) {
     return ageMicros > 0
         && visibility.timeline().ageFrom(createdAtMicros) + ageMicros
@@ -153,7 +158,7 @@ public final class ExpiryForecast {
 
   private void countSegments(Storage.Reader stored, Source source, long from, long end)
       throws SQLException {
-    if (!mayBeDelayed) {
+    if (!mayBeDelayed) { // Times ascend with offsets, so the first message that stays tells all.
       count +=
           Math.max(0, stored.segments().firstSince(source, from, end, keptFromMicros()) - from);
       return;
@@ -161,7 +166,7 @@ public final class ExpiryForecast {
     var segments = stored.segments().forward(source, from, end, READ_ROWS_MAX, READ_BYTES_MAX);
     for (var segment : segments) {
       long createdAt = segment.createdAtMicros();
-      var frame = new Frames.Reader(segment.frames());
+      var frame = new Frames.Reader(segment.frames()); // One frame is one message.
       for (long offset = segment.base(); frame.next(); offset++) {
         boolean expires =
             isTooOld(createdAt, createdAt + frame.delaySeconds() * MICROS)
@@ -175,6 +180,7 @@ public final class ExpiryForecast {
     }
   }
 
+  /** Counts the next open messages; those from {@code below} on are counted in their segments. */
   private void countRows(
       Storage.Reader stored, GroupCursor cursor, LongIterator offsets, long below)
       throws SQLException {
@@ -183,18 +189,17 @@ public final class ExpiryForecast {
       some.add(offsets.next());
     }
     for (var row : stored.deferred(cursor.partition.id, cursor.group.id).byOffsets(some)) {
+      // The next delivery. The due time of a leased row is its lease's end, so now stands for it.
       long dueMicros = Math.max(visibility.nowMicros(), row.leased() ? 0 : row.dueAtMicros());
-      long firstDueMicros =
+      long firstDueMicros = // The end of its own delay; once delivered, the first delivery.
           !row.wasDelivered() ? row.dueAtMicros() : mayBeDelayed ? row.firstDeliveredMicros() : 0;
-      long sinceMicros = Math.max(firstDueMicros, row.createdAtMicros() + visibility.delayMicros());
+      long ttlStart = Math.max(firstDueMicros, row.createdAtMicros() + visibility.delayMicros());
       boolean outlivesTtl =
           visibility.ttlMicros() > 0
               && !row.leased()
-              && sinceMicros + visibility.ttlMicros() < dueMicros;
-      count +=
-          row.offset() < below && (outlivesTtl || isTooOld(row.createdAtMicros(), dueMicros))
-              ? 1
-              : 0;
+              && ttlStart + visibility.ttlMicros() < dueMicros;
+      boolean expires = outlivesTtl || isTooOld(row.createdAtMicros(), dueMicros);
+      count += row.offset() < below && expires ? 1 : 0;
     }
     if (offsets.hasNext() && some.getLast() < below) {
       reads.add(later -> countRows(later, cursor, offsets, below));

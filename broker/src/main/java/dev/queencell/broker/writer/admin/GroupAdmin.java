@@ -30,6 +30,10 @@ import java.util.UUID;
  * Applies management requests to consumer groups: seeks and deletes them, ends their leases, and
  * dead-letters a stuck message. An action that names the offset or lease that the user saw never
  * hits the next message or consumer, even if the request is repeated or late.
+ *
+ * <p>A message that has outlived its segment exists only as groups' copies. The {@link Handover}
+ * gives it to a group that seeks by time (<em>backfill</em>), or appends it again before its last
+ * holder is deleted (<em>requeue</em>). A <em>paged-out</em> partition exists only in the database.
  */
 public record GroupAdmin(
     QueueDirectory directory,
@@ -42,9 +46,10 @@ public record GroupAdmin(
     DeadLetterFiling deadLetters,
     RetentionSchedule retention) {
   /**
-   * Dead-letters a group's next message in a partition, or another that {@code
-   * CursorStatus.mayGiveUp} allows. If the message or the redrive's target must be read first, the
-   * command is resumed afterwards and calls this again, with the same {@code lookup}.
+   * Dead-letters a group's next message in a partition, an open one, or any pending one of a group
+   * that gets only the newest (conflates). Up to three reads may come first: of an open message's
+   * state, of its content, and of an SQS dead-letter queue's partition. A call that starts one
+   * returns true, and the resumed command calls this again, with the same {@code lookup}.
    */
   public void deadLetter(
       CursorKey key,
@@ -62,7 +67,7 @@ public record GroupAdmin(
     } else if (!cursors.modeOf(cursor).loads(cursor, offset, command::resume)
         && !deadLetters.reads(lookup, cursor, offset, command::resume)
         && !deadLetters.looksUpTarget(cursor, DeadLetterFiling.policyOf(cursor), command::resume)) {
-      if (lookup.holds(offset)) {
+      if (lookup.holds(offset)) { // Else retention has deleted the message meanwhile.
         giveUp(cursor, lookup.segment(), offset, cause);
       }
       command.finish(lookup.holds(offset) ? Outcome.DONE : Outcome.NOT_FIRST);
@@ -70,11 +75,11 @@ public record GroupAdmin(
   }
 
   private void giveUp(GroupCursor cursor, Segment segment, long offset, String cause) {
-    var failure = errors.of(cursor);
+    var failure = errors.of(cursor); // The last error that a consumer reported; or null.
     var error =
         failure != null && failure.offset() == offset ? cause + ": " + failure.text() : cause;
     deadLetters.file(cursor, segment, offset, error, cursor.status().failuresOf(offset));
-    cursors.modeOf(cursor).giveUp(cursor, offset);
+    cursors.modeOf(cursor).giveUp(cursor, offset); // Completes the message.
   }
 
   public Outcome endLease(CursorKey key, UUID leaseId) {
@@ -85,6 +90,7 @@ public record GroupAdmin(
     return cursors.modeOf(cursor).endLease(cursor, leaseId) ? Outcome.DONE : Outcome.NOT_LEASED;
   }
 
+  /** Null if the group does not read the partition; creates a subscriber's missing cursor. */
   private GroupCursor find(CursorKey key) {
     var partition = directory.find(key.tenant(), key.queue(), key.partition());
     return partition == null ? null : cursors.need(partition, key.group());
@@ -92,8 +98,7 @@ public record GroupAdmin(
 
   /** Changes the start time of a group's subscriptions, and returns their number. */
   public int resubscribe(UUID tenant, String name, Instant from) {
-    var subscribed =
-        directory.groupsOf(tenant, name).filter(group -> group.isRegistered()).toList();
+    var subscribed = directory.groupsOf(tenant, name).filter(Group::isRegistered).toList();
     subscribed.forEach(group -> subscriptions.resubscribe(group, from));
     return subscribed.size();
   }
@@ -107,11 +112,9 @@ public record GroupAdmin(
   }
 
   /**
-   * Deletes a group on a queue, or for null on all.
-   *
-   * @param deleteMetadata deletes its subscription too; else that decides where it starts anew
-   * @return how many partitions the group was reading; empty, with nothing deleted, while messages
-   *     that only it holds must first be appended again
+   * Deletes a group on a queue, or for null on all, and counts the partitions that it was reading.
+   * Empty, with nothing deleted, while a requeue must come first. Without {@code deleteMetadata}
+   * its subscription stays, and decides where it starts anew.
    */
   public OptionalInt delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
     var groups = beginDeletion(tenant, name, queue, deleteMetadata);
@@ -120,11 +123,15 @@ public record GroupAdmin(
         : OptionalInt.of(groups.stream().mapToInt(group -> delete(group, deleteMetadata)).sum());
   }
 
-  /** Returns the groups to delete, and records which leave jobs to their queue's next group. */
+  /**
+   * Returns the groups to delete. A queue's last group <em>orphans</em> its waiting messages: the
+   * queue records a time, from which its next group <em>inherits</em> them.
+   */
   public List<Group> beginDeletion(UUID tenant, String name, String queue, boolean deleteMetadata) {
     var groups = named(tenant, name, queue);
     if (deleteMetadata) {
       // This comes before a requeue, so that the next group gets its messages also after a crash.
+      // A group that has not inherited everything yet leaves the recorded time as it is.
       groups.stream()
           .filter(group -> group.queue.groups.size() == 1 && !group.isInheriting())
           .forEach(last -> directory.orphan(last.queue, handover.orphanedAtMicros(last)));
@@ -141,8 +148,8 @@ public record GroupAdmin(
   }
 
   /**
-   * Applies a seek to a queue's paged-out partitions; false while the group can't record another
-   * seek. The caller has checked that the plan allows the group.
+   * Records a seek, which a queue's paged-out partitions get when they are next read. False while
+   * too many earlier seeks await cleanup. The caller has checked that the plan allows the group.
    */
   public boolean movePagedOut(CursorKey key, Seek seek) {
     var queue = directory.find(key.tenant(), key.queue());
@@ -150,24 +157,23 @@ public record GroupAdmin(
       return true;
     }
     growth.requireCapacity(key.tenant(), queue.charge.ofCursors(key.group(), 0));
-    var group = directory.group(queue, key.group());
-
+    var group = directory.group(queue, key.group()); // Creates it, if it is new.
     if (seek.isByTime() && PagedQueue.of(queue).awaitsCleanup(group)) {
       return false;
     }
     PagedQueue.of(queue).seek(group, seek.sinceMicros(), neverSkips(seek, queue));
-    PartitionWalk.sought(group, null, seek);
+    PartitionWalk.sought(group, null, seek); // Tells running backfills; null: all paged out.
     errors.forget(group, id -> !queue.partitionsById.containsKey(id));
-    queue.size.readersChanged();
+    queue.size.readersChanged(); // Has the queue's backlog counted anew.
     return true;
   }
 
-  /** A seek back moves no cursor forward, except in a queue that leases spans. */
+  /** A seek back moves no cursor forward, except where leases cover ranges of messages (spans). */
   private static boolean neverSkips(Seek seek, Queue queue) {
     return seek.back() && !queue.options().leasesSpans();
   }
 
-  /** Restarts a group's lap at the oldest partitions, after a seek of the whole queue. */
+  /** Restarts a group's round over the partitions at the oldest, after a whole queue's seek. */
   public void restartLap(CursorKey key) {
     named(key.tenant(), key.group(), key.queue()).forEach(group -> group.rotation.restart());
   }
@@ -177,10 +183,8 @@ public record GroupAdmin(
 
   /**
    * One step of a seek: moves a group's cursors, at least one, until they have had as many open
-   * messages as one commit may end. Null when the plan allows no further group.
-   *
-   * @param key its partition is null in a seek of the whole queue
-   * @param starts each partition's id, with the next offset to deliver there
+   * messages as one commit may end. {@code starts} has partition ids, each with the next offset to
+   * deliver. The key's partition is null for a whole queue. Null if the plan allows no new group.
    */
   public Moved move(CursorKey key, List<Map.Entry<Long, Long>> starts, Seek seek, int groupsMax) {
     var queue = directory.find(key.tenant(), key.queue());
@@ -188,7 +192,7 @@ public record GroupAdmin(
       return null;
     }
     if (queue != null) {
-      long missing =
+      long missing = // The cursors that may be created, for which the tenant needs memory.
           starts.stream()
               .map(start -> queue.partitionsById.get(start.getKey()))
               .filter(partition -> partition != null && partition.cursor(key.group()) == null)
@@ -205,15 +209,16 @@ public record GroupAdmin(
       if (partition != null) {
         var group = directory.group(queue, key.group());
         var cursor = partition.cursor(group);
-        long committed = start.getValue() - 1;
-        PartitionWalk.sought(group, partition, seek);
+        long committed = start.getValue() - 1; // A cursor stands just before its next message.
+        PartitionWalk.sought(group, partition, seek); // Tells running backfills.
         if (!seek.back()) {
-          // Ends the pause that DeferredSweep has set. After a seek back, it runs out by itself.
+          // The seek's earlier sweep has kept waiting messages from leaving memory for a while.
+          // This ends that pause; after a seek back, it runs out by itself.
           group.resumeDeferrals();
         }
         openMessages += cursor == null ? 0 : cursor.openCount();
         // A subscriber without a cursor reads the partition from its beginning, so it needs one
-        // only to skip messages, or while seeding may still give it another start.
+        // only to skip messages, or while a new subscription (seeding) may start it elsewhere.
         boolean staysAtBeginning =
             cursor == null
                 && group.subscribes()
@@ -236,7 +241,7 @@ public record GroupAdmin(
   }
 
   private int delete(Group group, boolean deleteMetadata) {
-    parked.endEmpty(group);
+    parked.endEmpty(group); // Its waiting pops return without messages.
     int deleted = (int) group.queue.pagedOut().totals().readBy(group).partitions();
     for (var partition : group.queue.partitions.values()) {
       var cursor = partition.cursor(group);
@@ -248,14 +253,12 @@ public record GroupAdmin(
       retention.lostReader(partition);
       deleted += cursor != null || group.subscribes() ? 1 : 0;
     }
-    group.rotation.clear();
-
+    group.rotation.clear(); // Its line of cursors that are ready for pops.
     directory.remove(group);
-    group.queue.activity.groupRemoved();
+    group.queue.activity.groupRemoved(); // Partitions may have become idle.
     group.queue.size.readersChanged();
-
     if (!deleteMetadata && group.isRegistered()) {
-      directory.resubscribe(group);
+      directory.resubscribe(group); // A new group without cursors takes over the subscription.
     }
     // A queue that was only popped, and never pushed to or configured, goes with its last group.
     if (group.queue.awaited() && group.queue.groups.isEmpty()) {

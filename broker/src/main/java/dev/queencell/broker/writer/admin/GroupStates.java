@@ -25,8 +25,10 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Builds immutable snapshots of consumer groups and their backlogs from the writer's memory, for
- * other threads.
+ * Builds immutable snapshots of consumer groups and their backlogs, for other threads. A snapshot
+ * lists some cursors, and has totals for the <em>unlisted</em> ones, which include those that are
+ * only in the database. A cursor's <em>head</em> is its oldest uncompleted message. A due time is
+ * null where only a database read could tell it.
  */
 public record GroupStates(
     WriterClock clock,
@@ -39,7 +41,7 @@ public record GroupStates(
   /** A step ends with the queue or the group that brings it to so many cursors. */
   private static final int CURSORS_PER_STEP = 2_000;
 
-  /** The cursors by which a group is judged: those with the most deliveries of their message. */
+  /** How many cursors a backlog lists for a group: those whose head was delivered most often. */
   private static final int CURSORS_JUDGED_MAX = 8;
 
   /** Which of a group's cursors in memory a snapshot lists. */
@@ -60,7 +62,7 @@ public record GroupStates(
     Comparator<Group> byName = Comparator.comparing(group -> group.name);
     var groups = directory.groupsOf(tenant, name);
     var steps = new ArrayList<List<Name>>();
-    long cursors = CURSORS_PER_STEP;
+    long cursors = CURSORS_PER_STEP; // Counts as full, so the first group begins a step.
     for (var group : groups.sorted(byName.thenComparing(one -> one.queue.key.name())).toList()) {
       if (cursors >= CURSORS_PER_STEP) {
         steps.add(new ArrayList<>());
@@ -84,7 +86,7 @@ public record GroupStates(
         states.add(
             detail == Detail.ALL_CURSORS
                 ? of(group, cursors.views(group).toList())
-                : of(group, lagging.of(group)));
+                : withLagging(group, lagging.of(group)));
       }
     }
     return states;
@@ -97,21 +99,20 @@ public record GroupStates(
 
   /** A group with some of its cursors. */
   GroupState of(Group group, Collection<GroupCursor> cursors) {
-    return of(group, cursors, new QueueTotals(group.queue).unlisted(group));
+    return snapshot(group, cursors, new QueueTotals(group.queue).unlisted(group));
   }
 
-  private GroupState of(Group group, LaggingCursors.Found found) {
-    int read = group.subscribes() ? group.queue.partitions.size() : group.cursorCount();
+  /** Lists the lagging cursors that were found, and adds the others in memory to the unlisted. */
+  private GroupState withLagging(Group group, LaggingCursors.Found found) {
+    int partitions = group.subscribes() ? group.queue.partitions.size() : group.cursorCount();
     boolean consumed = group.cursors().stream().anyMatch(GroupStates::hasConsumed);
-    int others = read - found.cursors().size();
-    var unlisted =
-        new QueueTotals(group.queue)
-            .unlisted(group)
-            .plus(others, found.otherPartitions(), found.otherMessages(), consumed);
-    return of(group, found.cursors(), unlisted);
+    int others = partitions - found.cursors().size();
+    var pagedOut = new QueueTotals(group.queue).unlisted(group);
+    var unlisted = pagedOut.plus(others, found.otherPartitions(), found.otherMessages(), consumed);
+    return snapshot(group, found.cursors(), unlisted);
   }
 
-  private GroupState of(
+  private GroupState snapshot(
       Group group, Collection<GroupCursor> cursors, GroupState.PagedCursors unlisted) {
     var subscription =
         group.isRegistered()
@@ -123,27 +124,27 @@ public record GroupStates(
     return new GroupState(
         group.name,
         group.queue.key.name(),
-        group.conflation(),
+        group.conflation(), // It gets only each partition's newest message.
         group.queue.options(),
         instantOf(commit.nowMicros()),
         subscription,
-        group.consumers.count() + discovery.waitingFor(group),
+        group.consumers.count() + discovery.waitingFor(group), // The pops that wait now.
         group.lastPopMicros() == 0 ? null : instantOf(group.lastPopMicros()),
         group.lastAckMicros() == 0 ? null : instantOf(group.lastAckMicros()),
         unlisted,
-        cursors.stream().map(this::of).toList());
+        cursors.stream().map(this::cursorState).toList());
   }
 
   /** A group with its cursors in some partitions. */
   public GroupState in(Group group, List<Partition> partitions) {
-    return of(
-        group,
-        partitions.stream().map(one -> cursors.view(group, one)).filter(Objects::nonNull).toList());
+    var views = partitions.stream().map(one -> cursors.view(group, one)); // Null if not a reader.
+    return of(group, views.filter(Objects::nonNull).toList());
   }
 
-  private GroupState.Cursor of(GroupCursor cursor) {
+  private GroupState.Cursor cursorState(GroupCursor cursor) {
     var partition = cursor.partition;
     var head = cursor.status().head();
+    // Up to the offset passed(), which starts at -1, every message is either completed or open.
     long completed = cursor.passed() + 1 - cursor.openCount();
     return new GroupState.Cursor(
         partition.name,
@@ -156,9 +157,9 @@ public record GroupStates(
         hasConsumed(cursor),
         new GroupState.Open(
             cursor.openCount(),
-            cursor.processing(),
+            cursor.processing(), // The leased messages.
             cursor.waitingCount(),
-            cursor.nextWanted(),
+            cursor.nextWanted(), // The first message beyond the open ones.
             nextDueAt(cursor)),
         head.hold().leaseId() != null || cursor.hasPending()
             ? delivery(cursor, head)
@@ -166,10 +167,12 @@ public record GroupStates(
         oldest(cursor, head));
   }
 
+  /** Whether the group has received messages here, and has completed at least one. */
   private static boolean hasConsumed(GroupCursor cursor) {
     return cursor.status().wasDelivered() && cursor.passed() + 1 > cursor.openCount();
   }
 
+  /** The oldest open message, if it is not the head or awaits a retry; else null. */
   private GroupState.Oldest oldest(GroupCursor cursor, CursorStatus.Head head) {
     var oldest = cursor.status().oldestBeside(head);
     return oldest == null
@@ -185,7 +188,7 @@ public record GroupStates(
       return instantOf(head.dueMicros());
     }
     var cached = cachedDueAt(cursor, head.offset());
-    // Only a straggler has outlived its segment.
+    // Below the first offset it is a straggler, which has no segment but knows its own time.
     return cached == null && head.offset() < cursor.partition.firstOffset()
         ? instantOf(head.sinceMicros())
         : cached;
@@ -195,7 +198,7 @@ public record GroupStates(
   private Instant nextDueAt(GroupCursor cursor) {
     var ofNew = cachedDueAt(cursor, cursor.nextWanted());
     long deferredMicros = cursor.status().deferredDueMicros();
-    if (deferredMicros != Long.MAX_VALUE) {
+    if (deferredMicros != Long.MAX_VALUE) { // A message that waits only in its row is due.
       var ofDeferred = instantOf(deferredMicros);
       return ofNew == null || ofDeferred.isBefore(ofNew) ? ofDeferred : ofNew;
     }
@@ -211,6 +214,7 @@ public record GroupStates(
         : instantOf(Visibility.dueMicros(cached, offset, partition.queue.options()));
   }
 
+  /** A message's lease ({@code hold}), attempts and last error. */
   private GroupState.Delivery delivery(GroupCursor cursor, CursorStatus.Head head) {
     var now = clock.instant();
     boolean tried = head.attempts() > 0 || head.failures() > 0;
@@ -224,8 +228,8 @@ public record GroupStates(
         head.failures(),
         head.retryInNanos() == 0 ? null : now.plusNanos(head.retryInNanos()),
         head.postponedUntilMicros() == 0 ? null : instantOf(head.postponedUntilMicros()),
-        cursor.suspension().isGathering(),
-        head.limited(),
+        cursor.suspension().isGathering(), // It is held back for a fuller batch.
+        head.limited(), // A rate, concurrency or open-message limit holds messages back.
         failure == null
             ? null
             : new GroupState.Failure(
@@ -234,7 +238,7 @@ public record GroupStates(
                 commit.timeline().wallMicros(failure.atMicros())));
   }
 
-  /** The backlogs of the first queues of a list, one for each; a deleted queue has none. */
+  /** The backlogs of as many first queues of a list as fit one step; a deleted queue's is empty. */
   public List<QueueBacklog> step(List<Queue> queues) {
     var backlogs = new ArrayList<QueueBacklog>();
     for (long cursors = 0; cursors < CURSORS_PER_STEP && backlogs.size() < queues.size(); ) {
@@ -242,10 +246,8 @@ public record GroupStates(
       boolean deleted = directory.find(queue.key.tenant(), queue.id) == null;
       backlogs.add(
           deleted ? new QueueBacklog(queue.key.tenant(), 0, 0, List.of()) : backlog(queue));
-      cursors +=
-          1
-              + queue.partitions.size()
-              + queue.groups.values().stream().mapToLong(LaggingCursors::countOf).sum();
+      long ofGroups = queue.groups.values().stream().mapToLong(LaggingCursors::countOf).sum();
+      cursors += 1 + queue.partitions.size() + ofGroups; // A partition costs as much as a cursor.
     }
     return backlogs;
   }
@@ -257,7 +259,7 @@ public record GroupStates(
         view.pending() == 0
             ? List.of()
             : queue.groups.values().stream()
-                .map(group -> of(group, judged(lagging.of(group))))
+                .map(group -> of(group, mostAttempted(lagging.of(group))))
                 .toList();
     return new QueueBacklog(queue.key.tenant(), view.pending(), view.deadLetters(), groups);
   }
@@ -266,7 +268,7 @@ public record GroupStates(
     return new LaggingCursors(cursors);
   }
 
-  private static List<GroupCursor> judged(LaggingCursors.Found lagging) {
+  private static List<GroupCursor> mostAttempted(LaggingCursors.Found lagging) {
     return lagging.cursors().stream()
         .sorted(Comparator.comparingInt(cursor -> -cursor.status().head().attempts()))
         .limit(CURSORS_JUDGED_MAX)

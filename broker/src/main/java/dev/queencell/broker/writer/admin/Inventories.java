@@ -19,24 +19,27 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Sums up what tenants store, for their quotas and bills. */
+/**
+ * Sums up what tenants store, for their quotas and bills. An {@link Inventory} is the report that
+ * the proxy gets, and its {@link Holdings} split the bytes by what holds them. <em>Entries</em> are
+ * key-value pairs, timers and the like; their totals are in memory also for an unloaded tenant.
+ */
 public record Inventories(QueueDirectory directory, Tenants tenants, Entries entries) {
 
   /** An odd number with well mixed bits, so that two changes hardly cancel each other. */
   private static final long MIX = 0x9E3779B97F4A7C15L;
 
   /**
-   * A queue's partition counts and stored bytes. An unloaded tenant's summary row stores a list of
-   * these as JSON.
-   *
-   * @param partitionBytes missing in the rows of release 0.6, which counted them as completed
+   * A queue's partition counts and bytes; an unloaded tenant's summary row has a JSON list of
+   * these. {@code partitionBytes} is the charge for partitions beyond those that the plan includes.
+   * Rows of release 0.6 lack it, and count it as completed.
    */
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)
   public record Size(
       String name,
       int partitions,
-      int emptyPartitions,
-      long retainedBytes,
+      int emptyPartitions, // Those without an uncompleted message.
+      long retainedBytes, // The completed messages, the backlog, and partitionBytes.
       long completedBytes,
       long deadLetterBytes,
       @JsonSetter(nulls = Nulls.AS_EMPTY) long partitionBytes) {
@@ -57,22 +60,21 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
     }
 
     Holdings.Queue holding() {
-      long backlogBytes = retainedBytes - completedBytes - partitionBytes;
-      return new Holdings.Queue(
-          name, completedBytes, backlogBytes, partitionBytes, deadLetterBytes);
+      long backlog = retainedBytes - completedBytes - partitionBytes;
+      return new Holdings.Queue(name, completedBytes, backlog, partitionBytes, deadLetterBytes);
     }
   }
 
   /**
-   * The inventories of the first tenants of a list, until they hold so many queues. The inventory
-   * of an unloaded tenant has no queues; see {@link #ofUnloaded}.
+   * The inventories of the first tenants of a list, until they hold so many queues. That of an
+   * unloaded or moving tenant has only a fingerprint; {@link #ofUnloaded} completes the former.
    */
   public List<Inventory> list(List<UUID> ids, int rowsMax) {
     var listed = new ArrayList<Inventory>();
     long rows = 0;
     while (listed.size() < ids.size() && rows < rowsMax) {
       var tenant = ids.get(listed.size());
-      var summary = tenants.summary(tenant);
+      var summary = tenants.summary(tenant); // Null for a loaded tenant.
       if (summary != null || tenants.moveRefusal(tenant) != null) {
         listed.add(new Inventory(tenant, fingerprint(tenant), null, 0, null));
         rows += summary == null ? 0 : summary.queues();
@@ -130,6 +132,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
     return Stream.of(kinds).mapToLong(kind -> entries.sum(tenant, kind).storedBytes(kind)).sum();
   }
 
+  /** All bytes of a tenant. While it is being unloaded, both its summary and memory have queues. */
   public long bytesOf(UUID tenant) {
     var summary = tenants.summary(tenant);
     return bytesBesideQueues(tenant)
@@ -139,12 +142,12 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
             .sum();
   }
 
-  /** The same, unless the tenant has no summary and is not loaded yet. */
+  /** The same, or a marker if the tenant is unloaded and its summary has no totals yet. */
   public long knownBytesOf(UUID tenant) {
     return tenants.lacksFigures(tenant) ? DiskUsage.UNKNOWN_BYTES : bytesOf(tenant);
   }
 
-  /** A hash of a tenant's inventory, by which a caller sees whether that has changed. */
+  /** A hash of a tenant's inventory and its schedules' runs, by which a caller sees a change. */
   public long fingerprint(UUID tenant) {
     var summary = tenants.summary(tenant);
     long ofQueues =
@@ -152,7 +155,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
     return (bytesBesideQueues(tenant) * MIX + entries.schedulesVersion(tenant)) * MIX + ofQueues;
   }
 
-  /** The part of a fingerprint that some queues make: a sum, so that they can leave in steps. */
+  /** Some queues' part of a fingerprint: a sum, so that they can be unloaded in steps. */
   public static long fingerprintOf(Collection<Queue> queues) {
     long sum = 0;
     for (var queue : queues) {

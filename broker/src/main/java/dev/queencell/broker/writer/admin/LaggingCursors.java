@@ -13,11 +13,11 @@ import java.util.Map;
 
 /**
  * Finds the cursors by which incidents, the overview and metrics judge the backlogs of groups. An
- * instance serves one step of the writer.
+ * instance caches lists of partitions, so it must not outlive one step of the writer.
  *
- * <p>A subscriber lags in every partition that it has yet to begin, without a cursor there. To look
- * at all of those would cost groups times partitions. So in a queue with many of both, the ones
- * with the oldest messages stand for the others, which only add to the totals.
+ * <p>A subscriber lags in every unread partition that has messages (is <em>filled</em>). To look at
+ * all of those would cost groups times partitions. So in a queue with many of both, the ones with
+ * the oldest messages stand for the others, which only add to the totals.
  */
 final class LaggingCursors {
   /** The unread partitions that are looked at for all subscribers of a queue together. */
@@ -32,9 +32,8 @@ final class LaggingCursors {
   private record Filled(List<Partition> oldestFirst, long messages) {
     static Filled of(Queue queue) {
       var partitions = new ArrayList<>(queue.filled.inOrder());
-      partitions.sort(
-          Comparator.<Partition>comparingLong(one -> one.oldestAtMicros())
-              .thenComparingLong(one -> one.id));
+      var byAge = Comparator.comparingLong(Partition::oldestAtMicros);
+      partitions.sort(byAge.thenComparingLong(one -> one.id));
       return new Filled(partitions, partitions.stream().mapToLong(LaggingCursors::stored).sum());
     }
   }
@@ -63,7 +62,7 @@ final class LaggingCursors {
   Found of(Group group) {
     var own = group.cursors();
     var lagging = new ArrayList<>(own.stream().filter(GroupCursor::hasPending).toList());
-    if (group.unread() == 0) {
+    if (group.unread() == 0) { // The number of its unread partitions that are filled.
       return new Found(lagging, 0, 0);
     }
     var all = filled.computeIfAbsent(group.queue, Filled::of);
@@ -72,11 +71,11 @@ final class LaggingCursors {
             .filter(partition -> partition.cursor(group) == null)
             .limit(Math.min(group.unread(), unreadMax(group.queue)))
             .toList();
-    unread.forEach(partition -> lagging.add(cursors.view(group, partition)));
-    long seen = unread.stream().mapToLong(LaggingCursors::stored).sum();
-    for (var cursor : own) {
-      seen += cursor.partition.isFilled() ? stored(cursor.partition) : 0;
+    unread.forEach(partition -> lagging.add(cursors.view(group, partition))); // Temporary cursors.
+    long covered = unread.stream().mapToLong(LaggingCursors::stored).sum();
+    for (var cursor : own) { // All messages less the covered ones are those of omitted partitions.
+      covered += cursor.partition.isFilled() ? stored(cursor.partition) : 0;
     }
-    return new Found(lagging, group.unread() - unread.size(), all.messages - seen);
+    return new Found(lagging, group.unread() - unread.size(), all.messages - covered);
   }
 }

@@ -34,11 +34,12 @@ public record QueueAdmin(
     RetentionSchedule retention) {
   private static final QueueOptions DEFAULTS = OptionsJson.read("{}");
 
+  /** Creates or changes a queue. Omitted settings stay, unless the request says to replace all. */
   public QueueView configure(UUID tenant, QueueSettings sent) {
     var queue = directory.find(tenant, sent.queue());
     var before = queue == null ? directory.underPlan(tenant, DEFAULTS) : queue.options();
     var options = OptionsJson.apply(before, sent.options(), sent.replace());
-    encryption.check(options);
+    encryption.check(options); // Refuses encryption that this broker can't provide.
     checkDelivery(directory.findPopped(tenant, sent.queue()), options);
     boolean keeps = queue != null && !sent.replace();
     var newNamespace = sentOr(sent.namespace(), keeps ? queue.namespace() : "");
@@ -52,7 +53,11 @@ public record QueueAdmin(
     return QueueViews.of(queue, commit.timeline());
   }
 
-  /** Configures a queue as far as the {@link DeclareRules} allow: wholly, or not at all. */
+  /**
+   * Configures a queue for a caller that may not administer it, wholly or not at all. An existing
+   * queue may change only while it has the options that a first push gave it, and only in ways that
+   * the {@link DeclareRules} find harmless. Settings that it already has are always accepted.
+   */
   public Declared declare(UUID tenant, QueueSettings sent, Declarer declarer) {
     var queue = directory.find(tenant, sent.queue());
     var differing =
@@ -90,15 +95,14 @@ public record QueueAdmin(
       UUID tenant, String name, String namespace, String task, QueueOptions options) {
     requireCapacity(tenant, name, namespace, task, options);
     var queue = directory.create(tenant, name, namespace, task, options);
-    discovery.mark(queue);
+    discovery.mark(queue); // Waiting discovery pops may match it.
     return queue;
   }
 
   private void requireCapacity(
       UUID tenant, String name, String namespace, String task, QueueOptions options) {
-    var known = directory.findPopped(tenant, name);
-    growth.requireCapacity(
-        tenant, QueueCharge.ofConfiguring(known, name, namespace, task, options));
+    var old = directory.findPopped(tenant, name); // The tenant needs memory for what it grows by.
+    growth.requireCapacity(tenant, QueueCharge.ofConfiguring(old, name, namespace, task, options));
   }
 
   /** Changes a queue's settings; unchanged ones, as sent at each client's start, cost nothing. */
@@ -110,22 +114,22 @@ public record QueueAdmin(
       return;
     }
     queue.change(namespace, task, options);
-
-    directory.write(queue);
+    directory.write(queue); // Adds its row to the open commit.
     // The new options may release messages that the old ones held back.
     for (var partition : queue.partitions.values()) {
-      retention.watchAnew(partition);
+      retention.watchAnew(partition); // Computes its next expiry again.
       for (var cursor : partition.cursors()) {
-        if (cursor.suspension().awaitsRetry()) {
+        if (cursor.suspension().awaitsRetry()) { // Its delivery pauses after a failure.
           if (options.hasBackoffOf(before)) {
-            continue;
+            continue; // The retry delays are unchanged, so the pause holds.
           }
-          cursor.markDirty();
+          cursor.markDirty(); // Of all pauses only this one is in the cursor's row.
         }
         cursor.endSuspension();
-        cursor.reconsider();
+        cursor.reconsider(); // Recomputes its readiness for pops and its deadlines.
       }
     }
+    // No cursor wakes the pops for unread partitions, or the delivery to an HTTP target.
     queue.groups.values().stream()
         .filter(group -> group.unread() > 0 || options.target() != null)
         .forEach(group -> group.consumers.touchAll());
@@ -133,7 +137,7 @@ public record QueueAdmin(
     discovery.touch(queue.key.tenant());
   }
 
-  /** A queue's cursors are all of one kind. A queue that is only awaited has none yet. */
+  /** Refuses a change of {@code delivery} if cursors may exist, since they are all of one kind. */
   private static void checkDelivery(Queue queue, QueueOptions options) {
     if (queue == null || queue.options().delivery().equals(options.delivery())) {
       return;
@@ -145,6 +149,7 @@ public record QueueAdmin(
               + " use a new queue, and let the workers finish this one. If you delete its consumer"
               + " groups instead, finished messages that are still stored are delivered again");
     }
+    // An awaited queue has no cursor yet, but only the default delivery lets a group conflate.
     if (queue.groups.values().stream().anyMatch(group -> group.conflation())) {
       throw new OptionRefusedException(DeliveryOptions.conflationRefusal(options));
     }
@@ -157,7 +162,7 @@ public record QueueAdmin(
   /** The progress of one step of a purge: the partitions processed, and the messages they held. */
   public record Emptied(int partitions, long messages) {}
 
-  /** Empties the first of some partitions, at least one. None may have an open segment. */
+  /** Empties the first of some partitions, at least one. The caller has committed their pushes. */
   public Emptied empty(UUID tenant, String queueName, List<String> names) {
     var queue = directory.find(tenant, queueName);
     long deleted = 0;
@@ -167,15 +172,15 @@ public record QueueAdmin(
       if (partition == null) {
         continue;
       }
-      deleted += partition.retained();
-      long kept = partition.nextOffset() - partition.firstOffset();
-      if (kept > 0) {
+      deleted += partition.retained(); // With the stragglers.
+      long inSegments = partition.nextOffset() - partition.firstOffset();
+      if (inSegments > 0) {
         retention.purge(partition);
       }
       for (var cursor : partition.cursors()) {
         // A straggler outlives the segments of its partition.
-        if (kept > 0 || cursor.openCount() > 0) {
-          rows += 1 + cursor.openCount();
+        if (inSegments > 0 || cursor.openCount() > 0) {
+          rows += 1 + cursor.openCount(); // The cursor's row, and one for each open message.
           cursors.move(cursor, partition.nextOffset() - 1, Seek.TO_THE_END);
         }
       }

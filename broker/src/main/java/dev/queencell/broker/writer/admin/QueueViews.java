@@ -12,8 +12,10 @@ import java.util.Comparator;
 import java.util.UUID;
 
 /**
- * Builds immutable snapshots of a queue's counts from the writer's memory. Counts are computed from
- * offsets, so their cost follows the number of partitions in memory, never that of messages.
+ * Builds immutable snapshots of a queue's counts. They are computed from offsets, so their cost
+ * follows the number of partitions in memory; those that are only in the database (paged out) add
+ * their totals. <em>Retained</em> messages are all stored ones, <em>processing</em> ones are
+ * leased, and <em>ready</em> ones are pending, and neither leased nor waiting.
  */
 public final class QueueViews {
   private QueueViews() {}
@@ -24,9 +26,9 @@ public final class QueueViews {
   }
 
   /**
-   * A queue for one group, or for null for all. Beside other groups, the totals of a group that
-   * pops by name cover the partitions that it reads, like its lag. A queue's only group is meant to
-   * serve new partitions too, so it gets the backlog of all partitions, as any other name does.
+   * A queue for one group, or for null for the slowest. Beside other groups, the totals of a group
+   * that pops by name cover only the partitions that it reads. A queue's only group is meant to
+   * serve new partitions too, so it gets the backlog of all, as an unknown group does.
    */
   public static QueueView of(
       Queue queue, String groupName, boolean withPartitions, Timeline timeline) {
@@ -37,13 +39,14 @@ public final class QueueViews {
             && queue.groups.size() > 1
             && !group.subscribes()
             && new QueueTotals(queue).partitionsReadByName(group) > 0;
+    // The depth is the backlog, plus all messages of the partitions that the group does not read.
     var ofGroup = isByName ? pagedOut.backlogOf(group) : pagedOut.depthOf(group);
     var backlog = groupName == null ? pagedOut.backlog() : ofGroup;
     long retained = pagedOut.retained();
     long pending = backlog.messages();
     long processing = 0;
     long segments = pagedOut.stored().segments();
-    long retainedBytes = new QueueTotals(queue).bytesBesidePartitions();
+    long retainedBytes = new QueueTotals(queue).bytesBesidePartitions(); // The loop adds the rest.
     long pendingPartitions = backlog.partitions();
     long readyPartitions = backlog.readyPartitions();
     long ready = backlog.ready();
@@ -66,7 +69,7 @@ public final class QueueViews {
     }
     partitions.sort(Comparator.comparing(PartitionView::name, Position::compareNames));
     return new QueueView(
-        new UUID(0x8000L, 0x8000_0000_0000_0000L | queue.id),
+        new UUID(0x8000L, 0x8000_0000_0000_0000L | queue.id), // The id as a version 8 UUID.
         queue.key.name(),
         queue.namespace(),
         queue.task(),
@@ -86,25 +89,26 @@ public final class QueueViews {
         partitions);
   }
 
+  /** A partition for one group, or for null with the highest counts of any group. */
   public static PartitionView of(Partition partition, String groupName, Timeline timeline) {
     long retained = partition.retained();
     var group = groupName == null ? null : partition.queue.groups.get(groupName);
-    boolean read =
+    boolean hasReader = // So far only a subscriber without a cursor, for which all is pending.
         groupName == null
             ? partition.isUnread()
             : group != null && group.subscribes() && partition.cursor(group) == null;
-    long pending = read ? partition.nextOffset() - partition.firstOffset() : 0;
+    long pending = hasReader ? partition.nextOffset() - partition.firstOffset() : 0;
     long processing = 0;
     long notWaiting = pending;
     for (var cursor : partition.cursors()) {
       if (groupName == null || cursor.group.name.equals(groupName)) {
-        read = true;
+        hasReader = true;
         pending = Math.max(pending, cursor.pending());
         processing = Math.max(processing, cursor.processing());
         notWaiting = Math.max(notWaiting, cursor.pending() - cursor.waitingCount());
       }
     }
-    if (!read) {
+    if (!hasReader) { // All that is stored awaits a first reader.
       pending = retained;
     }
     return new PartitionView(
@@ -114,7 +118,7 @@ public final class QueueViews {
         retained,
         pending,
         Math.min(processing, pending),
-        read ? pending - notWaiting : 0,
+        hasReader ? pending - notWaiting : 0, // The waiting messages.
         partition.segmentCount(),
         partition.storedBytes(),
         partition.segmentCount() == 0 ? null : timeline.instant(partition.oldestAtMicros()),

@@ -16,23 +16,24 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
- * A bounded cache of the last metric values of tenants that were unloaded from memory, so that
- * their series stay on the metrics page and their alerts keep firing. The caller sorts tenants into
- * categories (lanes), such as by plan. The last {@link #LANE_TENANTS_MAX} unloaded tenants of each
- * category keep at least one value; further values share a fixed {@link Budget}. Thread-safe.
+ * A bounded cache of the last metric values (<em>copies</em>) of unloaded tenants, so that they
+ * stay on the metrics page and their alerts keep firing. The caller sorts copies into categories
+ * (<em>lanes</em>), such as by plan, and gives each a size in <em>places</em>. The last {@link
+ * #LANE_TENANTS_MAX} tenants of each lane keep at least one copy; further ones share a {@link
+ * Budget}, of which a tenant may hold as much as stays free. Thread-safe.
  */
 final class SeriesCopies<T> {
   /** The shared budget. A place is some hundred bytes; a tenant's first one is free. */
   private static final int PLACES = 5_000;
 
-  /** Four times the groups that the page shows; it prefers those that lost their consumer last. */
+  /** Four times the 500 groups that the page shows, which prefers the latest to lose a consumer. */
   static final int LANE_TENANTS_MAX = 2_000;
 
   private final Budget<UUID> places = new Budget<>(PLACES);
   private final ToIntFunction<T> placesOf;
   private final Function<T, ?> laneOf;
 
-  /** Oldest first. */
+  /** Oldest first, and so in the order of expiry, since all are kept equally long. */
   private final SequencedMap<UUID, Kept<T>> byTenant = new LinkedHashMap<>();
 
   /** The tenants by the lane of their first copy; oldest first. */
@@ -53,7 +54,7 @@ final class SeriesCopies<T> {
   /** Adds to a tenant's copies, and keeps as many of the first as there are places for. */
   synchronized void add(UUID tenant, Stream<T> more, Comparator<T> order, long untilMicros) {
     var all = Stream.concat(of(tenant).stream(), more).sorted(order).toList();
-    remove(tenant);
+    remove(tenant); // Frees its places, and makes it the newest when it is put back.
     int available = available(tenant);
     int taken = 0;
     var kept = new ArrayList<T>();
@@ -73,7 +74,7 @@ final class SeriesCopies<T> {
       }
     }
     if (taken > 1) {
-      places.take(tenant, taken - 1);
+      places.take(tenant, taken - 1); // The first place is free.
     }
   }
 

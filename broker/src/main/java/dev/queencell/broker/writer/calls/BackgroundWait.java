@@ -7,8 +7,8 @@ import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Lets one request wait, by polling until a deadline, for background work on its tenant's
- * partitions that are only in the database, such as the recount of a queue's totals.
+ * Lets one request wait, by polling until a deadline, for background work on partitions that are
+ * only in the database. After a seek, for example, a queue's totals are inexact until a recount.
  */
 record BackgroundWait(WriterCalls calls, UUID tenant, long deadlineNanos) {
   /** Ends before the deadlines of the proxy and of published clients. */

@@ -19,10 +19,10 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Lets request threads delete and replay dead letters through the writer. The caller reads the rows
- * and runs the command under a {@linkplain #inTurn per-tenant lock}, so the rows are still current
- * when the writer decides. A call returns after its commit. Unusable after the writer reloads.
- * Thread-safe; throws like {@link Engine}.
+ * Lets request threads delete and replay dead letters (messages that a group gave up on). The
+ * caller reads the rows and runs the command under a per-tenant lock, its {@linkplain #inTurn
+ * turn}, so the rows are still current when the writer decides. A call returns after its commit.
+ * The lock and this object end with the term. Thread-safe; throws like {@link Engine}.
  */
 public record DeadLetterCalls(Term term) {
   private static final long TURN_MS_MAX = 15_000;
@@ -31,12 +31,12 @@ public record DeadLetterCalls(Term term) {
     return term.queues.find(queueId) != null;
   }
 
-  /** A letter's stored payload or headers as their producer sent them; null stays null. */
+  /** Decrypts a letter's stored payload or headers, if they are encrypted; null stays null. */
   public Slice opened(Slice stored) {
     return term.parts.encryption.opened(stored);
   }
 
-  /** Removes rows of one queue; returns how many. */
+  /** Removes rows of one queue; returns how many, or 0 if they are gone with their queue. */
   public int remove(UUID tenant, List<Row> rows) {
     WriterTask.Body<Integer> removal =
         writer -> {
@@ -58,10 +58,9 @@ public record DeadLetterCalls(Term term) {
     var request = new Transactions.Request(tenant, List.of(push), List.of(), caps.withoutStorage());
     var removal =
         new TransactionParticipant() {
-
           @Override
           public boolean decide(ParticipantContext context) {
-            return hasQueue(row.queueId());
+            return hasQueue(row.queueId()); // False refuses the whole transaction.
           }
 
           @Override
@@ -72,22 +71,22 @@ public record DeadLetterCalls(Term term) {
     return TransactionCalls.execute(request, removal, term);
   }
 
-  /** Moves a job's letters in their order, as far as the destination takes them. */
+  /** One step of a bulk replay (a job): moves its letters in order, until one meets an obstacle. */
   public Step step(ReplayJob job, List<Letter> letters) {
     return WriterCalls.joined(term.start(new ReplayCommand(job, letters, QueueCaps.NONE)));
   }
 
-  /** Writes a new job, and creates its destination. */
+  /** Stores a new job, and creates its destination queue, by a step without letters. */
   public ReplayJob beginJob(ReplayJob job, QueueCaps caps) {
     return WriterCalls.joined(term.start(new ReplayCommand(job, List.of(), caps))).job();
   }
 
-  /** Writes a job that ends. */
+  /** Stores the final state of a job that has ended. */
   public ReplayJob writeJob(ReplayJob job) {
     return step(job, List.of()).job();
   }
 
-  /** Returns when every action that is now {@code inTurn} has ended. */
+  /** Returns when every action that is now {@code inTurn} has ended, by taking each lock once. */
   public void awaitTurns() {
     term.deadLetterTurns.holders().forEach(tenant -> inTurn(tenant, () -> true));
   }
@@ -95,9 +94,9 @@ public record DeadLetterCalls(Term term) {
   /** Returns when the writer has done or refused all commands that a tenant has queued. */
   public void awaitQueuedCommand(UUID tenant) {
     try {
-      term.call(tenant, _ -> true);
+      term.call(tenant, _ -> true); // An empty task, which queues behind them.
     } catch (EngineUnavailableException e) {
-      if (!e.isForMove() && !e.isForLoad()) {
+      if (!e.isForMove() && !e.isForLoad()) { // Those refusals hit the earlier commands too.
         throw e;
       }
     }
@@ -105,18 +104,16 @@ public record DeadLetterCalls(Term term) {
 
   /** Runs something while nobody else removes the tenant's dead letters. */
   public <T> T inTurn(UUID tenant, Supplier<T> action) {
+    var granted = term.deadLetterTurns.await(tenant, TURN_MS_MAX);
     var turn =
-        term.deadLetterTurns
-            .await(tenant, TURN_MS_MAX)
-            .orElseThrow(
-                () ->
-                    new EngineUnavailableException("too many dead letters are being moved", null));
+        granted.orElseThrow(
+            () -> new EngineUnavailableException("too many dead letters are being moved", null));
     try {
       var value = action.get();
       turn.end();
       return value;
     } catch (RuntimeException | Error e) {
-      // A command that failed may still be queued: the next turn begins after it.
+      // A command that timed out may still be queued, so an empty task behind it ends the turn.
       var _ = term.ask(tenant, writer -> true).whenComplete((done, failure) -> turn.end());
       throw e;
     }

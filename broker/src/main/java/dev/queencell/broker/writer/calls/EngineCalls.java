@@ -69,7 +69,7 @@ public abstract class EngineCalls implements Engine {
   private final Terms terms;
   private final PopCalls pops;
 
-  private record Key(String partitionId, String leaseId) {}
+  private record PartitionLease(String partitionId, String leaseId) {}
 
   protected EngineCalls(WriterCalls calls) {
     this.calls = calls;
@@ -107,6 +107,7 @@ public abstract class EngineCalls implements Engine {
     return calls.stats();
   }
 
+  /** Lets the writer gather the next calls into one commit, until the result is run. */
   @Override
   public Runnable burst() {
     var term = terms.now();
@@ -117,14 +118,14 @@ public abstract class EngineCalls implements Engine {
     return term.parts.inbox::endBurst;
   }
 
-  /** If the commit takes too long, the items fail as in doubt. */
+  /** Refused between terms. If the commit takes too long, the items fail as in doubt. */
   @Override
   public CompletableFuture<List<PushOutcome>> startPush(
       UUID tenant, List<PushItem> items, QueueCaps caps) {
     var term = terms.required();
     terms.counters.pushRequests.increment();
     var response = term.start(new PushCommand(tenant, items, caps, terms.repeatedPushes));
-    // The timeout is removed only after the response, so it must not reference the payloads.
+    // Null signals the timeout. Its callback outlives the response, so it must hold no payloads.
     var clock = term.clock;
     WriterCalls.whenLate(
         clock, response, WriterCalls.deadlineNanos(clock), () -> response.complete(null));
@@ -135,6 +136,7 @@ public abstract class EngineCalls implements Engine {
         });
   }
 
+  /** Checks queues and partitions against the caps as a push would, and creates none of them. */
   @Override
   public CompletableFuture<Void> startCapCheck(
       UUID tenant, List<Destination> destinations, QueueCaps caps) {
@@ -142,6 +144,7 @@ public abstract class EngineCalls implements Engine {
     return terms.required().start(check.using(names -> CapCheck.name(caps, destinations, names)));
   }
 
+  /** Throws 403 for a tenant whose storage is full, if the request does not reach the writer. */
   @Override
   public void requireStorage(UUID tenant, QueueCaps caps) {
     if (caps.retainedBytesMax == TenantLimits.UNLIMITED) {
@@ -152,7 +155,7 @@ public abstract class EngineCalls implements Engine {
       var quota = term.parts.appends.quota();
       if (!quota.isKnownToPass(tenant, caps, term.nowMicros())) {
         // The caller needs no commit, so only a tenant that was full waits for the measurement.
-        boolean wasFull = terms.tenants().wasFull(tenant);
+        boolean wasFull = terms.tenants().wasFull(tenant); // The verdict of the last measurement.
         var measured = term.tell(tenant, _ -> quota.require(tenant, caps));
         if (wasFull) {
           EngineResults.await(
@@ -162,7 +165,7 @@ public abstract class EngineCalls implements Engine {
         }
       }
     } catch (EngineUnavailableException e) {
-      if (terms.tenants().wasFull(tenant)) {
+      if (terms.tenants().wasFull(tenant)) { // No measurement came, so the last verdict holds.
         throw StorageQuota.briefRefusal();
       }
     }
@@ -173,6 +176,7 @@ public abstract class EngineCalls implements Engine {
     return terms.knownQueues(tenant);
   }
 
+  /** For a retried push: the ids of the messages that earlier attempts have stored, by tag. */
   @Override
   public Map<Long, UUID> findStored(UUID tenant, List<PushItem> items) {
     return terms.repeatedPushes.findStored(calls, tenant, items);
@@ -182,10 +186,10 @@ public abstract class EngineCalls implements Engine {
   @Override
   public PopTicket pop(PopRequest request) {
     terms.counters.popRequests.increment();
-    if (terms.role() == Role.STANDBY) {
+    if (terms.role() == Role.STANDBY) { // Another broker owns the database.
       throw terms.refusal();
     }
-    // Beyond the bound of parked pops, a long poll returns at once; its client polls again.
+    // If too many pops wait (are parked), a long poll returns at once; its client polls again.
     boolean waits =
         request.waitMs() > 0 && terms.counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
     var command = new PopCommand(request, waits, pops);
@@ -199,35 +203,36 @@ public abstract class EngineCalls implements Engine {
     try {
       id = UUID.fromString(leaseId);
     } catch (IllegalArgumentException e) {
-      return CompletableFuture.completedFuture(new ExtendOutcome(0, null));
+      return CompletableFuture.completedFuture(new ExtendOutcome(0, null)); // No such lease.
     }
-    int bounded = Math.clamp(seconds, 0, Limits.LEASE_SECONDS_MAX);
+    int bounded = Math.clamp(seconds, 0, Limits.LEASE_SECONDS_MAX); // 0: the queue's lease time.
     return calls.start(
         tenant, term -> term.ask(tenant, writer -> writer.leases.renew(tenant, id, bounded)));
   }
 
-  /** The acknowledgements of one partition and lease form one command. */
+  /** The acknowledgements of one partition and lease form one command, a part of the request. */
   @Override
   public CompletableFuture<List<AckOutcome>> startAck(
       UUID tenant, Grants grants, String group, List<AckItem> items) {
     terms.counters.ackRequests.increment();
     terms.counters.ackMessages.add(items.size());
     var outcomes = new AckOutcome[items.size()];
+    // Each part fills in its outcomes, and then completes with null, or else with its refusal.
     var parts = new ArrayList<CompletableFuture<EngineUnavailableException>>();
-    var failed = FailedBatches.of(items);
-    for (var places : together(items)) {
-      var own = new ArrayList<AckItem>(places.size());
-      for (int place : places) {
-        own.add(items.get(place));
+    var failed = FailedBatches.of(items); // Tells each part whether a pop's whole batch has failed.
+    for (var indices : byPartitionAndLease(items)) {
+      var own = new ArrayList<AckItem>(indices.size());
+      for (int index : indices) {
+        own.add(items.get(index));
       }
       var text = own.getFirst().partitionId();
       var id = PartitionId.parse(text);
       if (id == null) {
-        places.forEach(i -> outcomes[i] = AckOutcome.refused(AckOutcome.noUuid(text)));
+        indices.forEach(i -> outcomes[i] = AckOutcome.refused(AckOutcome.noUuid(text)));
       } else {
         var decided =
             calls.submit(tenant, () -> new AckCommand(tenant, grants, group, id, own, failed));
-        parts.add(decided.handle((known, failure) -> place(places, known, failure, outcomes)));
+        parts.add(decided.handle((known, failure) -> fillIn(indices, known, failure, outcomes)));
       }
     }
     CompletableFuture<?> all =
@@ -237,7 +242,7 @@ public abstract class EngineCalls implements Engine {
     return all.thenApply(_ -> joined(parts, outcomes));
   }
 
-  /** Joins the parts' outcomes. Throws unless all were decided, so that the call is repeated. */
+  /** Throws if any part was refused, so that the call is repeated; in doubt if any may be done. */
   private List<AckOutcome> joined(
       List<CompletableFuture<EngineUnavailableException>> parts, AckOutcome[] outcomes) {
     EngineUnavailableException last = null;
@@ -261,12 +266,12 @@ public abstract class EngineCalls implements Engine {
   }
 
   /** The indices of the acknowledgements, grouped by partition and lease. */
-  private static Collection<List<Integer>> together(List<AckItem> items) {
+  private static Collection<List<Integer>> byPartitionAndLease(List<AckItem> items) {
     if (items.size() == 1) {
       return List.of(List.of(0));
     }
-    Map<Key, List<Integer>> places = new LinkedHashMap<>();
-    Key last = null;
+    Map<PartitionLease, List<Integer>> indices = new LinkedHashMap<>();
+    PartitionLease last = null; // Neighbours usually share a key, which spares the lookup.
     List<Integer> ofLast = null;
     for (int i = 0; i < items.size(); i++) {
       var item = items.get(i);
@@ -274,17 +279,17 @@ public abstract class EngineCalls implements Engine {
       if (last == null
           || !last.leaseId.equals(lease)
           || !Objects.equals(last.partitionId, item.partitionId())) {
-        last = new Key(item.partitionId(), lease);
-        ofLast = places.computeIfAbsent(last, key -> new ArrayList<>());
+        last = new PartitionLease(item.partitionId(), lease);
+        ofLast = indices.computeIfAbsent(last, key -> new ArrayList<>());
       }
       ofLast.add(i);
     }
-    return places.values();
+    return indices.values();
   }
 
-  /** Fills in the outcomes of a part, or returns its refusal. */
-  private static EngineUnavailableException place(
-      List<Integer> places, AckOutcome[] known, Throwable failure, AckOutcome[] outcomes) {
+  /** Copies a part's outcomes to their indices in the request; returns its refusal, or null. */
+  private static EngineUnavailableException fillIn(
+      List<Integer> indices, AckOutcome[] known, Throwable failure, AckOutcome[] outcomes) {
     if (WriterCalls.cause(failure) instanceof EngineUnavailableException refusal) {
       return refusal;
     }
@@ -292,21 +297,22 @@ public abstract class EngineCalls implements Engine {
       throw new IllegalStateException(failure);
     }
     for (int i = 0; i < known.length; i++) {
-      outcomes[places.get(i)] = known[i];
+      outcomes[indices.get(i)] = known[i];
     }
     return null;
   }
 
+  /** New options may change how stored bytes are estimated; the call then awaits their recount. */
   @Override
   public QueueView configure(UUID tenant, QueueSettings settings, QueueCaps caps) {
     var wait = new BackgroundWait(calls, tenant);
-    var resizes = new AtomicBoolean();
+    var recountsBytes = new AtomicBoolean();
     WriterTask.Body<QueueView> configure =
         writer -> {
           var found = writer.directory.find(tenant, settings.queue());
           var size = found == null ? null : found.storedSize();
           var view = writer.queueAdmin.configure(tenant, settings);
-          resizes.set(
+          recountsBytes.set(
               found != null
                   && new QueueTotals(found).isCounting()
                   && !found.storedSize().equals(size));
@@ -314,7 +320,7 @@ public abstract class EngineCalls implements Engine {
         };
     var view =
         calls.inSteps(tenant, WriterTask.underCaps(caps, settings.destinations(), configure));
-    if (resizes.get()) {
+    if (recountsBytes.get()) {
       wait.untilCounted(settings.queue());
     }
     return view;
@@ -327,6 +333,7 @@ public abstract class EngineCalls implements Engine {
     return calls.inSteps(tenant, WriterTask.underCaps(caps, settings.destinations(), declare));
   }
 
+  /** Counts the messages that new options would discard; {@code replace} resets omitted ones. */
   @Override
   public ExpiringMessages expiringUnder(
       UUID tenant, String queue, ObjectNode options, boolean replace) {
@@ -386,7 +393,7 @@ public abstract class EngineCalls implements Engine {
     public void enter(PopCommand pop) {
       var term = calls.termNow();
       if (term == null) {
-        pop.waitForTerm();
+        pop.waitForTerm(); // It comes here again once nextTerm has completed.
       } else {
         term.post(pop);
       }
@@ -394,7 +401,7 @@ public abstract class EngineCalls implements Engine {
 
     @Override
     public CompletableFuture<?> nextTerm(PopCommand pop) {
-      return pop.waits
+      return pop.waits // A long poll has its own timeout.
           ? calls.terms.servingParked(pop.tenant)
           : calls.terms.serving(pop.tenant, pop.cameNanos + WriterCalls.RESPONSE_NANOS_MAX);
     }
@@ -410,7 +417,7 @@ public abstract class EngineCalls implements Engine {
 
     @Override
     public void giveBack(PopCommand pop, UUID leaseId) {
-      if (leaseId != null) {
+      if (leaseId != null) { // Null if the pop has leased nothing.
         Consumer<WriterParts> giveBack =
             writer -> writer.leases.giveBack(pop.tenant, leaseId, pop.number);
         var _ = calls.start(pop.tenant, term -> term.tell(pop.tenant, giveBack));

@@ -28,10 +28,9 @@ public record EntryCalls(Term term) {
   }
 
   /**
-   * Waits at most so long for due entries of a kind, and takes some of their tenants off the
-   * schedule. The caller reads their rows, and calls {@link #schedule} for each.
-   *
-   * @param lateMicros how long due entries may gather
+   * Waits at most {@code waitMicrosMax} until an entry of a kind has been due for {@code
+   * lateMicros}, so that more gather, and takes some tenants with due entries off the schedule. The
+   * caller reads their rows, and calls {@link #schedule} for each.
    */
   public List<UUID> awaitDue(
       EntryKey.Kind kind, int tenantsMax, long lateMicros, long waitMicrosMax)
@@ -41,11 +40,10 @@ public record EntryCalls(Term term) {
 
   /** Starts to load tenants, and returns those that are still unloaded after a wait. */
   public Set<UUID> stillUnloaded(List<UUID> tenants, long waitMs) {
-
     var loads =
         tenants.stream()
             .filter(term.tenants::isUnloaded)
-            .map(tenant -> term.tell(tenant, _ -> {}).exceptionally(_ -> null))
+            .map(tenant -> term.tell(tenant, _ -> {}).exceptionally(_ -> null)) // Loads it.
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(loads).completeOnTimeout(null, waitMs, TimeUnit.MILLISECONDS).join();
     return tenants.stream().filter(term.tenants::isUnloaded).collect(Collectors.toSet());
@@ -56,7 +54,7 @@ public record EntryCalls(Term term) {
     term.parts.entries.schedule(kind).again(tenant, atMicros);
   }
 
-  /** Makes all tenants with timers due once the open commit is durable, and gives them. */
+  /** Makes all tenants with timers due, and gives them. The empty task awaits the open commit. */
   public CompletableFuture<List<UUID>> wakeTimers() {
     return term.tell(null, _ -> {}).thenApplyAsync(_ -> term.parts.entries.wakeTimers());
   }

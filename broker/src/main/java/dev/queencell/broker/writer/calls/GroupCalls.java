@@ -33,8 +33,9 @@ import java.util.stream.Stream;
 
 /**
  * Lets request threads list, resubscribe, seek and delete consumer groups, and skip a stuck
- * message. Another tenant's group or queue counts as missing. Thread-safe; throws like {@link
- * Engine}.
+ * message. Another tenant's group or queue counts as missing. A group's <em>backlog</em> or
+ * <em>lag</em> is what it has yet to complete, and a <em>paged-out</em> partition exists only in
+ * the database. Thread-safe; throws like {@link Engine}.
  */
 public record GroupCalls(WriterCalls calls) {
   /**
@@ -47,7 +48,7 @@ public record GroupCalls(WriterCalls calls) {
     return list(tenant, name, Detail.ALL_CURSORS);
   }
 
-  /** The same with only as many lagging cursors as it takes to judge them. */
+  /** The same with only lagging cursors, or a sample of them; the groups' totals stay exact. */
   public Stream<List<GroupState>> listBacklogs(UUID tenant, String name) {
     return list(tenant, name, Detail.BACKLOG);
   }
@@ -63,18 +64,18 @@ public record GroupCalls(WriterCalls calls) {
     return new PartitionLists(calls, tenant, queue).of(filter, group, stateOf(group));
   }
 
-  /** The same for the paged-out partitions, from the first in which the group may lag. */
+  /** The same for the paged-out partitions by last write, from the first where it may lag. */
   public Stream<List<GroupState>> pagedOutBacklog(UUID tenant, String group, String queue) {
     var after =
         calls.onQueue(
             tenant, queue, found -> found.pagedOut().backlogAfter(found.groups.get(group)));
     return new PartitionLists(calls, tenant, queue)
-        .pages(Order.LAST_WRITE, after.orElse(Position.END), stateOf(group));
+        .pages(Order.LAST_WRITE, after.orElse(Position.END), stateOf(group)); // END: no page.
   }
 
   private static PartitionLists.Copier<List<GroupState>> stateOf(String name) {
     return (writer, queue, page) ->
-        Stream.ofNullable(queue.groups.get(name))
+        Stream.ofNullable(queue.groups.get(name)) // The list is empty without such a group.
             .map(group -> writer.groupStates.in(group, page))
             .toList();
   }
@@ -84,7 +85,7 @@ public record GroupCalls(WriterCalls calls) {
   }
 
   private List<GroupState> copy(UUID tenant, List<GroupStates.Name> names, Detail detail) {
-    var pace = calls.shares().pace;
+    var pace = calls.shares().pace; // Makes a tenant rest after steps that took much writer time.
     LockSupport.parkNanos(pace.waitNanos(tenant));
     return calls.onWriter(
         tenant,
@@ -96,7 +97,7 @@ public record GroupCalls(WriterCalls calls) {
         });
   }
 
-  /** For the metrics page. */
+  /** The most urgent backlogs of all tenants, or {@code all} of them, for the metrics page. */
   public static ListedBacklogs listedBacklogs(Term term, boolean all) {
     return term.call(null, writer -> writer.backlogs.list(all));
   }
@@ -127,15 +128,12 @@ public record GroupCalls(WriterCalls calls) {
     return term.tenants.summariesById();
   }
 
-  /** An unloaded tenant's backlog as if it were one queue; empty without copies of its groups. */
+  /** An unloaded tenant's backlog as one queue; empty unless its lagging groups are all cached. */
   public static Optional<QueueBacklog> copiedBacklog(
       Term term, UUID tenant, TenantSummary summary) {
-    var now = term.wallTime();
+    var copies = term.parts.backlogs.copiedGroups(tenant, summary.lag(), term.wallTime());
     long deadLetters = summary.deadLetters().count();
-    return term.parts
-        .backlogs
-        .copiedGroups(tenant, summary.lag(), now)
-        .map(groups -> new QueueBacklog(tenant, summary.pending(), deadLetters, groups));
+    return copies.map(groups -> new QueueBacklog(tenant, summary.pending(), deadLetters, groups));
   }
 
   /**
@@ -144,7 +142,7 @@ public record GroupCalls(WriterCalls calls) {
    * pending offset is accepted, and completes the offsets below it.
    */
   public Outcome deadLetter(CursorKey key, long offset, String cause) {
-    var lookup = new DeadLetterFiling.Lookup();
+    var lookup = new DeadLetterFiling.Lookup(); // Keeps the message between reruns of the task.
     WriterTask.Steps<Outcome> steps =
         (writer, command) -> writer.groupAdmin.deadLetter(key, offset, cause, lookup, command);
     return calls.run(
@@ -157,7 +155,7 @@ public record GroupCalls(WriterCalls calls) {
         key.tenant(), partitionOf(key), writer -> writer.groupAdmin.endLease(key, leaseId));
   }
 
-  /** Changes since when a group wants messages; returns on how many queues. Moves no cursor. */
+  /** Changes the start time of a group's subscriptions, and counts them. Moves no cursor. */
   public int resubscribe(UUID tenant, String name, Instant from) {
     return calls.onWriter(tenant, writer -> writer.groupAdmin.resubscribe(tenant, name, from));
   }
@@ -180,12 +178,13 @@ public record GroupCalls(WriterCalls calls) {
 
   /**
    * Removes a group's cursors, and so ends its leases and waiting pops. Its next pop is a first
-   * one. Messages that only this group holds are requeued first.
+   * one. Messages that survive only as this group's copies are first appended to the queue again
+   * (<em>requeued</em>). That takes many commits, after which the deletion is tried again.
    *
    * @param queue null: on all queues
    * @param deleteMetadata removes its subscriptions too; else they decide where it starts anew
    * @return the number of cursors
-   * @throws HttpProblem 409 if a queue's target reads as this group; nothing is deleted
+   * @throws HttpProblem 409, deleting nothing, if a queue's HTTP target reads as this group
    */
   public int delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
     var wait = new BackgroundWait(calls, tenant);
@@ -198,23 +197,18 @@ public record GroupCalls(WriterCalls calls) {
         attempt.counting.forEach(wait::untilCounted);
         return attempt.deleted.getAsInt();
       }
-
-      var _ =
-          calls.<Boolean>inSteps(
-              tenant,
-              (writer, command) ->
-                  writer.handover.requeue(
-                      writer.groupAdmin.beginDeletion(tenant, name, queue, deleteMetadata),
-                      () -> command.finish(true)));
+      WriterTask.Steps<Boolean> requeue =
+          (writer, command) -> {
+            var groups = writer.groupAdmin.beginDeletion(tenant, name, queue, deleteMetadata);
+            writer.handover.requeue(groups, () -> command.finish(true));
+          };
+      var _ = calls.inSteps(tenant, requeue); // The value only signals its end.
     }
   }
 
   /**
-   * The result of one attempt to delete a consumer group.
-   *
-   * @param deleted empty if its messages must be requeued first
-   * @param counting the group's queues whose totals are being recounted
-   * @param refusal why the group stays; or null
+   * The result of one attempt to delete a group: a refusal; or else the number of cursors, empty if
+   * a requeue must come first, and the group's queues whose totals are being recounted.
    */
   private record Attempt(OptionalInt deleted, List<String> counting, HttpProblem refusal) {}
 
@@ -229,12 +223,10 @@ public record GroupCalls(WriterCalls calls) {
             return new Attempt(OptionalInt.empty(), List.of(), refusal);
           }
           var deleted = writer.groupAdmin.delete(tenant, name, queue, deleteMetadata);
-          var counting =
-              groups.stream()
-                  .map(group -> group.queue)
-                  .filter(one -> new QueueTotals(one).isCounting());
+          var queues = groups.stream().map(group -> group.queue);
+          var counting = queues.filter(one -> new QueueTotals(one).isCounting());
           return new Attempt(deleted, counting.map(one -> one.key.name()).toList(), null);
         };
-    return calls.run(tenant, () -> WriterTask.of(tenant, body).flushing());
+    return calls.run(tenant, () -> WriterTask.of(tenant, body).flushing()); // It calls flush().
   }
 }

@@ -27,11 +27,12 @@ import java.util.function.BiFunction;
 
 /**
  * Lets request threads read queue statistics (counts by minute, backlogs, partition activity), and
- * store the trace events that clients record. Thread-safe; throws like {@link Engine}.
+ * store the trace events that clients record. A {@code Scope} selects queues, and with a null
+ * tenant those of all tenants. Thread-safe; throws like {@link Engine}.
  */
 public record HistoryCalls(WriterCalls calls) {
 
-  /** The counts of a scope that no commit has written yet. */
+  /** The counts by minute that are only in memory yet, which complete the stored ones. */
   public Unwritten unwritten(Scope scope) {
     return calls.onWriter(
         scope.tenant(), writer -> writer.history.snapshot(queue -> queue.isIn(scope)));
@@ -54,13 +55,13 @@ public record HistoryCalls(WriterCalls calls) {
   /** How recently the partitions of each queue of a scope were written. */
   public List<Liveness> liveness(Scope scope) {
     return ofEach(scope, (now, queue) -> new LivenessCount(queue, now, calls.timeline())).stream()
-        .map(count -> count.finish(calls))
+        .map(count -> count.finish(calls)) // Reads the database, so it runs on the caller's thread.
         .toList();
   }
 
   /**
-   * Maps each queue of a scope, with the writer's time. The whole cell's queues are those in
-   * memory, and the caller's own.
+   * Maps each queue of a scope, with the writer's time. A scope of all tenants has only the queues
+   * in memory; it takes the turn of the calling tenant ({@code Payer}), which is so loaded.
    */
   private <T> List<T> ofEach(Scope scope, BiFunction<Long, Queue, T> value) {
     return calls.onWriter(
@@ -101,31 +102,31 @@ public record HistoryCalls(WriterCalls calls) {
 
   /** Stores a trace, and returns its id; if {@code owned}, only in a partition of the tenant. */
   public Optional<UUID> record(UUID tenant, Trace trace, boolean owned, QueueCaps caps) {
-    var place = PartitionId.parse(trace.partitionId());
+    var id = PartitionId.parse(trace.partitionId());
     var term = calls.term();
-    if (term.disk.refuses(tenant)) {
+    if (term.disk.refuses(tenant)) { // The disk is too full for this tenant's data to grow.
       throw EngineUnavailableException.diskFull();
     }
     WriterTask.Body<Optional<UUID>> store =
         writer -> {
-          writer.appends.quota().require(tenant, caps);
-          if (owned && writer.directory.find(tenant, place) == null) {
+          writer.appends.quota().require(tenant, caps); // Throws 403 if its storage is full.
+          if (owned && writer.directory.find(tenant, id) == null) {
             return Optional.empty();
           }
-          var queue = writer.directory.find(tenant, place.queue());
-          long queueId = queue == null ? 0 : queue.id;
+          var queue = writer.directory.find(tenant, id.queue());
+          long queueId = queue == null ? 0 : queue.id; // A trace may name an unknown queue.
           return Optional.of(write(writer, tenant, trace, queueId));
         };
     return WriterCalls.joined(
-        term.start(WriterTask.of(tenant, store).using(names -> names.add(owned ? place : null))));
+        term.start(WriterTask.of(tenant, store).using(names -> names.add(owned ? id : null))));
   }
 
   private static UUID write(WriterParts writer, UUID tenant, Trace trace, long queueId) {
     var commit = writer.commit;
-    var key = TransactionKey.of(trace.transactionId());
+    var key = TransactionKey.of(trace.transactionId()); // A 16-byte hash, by which it is found.
     var row =
         new TraceRow(
-            commit.mint(),
+            commit.mint(), // A new id.
             tenant,
             queueId,
             UUID.fromString(trace.partitionId()),
@@ -137,8 +138,8 @@ public record HistoryCalls(WriterCalls calls) {
             trace.names(),
             commit.nowMicros());
     commit.rows().traces.add(row);
-    commit.countRow(tenant, row.storedBytes());
-    writer.tenants.addTraceBytes(tenant, row.storedBytes());
+    commit.countRow(tenant, row.storedBytes()); // Towards its use of the disk.
+    writer.tenants.addTraceBytes(tenant, row.storedBytes()); // Towards the storage quota.
     return row.id();
   }
 }

@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Counts how many of a queue's partitions were written in the last hour, day and week. The writer
- * thread counts those in memory; the caller's thread then counts those that are only in the
- * database, in batches.
+ * Counts how many of a queue's partitions were written in the last hour, day and week. The
+ * constructor counts those in memory, on the writer thread. Then {@link #finish}, on the caller's
+ * thread, counts those that are only in the database (paged out), in batches.
  */
 final class LivenessCount {
   private static final Statements SQL = Statements.beside(LivenessCount.class);
@@ -35,7 +35,7 @@ final class LivenessCount {
   private long inWeek;
   private long createdInDay;
 
-  /** The counts of one batch of partitions, and where the next batch begins. */
+  /** The counts of one batch. The next one begins after its last write time and name. */
   private record Step(
       long micros,
       String name,
@@ -62,7 +62,7 @@ final class LivenessCount {
   }
 
   private void addWrite(long micros) {
-    if (micros > 0) {
+    if (micros > 0) { // 0 stands for a partition that never had a message.
       writes.accept(micros);
     }
   }
@@ -92,6 +92,7 @@ final class LivenessCount {
         view.pending());
   }
 
+  /** Counts the batch after a position in the order of last write and name; null at the end. */
   private Step read(WriterCalls calls, long micros, String name) {
     SqlFunction<Tx, Optional<Step>> stepAfter =
         tx ->

@@ -47,22 +47,23 @@ import java.util.stream.Collectors;
 /**
  * Gives read-only snapshots of partitions to requests that read messages without consuming them:
  * browsing, and fetching by offset. No call takes a lease, advances a group or creates a queue. A
- * snapshot is returned after the commit, so all that it shows is durable. Thread-safe; throws like
- * {@link Engine}.
+ * snapshot is returned after the commit, so all that it shows is durable. A <em>paged-out</em>
+ * partition exists only in the database; {@link PartitionLists} reads those in pages. A
+ * <em>job</em> is a single message that a client looks up. Thread-safe; throws like {@link Engine}.
  */
 public record LogCalls(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(LogCalls.class);
 
   /**
-   * Collects a bounded number of the most recently written partitions. The caller's thread and the
-   * writer thread use it alternately.
+   * Collects a bounded number of the most recently written partitions that have messages, sorted by
+   * their newest message. The caller's thread and the writer thread use it alternately.
    */
   private static final class Newest {
     private final int partitionsMax;
     private final Set<Long> ids = new HashSet<>();
     private final TreeMap<MessageOrder, PartitionState> byEnd = new TreeMap<>();
 
-    /** Partitions last written before this may be missing from the result. */
+    /** Partitions last written before this may be missing. It rises with each one that is cut. */
     private MessageOrder horizon = MessageOrder.FIRST;
 
     Newest(int partitionsMax) {
@@ -72,6 +73,7 @@ public record LogCalls(WriterCalls calls) {
     Newest addAll(Collection<Partition> partitions) {
       for (var one : partitions) {
         var end = new MessageOrder(one.writtenMicros(), one.id, Long.MAX_VALUE);
+        // Without a segment, it may still have messages that survive as a group's copies.
         boolean isFilled = one.firstOffset() < one.nextOffset() || BuiltPartition.mayRetain(one);
         if (isFilled && horizon.isBefore(end) && ids.add(one.id)) {
           byEnd.put(end, stateOf(one));
@@ -85,13 +87,17 @@ public record LogCalls(WriterCalls calls) {
       return this;
     }
 
-    /** Adds one page, and the rest of the commit in which it ends: pages order a commit by name. */
+    /**
+     * Adds the newest page, and further ones while they end at the same time: one commit gives many
+     * partitions one time, and pages order those by name, but this list does so by id.
+     */
     void addPagedOut(PartitionLists lists) {
-      var next = addPage(lists, Position.END);
+      var next = addPage(lists, Position.END); // Null once no page is left.
       long micros = next == null ? 0 : next.micros();
       while (next != null && next.micros() == micros && micros >= horizon.micros()) {
         next = addPage(lists, next);
       }
+      // The unread pages may have partitions up to that time, so the horizon must pass it.
       horizon = next == null ? horizon : horizon.max(MessageOrder.at(next.micros() + 1));
     }
 
@@ -100,7 +106,7 @@ public record LogCalls(WriterCalls calls) {
       PartitionLists.Copier<Newest> copier =
           (_, queue, page) -> addAll(page).addAll(queue.partitions.values());
       return lists
-          .page(Order.LAST_WRITE_DESCENDING, after, partitionsMax + 1, false, copier)
+          .page(Order.LAST_WRITE_DESCENDING, after, partitionsMax + 1, false, copier) // No cursors.
           .map(PartitionLists.Copied::next)
           .orElse(null);
     }
@@ -120,8 +126,8 @@ public record LogCalls(WriterCalls calls) {
       if (name == null) {
         newest.addPagedOut(lists);
       } else {
-        var filter = new PartitionFilter(name, 0);
-        var _ = lists.of(filter, null, (_, _, page) -> newest.addAll(page)).toList();
+        var filter = new PartitionFilter(name, /* limit= */ 0);
+        var _ = lists.of(filter, null, (_, _, page) -> newest.addAll(page)).toList(); // Adds it.
       }
     }
     var listed = List.copyOf(newest.byEnd.descendingMap().values());
@@ -144,7 +150,7 @@ public record LogCalls(WriterCalls calls) {
         queue.namespace(),
         queue.task(),
         queue.options(),
-        PagedQueue.of(queue).purgedEpoch());
+        PagedQueue.of(queue).purgedEpoch()); // Tells which rows a purge has emptied.
   }
 
   /** Those of some partitions that exist. */
@@ -152,7 +158,7 @@ public record LogCalls(WriterCalls calls) {
     return ofEach(tenant, ids, (_, found) -> stateOf(found));
   }
 
-  /** Pages in those of some partitions that exist, and copies a view of each, once. */
+  /** Loads those of some partitions that exist into memory, and copies a view of each, once. */
   private <T> List<T> ofEach(
       UUID tenant, List<PartitionId> ids, BiFunction<WriterParts, Partition, T> view) {
     return calls.onPartitions(
@@ -171,7 +177,7 @@ public record LogCalls(WriterCalls calls) {
       QueueDirectory directory, Scope scope, String name, int partitionsMax) {
     var newest = new Newest(partitionsMax);
     var pagedQueues = new ArrayList<String>();
-    var groups = new HashSet<String>();
+    var groups = new HashSet<String>(); // Their names tell if default or named groups read.
     for (var queue : directory.queuesOf(scope.tenant())) {
       if (queue.isIn(scope)) {
         groups.addAll(queue.groups.keySet());
@@ -201,11 +207,7 @@ public record LogCalls(WriterCalls calls) {
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
-  /**
-   * Where the jobs of a partition are stored; empty without such a partition.
-   *
-   * @throws HttpProblem 400 for an SQS queue
-   */
+  /** Where a partition's jobs are stored; empty without it. Throws 400 for an SQS queue. */
   public Optional<StoredLog> ofJobs(UUID tenant, String queueName, String name) {
     record Found(boolean isSqs, StoredLog log) {}
     WriterTask.Body<Found> find =
@@ -216,7 +218,7 @@ public record LogCalls(WriterCalls calls) {
               queue != null && queue.options().sqs() != null, one == null ? null : logOf(one));
         };
     var found = calls.onPartitions(tenant, used -> used.add(queueName, name), find);
-    if (found.isSqs) {
+    if (found.isSqs) { // Thrown on the writer thread, a 400 would end the term.
       throw HttpProblem.badRequest(
           "queue '%s' is an SQS queue; only the jobs of other queues can be looked up"
               .formatted(queueName));
@@ -241,13 +243,13 @@ public record LogCalls(WriterCalls calls) {
     long dueMicros =
         Visibility.of(partition.queue.options(), writer.commit.timeline(), now)
             .dueAfterDelays(job.createdAtMicros(), job.delaySeconds());
-    var undelivered = JobState.undelivered(dueMicros, now);
+    var undelivered = JobState.undelivered(dueMicros, now); // For groups that have not reached it.
     var groups = new ArrayList<JobState.OfGroup>();
     for (var cursor : writer.cursors.views(partition).toList()) {
       var state = cursor.status().stateAt(job.offset(), undelivered, now);
       groups.add(new JobState.OfGroup(cursor.group.id, cursor.group.name, state));
     }
-    boolean hasSegment = job.offset() >= partition.firstOffset();
+    boolean hasSegment = job.offset() >= partition.firstOffset(); // Else retention deleted it.
     return new JobState.Snapshot(now, hasSegment, undelivered, List.copyOf(groups));
   }
 
@@ -262,11 +264,9 @@ public record LogCalls(WriterCalls calls) {
   }
 
   /**
-   * One view for each entry of a fetch.
-   *
-   * @param bytesMax of the cached segments of all views
-   * @param woken when every view is at its end, is completed by the next append to one of the
-   *     partitions, by the deletion of its queue or by the end of the term; null for no watch
+   * For each entry of a fetch, its partition's offsets and cached segments, up to {@code bytesMax}
+   * in all. If no view has anything to read, {@code woken} (unless null) is completed by the next
+   * append to one of the partitions, by the deletion of its queue or by the end of the term.
    */
   public List<LogView> views(
       UUID tenant, List<LogView.Entry> entries, long bytesMax, CompletableFuture<Void> woken) {
@@ -309,17 +309,17 @@ public record LogCalls(WriterCalls calls) {
     }
     return new LogView(
         entry,
-        partition.source(),
+        partition.source(), // The tables from which the caller reads what is not cached.
         partition.uuid(),
-        entry.partitionId() != null && !isNamed(former, entry.partitionId(), partition),
+        /* recreated= */ entry.partitionId() != null && !hasId(former, entry, partition),
         partition.firstOffset(),
-        partition.sealedEnd(),
+        partition.sealedEnd(), // Leaves out the messages that the open commit still gathers.
         cached);
   }
 
-  /** Whether an id is that of a partition, also from before its cluster has moved. */
-  private static boolean isNamed(FormerIds former, String id, Partition partition) {
-    var named = PartitionId.parse(id);
+  /** Whether an entry's id is that of a partition, now or before its tenant moved here. */
+  private static boolean hasId(FormerIds former, LogView.Entry entry, Partition partition) {
+    var named = PartitionId.parse(entry.partitionId());
     return named != null
         && former.present(partition.queue.key.tenant(), named).toUuid().equals(partition.uuid());
   }
@@ -340,14 +340,16 @@ public record LogCalls(WriterCalls calls) {
   }
 
   /**
-   * The first partitions of a queue after a place, of those written since an instant or {@link
-   * PartitionWrite#BY_NAME}; empty without such a queue.
+   * The next {@code count} partitions after a sort key: those written since a time, by last write,
+   * or for {@link PartitionWrite#BY_NAME} all, by name. Empty without such a queue. Times here are
+   * <em>ascending</em>: wall times that never go back, while rows are sorted by the broker's own.
    */
   public Optional<List<PartitionWrite>> writtenSince(
       UUID tenant, String queue, long sinceMicros, SortKey after, int count) {
     var timeline = calls.timeline();
     var order = sinceMicros == PartitionWrite.BY_NAME ? Order.NAME : Order.LAST_WRITE;
-    // The rows of the paged-out partitions, then those of the partitions in memory.
+    // Gives the rows of a page, then those of the partitions in memory. Only the former count
+    // towards the end of the loop, since the latter may sort after pages that are still unread.
     PartitionLists.Copier<List<Map<SortKey, PartitionWrite>>> copier =
         (_, found, pagedOut) ->
             List.of(
@@ -356,22 +358,22 @@ public record LogCalls(WriterCalls calls) {
     var rows = new TreeMap<SortKey, PartitionWrite>();
     var lists = new PartitionLists(calls, tenant, queue);
     var from = storedBefore(timeline, sinceMicros, after);
-    for (int stored = 0; from != null && stored < count; ) {
-      var page = lists.page(order, from, count, false, copier).orElse(null);
+    for (int fromPages = 0; from != null && fromPages < count; ) {
+      var page = lists.page(order, from, count, /* withCursors= */ false, copier).orElse(null);
       if (page == null) {
         return Optional.empty();
       }
       page.value().forEach(rows::putAll);
-      stored += page.value().getFirst().size();
+      fromPages += page.value().getFirst().size();
       from = page.next();
     }
     return Optional.of(rows.values().stream().limit(count).toList());
   }
 
-  /** A position in the stored order that no partition of a list's next page precedes. */
+  /** Translates a sort key to the rows' order; no partition that the list wants precedes it. */
   private static Position storedBefore(Timeline timeline, long sinceMicros, SortKey after) {
     long wanted = Math.max(sinceMicros, after.micros());
-    long low = 0;
+    long low = 0; // A binary search finds the first broker time that is shown as wanted or later.
     for (long high = Long.MAX_VALUE / 2; low < high; ) {
       long middle = (low + high) >>> 1;
       if (timeline.ascendingMicros(middle) < wanted) {
@@ -380,13 +382,13 @@ public record LogCalls(WriterCalls calls) {
         high = middle;
       }
     }
-    boolean isTie =
+    boolean isTie = // Only at the key's own time does its name matter.
         sinceMicros == PartitionWrite.BY_NAME || timeline.ascendingMicros(low) == after.micros();
     // PostgreSQL takes no NUL, and no name has one.
     return new Position(low, isTie ? after.name().split("\0", 2)[0] : "");
   }
 
-  /** One pass over some partitions: an index by time of those in memory would cost every push. */
+  /** Scans for the first {@code count} after a key: an index by time would cost every push. */
   private static Map<SortKey, PartitionWrite> first(
       Collection<Partition> partitions,
       Timeline timeline,
@@ -402,9 +404,8 @@ public record LogCalls(WriterCalls calls) {
           && place.compareTo(after) > 0
           && (rows.size() < count || place.compareTo(rows.lastKey()) < 0)) {
         long last = partition.sealedEnd() - 1;
-        rows.put(
-            place,
-            new PartitionWrite(place, partition.uuid(), last, partition.firstOffset(), written));
+        long start = partition.firstOffset();
+        rows.put(place, new PartitionWrite(place, partition.uuid(), last, start, written));
         if (rows.size() > count) {
           rows.pollLastEntry();
         }

@@ -16,9 +16,9 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * The writer's operations for moving a tenant to or from another broker: {@link #shut} and {@link
- * #open} it to requests, unload its state, and reserve ids for its rows. Valid until its term ends.
- * Thread-safe.
+ * The writer's operations for moving a tenant to or from another broker, which copies its rows
+ * outside the writer. The tenant is {@linkplain #shut shut} to requests and unloaded first, and is
+ * {@linkplain #open opened} where it lives afterwards. Valid until its term ends. Thread-safe.
  *
  * <p>An <em>entry</em> is a stored key-value pair, timer or the like. Its <em>version</em> follows
  * the broker's clock, and must go on rising after a move to a broker whose clock is behind.
@@ -39,7 +39,7 @@ public record MoveCalls(Term term) {
   /** Serves a tenant again, and loads it in the background if it is unloaded. */
   public void open(UUID tenant) {
     term.tenants.open(tenant);
-    var _ = term.tell(null, writer -> writer.residency.wakeAt(tenant, 0));
+    var _ = term.tell(null, writer -> writer.residency.wakeAt(tenant, 0)); // Time 0: at once.
   }
 
   /** The refusal of a tenant's commands; null for a tenant that is served. Does not wait. */
@@ -55,14 +55,14 @@ public record MoveCalls(Term term) {
     repeat(writer -> writer.removals.unload(tenant));
   }
 
-  /** Like {@link #unload}, before its rows are deleted; cancels its backfills and requeues. */
+  /** Like {@link #unload}, before its rows are deleted; cancels its groups' background work. */
   public void discard(UUID tenant) {
     repeat(writer -> writer.removals.discard(tenant));
   }
 
   /** Reloads a shut tenant's limits and totals, after its rows were imported or deleted. */
   public void refresh(UUID tenant, Connection session) throws SQLException {
-    var tx = new Tx(session, QueueCalls.SQL);
+    var tx = new Tx(session, QueueCalls.SQL); // The statements of this package.
     var sums = tx.list("moved/entry_sums", Snapshot.EntrySum.class, tenant);
     var limits = tx.one("moved/limits", String.class, tenant).map(TenantLimits::parse);
     long traceBytes = tx.one("moved/trace_bytes", Long.class, tenant).orElse(0L);
@@ -86,7 +86,7 @@ public record MoveCalls(Term term) {
     repeat(writer -> writer.removals.discard(tenant) && writer.removals.deleteStoredQueues(tenant));
   }
 
-  /** Repeats a step until the reads that are under way for its tenant let it succeed. */
+  /** Repeats a step until it returns true; it fails while a load or read of its tenant runs. */
   private void repeat(WriterTask.Body<Boolean> step) {
     long deadlineNanos = WriterCalls.deadlineNanos(term.clock);
     while (!term.call(null, step)) {
@@ -103,10 +103,8 @@ public record MoveCalls(Term term) {
   }
 
   /**
-   * Reserves so many ids of each kind for the rows of a tenant that arrives.
-   *
-   * @param partitionFloor all partitions get higher ids from here on
-   * @return of each kind, the id just before the reserved ones
+   * Reserves so many ids of each kind for an arriving tenant's rows, and returns the ids just
+   * before them. From here on, all partitions get ids above {@code partitionFloor}.
    */
   public HighestIds reserveIds(long queues, long partitions, long groups, long partitionFloor) {
     return term.call(
@@ -119,9 +117,8 @@ public record MoveCalls(Term term) {
   }
 
   /**
-   * Makes all further versions of entries exceed the {@link #version} of another broker.
-   *
-   * @return the microseconds by which versions now run ahead of the clock, for the caller to store
+   * Makes all further versions of entries exceed the {@link #version} of another broker. Returns
+   * the microseconds by which versions now run ahead of the clock, for the caller to store.
    */
   public long keepVersionsAbove(long version) {
     return term.call(null, writer -> writer.entries.keepVersionsAbove(version));

@@ -25,13 +25,14 @@ import java.util.stream.Stream;
 
 /**
  * Lists a queue's partitions as a lazy {@link Stream} of pages, with one writer command for each
- * page. Partitions that are only in the database (paged out) are included, and are loaded into the
- * writer's memory only if a filter names one. Thread-safe.
+ * page. Partitions that are only in the database (<em>paged out</em>) come as temporary copies, and
+ * enter memory only if a filter names one. Pages by name have all partitions; pages in any other
+ * order have only paged-out ones, so the caller adds {@code queue.partitions}. Thread-safe.
  */
 public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   private static final int PAGE_MAX = 1_000;
 
-  /** Extracts a value from a page of partitions, on the writer thread. */
+  /** Extracts a value from a page, on the writer thread. It must keep no partition. */
   public interface Copier<T> {
     T copy(WriterParts writer, Queue queue, List<Partition> page);
   }
@@ -44,12 +45,12 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   }
 
   /**
-   * The progress of a list of the partitions with the largest backlogs, which takes several pages
-   * when the queue has many groups, since a page holds a bounded number of cursors.
+   * The progress of a list of the partitions with the largest backlogs (uncompleted messages). It
+   * takes several pages if the queue has many groups, since a page has a bounded number of cursors.
    *
    * @param after where the next page of paged-out partitions begins, latest write first
    * @param listed the names that earlier pages have returned
-   * @param contenders the partitions in memory that may still be listed; null for all
+   * @param contenders the last page's candidates; no other in memory can be listed. Null at first
    */
   private record Ranking(Position after, Set<String> listed, List<String> contenders) {
     static final Ranking START = new Ranking(Position.END, Set.of(), null);
@@ -74,7 +75,10 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
     }
   }
 
-  /** The pages of a filter, ranked by a group's backlog, or for null by the slowest group's. */
+  /**
+   * The pages of a filter: the partition that it names; or without a limit all, by name; or else
+   * the busiest, ranked by a group's backlog, or for null by the slowest group's.
+   */
   public <T> Stream<T> of(PartitionFilter filter, String group, Copier<T> copier) {
     if (filter.name() != null) {
       WriterTask.Body<T> copy =
@@ -96,7 +100,7 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
    */
   private <T> Optional<Copied<T, Ranking>> busiest(
       Ranking ranking, int limit, String groupName, Copier<T> copier) {
-    return read(
+    return read( // True asks for the cursors too, which tell the backlogs.
         new PagedReads.Listing(Order.LAST_WRITE_DESCENDING, ranking.after, limit, true),
         (writer, queue, page) -> {
           var group = queue.groups.get(groupName);
@@ -133,7 +137,7 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
 
   /** All pages after a position, with their cursors. */
   public <T> Stream<T> pages(Order order, Position after, Copier<T> copier) {
-    return pagesFrom(after, from -> page(order, from, PAGE_MAX, true, copier));
+    return pagesFrom(after, from -> page(order, from, PAGE_MAX, /* withCursors= */ true, copier));
   }
 
   /**
@@ -144,6 +148,7 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
     return pagesFrom(after, from -> read(new PagedReads.Search(from, skipped), copying(copier)));
   }
 
+  /** Reads pages lazily, each from the position that the last one gave, until one gives null. */
   private static <T, P> Stream<T> pagesFrom(P after, Function<P, Optional<Copied<T, P>>> page) {
     Function<P, Copied<T, P>> read = from -> from == null ? null : page.apply(from).orElse(null);
     return Stream.iterate(read.apply(after), Objects::nonNull, last -> read.apply(last.next))
@@ -161,6 +166,7 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
         new Copied<>(copier.copy(writer, queue, page.partitions()), page.next());
   }
 
+  /** Has the writer fetch one page, and apply a reader to it; empty without the queue. */
   private <T> Optional<T> read(PagedReads.Request request, PageReader<T> reader) {
     return calls.inSteps(
         tenant,

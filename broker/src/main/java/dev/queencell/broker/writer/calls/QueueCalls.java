@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 public record QueueCalls(WriterCalls calls) {
   static final Statements SQL = Statements.beside(QueueCalls.class);
 
-  /** A purge of more partitions, or of many open messages, is several commits. */
+  /** A purge of more partitions, or of many leased or waiting messages, is several commits. */
   private static final int PARTITIONS_PER_COMMIT = 1_000;
 
   /** The writer serves requests after it has summed up so many tenants. */
@@ -48,7 +48,7 @@ public record QueueCalls(WriterCalls calls) {
     return calls.onQueue(tenant, queue, found -> found.id);
   }
 
-  /** A queue's partitions, read as the stream is; a null group stands for the slowest. */
+  /** A queue's partitions, read lazily, with a group's backlog; for null, the slowest group's. */
   public Stream<PartitionView> partitions(
       UUID tenant, String queue, String group, PartitionFilter filter) {
     PartitionLists.Copier<List<PartitionView>> views =
@@ -63,11 +63,13 @@ public record QueueCalls(WriterCalls calls) {
   }
 
   /**
-   * Empties a queue. The first offset of each partition moves to its end, and every cursor with it,
-   * so live leases end. Retention deletes the rows later.
+   * Empties a partition, or for null a queue, and returns the number of messages; empty if either
+   * is missing. The first offset of each partition moves to its end, and every cursor with it, so
+   * live leases end. Retention deletes the segments later.
    *
-   * @param partition null for all
-   * @return the number of messages; empty when the queue or the partition is missing
+   * <p>Partitions that exist only as rows are emptied at once, by one record in the queue. For
+   * those in memory, steps first delete (<em>sweep</em>) the delayed and retrying messages that
+   * wait in rows of their own, and then empty the partitions.
    */
   public OptionalLong purge(UUID tenant, String queue, String partition) {
     var begun =
@@ -79,17 +81,17 @@ public record QueueCalls(WriterCalls calls) {
       return OptionalLong.empty();
     }
     var names = begun.names;
-    Function<Partition, Long> committed =
+    Function<Partition, Long> committed = // The cursors' new position; null if not purged.
         one -> partition == null || partition.equals(one.name) ? one.nextOffset() - 1 : null;
     Function<Queue, List<DeferredSweep.SweptCursor>> toSweep =
-        found -> DeferredSweep.cursorsToSweep(found, null, committed, Seek.TO_THE_END);
+        found -> DeferredSweep.cursorsToSweep(found, /* group= */ null, committed, Seek.TO_THE_END);
     long deleted = begun.emptiedAtOnce;
-    deleted +=
+    deleted += // Of the swept messages, this counts only those that no segment has.
         new Seeks(calls).sweepDeferred(tenant, queue, toSweep, Seek.TO_THE_END, Long.MAX_VALUE);
     for (int from = 0; from < names.size(); ) {
       var some = names.subList(from, Math.min(names.size(), from + PARTITIONS_PER_COMMIT));
       var step = empty(tenant, queue, some);
-      from += step.partitions();
+      from += step.partitions(); // A step may stop before the end of its list.
       deleted += step.messages();
     }
     return OptionalLong.of(deleted);
@@ -120,18 +122,16 @@ public record QueueCalls(WriterCalls calls) {
   }
 
   /**
-   * The inventories of the first tenants of a list. That of an unloaded tenant comes from the row
-   * of its summary. A tenant without a summary is loaded. The call waits only for small tenants;
-   * the inventory of any other then has no queues.
-   *
-   * @param rowsMax the result ends with the tenant that brings it to so many queues
+   * The inventories of the first tenants of a list, up to the one that brings them to {@code
+   * rowsMax} queues. An unloaded tenant's comes from the row of its summary. One without that is
+   * loaded, but awaited only if that is quick; else, or if it moves, its queues are null.
    */
   public List<Inventory> inventories(List<UUID> tenants, int rowsMax) {
     return calls.inOneTerm(
         term -> {
           loadUnknown(term, tenants);
           var listed = term.call(null, writer -> writer.inventories.list(tenants, rowsMax));
-          var unloaded =
+          var unloaded = // Null queues mean that a tenant is unloaded, or moves.
               listed.stream()
                   .filter(
                       one -> one.queues() == null && term.tenants.moveRefusal(one.tenant()) == null)
@@ -141,7 +141,7 @@ public record QueueCalls(WriterCalls calls) {
         });
   }
 
-  /** Loads the tenants that have no summary, if that is quick. */
+  /** Starts to load the tenants whose totals are unknown, and waits for those with little data. */
   private static void loadUnknown(Term term, List<UUID> tenants) {
     var unloaded = tenants.stream().filter(term.tenants::lacksFigures).toList();
     if (!unloaded.isEmpty()) {
@@ -153,7 +153,7 @@ public record QueueCalls(WriterCalls calls) {
 
   private Map<UUID, Inventory> stored(Term term, Map<UUID, Inventory> unloaded) {
     var tenants = List.copyOf(unloaded.keySet());
-    Tx.Row<Inventory> inventory =
+    Tx.Row<Inventory> inventory = // A row has the tenant, and its queues' sizes as JSON.
         row ->
             term.parts.inventories.ofUnloaded(
                 unloaded.get(row.getObject(1, UUID.class)), row.getString(2));
@@ -164,7 +164,7 @@ public record QueueCalls(WriterCalls calls) {
   /** Deletes all queues of a tenant that can't be loaded; does nothing to any other tenant. */
   public void deleteIfNotLoadable(UUID tenant) {
     var term = calls.term();
-    WriterCalls.joined(term.tell(tenant, _ -> {}).exceptionally(_ -> null));
+    WriterCalls.joined(term.tell(tenant, _ -> {}).exceptionally(_ -> null)); // Tries to load it.
     term.call(
         null,
         writer -> writer.residency.hasFailed(tenant) && writer.removals.deleteStoredQueues(tenant));
@@ -188,14 +188,13 @@ public record QueueCalls(WriterCalls calls) {
 
   /** The tenants that store anything, as a new set. Does not wait for the writer. */
   public static Set<UUID> tenants(Term term) {
-    var tenants = term.tenants.withFigures();
+    var tenants = term.tenants.withFigures(); // Unloaded, or with groups, dead letters or traces.
     term.queues.all().forEach(queue -> tenants.add(queue.key.tenant()));
-
-    term.parts.entries.tenants().forEach(tenants::add);
+    term.parts.entries.tenants().forEach(tenants::add); // With key-value pairs or timers.
     return tenants;
   }
 
-  /** For each tenant a hash of its queues, partitions, holdings and scheduled runs. */
+  /** For each tenant a hash of its inventory and its schedules' runs, which shows any change. */
   public static long[] fingerprints(Term term, List<UUID> tenants) {
     return term.call(
         null, writer -> tenants.stream().mapToLong(writer.inventories::fingerprint).toArray());

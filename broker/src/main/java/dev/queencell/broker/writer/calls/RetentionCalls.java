@@ -37,12 +37,14 @@ public final class RetentionCalls {
   /** Those of them whose expired rows the caller must delete before {@link #swept}. */
   private List<RetentionSchedule.Dead> dead = List.of();
 
+  /** The partitions stay here; the caller gets only their first offsets and tables (starts). */
   private record Due(List<Partition> partitions, List<Start> starts) {
     static Due of(List<Partition> partitions) {
       return new Due(partitions, partitions.stream().map(RetentionSchedule::start).toList());
     }
   }
 
+  /** The partitions with rows to delete, the number of expired segments, and the writer's time. */
   private record Decided(List<RetentionSchedule.Dead> dead, int segments, long nanos) {}
 
   public RetentionCalls(Term term) {
@@ -54,7 +56,7 @@ public final class RetentionCalls {
     return term.parts.retention.nextMicros() <= micros;
   }
 
-  /** Whether more partitions have fallen due since the last call, so a round should follow. */
+  /** Whether the writer has announced more due partitions since the last call; clears that. */
   public boolean takeMoreFollow() {
     return term.parts.retention.moreFollow.getAndSet(false);
   }
@@ -66,7 +68,7 @@ public final class RetentionCalls {
     return due.starts();
   }
 
-  /** Moves first offsets past expired segments, given the oldest ones by partition number. */
+  /** Moves first offsets past expired segments, given each partition's oldest ones (heads). */
   public Expired expire(Map<Long, List<Head>> heads) {
     var partitions = taken;
     var decided =
@@ -103,9 +105,8 @@ public final class RetentionCalls {
   }
 
   /**
-   * Ends the round: removes its partitions that are still unused, and returns how many.
-   *
-   * @param stillNeeded the numbers of partitions that have dead letters or a stream's state
+   * Ends the round: removes its partitions that are still unused, and returns how many. Those in
+   * {@code stillNeeded} have dead letters or a stream processor's state, and stay.
    */
   public int removeUnused(Set<Long> stillNeeded) {
     var partitions = endRound();
@@ -149,11 +150,7 @@ public final class RetentionCalls {
     term.tenants.addTraceBytes(tenant, -bytes);
   }
 
-  /**
-   * Names the table slot to which a ring is written, before the writer's thread starts.
-   *
-   * @param hasRows the slot was written in an earlier term
-   */
+  /** Sets a ring's slot before the writer starts; {@code hasRows} if an earlier term wrote it. */
   public void openSlot(Ring ring, short slot, boolean hasRows) {
     term.parts.slots.moveOn(ring, slot);
     if (hasRows) {

@@ -10,6 +10,7 @@ import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterParts;
 import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.jobs.DeferredSweep;
+import dev.queencell.broker.writer.jobs.DeferredSweep.SweptCursor;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.Partition;
@@ -21,50 +22,56 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * Moves a consumer group's read positions to a point in time, for {@link GroupCalls#seek}: finds
- * out whether the seek goes back or forward, and then moves them in commits of bounded size. A
- * partition that is <em>paged out</em> exists only in the database, and a <em>deferred</em> message
- * waits in a row of its own. Thread-safe; throws like {@link Engine}.
+ * Moves a consumer group's cursors to a point in time, for {@link GroupCalls#seek}, in commits of
+ * bounded size. Thread-safe; throws like {@link Engine}.
+ *
+ * <p>A <em>survey</em> first finds each cursor's new start. If any cursor would go back, it is a
+ * <em>seek back</em>, which completes no leased or waiting message. Partitions that exist only in
+ * the database (<em>paged out</em>) get the seek as one record in their queue. For the others, a
+ * <em>sweep</em> deletes the <em>deferred</em> messages (waiting in rows of their own) that the
+ * seek ends, and the cursors move. Last, a <em>backfill</em> adds the messages that survive only as
+ * other groups' copies.
  */
 public record Seeks(WriterCalls calls) {
   /** A seek over more partitions, or over many open messages, is several commits. */
   private static final int PARTITIONS_PER_MOVE = 1_000;
 
-  /** Seeks to a time (MAX_VALUE: the end); {@code offsets} reads the first offsets since then. */
+  /**
+   * Seeks to a time (MAX_VALUE: the end), and counts the partitions. {@code offsets} reads, by
+   * partition id, the first offset since then. A new group beyond {@code groupsMax} is refused.
+   */
   public int seek(
       CursorKey key, long since, int groupsMax, Function<long[], Map<Long, Long>> offsets) {
     var tenant = key.tenant();
     var wait = new BackgroundWait(calls, tenant);
-    var found =
-        calls.onPartitions(
-            tenant, GroupCalls.partitionOf(key), writer -> survey(writer, key, since));
-    var starts = starts(found.moves, offsets);
+    var used = GroupCalls.partitionOf(key);
+    var survey = calls.onPartitions(tenant, used, writer -> survey(writer, key, since));
+    var starts = starts(survey.moves, offsets);
     boolean isBack =
-        goesBack(found.moves, starts)
-            || (found.skipped != null && goesBackInPagedOut(key, since, found, offsets));
+        goesBack(survey.moves, starts)
+            || (survey.skipped != null && goesBackInPagedOut(key, since, survey, offsets));
     var seek = new Seek(since, isBack);
-    if (found.pagedOut == 0) {
-      return move(key, found.queueId, starts, seek, groupsMax);
+    if (survey.pagedOut == 0) {
+      return move(key, survey.queueId, starts, seek, groupsMax);
     }
     // Partitions may have come or left since the survey.
     var rest = movePagedOut(key, seek, groupsMax, wait);
     int moved = move(key, rest.queueId, starts(rest.moves, offsets), seek, groupsMax);
-    wait.untilCounted(key.queue());
+    wait.untilCounted(key.queue()); // The paged-out backlog may need a recount.
     return rest.pagedOut + moved;
   }
 
-  /** Moves the paged-out cursors, and returns the others. */
+  /** Records the seek for the paged-out cursors, and surveys the others in the same task. */
   private Survey movePagedOut(CursorKey key, Seek seek, int groupsMax, BackgroundWait wait) {
     WriterTask.Steps<Survey> steps =
         (writer, command) -> {
           var queue = writer.directory.find(key.tenant(), key.queue());
           if (!writer.growth.admitsGroup(key.tenant(), queue, key.group(), groupsMax)) {
-            command.abandon();
+            command.abandon(); // Ends the task without a value, so that it can fail.
             command.future.completeExceptionally(GroupCommands.tooManyGroups(groupsMax));
           } else {
             boolean isMoved = writer.groupAdmin.movePagedOut(key, seek);
@@ -73,7 +80,7 @@ public record Seeks(WriterCalls calls) {
         };
     do {
       var rest = calls.inSteps(key.tenant(), steps);
-      if (rest != null) {
+      if (rest != null) { // Null while too many earlier seeks await their cleanup.
         return rest;
       }
     } while (wait.pause());
@@ -86,16 +93,15 @@ public record Seeks(WriterCalls calls) {
   }
 
   /**
-   * Searches the paged-out partitions for a message since a time that the group has passed. For a
-   * seek back, the first page usually has one.
+   * Searches the paged-out partitions, and those that enter memory meanwhile, for a message since a
+   * time that the group has passed. For a seek back, the first page usually has one.
    */
   private boolean goesBackInPagedOut(
-      CursorKey key, long since, Survey found, Function<long[], Map<Long, Long>> offsets) {
-    var seen =
-        found.moves.stream().map(Move::partition).collect(Collectors.toCollection(HashSet::new));
+      CursorKey key, long since, Survey survey, Function<long[], Map<Long, Long>> offsets) {
+    var seen = new HashSet<>(survey.moves.stream().map(Move::partition).toList());
     PartitionLists.Copier<List<Move>> withPagedIn =
         (_, queue, page) -> {
-          // No page has a partition that was paged in during the search.
+          // Pages lack what has entered memory since the last one; seen has what was there then.
           var pagedIn = queue.partitions.values().stream().filter(one -> !seen.contains(one.id));
           var moves = movesOf(Stream.concat(page.stream(), pagedIn), key.group(), since);
           seen.clear();
@@ -103,10 +109,11 @@ public record Seeks(WriterCalls calls) {
           return moves;
         };
     return new PartitionLists(calls, key.tenant(), key.queue())
-        .pagesWithout(found.skipped, Position.before(since), withPagedIn)
+        .pagesWithout(survey.skipped, Position.before(since), withPagedIn)
         .anyMatch(moves -> goesBack(moves, starts(moves, offsets)));
   }
 
+  /** The next offset to deliver after the seek, by partition id; reads it where it is unknown. */
   private static Map<Long, Long> starts(
       List<Move> moves, Function<long[], Map<Long, Long>> offsets) {
     var starts = new HashMap<Long, Long>();
@@ -114,24 +121,23 @@ public record Seeks(WriterCalls calls) {
     moves.stream()
         .filter(Move::needsRead)
         .gather(Gatherers.windowFixed(PARTITIONS_PER_MOVE))
-        .forEach(
-            some ->
-                starts.putAll(offsets.apply(some.stream().mapToLong(Move::partition).toArray())));
+        .map(some -> some.stream().mapToLong(Move::partition).toArray())
+        .forEach(ids -> starts.putAll(offsets.apply(ids)));
     return starts;
   }
 
-  /** The steps of a seek, given the next offset to deliver for each partition's number. */
+  /** Sweeps, moves and backfills, given each partition's next offset; counts those that exist. */
   public int move(CursorKey key, long queueId, Map<Long, Long> starts, Seek seek, int groupsMax) {
     var tenant = key.tenant();
-    Function<Partition, Long> committed =
+    Function<Partition, Long> committed = // The offset before the start; null if not sought.
         found -> starts.containsKey(found.id) ? starts.get(found.id) - 1 : null;
-    Function<Queue, List<DeferredSweep.SweptCursor>> toSweep =
+    Function<Queue, List<SweptCursor>> toSweep =
         queue ->
             Stream.concat(
                     DeferredSweep.cursorsToSweep(queue, key.group(), committed, seek).stream(),
                     pagedOutSince(queue, key.group(), starts, seek))
                 .toList();
-    var _ = sweepDeferred(tenant, key.queue(), toSweep, seek, Long.MAX_VALUE);
+    var _ = sweepDeferred(tenant, key.queue(), toSweep, seek, Long.MAX_VALUE); // No count needed.
     var all = List.copyOf(starts.entrySet());
     int moved = 0;
     // Some partitions at a time, so that others are served between.
@@ -145,18 +151,19 @@ public record Seeks(WriterCalls calls) {
               writer -> {
                 var result = writer.groupAdmin.move(key, some, seek, groupsMax);
                 if (result != null && result.taken() == left && key.partition() == null) {
-                  writer.groupAdmin.restartLap(key);
+                  writer.groupAdmin.restartLap(key); // Pops begin at the oldest partitions again.
                 }
                 return result;
               });
-      if (step == null) {
+      if (step == null) { // The group is new, and the plan allows no further one.
         throw GroupCommands.tooManyGroups(groupsMax);
       }
-      done += step.taken();
+      done += step.taken(); // A step may stop before the end of its list.
       moved += step.found();
     }
     if (seek.isByTime()) {
-      // Messages that were offloaded since the first sweep have escaped both it and the move.
+      // Messages that await redelivery, and have left memory since the first sweep, have escaped
+      // both it and the move. A null seek and an end of 0 sweep only those.
       toSweep = queue -> DeferredSweep.cursorsToSweep(queue, key.group(), committed, null);
       var _ = sweepDeferred(tenant, key.queue(), toSweep, seek, 0);
       backfill(key, seek.sinceMicros());
@@ -165,17 +172,14 @@ public record Seeks(WriterCalls calls) {
   }
 
   /** For a seek by time, the cursors to sweep in partitions paged out since its survey. */
-  private static Stream<DeferredSweep.SweptCursor> pagedOutSince(
+  private static Stream<SweptCursor> pagedOutSince(
       Queue queue, String group, Map<Long, Long> starts, Seek seek) {
     if (!seek.isByTime() || !queue.pagedOut().hasDeferred()) {
       return Stream.empty();
     }
     return starts.keySet().stream()
         .filter(id -> !queue.partitionsById.containsKey(id))
-        .map(
-            id ->
-                new DeferredSweep.SweptCursor(
-                    group, new PartitionId(queue.id, id), starts.get(id) - 1));
+        .map(id -> new SweptCursor(group, new PartitionId(queue.id, id), starts.get(id) - 1));
   }
 
   private void backfill(CursorKey key, long sinceMicros) {
@@ -187,17 +191,11 @@ public record Seeks(WriterCalls calls) {
   }
 
   /**
-   * Ends deferred messages before a seek or a purge, in one commit for each {@link DeferredSweep}.
-   *
-   * @param end sweeps the deferred messages below this offset, from the highest down
-   * @return the messages that are gone by this, since only their copies were stored
+   * Sweeps the deferred messages below the offset {@code end}, from the highest down, in one commit
+   * for each {@link DeferredSweep}. Returns, for a purge, how many of them no segment had.
    */
   public long sweepDeferred(
-      UUID tenant,
-      String queue,
-      Function<Queue, List<DeferredSweep.SweptCursor>> toSweep,
-      Seek seek,
-      long end) {
+      UUID tenant, String queue, Function<Queue, List<SweptCursor>> toSweep, Seek seek, long end) {
     var copies = new HashMap<Long, Long>();
     for (var cursor : calls.onQueue(tenant, queue, toSweep).orElse(List.of())) {
       long ofCursor = 0;
@@ -207,7 +205,8 @@ public record Seeks(WriterCalls calls) {
         var step = calls.run(tenant, () -> new DeferredSweep(tenant, cursor, seek, from));
         below = step.below();
         ofCursor += step.copies();
-      } while (below > 0);
+      } while (below > 0); // 0 says that the cursor is done.
+      // Several groups may have copies of the same messages, so only the largest count is taken.
       copies.merge(cursor.partitionId().partition(), ofCursor, Math::max);
     }
     return copies.values().stream().mapToLong(Long::longValue).sum();
@@ -223,9 +222,8 @@ public record Seeks(WriterCalls calls) {
   private record Move(long partition, long passed, long start, boolean needsRead) {}
 
   /**
-   * The partitions that a seek affects: a move for each in memory, and a count of the others.
-   *
-   * @param skipped what a search for the seek's direction may skip; null if no search is needed
+   * The partitions that a seek affects: a move for each in memory, and a count of the others. A
+   * search of those for the seek's direction may omit {@code skipped}; null if none is needed.
    */
   private record Survey(long queueId, List<Move> moves, int pagedOut, PagedRows.Summable skipped) {}
 
@@ -234,17 +232,17 @@ public record Seeks(WriterCalls calls) {
     if (queue == null) {
       return new Survey(0, List.of(), 0, null);
     }
-    boolean isWhole = key.partition() == null;
+    boolean isWholeQueue = key.partition() == null;
     var group = queue.groups.get(key.group());
-    // A cursor that leases spans goes to the seek's time in either direction.
+    // The direction is irrelevant where leases cover ranges (spans): cursors go either way there.
     boolean needsSearch =
-        isWhole
+        isWholeQueue
             && !queue.options().leasesSpans()
             && PagedQueue.of(queue).mayHavePassed(group, since);
     return new Survey(
         queue.id,
         movesOf(queue.partitionsNamed(key.partition()), key.group(), since),
-        isWhole ? queue.partitionCount() - queue.partitions.size() : 0,
+        isWholeQueue ? queue.partitionCount() - queue.partitions.size() : 0,
         needsSearch ? PagedQueue.of(queue).notPassed(group, since) : null);
   }
 
@@ -253,10 +251,12 @@ public record Seeks(WriterCalls calls) {
   }
 
   private static Move moveOf(Partition one, GroupCursor cursor, long since) {
+    // The times of the newest and the oldest message often spare the read. They cover only stored
+    // (sealed) segments, and not the open one, which gathers the pushes of the current commit.
     boolean skipsAll =
         since == Long.MAX_VALUE || (one.open() == null && since > one.newestAtMicros());
     boolean readsAll = one.firstOffset() < one.sealedEnd() && since <= one.oldestAtMicros();
-    long passed = cursor == null ? -1 : cursor.status().passedByPops();
+    long passed = cursor == null ? -1 : cursor.status().passedByPops(); // -1: it has had none.
     long start = readsAll ? one.firstOffset() : one.nextOffset();
     return new Move(one.id, passed, start, !skipsAll && !readsAll);
   }

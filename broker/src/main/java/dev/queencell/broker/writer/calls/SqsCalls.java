@@ -41,8 +41,8 @@ import java.util.concurrent.CompletableFuture;
  */
 public record SqsCalls(WriterCalls calls) {
   /**
-   * The charge for counting one partition. It is several times the CPU time, because the writer is
-   * one thread, which the pushes and pops of all tenants need.
+   * The writer time that a tenant is charged for each counted partition. It is several times the
+   * CPU time, because the writer is one thread, which the pushes and pops of all tenants need.
    */
   private static final long COUNTED_PARTITION_NANOS = 2_000;
 
@@ -52,7 +52,7 @@ public record SqsCalls(WriterCalls calls) {
         tenant,
         term -> {
           var queue = term.queues.sqs(tenant, name);
-          return queue == null
+          return queue == null // Its tenant may be unloaded, so only the writer can say missing.
               ? term.ask(tenant, writer -> Optional.ofNullable(writer.queues.sqs(tenant, name)))
               : CompletableFuture.completedFuture(Optional.of(queue));
         });
@@ -64,9 +64,8 @@ public record SqsCalls(WriterCalls calls) {
 
   /** A tenant's queues, in no order. */
   public List<SqsQueue> list(UUID tenant) {
-    return calls
-        .onQueues(tenant, (writer, one) -> writer.queues.sqs(tenant, one.key.name()))
-        .toList();
+    var found = calls.onQueues(tenant, (writer, one) -> writer.queues.sqs(tenant, one.key.name()));
+    return found.toList();
   }
 
   /**
@@ -108,7 +107,7 @@ public record SqsCalls(WriterCalls calls) {
     return calls.onWriter(seen.tenant(), writer -> writer.sqsQueues.change(seen, change));
   }
 
-  /** Deletes a queue with its messages, and keeps its name taken for a while. */
+  /** Reserves a queue's name for a while, then deletes the queue unless it is gone or replaced. */
   public void delete(SqsQueue queue) {
     var tenant = queue.tenant();
     calls.<Void>inSteps(
@@ -122,18 +121,18 @@ public record SqsCalls(WriterCalls calls) {
 
   /** Deletes all messages of a queue, those in flight and the delayed ones too. */
   public void purge(SqsQueue queue) {
-    var _ = new QueueCalls(calls).purge(queue.tenant(), queue.name(), null);
+    var _ = new QueueCalls(calls).purge(queue.tenant(), queue.name(), /* partition= */ null);
   }
 
+  /** Counts visible, in-flight and delayed messages; this thread reads what memory can't tell. */
   public Counts count(SqsQueue queue) {
     return countInMemory(queue).finish(calls::readSegments);
   }
 
   /**
-   * Counts for a client, which may ask in a loop. The count takes a permit for lists, and is
-   * charged by its partitions, so that a tenant whose counts keep the writer busy is slowed down.
-   *
-   * @throws HttpProblem 429 when no permit has come in time
+   * The same for a client, which may ask in a loop. The count takes one of the permits for costly
+   * lists, and is charged by its partitions, so that a tenant whose counts keep the writer busy is
+   * slowed down. Throws an {@link HttpProblem} 429 when no permit has come in time.
    */
   public Counts countInTurn(SqsQueue queue, long waitMsMax) {
     var permit = calls.shares().listings.take(queue.tenant(), waitMsMax);
@@ -155,13 +154,12 @@ public record SqsCalls(WriterCalls calls) {
   /**
    * Appends messages; one outcome for each, in order. While an overloaded broker throttles the
    * queue's producers, the outcomes are delayed (<em>held</em>), though the messages are durable.
-   *
-   * @param groupsMax the partitions that the tenant's FIFO queues may have together
+   * The tenant's FIFO queues may have {@code groupsMax} message groups (partitions) together.
    */
   public CompletableFuture<List<Sent>> send(
       SqsQueue queue, List<Send> sends, int groupsMax, QueueCaps caps) {
-    // A repeated request must not store again what an earlier attempt has stored. A FIFO queue
-    // finds that by its deduplication ids; a standard queue searches for the messages' tags.
+    // The proxy's retry must not store again what an earlier attempt has stored. A FIFO queue has
+    // deduplication ids; a standard queue is searched for the tags that the proxy gave the items.
     if (sends.isEmpty() || queue.isFifo() || !PushTag.isRepeat(sends.getFirst().item().tag())) {
       return send(queue, sends, groupsMax, caps, Map.of());
     }
@@ -169,15 +167,15 @@ public record SqsCalls(WriterCalls calls) {
     for (var send : sends) {
       var item = send.item();
       items.add(item);
-      // The earlier attempt may have used the partition for this exact delay, or the one that
-      // similar delays share.
+      // A standard queue has a partition for each delay. The earlier attempt may have used the one
+      // for this exact delay, or the one that similar delays share, so both are searched.
       if (item.delaySeconds() > 0) {
         items.add(item.inPartition(DelayPartitions.shared(item.delaySeconds())));
       }
     }
     return CompletableFuture.supplyAsync(
             () -> calls.terms.repeatedPushes.findStored(calls, queue.tenant(), items),
-            Thread::startVirtualThread)
+            Thread::startVirtualThread) // The search blocks.
         .thenCompose(stored -> send(queue, sends, groupsMax, caps, stored));
   }
 
@@ -203,7 +201,7 @@ public record SqsCalls(WriterCalls calls) {
     return sent.thenCompose(
         outcomes -> {
           var turn = holds.hold(queue.tenant(), queue.name(), sends.size(), bytes);
-          return turn == null ? sent : turn.thenApply(_ -> outcomes);
+          return turn == null ? sent : turn.thenApply(_ -> outcomes); // Null: respond now.
         });
   }
 
@@ -212,11 +210,7 @@ public record SqsCalls(WriterCalls calls) {
     return calls.submit(queue.tenant(), () -> new HandleCommand.Completion(queue, handles));
   }
 
-  /**
-   * Gives received messages new deadlines; one outcome for each, in order.
-   *
-   * @param secondsMax no deadline lies further behind its receive
-   */
+  /** Sets new visibility deadlines, at most {@code secondsMax} after each message's receive. */
   public CompletableFuture<List<HandleOutcome>> hide(
       SqsQueue queue, List<VisibilityChange> changes, int secondsMax) {
     return calls.submit(
@@ -224,9 +218,8 @@ public record SqsCalls(WriterCalls calls) {
   }
 
   /**
-   * Returns the messages of a recent lease again, unless one was deleted or changed.
-   *
-   * @param share of the memory for responses; takes the messages' bytes, and the caller closes it
+   * For a retried receive: returns the messages of a recent lease again, unless one was deleted or
+   * changed. Their bytes count in {@code share} of the response memory, which the caller closes.
    */
   public CompletableFuture<Repeated> repeat(
       SqsQueue queue, UUID leaseId, int leaseSeconds, int withinSeconds, Share share) {

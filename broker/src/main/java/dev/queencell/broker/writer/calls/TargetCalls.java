@@ -18,21 +18,17 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lets request threads manage the targets (HTTP endpoints) of queues, and poll for those that are
- * due. The package {@code targets} decides. Thread-safe; throws like {@link Engine}.
+ * Lets request threads manage targets, the HTTP endpoints to which the proxy delivers messages, and
+ * lets the proxy poll for those that are due. Thread-safe; throws like {@link Engine}.
  */
 public record TargetCalls(WriterCalls calls) {
 
-  /** A refusal is a value on the writer's thread, where an exception would end the term. */
+  /** A refusal is a value on the writer's thread, where a 400 or 409 would end the term. */
   private record Attempt(Changed changed, HttpProblem refusal) {}
 
-  /**
-   * Sets a queue's target, and creates the queue if the plan allows that.
-   *
-   * @throws HttpProblem 400 or 409 when nothing has changed
-   */
+  /** Sets a queue's target, creating the queue if the plan allows; a 400 or 409 changes nothing. */
   public Changed putTarget(UUID tenant, Change change, QueueCaps caps) {
-    var destinations = List.of(new Destination(change.queue(), null));
+    var destinations = List.of(new Destination(change.queue(), /* partition= */ null));
     WriterTask.Body<Attempt> put = writer -> tryPut(writer, tenant, change);
     var attempt = calls.inSteps(tenant, WriterTask.underCaps(caps, destinations, put));
     if (attempt.refusal != null) {
@@ -65,15 +61,16 @@ public record TargetCalls(WriterCalls calls) {
     return calls.onWriter(tenant, writer -> writer.targetAdmin.delete(tenant, queue));
   }
 
-  /** Records an outcome that concerns no message, such as that of a target's challenge. */
+  /** Records the outcome of a call without a message, such as the one that verifies a target. */
   public void reportCall(UUID tenant, String queue, TargetCall call, String error) {
     calls.tell(
         tenant,
         writer ->
-            writer.targetOutcomes.called(writer.directory.find(tenant, queue), call, false, error));
+            writer.targetOutcomes.called(
+                writer.directory.find(tenant, queue), call, /* isFirstAttempt= */ false, error));
   }
 
-  /** Has the targets whose listings got no pop listed again, for a proxy that has just started. */
+  /** For a proxy that has just started: ends the backoff of due targets that no proxy popped. */
   public void relistTargets() {
     // A term that refuses this is over, and the next one begins without a backoff.
     var _ = calls.term().tell(null, writer -> writer.dueTargets.relist());

@@ -31,24 +31,20 @@ import java.util.stream.Collectors;
 
 /**
  * Submits transactions to the writer, each as one {@link TransactionCommand}, and decides which
- * lease each of their acknowledgements must hold. Thread-safe.
+ * lease each of their acknowledgements must hold. A <em>participant</em> adds other changes, such
+ * as of key-value pairs or timers, and may refuse the whole. Thread-safe.
  */
 public record TransactionCalls(WriterCalls calls) {
 
   /**
-   * Groups a transaction's acknowledgements by cursor, however the partition's id is spelled: two
-   * batches on one cursor would both be decided before either is applied.
-   *
-   * @param partitionId null for a text that is no UUID
+   * Groups a transaction's acknowledgements by cursor, however the partition's id is spelled (null:
+   * no UUID). Two batches on one cursor would both be decided before either is applied.
    */
   private record AckKey(PartitionId partitionId, String group) {}
 
   /**
-   * Starts a transaction, which either becomes durable or leaves everything as it was. Does not
-   * block.
-   *
-   * @return fails with {@link EngineUnavailableException} when this broker does not own the
-   *     database, or the outcome is not known in time
+   * Starts a transaction, which becomes durable or changes nothing. The future fails with {@link
+   * EngineUnavailableException} if this broker does not own the database, or the outcome is late.
    */
   public CompletableFuture<Outcome> submit(
       Request request, List<TransactionParticipant> participants) {
@@ -63,14 +59,14 @@ public record TransactionCalls(WriterCalls calls) {
     return counted(request, outcome, term.counters);
   }
 
-  /** As {@link TransactionCommand#earlierOutcome}, for a request whose messages have tags. */
+  /** For the proxy's retry: the outcome of an earlier attempt, or null if none has committed. */
   public Outcome earlierOutcome(Request request) {
     return new TransactionCommand(request, List.of(), calls.terms.repeatedPushes)
         .earlierOutcome(
             pushes -> calls.terms.repeatedPushes.findStored(calls, request.tenant(), pushes));
   }
 
-  /** Returns the command's own future, by which the writer notices a timeout. */
+  /** Returns the command's own future, which a timeout completes; {@code repeats} may be null. */
   private static CompletableFuture<Outcome> post(
       Request request,
       List<TransactionParticipant> participants,
@@ -83,7 +79,7 @@ public record TransactionCalls(WriterCalls calls) {
     if (ackCount(request) == 0) {
       return term.start(command);
     }
-    var _ =
+    var _ = // Acknowledgements may name partitions by their ids from before the tenant moved here.
         term.presentIds(command.tenant)
             .thenApply(presentId -> addAcks(request, presentId, command))
             .whenComplete(
@@ -92,7 +88,7 @@ public record TransactionCalls(WriterCalls calls) {
                     command.future.completeExceptionally(WriterCalls.cause(failure));
                   } else if (refusal != null) {
                     command.future.complete(refusal);
-                  } else if (!command.future.isDone()) {
+                  } else if (!command.future.isDone()) { // Else it has timed out meanwhile.
                     term.post(command);
                   }
                 });
@@ -100,7 +96,7 @@ public record TransactionCalls(WriterCalls calls) {
   }
 
   private static Outcome counted(Request request, Outcome outcome, EngineCounters counters) {
-    if (outcome.reason() == null) {
+    if (outcome.reason() == null) { // It has no reason for a refusal, so it was applied.
       long acks = ackCount(request);
       counters.ackMessages.add(acks);
       counters.pushMessages.add(request.operations().size() - acks);
@@ -136,7 +132,7 @@ public record TransactionCalls(WriterCalls calls) {
       UUID tenant, TransactionParticipant participant, QueueCaps caps) {
     var request =
         new Request(tenant == null ? Payer.BROKER_ITSELF : tenant, List.of(), List.of(), caps);
-    return new TransactionCommand(request, List.of(participant), null);
+    return new TransactionCommand(request, List.of(participant), null); // Tracks no retries.
   }
 
   private static boolean isApplied(Outcome outcome) {
@@ -149,7 +145,7 @@ public record TransactionCalls(WriterCalls calls) {
   /** Adds the acknowledgements to the command; returns the refusal of an invalid one, or null. */
   private static Outcome addAcks(
       Request request, UnaryOperator<PartitionId> presentId, TransactionCommand command) {
-    Map<AckKey, Map<Integer, AckItem>> acks = new LinkedHashMap<>();
+    Map<AckKey, Map<Integer, AckItem>> acks = new LinkedHashMap<>(); // By operation index.
     for (int i = 0; i < request.operations().size(); i++) {
       if (request.operations().get(i) instanceof Ack(var group, var item)) {
         var id = presentId.apply(PartitionId.parse(item.partitionId()));
@@ -157,18 +153,17 @@ public record TransactionCalls(WriterCalls calls) {
         acks.computeIfAbsent(key, none -> new LinkedHashMap<>()).put(i, item);
       }
     }
-    // With required leases, an acknowledgement that names none may use any lease of the request.
+    // The rule for acknowledgements without a lease id. If the request requires leases, they need
+    // one that it names anywhere. Else, if it names any, they stay within the cursor's live lease.
     var named = new HashSet<>(request.requiredLeases());
     var all = acks.values().stream().flatMap(items -> items.values().stream()).toList();
-    all.stream()
-        .map(AckItem::leaseId)
-        .filter(id -> id != null && !id.isEmpty())
-        .forEach(named::add);
+    var leaseIds = all.stream().map(AckItem::leaseId);
+    leaseIds.filter(id -> id != null && !id.isEmpty()).forEach(named::add);
     var accepted = named.stream().map(AckBatch::leaseId).collect(Collectors.toSet());
     var unnamed =
         new LeaseRule(
             null, request.requiredLeases().isEmpty() ? Set.of() : accepted, !named.isEmpty());
-    var failed = FailedBatches.of(all);
+    var failed = FailedBatches.of(all); // Tells whether a pop's whole batch has failed.
     for (var entry : acks.entrySet()) {
       var indices = List.copyOf(entry.getValue().keySet());
       var items = List.copyOf(entry.getValue().values());
@@ -177,7 +172,7 @@ public record TransactionCalls(WriterCalls calls) {
       if (id == null) {
         return TransactionCommand.rejected(indices.getFirst(), AckOutcome.noUuid(text), null);
       }
-      var batch =
+      var batch = // True says that it is part of a transaction.
           new AckBatch(id, entry.getKey().group(), request.grants(), unnamed, items, failed, true);
       command.batches.put(batch, indices);
     }

@@ -21,9 +21,12 @@ import java.util.stream.Stream;
 
 /**
  * The writer's store of keyed entries, such as key-value pairs, timers, stream processors' state
- * and SQS deduplication ids. A change goes to the cache and to the current commit at once. A
- * command first has its keys cached, by {@link #knows}. Used by the writer thread, unless a method
- * says otherwise.
+ * and SQS deduplication ids. A change goes to the cache and to the open commit at once. A command
+ * first has its keys cached, by {@link #knows}. Used by the writer thread, unless a method says
+ * otherwise.
+ *
+ * <p>Each change takes the next <em>version</em> from one counter. The commit stores its last one,
+ * so that after a lost connection the next writer can tell whether that commit became durable.
  */
 public final class Entries {
   /** The number and the stored bytes of each holder's entries; read from anywhere. */
@@ -33,7 +36,7 @@ public final class Entries {
 
   private final EntryCache cache;
 
-  /** Numbers this run of the writer. Stored with a commit's last version, to tell if it landed. */
+  /** Numbers this run of the writer (its term), and is stored with a commit's last version. */
   private final long epoch;
 
   private final OpenCommit commit;
@@ -43,12 +46,12 @@ public final class Entries {
   /** The earliest due times that the open commit writes; scheduled once that commit is durable. */
   private final Map<Holder, Long> dueInCommit = new HashMap<>();
 
-  /** The versions of the entries of the kind {@code SCHEDULES} that this term has written. */
+  /** By tenant, the version of the entry with its schedules' totals, if this term wrote it. */
   private final Map<UUID, Long> schedulesVersions = new HashMap<>();
 
-  private long version;
+  private long version; // The last one that was given.
 
-  /** How far versions are ahead of the clock, to stay above those imported from another cell. */
+  /** How far versions are ahead of the clock, to stay above those imported from another broker. */
   private long versionLead;
 
   /** The key of a total: one tenant's entries of a kind, or with a null tenant those of all. */
@@ -108,6 +111,7 @@ public final class Entries {
     }
   }
 
+  /** Whether entries of a kind are on a schedule: timers fire, and the others expire. */
   private static boolean fallsDue(EntryKey.Kind kind) {
     return kind == EntryKey.Kind.KV || kind == EntryKey.Kind.TIMER || kind == EntryKey.Kind.SQS;
   }
@@ -126,9 +130,10 @@ public final class Entries {
   /** The entry of a key, or null. Only an entry of the key-value state comes with its value. */
   public Entry get(EntryKey key) {
     var stored = cache.get(key);
-    return stored == null ? null : stored.on(commit.timeline());
+    return stored == null ? null : stored.on(commit.timeline()); // Corrects its expiry time.
   }
 
+  /** Whether an entry that was read earlier is unchanged, and was not prolonged either. */
   public boolean isCurrent(Entry read) {
     var now = cache.get(read.key());
     return now != null
@@ -141,16 +146,8 @@ public final class Entries {
     var before = get(key);
     long now = commit.nowMicros();
     int bytes = Slice.utf8(key.key() + attributes).length() + value.length;
-    var entry =
-        new Entry(
-            key,
-            nextVersion(),
-            before == null ? now : before.createdAtMicros(),
-            now,
-            dueAtMicros,
-            bytes,
-            attributes,
-            value);
+    long created = before == null ? now : before.createdAtMicros();
+    var entry = new Entry(key, nextVersion(), created, now, dueAtMicros, bytes, attributes, value);
     write(entry, before == null ? 1 : 0, before == null ? bytes : bytes - before.bytes());
     cache.put(key, entry);
     if (fallsDue(key.kind())) {
@@ -161,7 +158,7 @@ public final class Entries {
 
   /** Gives an entry of the key-value state another expiry, and keeps its version. */
   public Entry prolong(Entry before, long dueAtMicros) {
-    nextVersion();
+    nextVersion(); // Only marks the commit.
     var entry =
         new Entry(
             before.key(),
@@ -172,7 +169,7 @@ public final class Entries {
             before.bytes(),
             before.attributes(),
             before.value());
-    write(entry, 0, 0);
+    write(entry, 0, 0); // The number and the size of the entries stay.
     cache.put(entry.key(), entry);
     dueInCommit.merge(new Holder(entry.key().tenant(), entry.key().kind()), dueAtMicros, Math::min);
     return entry;
@@ -181,7 +178,7 @@ public final class Entries {
   public void remove(EntryKey key) {
     var before = get(key);
     if (before != null) {
-      nextVersion();
+      nextVersion(); // Only marks the commit.
       write(before.withoutValue(), -1, -before.bytes()); // One entry fewer: deletes the row.
       cache.put(key, null);
     }
@@ -198,17 +195,18 @@ public final class Entries {
     return versionLead;
   }
 
-  /** Versions follow the time, so that they also rise after a restore and in another cell. */
+  /** Versions follow the time, so that they also rise after a restore and in another broker. */
   private long nextVersion() {
     version = Math.max(version + 1, commit.nowMicros() + versionLead);
     commit.rows().entries.mark(epoch, version);
     return version;
   }
 
+  /** Writes and counts a change: {@code moreEntries} is 1 to create, 0 to replace, -1 to delete. */
   private void write(Entry entry, int moreEntries, int moreBytes) {
     commit.rows().entries.add(entry, moreEntries, moreBytes);
     if (moreEntries >= 0) {
-      commit.countRow(entry.key().tenant(), entry.bytes());
+      commit.countRow(entry.key().tenant(), entry.bytes()); // Towards its use of the disk.
     }
     count(entry.key().tenant(), entry.key().kind(), new EntrySum(moreEntries, moreBytes));
     if (entry.key().kind() == EntryKey.Kind.TIMER) {
@@ -257,17 +255,14 @@ public final class Entries {
 
   private static EntrySum plus(EntrySum sum, EntrySum more) {
     long entries = sum.entries() + more.entries();
-    return entries == 0 ? null : new EntrySum(entries, sum.bytes() + more.bytes());
+    return entries == 0 ? null : new EntrySum(entries, sum.bytes() + more.bytes()); // Null: no sum.
   }
 
   /** Makes all tenants with timers due, and returns them. For any thread. */
   public List<UUID> wakeTimers() {
-    var woken =
-        tenants()
-            .distinct()
-            .filter(tenant -> sum(tenant, EntryKey.Kind.TIMER).entries() > 0)
-            .toList();
-    woken.forEach(tenant -> schedule(EntryKey.Kind.TIMER).notAfter(tenant, clock.now()));
+    var timer = EntryKey.Kind.TIMER;
+    var woken = tenants().distinct().filter(tenant -> sum(tenant, timer).entries() > 0).toList();
+    woken.forEach(tenant -> schedule(timer).notAfter(tenant, clock.now()));
     return woken;
   }
 

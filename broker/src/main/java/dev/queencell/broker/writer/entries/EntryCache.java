@@ -95,16 +95,14 @@ public final class EntryCache {
   boolean knows(List<EntryKey> keys, WriterCommand<?> command) {
     boolean all = known.keySet().containsAll(keys);
     if (!all) {
-      awaitingSharedRead.add(new WaitingCommand(keys, command));
+      awaitingSharedRead.add(new WaitingCommand(keys, command)); // Read as the commit closes.
     }
     return all;
   }
 
   /**
-   * Makes unknown SQS deduplication ids known as absent, without a read, if the cache has all ids
-   * that their tenant has stored. Nearly every id is new, and would otherwise cost a read.
-   *
-   * @param stored the number of the tenant's stored ids
+   * Makes unknown SQS deduplication ids known as absent, without a read, if the cache has all
+   * {@code stored} ids of their tenant. Nearly every id is new, and would otherwise cost a read.
    */
   void inferAbsent(UUID tenant, List<EntryKey> keys, long stored) {
     if (sqsEntries.getOrDefault(tenant, 0L) == stored) {
@@ -145,13 +143,10 @@ public final class EntryCache {
   }
 
   private static long heapBytes(EntryKey key, Entry entry) {
-    long chars =
-        key.space().length()
-            + key.key().length()
-            + (entry == null ? 0L : entry.attributes().length());
-    return OVERHEAD_BYTES
-        + 2 * chars
-        + (entry == null || entry.value() == null ? 0 : entry.value().length);
+    long attributeChars = entry == null ? 0 : entry.attributes().length();
+    long chars = attributeChars + key.space().length() + key.key().length();
+    long valueBytes = entry == null || entry.value() == null ? 0 : entry.value().length;
+    return OVERHEAD_BYTES + 2 * chars + valueBytes;
   }
 
   /** Starts the next reads and evicts down to the budget; call this as each commit closes. */
@@ -160,8 +155,8 @@ public final class EntryCache {
       readShared();
     }
     while (largeReadKeys.isEmpty() && !awaitingLargeRead.isEmpty()) {
-      var next = awaitingLargeRead.poll(_ -> true);
-      if (next.command.future.isDone()) {
+      var next = awaitingLargeRead.poll(_ -> true); // Every tenant is eligible.
+      if (next.command.future.isDone()) { // Its request has timed out.
         next.command.abandon();
       } else {
         largeReadKeys.addAll(next.keys);
@@ -217,7 +212,7 @@ public final class EntryCache {
       sharedReadKeys.addAll(served.getLast().keys);
     }
     read(
-        Payer.BROKER_ITSELF,
+        Payer.BROKER_ITSELF, // It serves many tenants, so it takes no tenant's turn.
         sharedReadKeys,
         Set.of(),
         () -> {
@@ -228,7 +223,7 @@ public final class EntryCache {
               readFollowUp(read);
             }
           }
-          sharedReadKeys.clear();
+          sharedReadKeys.clear(); // Unpins them, and allows the next shared read.
         });
   }
 
@@ -244,7 +239,7 @@ public final class EntryCache {
               key -> followUpReadsByKey.compute(key, (_, reads) -> reads == 1 ? null : reads - 1));
           evictedDuringFollowUp.retainAll(followUpReadsByKey.keySet());
           if (known.keySet().containsAll(read.keys)) {
-            read.command.resumeInTime();
+            read.command.resumeInTime(); // Abandons it instead, if its request has timed out.
           } else {
             awaitingLargeRead.add(read);
           }
@@ -276,7 +271,7 @@ public final class EntryCache {
    */
   private void read(UUID payer, Collection<EntryKey> keys, Set<EntryKey> ignored, Runnable then) {
     var unknown = keys.stream().filter(key -> !known.containsKey(key)).toList();
-    reader.askInSteps(
+    reader.askInSteps( // Takes the query, its result's size for throttling, and the callback.
         payer,
         stored -> stored.entries(unknown, READ_BYTES_MAX),
         found -> found.stream().filter(row -> row.value() != null).mapToLong(Entry::bytes).sum(),
@@ -285,7 +280,7 @@ public final class EntryCache {
           found.forEach(entry -> rows.put(entry.key(), entry));
           for (var key : unknown) {
             var row = rows.get(key);
-            boolean isComplete =
+            boolean isComplete = // The key is absent, has its value, or needs none.
                 row == null || row.value() != null || key.kind() != EntryKey.Kind.KV;
             if (isComplete && !known.containsKey(key) && !ignored.contains(key)) {
               put(key, row);

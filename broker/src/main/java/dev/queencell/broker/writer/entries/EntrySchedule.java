@@ -13,9 +13,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Holds, for each tenant, the earliest time at which one of its timers or expiring keys may be due.
- * These cost no other memory. The writer lowers that time when it stores an earlier entry; one
- * other thread sleeps until the earliest time of all, and then reads the due rows. Thread-safe.
+ * Holds, for each tenant, the earliest time at which one of its timers or expiring keys may be due;
+ * the entries themselves stay in the database. The writer lowers that time when it stores an
+ * earlier entry. One other thread {@linkplain #take takes} due tenants off the schedule, handles
+ * some of their rows (a <em>turn</em>), and puts them back {@link #again}. Thread-safe.
  */
 public final class EntrySchedule {
   /** A tenant's next due time, and whether it still had due entries after its last turn. */
@@ -32,7 +33,7 @@ public final class EntrySchedule {
     this.clock = clock;
   }
 
-  /** Brings a tenant's instant forward to that of a durable entry. */
+  /** Makes a tenant due by a time. The entry must be durable, or a turn could miss it. */
   synchronized void notAfter(UUID tenant, long micros) {
     bringForward(tenant, micros, false);
   }
@@ -54,7 +55,7 @@ public final class EntrySchedule {
     byTenant.put(tenant, slot);
     byTime.add(slot);
     if (byTime.first().equals(slot)) {
-      notifyAll();
+      notifyAll(); // The waiting thread must wake sooner.
     }
   }
 
@@ -64,14 +65,12 @@ public final class EntrySchedule {
   }
 
   /**
-   * Waits for the first instant, at most so long, and returns tenants whose instant has come. The
-   * caller reads their rows, and names their next instants.
+   * Waits at most {@code waitMicrosMax} until the first instant is {@code lateMicros} past, so that
+   * due entries gather. Then removes due tenants, which the caller must put back, and returns them.
    *
    * <p>Up to half of the places go to the tenants that fell due last and have had no turn yet, so a
    * single timer does not wait behind thousands that were all set for midnight. The other places go
    * to the earliest. The order is by time, so this is no {@code FairQueue}.
-   *
-   * @param lateMicros how long due entries may gather
    */
   public synchronized List<UUID> take(int tenantsMax, long lateMicros, long waitMicrosMax)
       throws InterruptedException {
@@ -80,10 +79,10 @@ public final class EntrySchedule {
       if (now >= end) {
         return List.of();
       }
-      long untilDue = Math.min(end, firstMicros()) - now + lateMicros;
+      long untilDue = Math.min(end, firstMicros()) - now + lateMicros; // The min avoids overflow.
       TimeUnit.MICROSECONDS.timedWait(this, Math.min(end - now, untilDue));
     }
-    var due = byTime.headSet(new Slot(clock.now(), LAST_TENANT, false), true);
+    var due = byTime.headSet(new Slot(clock.now(), LAST_TENANT, false), true); // All up to now.
     var newest = due.reversed().stream().filter(slot -> !slot.leftBehind).limit(tenantsMax / 2);
     var taken = Stream.concat(newest, due.stream()).distinct().limit(tenantsMax).toList();
     for (var slot : taken) {

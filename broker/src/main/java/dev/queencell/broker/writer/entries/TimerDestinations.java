@@ -19,9 +19,12 @@ import java.util.UUID;
 
 /**
  * Caches the names of the queues and partitions that pending timers will push to, since these count
- * towards a tenant's plan limits. A new timer adds its names at once. A removed timer only marks
- * them as stale; they are then read again, at a limited rate, when they would refuse a request.
- * Used by the writer's thread.
+ * towards a tenant's plan limits. Used by the writer thread.
+ *
+ * <p>A set of names is read in pages when a command first asks for it. A new timer adds its names
+ * at once. A removed timer only marks them as <em>stale</em>, since another timer may have the
+ * same. A stale set may have too many names. So a command that they would refuse has them read
+ * again ({@link Names#refresh}), at a limited rate.
  */
 public final class TimerDestinations {
   private static final int NAME_BYTES = 80;
@@ -40,10 +43,10 @@ public final class TimerDestinations {
   private final ColdReader reader;
   private final WriterClock clock;
 
-  /** Least recently used first. {@code weight} counts the names, and {@code SET_WEIGHT} a set. */
+  /** Least recently used first. */
   private final Map<Scope, Names> cached = new LinkedHashMap<>(16, 0.75f, true);
 
-  private long weight;
+  private long weight; // The cached names, plus SET_WEIGHT for each set.
 
   /** A cache key: the partition names of a queue, or for a null queue a tenant's queue names. */
   private record Scope(UUID tenant, String queue) {}
@@ -78,7 +81,7 @@ public final class TimerDestinations {
   void added(EntryKey timer, String attributes) {
     var queues = cached.get(new Scope(timer.tenant(), null));
     if (queues != null) {
-      queues.add(timer.space());
+      queues.add(timer.space()); // A timer's space is the name of its queue.
     }
     var partitions = cached.get(new Scope(timer.tenant(), timer.space()));
     if (partitions != null) {
@@ -99,10 +102,7 @@ public final class TimerDestinations {
     }
   }
 
-  /**
-   * Forgets the names of a tenant whose rows were imported or deleted; false while some of them are
-   * being read.
-   */
+  /** Forgets a tenant whose rows were imported or deleted; false while its names are being read. */
   boolean forget(UUID tenant) {
     var own = cached.values().stream().filter(names -> names.scope.tenant.equals(tenant)).toList();
     if (own.stream().anyMatch(Names::isReading)) {
@@ -112,16 +112,12 @@ public final class TimerDestinations {
     return true;
   }
 
-  private long nowMicros() {
-    return clock.now();
-  }
-
   private void readPage(Names names, String afterKey) {
     var scope = names.scope;
     reader.ask(
         scope.tenant,
         stored -> stored.timerNames(scope.tenant, scope.queue, afterKey, PAGE_ROWS),
-        names::take);
+        names::addPage);
   }
 
   private void trim() {
@@ -141,10 +137,10 @@ public final class TimerDestinations {
   public final class Names {
     private final Scope scope;
     private final List<WriterCommand<?>> waiting = new ArrayList<>(0);
-    private Set<TransactionKey> hashes = new HashSet<>();
+    private Set<TransactionKey> hashes = new HashSet<>(); // The type only serves as a hash.
     private boolean isStale;
-    private long readAtMicros;
-    private int fullPages;
+    private long readAtMicros; // When the last read ended.
+    private int fullPages; // Of the last read; the more it cost, the later the next one.
 
     private Names(Scope scope) {
       this.scope = scope;
@@ -158,12 +154,12 @@ public final class TimerDestinations {
       return hashes.isEmpty() || !hashes.contains(TransactionKey.of(Slice.utf8(name)));
     }
 
-    /** Rereads stale names, at most once for a command; true when the command waits for that. */
+    /** Rereads stale names, unless that was done too recently; true if the command must wait. */
     public boolean refresh(WriterCommand<?> command) {
       boolean isDue =
           isStale
-              && readAtMicros < command.awaitedTimersAtMicros()
-              && nowMicros() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
+              && readAtMicros < command.awaitedTimersAtMicros() // At most once for a command.
+              && clock.now() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
       if (isDue) {
         await(command);
       }
@@ -181,8 +177,9 @@ public final class TimerDestinations {
       }
     }
 
+    /** Makes a command wait for a read of all names; the first to wait starts that read. */
     private void await(WriterCommand<?> command) {
-      command.awaitTimers(nowMicros());
+      command.awaitTimers(clock.now()); // Records when it first waited.
       if (!isReading()) {
         weight -= size();
         hashes = new HashSet<>();
@@ -193,17 +190,17 @@ public final class TimerDestinations {
       waiting.add(command);
     }
 
-    private void take(List<TimerName> page) {
+    private void addPage(List<TimerName> page) {
       page.forEach(row -> add(row.name()));
       trim();
       if (page.size() == PAGE_ROWS) {
         fullPages++;
         readPage(this, page.getLast().key());
       } else {
-        readAtMicros = nowMicros();
+        readAtMicros = clock.now();
         var resumed = List.copyOf(waiting);
         waiting.clear();
-        resumed.forEach(WriterCommand::resumeInTime);
+        resumed.forEach(WriterCommand::resumeInTime); // Abandons those that have timed out.
       }
     }
   }

@@ -18,13 +18,9 @@
  *       messages of that commit.
  * </ol>
  *
- * <p>A key is in one of three states:
- *
- * <ul>
- *   <li><em>unknown</em>: the cache says nothing about it, and no command may use it;
- *   <li><em>known as absent</em>: it has no entry;
- *   <li><em>known with its entry</em>. Only key-value state is cached with its value.
- * </ul>
+ * <p>A key is <em>unknown</em> if the cache says nothing about it, and no command may use it then.
+ * Otherwise it is known as absent, or with its entry. Only key-value state (the kind {@code KV}) is
+ * cached with its value.
  *
  * <p>A read makes a key known, and an eviction makes it unknown again. Evictions happen only
  * between commits, and a read begins when all earlier commits are durable, so it sees every change
