@@ -38,6 +38,9 @@ public final class Retention implements Runnable {
   /** The most segments that the writer checks in one call, unless the batch size is larger. */
   private static final int ROUND_HEADS_MAX = 10_000;
 
+  /** More than a partition gains during a round, if every commit writes to it. */
+  private static final int HEADS_MIN = ROUND_HEADS_MAX / PARTITIONS_MAX;
+
   private static final long CLEANUP_INTERVAL_NANOS = 60_000_000_000L;
 
   /** One kind of clean-up runs for this long before retention turns to the next. */
@@ -270,7 +273,7 @@ public final class Retention implements Runnable {
       return false;
     }
     try {
-      int headsMax = Math.max(2, roundHeads / due.size());
+      int headsMax = Math.max(HEADS_MIN, roundHeads / due.size());
       long beginNanos = term.clock.nanoTime();
       var heads = store.heads(due, headsMax);
       long readNanos = term.clock.nanoTime() - beginNanos;
