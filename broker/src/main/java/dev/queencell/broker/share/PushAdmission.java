@@ -26,6 +26,9 @@ public final class PushAdmission {
   /** A smaller push counts as this size, so at most 512 are admitted. */
   private static final long PUSH_BYTES_MIN = 16 * 1024;
 
+  /** Against overdue pushes one counts as this size at most, so a slow upload blocks none. */
+  private static final long STORING_PUSH_BYTES_MAX = 256 * 1024;
+
   private static final long UNANNOUNCED_BYTES = 256 * 1024;
 
   /**
@@ -38,7 +41,7 @@ public final class PushAdmission {
     long longestWaitNanos;
     long admittedBytes;
 
-    /** The part of {@link #admittedBytes} that is not stored yet. */
+    /** What the admitted pushes that are not stored yet count against overdue ones. */
     long storingBytes;
 
     Tenant(UUID id) {
@@ -77,11 +80,15 @@ public final class PushAdmission {
       giveBack(bytes);
     }
 
+    private long storingBytes() {
+      return Math.min(bytes, STORING_PUSH_BYTES_MAX);
+    }
+
     private void giveBack(long admittedBytes) {
       var turns = new ArrayList<CompletableFuture<Void>>(1);
       synchronized (PushAdmission.this) {
         tenant.admittedBytes -= admittedBytes;
-        tenant.storingBytes -= isStored ? 0 : bytes;
+        tenant.storingBytes -= isStored ? 0 : storingBytes();
         isStored = true;
         admit(turns);
       }
@@ -131,7 +138,7 @@ public final class PushAdmission {
     return waitingCount;
   }
 
-  /** The longest time that a push of this throttled tenant has waited unread. */
+  /** The longest time that a push of this throttled tenant has waited unread, up to the maximum. */
   synchronized long longestWaitNanos(UUID tenantId) {
     return tenants.get(tenantId).longestWaitNanos;
   }
@@ -160,9 +167,10 @@ public final class PushAdmission {
   private void admit(List<CompletableFuture<Void>> turns) {
     for (var next = waiting.poll(this::isDue); next != null; next = waiting.poll(this::isDue)) {
       var tenant = next.tenant;
-      tenant.longestWaitNanos = Math.max(tenant.longestWaitNanos, nowNanos - next.enteredAtNanos);
+      long waitedNanos = Math.min(nowNanos - next.enteredAtNanos, tenant.waitNanosMax);
+      tenant.longestWaitNanos = Math.max(tenant.longestWaitNanos, waitedNanos);
       tenant.admittedBytes += next.bytes;
-      tenant.storingBytes += next.bytes;
+      tenant.storingBytes += next.storingBytes();
       turns.add(next.turn);
       forgetIfUnused(tenant);
     }

@@ -35,7 +35,7 @@ public final class PushHolds {
   /** A push that has waited unread for the longest time may still be held for a fifth of a hold. */
   private static final int LAST_HOLD_SHARE = 5;
 
-  /** Both waits together end before the published clients time out. */
+  /** Throttling delays a push for less than the published clients wait. */
   private static final long DELAY_NANOS_MAX = 28_000_000_000L;
 
   private record Key(UUID tenant, String queue) {}

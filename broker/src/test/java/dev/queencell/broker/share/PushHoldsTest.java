@@ -43,7 +43,6 @@ class PushHoldsTest {
 
     places.getFirst().close();
     assertTrue(places.get(1).turn().isDone());
-    places.get(1).held();
     pass(13_990);
     assertFalse(places.getLast().turn().isDone());
     pass(10);
@@ -63,7 +62,7 @@ class PushHoldsTest {
   @Test
   void overduePushesAreAdmittedOnlyAsFastAsEarlierOnesAreStored() {
     holds.slow(TENANT, "q", 1_000, HOLD_NANOS_MAX, nanoTime);
-    var places = Stream.generate(() -> holds.unread.enter(TENANT, 4 << 20)).limit(6).toList();
+    var places = Stream.generate(() -> holds.unread.enter(TENANT, 4 << 20)).limit(36).toList();
 
     pass(60_000);
     assertEquals(4, holds.unread.waiting());
@@ -73,6 +72,11 @@ class PushHoldsTest {
     assertEquals(3, holds.unread.waiting());
     places.get(1).close();
     assertEquals(2, holds.unread.waiting());
+
+    assertNull(holds.hold(TENANT, "q", 100_000, 0));
+    var response = holds.hold(TENANT, "q", 1, 0);
+    pass(990);
+    assertFalse(response.isDone(), "however long a push has waited, responses are still held");
   }
 
   @Test
