@@ -81,6 +81,7 @@ import dev.queencell.broker.writer.queue.FormerIds;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.ProcessSampler;
+import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.queue.QueueIndex;
 import dev.queencell.broker.writer.queue.QueueMinutes;
@@ -366,7 +367,7 @@ public final class WriterParts {
   private QueueDirectory newDirectory() {
     var former = new FormerIds(clock, accounting); // partition ids from before a move
     var features = // creates the state that other packages keep in each queue and group
-        new QueueDirectory.Features(
+        new Queue.Features(
             queue -> new IdlePartitions(queue, commit, clock, paged),
             PagedQueue.NONE, // shared by the queues that have never paged a partition out
             group -> new Lap(group, cursors, directory),

@@ -35,4 +35,20 @@ public final class BuiltPartition extends Partition {
             && row.deferred().outliving() > 0 // It had copies without a segment at its page-out.
             && partition.queue.pagedOut().totals().outliving() > 0); // Else all have ended since.
   }
+
+  /** When a delayed message is next due, or a deferred one expires; 0 for never. */
+  static long dueMicros(Partition partition, long nowMicros) {
+    long first = Long.MAX_VALUE;
+    for (var cursor : partition.cursors()) {
+      long due = cursor.times().delayedUntilMicros();
+      first = due > nowMicros ? Math.min(first, due) : first;
+      first = Math.min(first, cursor.times().nextDueOrExpiryMicros());
+    }
+    return first == Long.MAX_VALUE ? 0 : first;
+  }
+
+  /** Where a partition stands in the order of last writes. */
+  static PagedRows.Position writePosition(Partition partition) {
+    return new PagedRows.Position(partition.writtenMicros(), partition.name);
+  }
 }

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.DeferredTotals;
 import dev.queencell.broker.store.Rows.PagedRow;
 import dev.queencell.broker.writer.dedup.DedupBudget;
@@ -139,26 +138,10 @@ public record PageOut(
         partition.contents(),
         epoch,
         partition.usedMicros(),
-        dueMicros(partition, commit.nowMicros()),
+        BuiltPartition.dueMicros(partition, commit.nowMicros()),
         partition.lastDueMicros(),
         deferred,
         isReady);
-  }
-
-  /** When a delayed message is next due, or a deferred one expires; 0 for never. */
-  static long dueMicros(Partition partition, long nowMicros) {
-    long first = Long.MAX_VALUE;
-    for (var cursor : partition.cursors()) {
-      long due = cursor.times().delayedUntilMicros();
-      first = due > nowMicros ? Math.min(first, due) : first;
-      first = Math.min(first, cursor.times().nextDueOrExpiryMicros());
-    }
-    return first == Long.MAX_VALUE ? 0 : first;
-  }
-
-  /** Where a partition stands in the order of last writes. */
-  static Position writePosition(Partition partition) {
-    return new Position(partition.writtenMicros(), partition.name);
   }
 
   private boolean mayLeave(Partition partition) {

@@ -456,7 +456,7 @@ public final class PagedQueue implements PagedOut {
   /** Rewinds the groups' positions to a leaving partition; true if a message may be due there. */
   private boolean notePositions(Partition partition) {
     boolean isReady = false;
-    long dueMicros = PageOut.dueMicros(partition, nowMicros()); // It is 0 for never.
+    long dueMicros = BuiltPartition.dueMicros(partition, nowMicros()); // It is 0 for never.
     dueAfter = dueMicros == 0 ? dueAfter : dueAfter.rewoundTo(dueMicros);
     for (var group : partition.readers()) {
       var own = of(group);

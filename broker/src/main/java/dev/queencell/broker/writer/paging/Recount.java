@@ -84,7 +84,8 @@ final class Recount {
 
   /** Accounts for a partition that is paged out (1) or in (-1) during the recount. */
   void follow(Partition partition, int sign) {
-    if (PageOut.writePosition(partition).compareTo(after) <= 0) { // Else the scan is yet to come.
+    // The scan has yet to come to a later position.
+    if (BuiltPartition.writePosition(partition).compareTo(after) <= 0) {
       counted.count(partition, sign);
     }
   }

@@ -128,7 +128,7 @@ public record Walks(
     var reached = page.reached(); // The page's end, unless a sample is found before.
     for (var partition : page.partitions()) {
       if (takeIfReady(group, partition)) {
-        reached = PageOut.writePosition(partition);
+        reached = BuiltPartition.writePosition(partition);
         break;
       }
     }

@@ -158,7 +158,7 @@ public final class Group {
     void touchAll();
   }
 
-  Group(Queue queue, GroupRow row, OpenCommit commit, QueueDirectory.Features features) {
+  Group(Queue queue, GroupRow row, OpenCommit commit, Queue.Features features) {
     this.commit = commit;
     this.queue = queue;
     this.id = row.id();

@@ -11,7 +11,6 @@ import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.SlotRange;
 import dev.queencell.broker.store.StoredSize;
-import dev.queencell.broker.writer.queue.QueueDirectory.Features;
 import dev.queencell.broker.writer.queue.TenantMeters.Counters;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.HashMap;
@@ -21,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -91,6 +91,13 @@ public final class Queue {
   final Counters meters; // The counters of the queue's tenant, over all its queues.
 
   /** Makes a queue without options; call {@link #change} before any other use. */
+  /** What other packages put into each new queue and group; {@code unpaged} holds nothing. */
+  public record Features(
+      Function<Queue, Activity> activity,
+      PagedOut unpaged,
+      Function<Group, Rotation> rotation,
+      Function<Group, Group.Consumers> consumers) {}
+
   Queue(long id, Key key, Counters meters, MemoryAccounting accounting, Features features) {
     this.pagedOut = features.unpaged();
     this.activity = features.activity().apply(this);

@@ -50,7 +50,7 @@ public final class QueueDirectory {
   private final TenantMeters meters;
   private final Tenants tenants;
 
-  private final Features features;
+  private final Queue.Features features;
   private final TenantQueues queues = new TenantQueues(); // The same queues by name.
 
   /**
@@ -65,13 +65,6 @@ public final class QueueDirectory {
   private long partitionId;
   private long groupId;
 
-  /** What other packages put into each new queue and group; {@code unpaged} holds nothing. */
-  public record Features(
-      Function<Queue, Activity> activity,
-      PagedOut unpaged,
-      Function<Group, Rotation> rotation,
-      Function<Group, Group.Consumers> consumers) {}
-
   public QueueDirectory(
       QueueIndex all,
       HighestIds ids,
@@ -81,7 +74,7 @@ public final class QueueDirectory {
       OpenCommit commit,
       QueueMinutes history,
       TenantMeters meters,
-      Features features) {
+      Queue.Features features) {
     this.all = all;
     this.tenants = tenants;
     this.accounting = accounting;

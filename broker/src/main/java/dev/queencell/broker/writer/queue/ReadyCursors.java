@@ -19,8 +19,10 @@ import java.util.stream.Stream;
  * <p>An entry may be stale, since its cursor may have been served by name, deleted or detached. A
  * pop skips such an entry. Only the entry of a detached cursor lacks the flag, until a
  * <em>sweep</em> removes all entries without one.
+ *
+ * @param <C> a group's cursor, which extends {@link Entry} and so can't be named here
  */
-public final class ReadyCursors {
+public final class ReadyCursors<C extends ReadyCursors.Entry> {
   private static final int SWEEP_PARTS = 16; // Sweep once a sixteenth may be detached.
 
   /** The state that the list keeps in each cursor, where it needs no object of its own. */
@@ -48,7 +50,7 @@ public final class ReadyCursors {
     }
   }
 
-  private final ArrayDeque<GroupCursor> cursors = new ArrayDeque<>(0);
+  private final ArrayDeque<C> cursors = new ArrayDeque<>(0);
 
   private int detached; // An upper bound of the entries whose partitions have left memory.
 
@@ -61,16 +63,16 @@ public final class ReadyCursors {
     return cursors.size();
   }
 
-  public GroupCursor first() {
+  public C first() {
     return cursors.element();
   }
 
-  public Stream<GroupCursor> stream() {
+  public Stream<C> stream() {
     return cursors.stream();
   }
 
   /** Adds a cursor at the end, behind all partitions filled so far, unless it is listed. */
-  void addLast(GroupCursor cursor, long filledPartitions) {
+  void addLast(C cursor, long filledPartitions) {
     Entry entry = cursor; // The private fields are not visible through the subclass.
     if (!entry.isListed) {
       entry.isListed = true;
@@ -83,12 +85,12 @@ public final class ReadyCursors {
    * Adds a cursor at the front, unless it is listed. Cursors that pops have taken out return in the
    * order in which they left, whichever read ends first.
    */
-  void addFirst(GroupCursor cursor) {
+  void addFirst(C cursor) {
     Entry entry = cursor;
     if (!entry.isListed) {
       entry.isListed = true;
       entry.rank = Math.min(0, entry.rank); // Passes all unread partitions; a ticket stays.
-      var ahead = new ArrayList<GroupCursor>(0); // Those with earlier tickets stay in front.
+      var ahead = new ArrayList<C>(0); // Those with earlier tickets stay in front.
       while (!cursors.isEmpty() && ((Entry) first()).rank < entry.rank) {
         ahead.add(cursors.remove());
       }
@@ -104,14 +106,14 @@ public final class ReadyCursors {
   }
 
   /** Takes the first cursor out without a ticket, for a caller that looks and puts it back. */
-  public GroupCursor borrowFirst() {
+  public C borrowFirst() {
     var cursor = cursors.remove();
     unflag(cursor);
     return cursor;
   }
 
   /** Takes the first cursor out for a pop. */
-  public GroupCursor takeFirst() {
+  public C takeFirst() {
     var cursor = borrowFirst();
     Entry entry = cursor;
     entry.rank = entry.rank < 0 ? entry.rank : ++lastTicket; // One put back keeps its ticket.
@@ -119,7 +121,7 @@ public final class ReadyCursors {
   }
 
   /** Removes those of some cursors that are listed, and returns them. */
-  public List<GroupCursor> remove(Stream<GroupCursor> some) {
+  public List<C> remove(Stream<C> some) {
     var removed = some.filter(Entry::inReady).toList();
     removed.forEach(ReadyCursors::unflag);
     sweep();
@@ -131,14 +133,14 @@ public final class ReadyCursors {
     cursors.clear();
   }
 
-  void sort(Comparator<GroupCursor> order) {
+  void sort(Comparator<C> order) {
     var sorted = cursors.stream().sorted(order).toList();
     cursors.clear();
     cursors.addAll(sorted);
   }
 
   /** Notes that a cursor's partition leaves memory. Its entry stays until {@link #dropDetached}. */
-  public void detached(GroupCursor cursor) {
+  public void detached(C cursor) {
     detached += cursor.inReady() ? 1 : 0;
     unflag(cursor);
   }

@@ -16,7 +16,7 @@ import java.util.Map;
  */
 public abstract class Rotation {
   protected final Group group;
-  protected final ReadyCursors ready = new ReadyCursors();
+  protected final ReadyCursors<GroupCursor> ready = new ReadyCursors<>();
 
   /** A pop's reads of uncached segments. It reads in rounds, and is tried again after each. */
   public interface Reads {

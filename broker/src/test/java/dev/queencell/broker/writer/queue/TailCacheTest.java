@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 class TailCacheTest {
   private static final long BUDGET_BYTES = 80_000;
 
-  private static final QueueDirectory.Features NO_FEATURES =
-      new QueueDirectory.Features(_ -> null, null, _ -> null, _ -> null);
+  private static final Queue.Features NO_FEATURES =
+      new Queue.Features(_ -> null, null, _ -> null, _ -> null);
   private static final int FRAME_BYTES = 856;
   private static final int SEGMENTS = 200;
   private final AtomicLong planned = new AtomicLong(BUDGET_BYTES);
