@@ -112,6 +112,10 @@ public final class TimerDestinations {
     return true;
   }
 
+  private long nowMicros() {
+    return clock.now();
+  }
+
   private void readPage(Names names, String afterKey) {
     var scope = names.scope;
     reader.ask(
@@ -159,7 +163,7 @@ public final class TimerDestinations {
       boolean isDue =
           isStale
               && readAtMicros < command.awaitedTimersAtMicros() // At most once for a command.
-              && clock.now() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
+              && nowMicros() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
       if (isDue) {
         await(command);
       }
@@ -179,7 +183,7 @@ public final class TimerDestinations {
 
     /** Makes a command wait for a read of all names; the first to wait starts that read. */
     private void await(WriterCommand<?> command) {
-      command.awaitTimers(clock.now()); // Records when it first waited.
+      command.awaitTimers(nowMicros()); // Records when it first waited.
       if (!isReading()) {
         weight -= size();
         hashes = new HashSet<>();
@@ -197,7 +201,7 @@ public final class TimerDestinations {
         fullPages++;
         readPage(this, page.getLast().key());
       } else {
-        readAtMicros = clock.now();
+        readAtMicros = nowMicros();
         var resumed = List.copyOf(waiting);
         waiting.clear();
         resumed.forEach(WriterCommand::resumeInTime); // Abandons those that have timed out.
