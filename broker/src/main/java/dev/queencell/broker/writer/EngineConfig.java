@@ -41,7 +41,6 @@ public record EngineConfig(
     Shares shares,
     Host host) {
 
-  /** The time of all decisions. */
   public Clock clock() {
     return host.clock();
   }

@@ -232,7 +232,6 @@ public final class Term {
     return (int) tenants.summaries().count();
   }
 
-  /** The tenants whose last load has failed. */
   public long unloadableTenants() {
     return tenants.all().stream().filter(Tenant::hasFailedToLoad).count();
   }

@@ -218,7 +218,6 @@ public final class Terms {
     }
   }
 
-  /** The refusal of a request while no term serves. */
   public EngineUnavailableException refusal() {
     return refusal(state);
   }

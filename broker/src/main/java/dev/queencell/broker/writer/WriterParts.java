@@ -451,7 +451,6 @@ public final class WriterParts {
     return bytes;
   }
 
-  /** Calls a command's handler with the parts that it uses. */
   private void handle(Command command) throws SQLException {
     switch (command) {
       case PushCommand push -> push.process(capCheck, appends, directory, growth, reader);

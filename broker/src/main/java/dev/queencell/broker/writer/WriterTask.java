@@ -13,7 +13,6 @@ import java.util.function.Consumer;
 
 /** A command that runs any function on the writer thread, and returns its value once durable. */
 public final class WriterTask<T> extends WriterCommand<T> {
-  /** A function that runs once on the writer thread. */
   public interface Body<T> {
     T run(WriterParts writer) throws SQLException;
   }

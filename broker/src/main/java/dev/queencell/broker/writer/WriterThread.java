@@ -68,13 +68,16 @@ final class WriterThread {
   /**
    * Ends the term after a failure of the writer. If PostgreSQL rejected the rows, the commands are
    * kept for a retry. If the session was lost, those of the commit are in doubt. All others had no
-   * effect, and are refused as such.
+   * effect, and are refused as such; {@code WriterCalls} then submits them in the next term.
    */
   void failed(Exception cause) {
     if (!term.isOver()) {
       LOG.warn("the writer of epoch {} failed, reloading: {}", term.epoch, text(cause));
       LOG.debug("cause", cause);
     }
+    // responses: the commands of the failed commit; dropped: those meant for the commit after it.
+    // commands: the last pass's, which may be in either list; turn: the index of the one that was
+    // being processed, or their number if the failure came later.
     var left = term.writer.unfinished();
     if (cause instanceof SQLException e && Database.rowsRefused(e)) {
       keepForRetry(left);
@@ -100,6 +103,7 @@ final class WriterThread {
     if (left.turn() < commands.size() && !inCommit.contains(commands.get(left.turn()))) {
       inCommit.add(commands.get(left.turn())); // It was being processed, and may have added rows.
     }
+    // Any other command before turn has been refused, or waits, and end() collects it.
     int next = Math.min(left.turn() + 1, commands.size());
     var behind = new ArrayList<>(left.dropped()); // the commands that were to follow the commit
     behind.addAll(commands.subList(next, commands.size()));

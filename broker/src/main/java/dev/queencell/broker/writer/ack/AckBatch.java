@@ -33,13 +33,13 @@ public final class AckBatch {
   }
 
   /**
-   * The lease that acknowledgements must hold to be accepted.
+   * The lease that acknowledgements must hold. Only a transaction sets the last two components.
    *
    * @param id the lease that they name; null for none
-   * @param accepted for those that name none: the message's current lease must be one of these;
-   *     empty for any
-   * @param holderCounts for those that name none: while the cursor has a live lease, they reach no
-   *     further than its range of messages. Set if their transaction names any lease
+   * @param accepted for those that name none: the message's lease must be one of these; empty for
+   *     any. They are all that the transaction names, if it has {@code requiredLeases}
+   * @param holderCounts for those that name none: they reach no further than the cursor's live
+   *     lease, whoever holds it. Set if their transaction names any lease, required or not
    */
   public record LeaseRule(UUID id, Set<UUID> accepted, boolean holderCounts) {
     static final LeaseRule NONE = new LeaseRule(null, Set.of(), false);
@@ -68,13 +68,16 @@ public final class AckBatch {
   /** For each item, the hash of the id that its message was pushed with. */
   public final TransactionKey[] keys;
 
-  /** The rule of the items that name no lease. */
+  /** The rule of the items that name no lease; its {@code id} is always null. */
   public final LeaseRule unnamed;
 
-  /** The failures of the whole request, which tell whether all messages of a pop have failed. */
+  /** Tells whether the request fails all messages of a pop, which then need not cost a retry. */
   public final FailedBatches failedBatches;
 
-  /** In a transaction, which may still claim a message that a later acknowledgement covered. */
+  /**
+   * Part of an atomic request, which gets DONE for a message that a higher offset's acknowledgement
+   * has completed, or REPEATED if another such request has named it.
+   */
   public final boolean inTransaction;
 
   String refusal; // The error for all items of a batch that is Step.REFUSED.
@@ -131,7 +134,8 @@ public final class AckBatch {
       AckVerdict verdict, boolean leaseReleased, boolean deadLettered) {
     // The arguments are: success, error, leaseReleased, deadLettered, and "nothing has changed".
     // DONE_BEFORE completes a message that is completed already, and TOO_LATE fails such a message.
-    // REPEATED means that an earlier transaction has acknowledged the same delivery.
+    // BEHIND_FAILURE and CONTRADICTED are overruled by another item, which fails an earlier or the
+    // same message, and so may release the lease.
     return switch (verdict) {
       case DONE -> new AckOutcome(true, null, leaseReleased, deadLettered, false);
       case DONE_BEFORE, REPEATED -> new AckOutcome(true, null, leaseReleased, false, true);

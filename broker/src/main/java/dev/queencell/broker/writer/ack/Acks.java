@@ -15,7 +15,6 @@ public interface Acks {
   /** Whether an item's message is under a lease that has not expired. */
   boolean isLeased(int index);
 
-  /** The size of the messages that become dead letters. */
   long deadLetterBytes();
 
   /** Applies what was decided; nothing may have changed since {@link #prepare}. */

@@ -131,7 +131,6 @@ public final class BacklogSamples {
     gapBudget.giveBack(tenant.id, gapBudget.held(tenant.id));
   }
 
-  /** The chart of a loaded tenant's queues in a scope. */
   public BacklogChart chart(Scope scope) {
     var tenant = tenants.find(scope.tenant());
     int first = tenant == null ? 0 : tenant.firstShownSample();

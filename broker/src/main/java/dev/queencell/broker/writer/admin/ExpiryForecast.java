@@ -34,7 +34,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * in the database (paged out) follow, page by page. After 3 seconds the count ends as inexact.
  */
 public final class ExpiryForecast {
-  /** The options that can discard messages; a change of any other option needs no forecast. */
+  /** Only these options discard messages: retention by its two age limits, and the ttl. */
   public static final List<String> OPTIONS =
       List.of("retentionEnabled", "retentionSeconds", "maxWaitTimeSeconds", "ttl");
 
@@ -47,7 +47,7 @@ public final class ExpiryForecast {
   private final ColdReader reader;
   private final Queue queue;
   private final boolean mayBeDelayed; // The queue has had a message with a delay of its own.
-  private final long ageMicros; // The new retention; 0 unless it is shorter.
+  private final long ageMicros; // The lower of the two new age limits; 0 unless it is shorter.
   private final Visibility visibility; // The new ttl and queue delay, at the forecast's start.
 
   // The writer and the reader use these in turn.
@@ -70,7 +70,7 @@ public final class ExpiryForecast {
     this.ageMicros =
         ifShorter(RetentionPolicy.of(changed).allSeconds(), queue.retention().allSeconds());
     long ttlMicros = ifShorter(changed.ttl(), queue.options().ttl());
-    this.visibility =
+    this.visibility = // The last argument is windowBuffer, which discards nothing.
         new Visibility(
             commit.timeline(), commit.nowMicros(), ttlMicros, Visibility.delayMicros(changed), 0);
   }
@@ -149,7 +149,10 @@ public final class ExpiryForecast {
     return Math.max(byRetention, visibility.ttlMicros() == 0 ? 0 : visibility.aliveFromMicros());
   }
 
-  /** Whether retention deletes a message by now, or by the time when it is due. */
+  /**
+   * Whether retention deletes a message, even a leased one, by now or by when it is due. {@code
+   * ageFrom} corrects a write time for an overestimated outage; {@code storedSince} is its inverse.
+   */
   private boolean isTooOld(long createdAtMicros, long dueMicros) {
     return ageMicros > 0
         && visibility.timeline().ageFrom(createdAtMicros) + ageMicros
@@ -191,10 +194,12 @@ public final class ExpiryForecast {
     for (var row : stored.deferred(cursor.partition.id, cursor.group.id).byOffsets(some)) {
       // The next delivery. The due time of a leased row is its lease's end, so now stands for it.
       long dueMicros = Math.max(visibility.nowMicros(), row.leased() ? 0 : row.dueAtMicros());
-      long firstDueMicros = // The end of its own delay; once delivered, the first delivery.
+      // The end of its own delay. A delivery overwrites that, so the first delivery approximates
+      // it; 0 if the queue has had no such delays.
+      long firstDueMicros =
           !row.wasDelivered() ? row.dueAtMicros() : mayBeDelayed ? row.firstDeliveredMicros() : 0;
       long ttlStart = Math.max(firstDueMicros, row.createdAtMicros() + visibility.delayMicros());
-      boolean outlivesTtl =
+      boolean outlivesTtl = // Only a pop applies the ttl, and a leased message may need none.
           visibility.ttlMicros() > 0
               && !row.leased()
               && ttlStart + visibility.ttlMicros() < dueMicros;

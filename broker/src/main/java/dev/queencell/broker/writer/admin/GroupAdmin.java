@@ -31,6 +31,10 @@ import java.util.UUID;
  * dead-letters a stuck message. An action that names the offset or lease that the user saw never
  * hits the next message or consumer, even if the request is repeated or late.
  *
+ * <p>{@code Seeks} runs a seek's phases: {@code movePagedOut}, a <em>sweep</em> of the waiting
+ * messages that it ends, steps of {@code move}, {@code restartLap} and {@code backfill}. A seek
+ * goes to a time or to the end, and is a <em>seek back</em> if it moves any cursor back.
+ *
  * <p>A message that has outlived its segment exists only as groups' copies. The {@link Handover}
  * gives it to a group that seeks by time (<em>backfill</em>), or appends it again before its last
  * holder is deleted (<em>requeue</em>). A <em>paged-out</em> partition exists only in the database.
@@ -46,10 +50,10 @@ public record GroupAdmin(
     DeadLetterFiling deadLetters,
     RetentionSchedule retention) {
   /**
-   * Dead-letters a group's next message in a partition, an open one, or any pending one of a group
-   * that gets only the newest (conflates). Up to three reads may come first: of an open message's
-   * state, of its content, and of an SQS dead-letter queue's partition. A call that starts one
-   * returns true, and the resumed command calls this again, with the same {@code lookup}.
+   * Dead-letters a group's next message, an open one, or any pending one of a group that gets only
+   * the newest; any other is {@code NOT_FIRST}. {@code loads}, {@code reads} and {@code
+   * looksUpTarget} return true if they start a read: of an open message's state, its content, or an
+   * SQS dead-letter queue. The resumed command calls this again, with the same {@code lookup}.
    */
   public void deadLetter(
       CursorKey key,
@@ -148,8 +152,9 @@ public record GroupAdmin(
   }
 
   /**
-   * Records a seek, which a queue's paged-out partitions get when they are next read. False while
-   * too many earlier seeks await cleanup. The caller has checked that the plan allows the group.
+   * Records a seek, which a queue's paged-out partitions get when they are next read. The caller
+   * has checked that the plan allows the group, and retries on false: too many records are kept
+   * until the rows that their seeks ended are deleted. A seek to the end replaces all records.
    */
   public boolean movePagedOut(CursorKey key, Seek seek) {
     var queue = directory.find(key.tenant(), key.queue());
@@ -168,7 +173,7 @@ public record GroupAdmin(
     return true;
   }
 
-  /** A seek back moves no cursor forward, except where leases cover ranges of messages (spans). */
+  /** A seek back must drop no work, but a cursor that leases ranges (spans) goes either way. */
   private static boolean neverSkips(Seek seek, Queue queue) {
     return seek.back() && !queue.options().leasesSpans();
   }
@@ -212,8 +217,8 @@ public record GroupAdmin(
         long committed = start.getValue() - 1; // A cursor stands just before its next message.
         PartitionWalk.sought(group, partition, seek); // Tells running backfills.
         if (!seek.back()) {
-          // The seek's earlier sweep has kept waiting messages from leaving memory for a while.
-          // This ends that pause; after a seek back, it runs out by itself.
+          // The sweep has paused the setting aside of delayed messages, which would undo a move
+          // back. So after a seek back, that pause is left to run out.
           group.resumeDeferrals();
         }
         openMessages += cursor == null ? 0 : cursor.openCount();

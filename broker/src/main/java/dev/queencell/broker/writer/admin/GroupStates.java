@@ -26,9 +26,10 @@ import java.util.UUID;
 
 /**
  * Builds immutable snapshots of consumer groups and their backlogs, for other threads. A snapshot
- * lists some cursors, and has totals for the <em>unlisted</em> ones, which include those that are
- * only in the database. A cursor's <em>head</em> is its oldest uncompleted message. A due time is
- * null where only a database read could tell it.
+ * lists some cursors, and has totals for the <em>unlisted</em> ones that are only in the database.
+ * Only one with a {@code Detail} covers all in memory too. A cursor's <em>head</em> is its first
+ * uncompleted message; in an unordered queue it is one that is due, or the next to be, so an open
+ * one may precede it. A due time is null where only a database read could tell it.
  */
 public record GroupStates(
     WriterClock clock,
@@ -47,7 +48,7 @@ public record GroupStates(
   /** Which of a group's cursors in memory a snapshot lists. */
   public enum Detail {
     ALL_CURSORS,
-    /** Only those that {@link LaggingCursors} finds. The group's totals are exact nevertheless. */
+    /** Those with a backlog, but {@link LaggingCursors} bounds the unread. Totals stay exact. */
     BACKLOG
   }
 
@@ -75,7 +76,6 @@ public record GroupStates(
     return steps;
   }
 
-  /** Those of the named groups that exist. */
   public List<GroupState> of(UUID tenant, List<Name> names, Detail detail) {
     var lagging = lagging();
     var states = new ArrayList<GroupState>();
@@ -97,7 +97,6 @@ public record GroupStates(
     return micros == 0 ? Instant.EPOCH : commit.timeline().instant(micros);
   }
 
-  /** A group with some of its cursors. */
   GroupState of(Group group, Collection<GroupCursor> cursors) {
     return snapshot(group, cursors, new QueueTotals(group.queue).unlisted(group));
   }
@@ -106,7 +105,7 @@ public record GroupStates(
   private GroupState withLagging(Group group, LaggingCursors.Found found) {
     int partitions = group.subscribes() ? group.queue.partitions.size() : group.cursorCount();
     boolean consumed = group.cursors().stream().anyMatch(GroupStates::hasConsumed);
-    int others = partitions - found.cursors().size();
+    int others = partitions - found.cursors().size(); // Of these, otherPartitions() have a backlog.
     var pagedOut = new QueueTotals(group.queue).unlisted(group);
     var unlisted = pagedOut.plus(others, found.otherPartitions(), found.otherMessages(), consumed);
     return snapshot(group, found.cursors(), unlisted);
@@ -135,7 +134,6 @@ public record GroupStates(
         cursors.stream().map(this::cursorState).toList());
   }
 
-  /** A group with its cursors in some partitions. */
   public GroupState in(Group group, List<Partition> partitions) {
     var views = partitions.stream().map(one -> cursors.view(group, one)); // Null if not a reader.
     return of(group, views.filter(Objects::nonNull).toList());
@@ -172,7 +170,7 @@ public record GroupStates(
     return cursor.status().wasDelivered() && cursor.passed() + 1 > cursor.openCount();
   }
 
-  /** The oldest open message, if it is not the head or awaits a retry; else null. */
+  /** The open message with the lowest offset, if it is not the head or awaits a retry; or null. */
   private GroupState.Oldest oldest(GroupCursor cursor, CursorStatus.Head head) {
     var oldest = cursor.status().oldestBeside(head);
     return oldest == null
@@ -198,7 +196,7 @@ public record GroupStates(
   private Instant nextDueAt(GroupCursor cursor) {
     var ofNew = cachedDueAt(cursor, cursor.nextWanted());
     long deferredMicros = cursor.status().deferredDueMicros();
-    if (deferredMicros != Long.MAX_VALUE) { // A message that waits only in its row is due.
+    if (deferredMicros != Long.MAX_VALUE) { // Then it is past: a message not in memory is due.
       var ofDeferred = instantOf(deferredMicros);
       return ofNew == null || ofDeferred.isBefore(ofNew) ? ofDeferred : ofNew;
     }

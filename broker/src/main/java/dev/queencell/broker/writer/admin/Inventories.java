@@ -122,7 +122,6 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
         queues);
   }
 
-  /** What a tenant stores beside the messages of its queues. */
   private long bytesBesideQueues(UUID tenant) {
     var sum = tenants.sums(tenant);
     return sum.deadLetterBytes() + sum.traceBytes() + entryBytes(tenant, EntryKey.Kind.values());

@@ -43,7 +43,6 @@ public record HistoryCalls(WriterCalls calls) {
     return calls.onWriter(null, writer -> writer.history.flush());
   }
 
-  /** Each queue of a scope, with its consumers. */
   public List<Activity> activity(Scope scope) {
     return ofEach(
         scope,

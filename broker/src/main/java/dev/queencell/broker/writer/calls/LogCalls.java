@@ -48,22 +48,23 @@ import java.util.stream.Collectors;
  * Gives read-only snapshots of partitions to requests that read messages without consuming them:
  * browsing, and fetching by offset. No call takes a lease, advances a group or creates a queue. A
  * snapshot is returned after the commit, so all that it shows is durable. A <em>paged-out</em>
- * partition exists only in the database; {@link PartitionLists} reads those in pages. A
- * <em>job</em> is a single message that a client looks up. Thread-safe; throws like {@link Engine}.
+ * partition exists only in the database; {@link PartitionLists} reads those in pages, and runs a
+ * {@code Copier} of (parts, queue, page) on the writer thread; without the queue there is no page.
+ * A <em>job</em> is one message, looked up singly. Thread-safe; throws like {@link Engine}.
  */
 public record LogCalls(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(LogCalls.class);
 
   /**
-   * Collects a bounded number of the most recently written partitions that have messages, sorted by
-   * their newest message. The caller's thread and the writer thread use it alternately.
+   * Collects a bounded number of the most recently written partitions that have messages, by the
+   * {@code MessageOrder} (time, partition id, offset) of their ends. Caller and writer take turns.
    */
   private static final class Newest {
     private final int partitionsMax;
     private final Set<Long> ids = new HashSet<>();
     private final TreeMap<MessageOrder, PartitionState> byEnd = new TreeMap<>();
 
-    /** Partitions last written before this may be missing. It rises with each one that is cut. */
+    /** Omitted partitions end before this, so a caller lists only the messages from here on. */
     private MessageOrder horizon = MessageOrder.FIRST;
 
     Newest(int partitionsMax) {
@@ -126,15 +127,14 @@ public record LogCalls(WriterCalls calls) {
       if (name == null) {
         newest.addPagedOut(lists);
       } else {
-        var filter = new PartitionFilter(name, /* limit= */ 0);
-        var _ = lists.of(filter, null, (_, _, page) -> newest.addAll(page)).toList(); // Adds it.
+        var filter = new PartitionFilter(name, /* limit= */ 0); // A name needs no limit or group.
+        var _ = lists.of(filter, null, (_, _, page) -> newest.addAll(page)).toList(); // Runs it.
       }
     }
     var listed = List.copyOf(newest.byEnd.descendingMap().values());
     return new PartitionState.Listing(listed, found.mode, newest.horizon);
   }
 
-  /** The queues of a scope from a name on, by name. */
   public List<StoredQueue> storedQueues(Scope scope, String firstName) {
     return calls
         .onQueues(scope.tenant(), (_, queue) -> queue.isIn(scope) ? stored(queue) : null)
@@ -153,7 +153,6 @@ public record LogCalls(WriterCalls calls) {
         PagedQueue.of(queue).purgedEpoch()); // Tells which rows a purge has emptied.
   }
 
-  /** Those of some partitions that exist. */
   public List<PartitionState> states(UUID tenant, List<PartitionId> ids) {
     return ofEach(tenant, ids, (_, found) -> stateOf(found));
   }
@@ -177,7 +176,7 @@ public record LogCalls(WriterCalls calls) {
       QueueDirectory directory, Scope scope, String name, int partitionsMax) {
     var newest = new Newest(partitionsMax);
     var pagedQueues = new ArrayList<String>();
-    var groups = new HashSet<String>(); // Their names tell if default or named groups read.
+    var groups = new HashSet<String>(); // The mode reports if pops name a group, or none, or both.
     for (var queue : directory.queuesOf(scope.tenant())) {
       if (queue.isIn(scope)) {
         groups.addAll(queue.groups.keySet());
@@ -325,9 +324,9 @@ public record LogCalls(WriterCalls calls) {
   }
 
   /**
-   * Stores and returns a time at or before which no further message will be written: one
-   * microsecond below the {@linkplain Timeline#ascendingMicros ascending time} of the open commit.
-   * Every later owner starts its clock above the stored time, whatever its wall clock says.
+   * Returns an {@linkplain Timeline#ascendingMicros ascending time} at or before which no further
+   * message will be written, so a client can resume {@code writtenSince} there. Stores the open
+   * commit's broker time, above which every later owner starts, whatever its wall clock says.
    */
   public long safeTimeMicros(UUID tenant) {
     return calls.onWriter(

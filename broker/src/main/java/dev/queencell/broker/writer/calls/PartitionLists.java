@@ -122,10 +122,7 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
     return group == null ? partition.pending() : partition.pendingFor(group);
   }
 
-  /**
-   * Largest backlog first. Of equal backlogs the earliest write comes first; without a backlog, the
-   * latest.
-   */
+  /** Largest backlog first; then the earliest write, or without a backlog the latest. */
   private static Comparator<Partition> busiestFirst(Group group) {
     ToLongFunction<Partition> backlog = one -> backlog(one, group);
     return Comparator.comparingLong(backlog)
@@ -135,7 +132,6 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
         .thenComparing(one -> one.name, Position::compareNames);
   }
 
-  /** All pages after a position, with their cursors. */
   public <T> Stream<T> pages(Order order, Position after, Copier<T> copier) {
     return pagesFrom(after, from -> page(order, from, PAGE_MAX, /* withCursors= */ true, copier));
   }

@@ -145,7 +145,6 @@ public final class RetentionCalls {
     WriterCalls.joined(TransactionCalls.start(term, null, TransactionParticipant.removing(read)));
   }
 
-  /** Takes deleted traces out of their tenant's stored bytes. */
   public void tracesDeleted(UUID tenant, long bytes) {
     term.tenants.addTraceBytes(tenant, -bytes);
   }

@@ -29,12 +29,15 @@ import java.util.stream.Stream;
  * Moves a consumer group's cursors to a point in time, for {@link GroupCalls#seek}, in commits of
  * bounded size. Thread-safe; throws like {@link Engine}.
  *
- * <p>A <em>survey</em> first finds each cursor's new start. If any cursor would go back, it is a
- * <em>seek back</em>, which completes no leased or waiting message. Partitions that exist only in
- * the database (<em>paged out</em>) get the seek as one record in their queue. For the others, a
- * <em>sweep</em> deletes the <em>deferred</em> messages (waiting in rows of their own) that the
- * seek ends, and the cursors move. Last, a <em>backfill</em> adds the messages that survive only as
- * other groups' copies.
+ * <p>A <em>survey</em> first finds each cursor's new start. Messages from there on come anew.
+ * Leased or waiting ones before it are completed, except that a job scheduled for after the time
+ * stays if no new message is skipped. If any cursor would go back, it is a <em>seek back</em>: the
+ * user wants work repeated, so all of them stay, in every partition.
+ *
+ * <p>Partitions that exist only in the database (<em>paged out</em>) get the seek as one record in
+ * their queue. For the others, a <em>sweep</em> deletes the <em>deferred</em> messages (waiting in
+ * rows of their own) that the seek ends, and the cursors move. Last, a <em>backfill</em> adds the
+ * messages that survive only as other groups' copies.
  */
 public record Seeks(WriterCalls calls) {
   /** A seek over more partitions, or over many open messages, is several commits. */
@@ -58,7 +61,7 @@ public record Seeks(WriterCalls calls) {
     if (survey.pagedOut == 0) {
       return move(key, survey.queueId, starts, seek, groupsMax);
     }
-    // Partitions may have come or left since the survey.
+    // Partitions may have come or left since the survey. One seek keeps one direction.
     var rest = movePagedOut(key, seek, groupsMax, wait);
     int moved = move(key, rest.queueId, starts(rest.moves, offsets), seek, groupsMax);
     wait.untilCounted(key.queue()); // The paged-out backlog may need a recount.
@@ -162,8 +165,8 @@ public record Seeks(WriterCalls calls) {
       moved += step.found();
     }
     if (seek.isByTime()) {
-      // Messages that await redelivery, and have left memory since the first sweep, have escaped
-      // both it and the move. A null seek and an end of 0 sweep only those.
+      // Redeliveries that have left memory since the first sweep have escaped it and the move. The
+      // null selects their cursors; with an end of 0, a sweep applies the seek to them alone.
       toSweep = queue -> DeferredSweep.cursorsToSweep(queue, key.group(), committed, null);
       var _ = sweepDeferred(tenant, key.queue(), toSweep, seek, 0);
       backfill(key, seek.sinceMicros());
@@ -171,7 +174,7 @@ public record Seeks(WriterCalls calls) {
     return moved;
   }
 
-  /** For a seek by time, the cursors to sweep in partitions paged out since its survey. */
+  /** The cursors paged out since the survey. A seek to the end needs none: its move ends all. */
   private static Stream<SweptCursor> pagedOutSince(
       Queue queue, String group, Map<Long, Long> starts, Seek seek) {
     if (!seek.isByTime() || !queue.pagedOut().hasDeferred()) {
@@ -222,8 +225,9 @@ public record Seeks(WriterCalls calls) {
   private record Move(long partition, long passed, long start, boolean needsRead) {}
 
   /**
-   * The partitions that a seek affects: a move for each in memory, and a count of the others. A
-   * search of those for the seek's direction may omit {@code skipped}; null if none is needed.
+   * The partitions that a seek affects: a move for each in memory, and a count of the others. The
+   * search of those for the seek's direction (by last write) omits what the filter {@code skipped}
+   * selects: where the last seek has left all since the time unread. It is null for no search.
    */
   private record Survey(long queueId, List<Move> moves, int pagedOut, PagedRows.Summable skipped) {}
 

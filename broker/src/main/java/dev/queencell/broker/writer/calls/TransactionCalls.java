@@ -31,8 +31,9 @@ import java.util.stream.Collectors;
 
 /**
  * Submits transactions to the writer, each as one {@link TransactionCommand}, and decides which
- * lease each of their acknowledgements must hold. A <em>participant</em> adds other changes, such
- * as of key-value pairs or timers, and may refuse the whole. Thread-safe.
+ * lease an acknowledgement needs if it names none. A <em>participant</em> adds other changes, such
+ * as of timers, and may refuse the whole. {@code RepeatedPushes} finds what an earlier attempt of a
+ * request has pushed, so that the proxy's retry is not applied twice. Thread-safe.
  */
 public record TransactionCalls(WriterCalls calls) {
 
@@ -54,6 +55,7 @@ public record TransactionCalls(WriterCalls calls) {
         .thenApply(outcome -> counted(request, outcome, calls.terms.counters));
   }
 
+  /** Runs a dead letter's replay in one term, and waits for it; tracks no retries. */
   static Outcome execute(Request request, TransactionParticipant participant, Term term) {
     var outcome = WriterCalls.joined(post(request, List.of(participant), term, null));
     return counted(request, outcome, term.counters);
@@ -153,8 +155,9 @@ public record TransactionCalls(WriterCalls calls) {
         acks.computeIfAbsent(key, none -> new LinkedHashMap<>()).put(i, item);
       }
     }
-    // The rule for acknowledgements without a lease id. If the request requires leases, they need
-    // one that it names anywhere. Else, if it names any, they stay within the cursor's live lease.
+    // The rule for acknowledgements without a lease id (hence the null). If the request requires
+    // leases, their message must be under one that the request names anywhere (accepted). Else, if
+    // it names any, they can't go beyond the range that the cursor has leased now (holderCounts).
     var named = new HashSet<>(request.requiredLeases());
     var all = acks.values().stream().flatMap(items -> items.values().stream()).toList();
     var leaseIds = all.stream().map(AckItem::leaseId);

@@ -83,12 +83,10 @@ public final class BrokerTime {
     return microsAt(clock.nanoTime());
   }
 
-  /** The broker time at a reading of the monotonic clock. */
   public long microsAt(long nanoTime) {
     return row.baseMicros() + (nanoTime - row.baseNanos()) / 1_000;
   }
 
-  /** The reading of the monotonic clock at a broker time. */
   public long nanosAt(long micros) {
     return row.baseNanos() + (micros - row.baseMicros()) * 1_000;
   }

@@ -65,7 +65,6 @@ public final class Checkpoints {
     return !rolledForward.isEmpty() || cursorWrites.isRestoring(); // partitions, or the log
   }
 
-  /** Adds the next of those rows to the open commit. */
   void addRolledForward() {
     for (int i = 0; i < CHECKPOINT_ROWS_MAX && !rolledForward.isEmpty(); i++) {
       var row = rolledForward.pollFirstEntry();
@@ -108,7 +107,6 @@ public final class Checkpoints {
         : WAIT_NANOS_MAX;
   }
 
-  /** Makes the term's last checkpoint due. */
   void beginLast(long nanoTime) {
     stopping = true;
     nextCheckpointNanos = nanoTime;

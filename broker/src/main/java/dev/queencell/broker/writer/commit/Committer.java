@@ -22,7 +22,10 @@ public record Committer(
     BetweenCommits between,
     Consumer<Runnable> responding) {
 
-  /** Commits some of the rows that the last term left lagging, before any command is decided. */
+  /**
+   * Commits the next batch of rows that the last term left lagging, as recomputed (rolled forward)
+   * from its segments and log. All precede the first command, since a tenant's load reads them.
+   */
   public void writeRolledForward() throws SQLException {
     long now = clock.nanoTime();
     commit.stamp(clock, now);
@@ -51,15 +54,15 @@ public record Committer(
     if (!rows.isEmpty()) {
       clock.addRow(rows); // the state of the clock, if it has changed
       stage.send(new Closed(rows, carried, commit.messagesAppended()), overlaps);
-      if (!stage.isOverlapping()) {
-        stage.await(); // writes it on this thread
+      if (!stage.isOverlapping()) { // no overlap is wanted, or the stage has no thread for it
+        stage.await(); // writes it on this thread, since send has only made it pending
       }
       commit.begin(); // opens the next one
       // Messages that are appended next go to a new segment, which needs a later time.
       commit.stamp(clock, clock.nanoTime());
     }
     try {
-      between.run(rows);
+      between.run(rows); // trims caches and starts reads; the rows may still be in flight
     } finally { // The commit's outcome alone decides the responses.
       if (!carried.isEmpty()) {
         stage.whenDurable(() -> responding.accept(() -> carried.forEach(Command::respond)));
@@ -67,7 +70,6 @@ public record Committer(
     }
   }
 
-  /** Writes the term's last commit, with a checkpoint. */
   public void flushLast(long nanoTime) throws SQLException {
     checkpoints.beginLast(nanoTime);
     flush(nanoTime, /* overlaps= */ false);

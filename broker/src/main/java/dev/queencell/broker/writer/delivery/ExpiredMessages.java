@@ -6,13 +6,14 @@ import dev.queencell.broker.writer.queue.GroupCursor;
 /**
  * Skips the messages that have been due for longer than their queue's {@code ttl}, when a pop
  * reaches them. They count as completed for the group, durably, so that raising the option later
- * brings none of them back.
+ * brings none of them back. The <em>head</em> is the next message that a pop would get as new; a
+ * <em>visibility</em> tells which messages are due or expired at one moment.
  */
 public record ExpiredMessages(GroupCursor cursor, Basket basket, ColdReader reader) {
 
   /**
-   * Completes the expired messages at a cursor's head; may start a read. Call this only if the pop
-   * goes on to the cursor's next new message, or the result would depend on what is cached.
+   * Completes the expired messages at a cursor's head; may start a read. A pop that redeliveries
+   * fill, or that still waits to read them, must not call this: the cache would decide the result.
    */
   public void skip() {
     if (cursor.options().ttl() <= 0) {

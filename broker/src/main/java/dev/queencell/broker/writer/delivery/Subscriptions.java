@@ -25,6 +25,10 @@ import java.util.function.BooleanSupplier;
  * end. Fourth, a <em>backfill</em> adds messages of which only other groups have copies. While the
  * last two steps wait for reads or commits, the group {@code isSeeding}, and gets nothing.
  *
+ * <p>From the second step on, {@code toRow()} says <em>seeded</em>. After a crash, an unseeded row
+ * resumes at the second step, and without a row the next pop begins at the first. Partitions that
+ * are not in memory get the start when they are next read, from a record that the second step adds.
+ *
  * <p>A queue's only group <em>inherits</em> the waiting jobs that a deleted last group has left
  * (<em>orphaned</em>): with the start "new", it begins at that deletion.
  */
@@ -39,7 +43,6 @@ public record Subscriptions(
   /** The end of the year 9999. */
   private static final long SECONDS_MAX = 253_402_300_799L;
 
-  /** Subscribes a group as a pop asks, unless it has subscribed. */
   public void register(Group group, PopRequest request) {
     seedOnce(group, () -> fixStart(group, request));
   }
@@ -81,7 +84,8 @@ public record Subscriptions(
     } else {
       placeSince(group, toBackfill);
     }
-    // Otherwise a load would count idle partitions with this new backlog against the plan's cap.
+    // Marks unused partitions as idle in their rows. Otherwise the tenant's next load would take
+    // their new backlog for work, and count them against its plan's cap on partitions.
     group.queue.activity.storeAllIdleWithBacklog();
   }
 
@@ -174,7 +178,7 @@ public record Subscriptions(
     }
   }
 
-  /** Ends a seeding. Only this stores the group as seeded. */
+  /** Ends a seeding that had to wait, and stores the group as seeded. */
   private void endSeeding(Group group) {
     if (group.endSeeding()) {
       group.queue.size.readersChanged(); // The backlog for maxSize must be counted anew.
@@ -189,7 +193,7 @@ public record Subscriptions(
     }
   }
 
-  /** Retention keeps all messages during a seeding, and looks again when a cursor changes. */
+  /** Retention keeps all messages during a seeding, and looks again at a cursor that is stored. */
   private void resumeRetention(Group group) {
     group.queue.reconsiderCompleted(); // For the partitions that are not in memory.
     var waiting =
@@ -201,12 +205,14 @@ public record Subscriptions(
   }
 
   private static void write(GroupCursor placed) {
-    // Without a row, a subscriber starts at the beginning, and any other group is placed anew.
+    // Without a row, a subscriber starts at the beginning, where it has completed nothing that
+    // retention could delete. Any other group would be placed anew.
     boolean needsRow =
         placed.committed() >= placed.partition.firstOffset() || !placed.group.subscribes();
     if (needsRow && !placed.gone()) {
       if (placed.group.subscribes()) {
-        placed.partition.withoutUse(placed::markDirty); // Does not postpone its cleanup.
+        // This must not postpone the removal of an empty partition that is unused.
+        placed.partition.withoutUse(placed::markDirty);
       } else {
         placed.markDirty();
       }
@@ -219,10 +225,11 @@ public record Subscriptions(
     group.beginSeeding();
     boolean hasLeftMemory = !group.queue.hasStayedWhole(); // Some partition, at any time.
     if (group.inherits() || !toBackfill.isEmpty() || hasLeftMemory) {
-      // Loading a partition may store its cursor, which a crash must not leave without a backfill.
+      // Loading a partition may store its cursor; after a crash, only this row says that it has had
+      // no backfill. It also keeps the start, on which an heir and partitions not in memory rely.
       commit.rows().groups.add(group.toRow(/* isSeeded= */ false));
     }
-    var _ = addCursorsAtEnds(group); // The callback finds them again, as isUnplaced().
+    var _ = addCursorsAtEnds(group); // The callback finds them as unplaced: still unwritten.
     long sinceMicros = group.subscribedFromMicros();
     var ids = group.queue.partitionsById.keySet().stream().mapToLong(Long::longValue).toArray();
     reader.read(
@@ -256,7 +263,7 @@ public record Subscriptions(
         && cursor.group.isSeeding()
         && !(cursor.status().wasDelivered() || cursor.inReady() || cursor.fetching())
         && !cursor.suspension().isOn()
-        && !Cursors.needsCursorsAtOnce(cursor.group);
+        && !Cursors.needsCursorsAtOnce(cursor.group); // To set delayed jobs aside, or for SQS FIFO.
   }
 
   /**

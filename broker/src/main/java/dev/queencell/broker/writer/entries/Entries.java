@@ -184,7 +184,6 @@ public final class Entries {
     }
   }
 
-  /** A number that no version so far exceeds. */
   public long highestVersion() {
     return Math.max(version, commit.nowMicros() + versionLead);
   }

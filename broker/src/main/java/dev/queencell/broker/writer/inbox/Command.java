@@ -28,7 +28,6 @@ public abstract class Command {
   /** A token of the term that has read its partitions, so that it does so once; null before. */
   private Object lookedUpIn;
 
-  /** When the command entered the inbox. */
   long arrivedNanos;
 
   /** When the writer took the command from the inbox. */
@@ -90,7 +89,6 @@ public abstract class Command {
     awaitedTimersAtMicros = Math.min(awaitedTimersAtMicros, nowMicros);
   }
 
-  /** Whether the disk is too full for what the command would store. */
   public boolean lacksCapacity(Disk disk) {
     return false;
   }

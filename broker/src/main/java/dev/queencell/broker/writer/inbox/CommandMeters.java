@@ -38,7 +38,6 @@ public final class CommandMeters {
     byKind.get(command.kind).arrived.increment();
   }
 
-  /** Counts a command that the writer has taken from the inbox. */
   void admitted(Command command, int batchRounds, long nanoTime) {
     command.admittedNanos = nanoTime;
     command.batchRounds = batchRounds;

@@ -33,7 +33,6 @@ import java.util.function.Predicate;
  * admitting request bodies under one byte budget.
  */
 public final class Inbox {
-  /** The bounds of one tenant's turn. */
   private static final int TURN_COMMANDS = 64;
 
   private static final long TURN_BYTES = 256 * 1024;
@@ -397,7 +396,6 @@ public final class Inbox {
     }
   }
 
-  /** Ends the writer's wait without a command. */
   public void wake() {
     try (var _ = locked()) {
       woken = true;

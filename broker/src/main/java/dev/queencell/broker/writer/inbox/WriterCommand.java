@@ -42,7 +42,6 @@ public abstract class WriterCommand<T> extends Command {
     return processor != null; // begun, and neither finished nor abandoned
   }
 
-  /** Processes the waiting command again from its start. */
   public final void resume() {
     processor.resume(this);
   }

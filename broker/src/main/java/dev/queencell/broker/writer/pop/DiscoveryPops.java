@@ -94,11 +94,10 @@ public final class DiscoveryPops {
     }
   }
 
-  /** What one try of a pop has found among its queues. */
   private static final class Findings {
     final List<Group> candidates = new ArrayList<>(); // Those that may have messages.
 
-    /** The groups that can offer nothing yet, because they are seeding or at the open limit. */
+    /** The groups that are seeding or at the open limit, or were in an earlier round. */
     final List<Group> skipped = new ArrayList<>(0);
 
     final List<Queue> offering = new ArrayList<>(); // The queues that added messages.
@@ -165,7 +164,6 @@ public final class DiscoveryPops {
     return waited;
   }
 
-  /** Marks all discovery pops of a tenant for the next match. */
   public void touch(UUID tenant) {
     mark(tenant, changes -> changes.everything = true);
   }
@@ -221,16 +219,17 @@ public final class DiscoveryPops {
     // Whether a group is left out only because an earlier round has skipped it.
     boolean mayTrySkipped = found.skipped.stream().anyMatch(group -> !group.isSeeding());
     collect(found, claims, parked);
-    if (server.serve(claims)) {
+    if (server.serve(claims)) { // If false, it has undone take(), and ended finished reads.
       found.offering.forEach(queue -> queue.servedAs(++lastServingNumber));
     } else if (pop.reads.haveBegun()) { // It waits for reads, and its next try skips the same.
       pop.reads.skipped = found.skipped;
     } else if (mayTrySkipped) {
-      // The reads have brought nothing, so the pop tries the skipped groups after all. Their end
-      // has emptied reads.skipped, so this recurs only once.
+      // The reads have brought nothing, so the pop tries the skipped groups after all. Ending them,
+      // server.serve has emptied reads.skipped, so this recurs only once.
       serve(pop, parked, server, nanoTime);
       return;
     }
+    // Both ignore a served pop. An empty response during a search would claim that nothing is due.
     if (found.awaitsReads
         && found.candidates.stream()
             .anyMatch(one -> parked.hasSearchedTooLong(pop, one, nanoTime))) {
@@ -251,13 +250,13 @@ public final class DiscoveryPops {
         pop.asks(group); // Notes the flags that the response reports.
         found.awaitsReads |= group.rotation.isSearching() || group.fetching() > 0;
         // While the pop may go on reading, a group that had nothing to offer when its reads began
-        // stays skipped. So it gets the same messages as if they had all been in memory.
+        // stays skipped. Else it could displace what was read, and results would depend on caching.
         if (group.isSeeding() || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
           found.skipped.add(group);
         } else if (group.rotation.size() > 0
             || group.cursorsAtOpenLimit() > 0
             || group.rotation.hasMore()
-            || !queue.hasStayedWhole()) { // Partitions have left memory, so a search may find some.
+            || !queue.hasStayedWhole()) { // A delayed backlog outside memory may be due by now.
           found.candidates.add(group);
         }
       }
@@ -278,7 +277,7 @@ public final class DiscoveryPops {
     var pop = claims.pop;
     for (var group : found.candidates) {
       var rotation = group.rotation;
-      if (parked.waitsForRotation(pop, group)) {
+      if (parked.waitsForRotation(pop, group)) { // Unlike waitsForSearch, it lines cursors up.
         found.awaitsReads = true;
         return;
       }
@@ -290,7 +289,7 @@ public final class DiscoveryPops {
       found.awaitsReads |= group.fetching() > 0; // The number of its cursors that are being read.
       if (rotation.size() == 0 && rotation.search()) { // True if more have lined up, or may.
         found.awaitsReads = true;
-        // What the search finds, now or later, comes first, while the pop may wait another round.
+        // What the search finds comes first, if the pop may wait; it marks the group for a new try.
         if (parked.waitsForSearch(pop, group) || (rotation.size() > 0 && pop.reads.mayGoOn())) {
           return;
         }

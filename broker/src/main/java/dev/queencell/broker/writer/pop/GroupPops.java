@@ -23,7 +23,6 @@ public final class GroupPops implements Group.Consumers {
   /** Pops on one partition, by its name. */
   final Map<String, SequencedSet<PopCommand>> byName = new HashMap<>();
 
-  /** The short polls among {@code byName}. */
   final Map<String, Set<PopCommand>> shortPollsByName = new HashMap<>();
 
   /** The partitions whose pops by name the next match must try. */

@@ -191,7 +191,6 @@ public final class ParkedPops {
     group.consumers.touch(/* partition= */ null);
   }
 
-  /** Ends some of a group's pops, and leaves the others. */
   public void endEmpty(Group group, Predicate<PopRequest> ends) {
     endEmpty(GroupPops.of(group).waiting().stream().filter(pop -> ends.test(pop.request)).toList());
   }

@@ -13,7 +13,9 @@ import java.util.Map;
 
 /**
  * Fills the {@link Basket} of one try of a pop: chooses how many of a group's partitions to try,
- * and asks each for an offer, while the tenant has memory for the response.
+ * and asks each for an offer, while the tenant has memory for the response. That is the basket's
+ * <em>allowance</em>, the tenant's part of the heap (budget) for responses; at 0 the pop lacks
+ * <em>capacity</em>. Fetched segments are charged already, so they raise it, up to a ceiling.
  */
 final class PopClaims {
   /** A response ends with the message that exceeds this, or its tenant's allowance. */
@@ -27,7 +29,7 @@ final class PopClaims {
 
   private final Map<Group, Integer> widths = new HashMap<>(0); // The same by group, for PopReads.
 
-  /** How much of the heap for responses other tenants hold, which bounds this response. */
+  /** How much of that heap other tenants hold, which sets the ceiling {@code popBytesMax}. */
   private final Pressure pressure;
 
   private boolean lacksCapacity; // Messages were left for lack of response memory.
@@ -88,7 +90,7 @@ final class PopClaims {
     return isShadow() ? sent : width;
   }
 
-  /** Asks one partition for an offer. */
+  /** Asks for an offer. A held cursor (leased, fetching, paused) lines up again once it is free. */
   void claim(GroupCursor cursor) {
     if (basket.isClosed() || cursor.isHeld() || waitsForCapacity(cursor)) {
       return;
@@ -111,6 +113,7 @@ final class PopClaims {
     if (!reading.isEmpty()) {
       pop.reads.addRound(reading, widths, nowMicros);
     }
+    // While others overdraw the heap, a basket has one message. A large one waits until they stop.
     pop.metLargeMessage = pressure == Pressure.OVERDRAWN && basket.bytes() > pressure.popBytesMax();
     lacksCapacity |= pop.metLargeMessage;
     if (offers.isEmpty() || pop.metLargeMessage || (basket.mayWaitForReads && !reading.isEmpty())) {

@@ -213,7 +213,6 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
     limited = true;
   }
 
-  /** The response without messages. */
   PopResult nothing() {
     if (limited) {
       return PopResult.LIMITED;
@@ -223,7 +222,6 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
         : new PopResult(null, List.of(), policy, 0, 0);
   }
 
-  /** The most partitions that the pop can take. */
   int widthMax() {
     var batch = request.batch();
     boolean isBound = batch.width() != PopRequest.Width.AUTOPILOT && batch.partitions() > 0;

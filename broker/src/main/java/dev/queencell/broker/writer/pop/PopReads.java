@@ -74,7 +74,6 @@ final class PopReads implements Rotation.Reads {
     return haveBegun() && !hadLastCall && newestRound.stream().anyMatch(one -> one.fetching());
   }
 
-  /** Whether the pop has had reads, and all of them have returned. */
   boolean haveEnded() {
     return haveBegun() && cursors.stream().noneMatch(cursor -> cursor.fetching());
   }

@@ -43,7 +43,6 @@ public record Appends(
     return encryption.refusal(queue.options());
   }
 
-  /** Whether a queue has reached its {@code maxSize}. */
   public boolean isFull(Queue queue) {
     return !queue.size.hasCapacity(queue.options().maxSize(), clock::nanoTime);
   }
@@ -99,7 +98,6 @@ public record Appends(
     partition.appended(commit);
   }
 
-  /** Counts one request's messages in a queue's history. */
   public void count(Queue queue, int messages) {
     history.pushed(queue, messages);
   }

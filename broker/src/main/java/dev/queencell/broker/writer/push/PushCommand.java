@@ -84,7 +84,6 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     }
   }
 
-  /** The bytes that a message adds to a command's {@link #bytes}. */
   public static long bytesOf(PushItem item) {
     return (long) item.contentBytes() + ITEM_OVERHEAD_BYTES;
   }

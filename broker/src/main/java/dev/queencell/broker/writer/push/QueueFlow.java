@@ -8,11 +8,12 @@ import java.util.Map;
  * Computes the rate limit that {@link Overload} applies to one queue's producers, from the messages
  * that are appended and those that each consumer group takes.
  *
- * <p>A group <em>falls behind</em> when its pops are late and its backlog has grown since they
+ * <p>A pop is <em>late</em> if its first message has long been due. A <em>saturated</em> broker
+ * lacks CPU or writer time. A group <em>falls behind</em> when its backlog has grown since its pops
  * became late. A group that drains an old backlog is late, but does not fall behind. While a group
  * falls behind in a saturated broker, the limit follows the group's delivery rate, and keeps a
- * short backlog: that fills the pops' batches, and leaves no CPU idle. At all other times the limit
- * rises, so consumers that are slow by themselves throttle no producer.
+ * short backlog: that fills the pops' batches, and leaves no CPU idle. Otherwise the limit rises,
+ * so consumers that are slow by themselves throttle no producer.
  */
 final class QueueFlow {
   /** The growth of a backlog that counts, in seconds of the group's deliveries and in messages. */
@@ -20,7 +21,7 @@ final class QueueFlow {
 
   private static final int GROWTH_MESSAGES_MIN = 100;
 
-  /** A group without a pop for so long is paused or gone, and no producer waits for it. */
+  /** A group without a late pop for so long has caught up or stopped; no producer waits for it. */
   private static final long INACTIVE_NANOS = 2_000_000_000L;
 
   /** The time in which the rate corrects a backlog that is too long or too short. */
@@ -34,7 +35,6 @@ final class QueueFlow {
 
   private static final double RISE_FACTOR = 1.25;
 
-  /** No queue is slowed below this. */
   private static final double MESSAGES_PER_SECOND_MIN = 50;
 
   /** After this many reviews in a row without saturation, the rate rises faster. */

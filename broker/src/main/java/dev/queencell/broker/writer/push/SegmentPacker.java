@@ -23,7 +23,6 @@ public final class SegmentPacker implements AutoCloseable {
     codecs = Stream.generate(SegmentCodec::new).limit(Math.min(processors, THREADS_MAX)).toList();
   }
 
-  /** The stored form of each segment, in their order. */
   public SegmentCodec.Packed[] pack(Segment[] segments) {
     long bytes = 0;
     for (var segment : segments) {

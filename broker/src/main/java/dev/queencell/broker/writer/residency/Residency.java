@@ -115,7 +115,6 @@ public final class Residency {
   /** The large tenants that are wanted or due; oldest first. */
   private final Set<UUID> large = new LinkedHashSet<>();
 
-  /** The wakeups that make unloaded tenants due. */
   private final Map<UUID, Wakeups.Wakeup<Runnable>> wakes = new HashMap<>();
 
   /** The tenants whose load has failed, and which therefore share none with others. */
@@ -146,7 +145,6 @@ public final class Residency {
     }
   }
 
-  /** The rows of a load, or else why they could not be read. */
   private record Read(TenantRows rows, Exception failure) {}
 
   public Residency(
@@ -389,7 +387,6 @@ public final class Residency {
     return false;
   }
 
-  /** Serves a tenant again that could not be drained. */
   void cancelDrain(UUID tenant) {
     tenants.become(tenant, State.LOADED, null);
     inbox.resume(tenant);

@@ -33,7 +33,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * <p>A partition goes through {@link #watch}, {@link #take}, {@link #expire} and {@link #swept},
  * and is then watched again. If old segments stay for a slow group, it <em>waits</em> until that
  * group completes a message. An empty one goes through {@link #unused} to {@link #removeUnused}.
- * Only the writer decides what goes, and the new first offset is durable before any row goes.
+ * Its {@code Appointment} is scheduled, taken or neither, and has a flag for waiting. {@code clear}
+ * makes it neither, and keeps the flag; {@code cancel()} only takes it out of {@code due}. Only the
+ * writer decides what goes, and the new first offset is durable before any row goes.
  */
 public final class RetentionSchedule {
   private static final long MICROS = 1_000_000L;
@@ -269,7 +271,6 @@ public final class RetentionSchedule {
     publishNext();
   }
 
-  /** Whether retention's thread works on a partition's segments. */
   public static boolean isTaken(Partition partition) {
     return Appointment.of(partition) == Appointment.TAKEN;
   }
@@ -318,9 +319,9 @@ public final class RetentionSchedule {
     }
     long below = Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
-      // A group's deletion requeues only messages outside the segments that it found, so those must
-      // stay, also for the next group, which inherits its jobs. While a new group's start is being
-      // read (seeding), its cursor stands at the end, and says nothing.
+      // A group's deletion appends again only those waiting jobs that have no segment. The others
+      // would be lost with their segments, until the next group has taken them over (inherited).
+      // While a new group's start is being read (seeding), its cursor at the end says nothing.
       var group = cursor.group;
       boolean needsAll = group.isBeingDeleted() || group.isInheriting() || group.isSeeding();
       below = Math.min(below, needsAll ? 0 : cursor.committed() + 1);
@@ -364,7 +365,7 @@ public final class RetentionSchedule {
     return dead;
   }
 
-  /** The rule by which a segment goes, as the counter that records it; null if it stays. */
+  /** The counter of the rule by which a segment goes, or null. The first two make allSeconds. */
   private QueueCount rule(RetentionPolicy policy, Head head, long completedBelow, long now) {
     long createdAt = head.createdAtMicros();
     if (isOlder(createdAt, policy.ageSeconds(), now)) { // The option retentionSeconds.

@@ -9,5 +9,8 @@
  * queue: one with more partitions than its plan includes. A consumer group's position in a
  * partition is its <em>cursor</em>. A group subscribes to all partitions, or reads single ones
  * <em>by name</em>. <em>Broker time</em> is a clock that never jumps.
+ *
+ * <p>A queue from release 0.7 gets a <em>grace</em>, which is pending until its first load and then
+ * runs for 30 days. It keeps old completed messages for groups that read by name without a cursor.
  */
 package dev.queencell.broker.writer.retention;

@@ -12,8 +12,8 @@ import java.util.List;
  * The database read for a conflating pop, which delivers only a partition's newest due message. It
  * searches segments backwards, from below the offset {@code before} down to {@code head}. The query
  * skips those that the queue's delay hides; the loop passes at most {@code skipsMax} whose messages
- * all have delays of their own. With {@code withHead}, it also reads the head's segment, which the
- * pop needs for {@code ttl} or {@code windowBuffer}.
+ * all have delays of their own. With {@code withHead}, it reads the oldest too: the pop skips those
+ * past the {@code ttl}, and the next starts the wait for a fuller batch ({@code windowBuffer}).
  */
 record NewestRead(
     SegmentReader.Source source,
@@ -22,12 +22,15 @@ record NewestRead(
     Visibility visible,
     int skipsMax,
     boolean withHead) {
-  /** An empty segment, which marks the end of the search for the newest due message. */
+  /** Ends the pop's search, since it is empty and begins at 0. Its write time is irrelevant. */
   static final Segment NONE = new Segment(0, 0, Long.MAX_VALUE, new byte[0]);
 
   private static final int EXPIRED_SEGMENTS_MAX = 256;
 
-  /** Returns the searched segments, newest first, then {@link #NONE}, then those at the head. */
+  /**
+   * Returns segments newest first, then {@link #NONE}, then those at the head. The pop checks each
+   * itself. If none is due, even in a search cut short, it starts over within a second.
+   */
   List<Segment> segments(StoredSegments reader, long bytesMax) throws SQLException {
     var segments = new ArrayList<Segment>();
     long notAfterMicros = visible.nowMicros() - visible.delayMicros(); // Younger ones are hidden.
@@ -47,7 +50,8 @@ record NewestRead(
     }
     long firstHidden = segments.isEmpty() ? head : segments.getFirst().end();
     if (!foundDue && firstHidden < before) {
-      // The first segment that the queue's delay hides shows how long the pop has to wait.
+      // The first segment that the queue's delay hides shows how long the pop has to wait. It needs
+      // no mark: the pop finds it not due, like any other.
       segments.addAll(0, reader.forward(source, firstHidden, firstHidden + 1, 1, bytesMax));
     }
     segments.add(NONE);

@@ -27,7 +27,12 @@ import java.util.Objects;
  * together; it runs again after each read. Only {@code apply} changes the cursor.
  *
  * <p>The lowest item that is not {@code COMPLETED} is the <em>signal</em>. Only messages below it
- * are completed; the lease ends, and the signal's message comes again or is given up.
+ * are completed; the lease ends, and the signal's message comes again or is given up. Failures
+ * ({@code retries}) decide between those; {@code attempts}, the deliveries from the offset {@code
+ * attemptBase}, set the backoff; {@code answered} resets the count of expired leases.
+ *
+ * <p>Parallel transactions may come in any order. One whose message a higher offset has completed
+ * <em>claims</em> it: the first to do so may commit its other changes, and a second is a duplicate.
  */
 final class SpanAcks implements Acks {
   private final SpanCursor cursor;
@@ -46,7 +51,7 @@ final class SpanAcks implements Acks {
   private final DeadLetterFiling.Lookup poison = new DeadLetterFiling.Lookup();
 
   // Of the latest decision. A negative offset is a reason of AckRules, such as BELOW_CURSOR.
-  private boolean isLimitedToLease;
+  private boolean isLimitedToLease; // Items beyond the leased range are refused.
   private final long[] offsets;
   private AckRules.Decision decision;
 
@@ -100,7 +105,7 @@ final class SpanAcks implements Acks {
       if (rule == null || !Arrays.stream(keys).allMatch(this::wasCompleted)) {
         return batch.refused(AckOutcome.LEASE_INVALID);
       }
-      // The lease is over, but a transaction may still claim messages that it completed.
+      // The required lease is over, but a transaction may still claim what that lease completed.
       Arrays.fill(offsets, AckRules.BELOW_CURSOR);
       return decide(waiter);
     }
@@ -122,8 +127,8 @@ final class SpanAcks implements Acks {
   }
 
   /**
-   * Whether the retry count restarts, because the first item completes the message that failed
-   * before, and the item that fails now asks for a count of its own ({@code retriesPerMessage}).
+   * Whether the retry count restarts: of items in offset order, the first completes the message
+   * that failed before, and the one failing now wants its own count ({@code retriesPerMessage}).
    */
   private boolean countsAnew() {
     boolean completes = false;
@@ -157,7 +162,8 @@ final class SpanAcks implements Acks {
     if (open >= 0) {
       return open;
     }
-    // -1 searches the completed ones too. An item without a lease may mean a later message instead.
+    // -1 searches the lease's completed part too. An unlimited item may mean a repeat of its id
+    // beyond the lease, so it needs the search.
     if (wasCompleted(key) || (isLimitedToLease && cursor.findLeased(key, -1) >= 0)) {
       return AckRules.BELOW_CURSOR;
     }

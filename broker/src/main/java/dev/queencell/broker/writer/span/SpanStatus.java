@@ -8,7 +8,8 @@ import dev.queencell.broker.writer.queue.CursorTimes;
 
 /**
  * What a {@link SpanCursor} shows to lists and lookups, and when it next changes by itself, which
- * decides if it may leave memory. Both follow from its lease and its suspension.
+ * decides if it may leave memory. Only a lease's expiry is such a change. A suspension blocks new
+ * and repeated messages alike, until a time that the caller must note if it awaits them.
  */
 record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus, CursorTimes {
 
@@ -22,7 +23,8 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
     int attempts = lease != null || cursor.attemptBase == offset ? cursor.attempts : 0;
     var suspension = cursor.suspension();
     long retryInNanos = suspension.awaitsRetry() ? Math.max(0, suspension.wakeup().at - now) : 0;
-    // The zeros are times that only a lease for each message knows; no limit holds a span back.
+    // Only a lease for each message knows the zeros: leasedAtMicros above, and here dueMicros,
+    // sinceMicros and postponedUntilMicros. The false says that no limit holds a span back.
     return new Head(offset, 0, 0, hold, attempts, cursor.headFailures(), retryInNanos, 0, false);
   }
 
@@ -80,7 +82,7 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
 
   @Override
   public boolean hasDue() {
-    return !isDelayed() && !cursor.isWaiting(); // A span "waits" only if nothing is pending.
+    return !isDelayed() && !cursor.isWaiting(); // Here: some are pending, leased or not.
   }
 
   @Override
@@ -90,6 +92,6 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
 
   @Override
   public boolean needsMemory() {
-    return cursor.lease != null || leases.endedNeedMemory(cursor);
+    return cursor.lease != null || leases.endedNeedMemory(cursor); // For late transactions.
   }
 }

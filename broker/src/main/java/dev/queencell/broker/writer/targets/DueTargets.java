@@ -56,7 +56,6 @@ public final class DueTargets implements PopHooks, TenantHooks {
   private final Tenants tenants;
   private final QueueDirectory directory;
 
-  /** Starts the load of a tenant. */
   private final Consumer<UUID> load;
 
   private final ArrayDeque<CompletableFuture<List<Due>>> polls = new ArrayDeque<>();
@@ -176,7 +175,6 @@ public final class DueTargets implements PopHooks, TenantHooks {
     marked.add(queue.key);
   }
 
-  /** Whether {@link #run} has something to review. */
   public boolean hasNews() {
     return !marked.isEmpty();
   }

@@ -9,7 +9,6 @@ import dev.queencell.broker.writer.queue.Queue;
 public final class TargetGroup {
   private TargetGroup() {}
 
-  /** Whether a queue exists, and has this revision of a target. */
   static boolean isCurrent(Queue queue, long revision) {
     var target = queue == null ? null : queue.options().target();
     return target != null && target.revision() == revision;
@@ -62,7 +61,6 @@ public final class TargetGroup {
     return Math.max(slotAt, group.rotation.dueMicros()); // When a partition out of memory is due.
   }
 
-  /** Whether a partition in memory waits for a pop. */
   static boolean hasReady(Queue queue) {
     var group = of(queue);
     return group != null && group.rotation.size() > 0;

@@ -80,7 +80,6 @@ public final class MemoryAccounting {
     return potential.getOrDefault(tenant, 0L);
   }
 
-  /** Adds to a tenant's potential heap; less for a negative number. */
   public void addPotential(UUID tenant, long moreBytes) {
     potential.merge(tenant, moreBytes, (before, more) -> before + more == 0 ? null : before + more);
     newPotentialBytes += Math.max(0, moreBytes);

@@ -250,7 +250,6 @@ public final class Tenants {
     earlier.all().forEach(tenant -> replaceLimits(tenant.id, tenant.limits()));
   }
 
-  /** Adds a tenant's limits to a commit, if they have changed. */
   public void storeLimits(UUID id, Commit rows) {
     var tenant = find(id);
     var named = tenant == null ? null : tenant.namedLimits;

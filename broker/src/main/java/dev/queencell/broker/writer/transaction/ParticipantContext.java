@@ -76,7 +76,6 @@ public final class ParticipantContext {
     return commit.nowMicros();
   }
 
-  /** The commit's time by the wall clock. */
   public long wallMicros() {
     return commit.wallMicros();
   }
