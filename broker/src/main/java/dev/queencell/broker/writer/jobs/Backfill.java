@@ -16,15 +16,14 @@ import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Gives a consumer group that starts or seeks in the past the messages of one partition that it
- * can't read from the log any more: retention has deleted their segments, but other groups (the
- * <em>sources</em>) have not completed them, and keep copies. Each becomes a deferred message of
- * the group's cursor (the <em>target</em>), with no deliveries, throttled and bounded like all
- * {@link DeferredMessages}. Only {@code shared} queues have such copies. A repeated run skips the
- * rows that exist.
+ * Gives a group that starts or seeks in the past a partition's messages that survive only as copies
+ * of other groups (the <em>sources</em>), in a {@code shared} queue. Each becomes a deferred
+ * message of the group's cursor (the <em>target</em>), with no deliveries, throttled and bounded
+ * like all {@link DeferredMessages}. A repeated run skips the rows that exist.
  *
- * <p>A group that {@linkplain Group#isInheriting takes over} from a deleted one also gets the
- * delayed messages in the range that it skips. For those, the backfill first scans the segments.
+ * <p>A group {@code inherits} if it subscribes from the time of the last group's deletion, and
+ * {@linkplain Group#isInheriting is inheriting} until its seeding ends. It skips all older
+ * messages, so the backfill first scans their segments for the jobs that were not due by then.
  *
  * <p>An instance runs as a chain of {@link #step}s, each of which starts one read or pause: first
  * the scan, then one source after another. {@link JobHandover} chooses the partitions.
@@ -54,7 +53,7 @@ final class Backfill {
   private long scanFrom;
 
   /**
-   * @param sinceMicros copies of older messages are left out
+   * @param sinceMicros the group's start; leaves out copies written, and scanned jobs due, before
    * @param skippedUntilMicros messages due earlier are left out: a seek has skipped them meanwhile
    * @param then runs at the end, also when the cursor is gone; gets false at a full quota or disk
    */
@@ -183,7 +182,7 @@ final class Backfill {
   }
 
   private boolean isCancelled() {
-    // A backfill in another partition may have given up the inheritance.
+    // Another partition's waitOrGiveUp() may have moved the subscription, which ends inherits().
     return (isInheritance && !target.group.inherits())
         || target.gone()
         || target.moves() != targetMoves
@@ -215,9 +214,9 @@ final class Backfill {
   }
 
   /**
-   * At a full quota or disk, ends unless storage is about to be freed, since waiting would stop the
-   * group. The subscription then covers only later messages, so a {@link Requeue} does not take the
-   * missing ones for completed.
+   * At a full quota or disk, ends unless storage is about to be freed, since pops wait for a
+   * seeding. The subscription then covers only later messages. Otherwise a {@link Requeue} would
+   * conclude that this group got the missing ones and completed them, and would not save them.
    */
   private void waitOrGiveUp() {
     if (awaitsCapacity()) {

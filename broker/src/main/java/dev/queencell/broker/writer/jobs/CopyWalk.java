@@ -15,10 +15,8 @@ import org.roaringbitmap.longlong.LongIterator;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Iterates over the copies of messages that one consumer group keeps for one partition. A group
- * copies an uncompleted message into that message's database row, so that retention may delete the
- * original. {@link Backfill} reads the copies to give them to another group, and {@link Requeue} to
- * save them before their group is deleted.
+ * Iterates over the copies that one cursor keeps. {@link Backfill} gives them to another group, and
+ * {@link Requeue} saves them before their group is deleted.
  *
  * <p>There may be millions, so the caller repeats {@link #next} while {@link #hasNext}. Each call
  * reads one batch on another thread, by ascending offset, and small enough for one commit. The
@@ -82,10 +80,7 @@ final class CopyWalk {
         });
   }
 
-  /**
-   * Runs on the reader thread. Reads the rows first, which tell the sizes of their copies, and then
-   * the copies up to the one that fills a commit.
-   */
+  /** On the reader thread, reads the rows for their sizes, then copies until a commit is full. */
   private static Batch read(DeferredRows stored, List<Long> offsets) throws SQLException {
     long readUpTo = Long.MAX_VALUE;
     if (offsets.isEmpty()) {

@@ -7,19 +7,16 @@ import dev.queencell.broker.writer.queue.DueTimes;
 import dev.queencell.broker.writer.queue.GroupCursor;
 
 /**
- * Computes when the one wakeup of a {@link MessageCursor} fires next, and runs what is then due:
- * expires leases and delays, moves open messages out of memory, reviews those that are out, and
- * defers delayed new ones ({@link LookAhead}). As {@link CursorTimes} it also tells whether the
- * cursor's partition or tenant may leave memory, and when it must be back. It has no state and is
- * created on demand, so it costs no lasting heap.
+ * Plans the one wakeup of a {@link MessageCursor}, and runs what is then due. It also tells when
+ * the cursor's tenant must be in memory ({@code wakeMicros}), whether its partition must stay there
+ * ({@code needsMemory}) or is of use to pops ({@code hasDue}), and whether its backlog must wait
+ * ({@code isDelayed}). Created on demand, to save heap.
  */
 record CursorSchedule(MessageCursor cursor) implements CursorTimes {
-  /**
-   * Returns the earliest time at which something changes by itself; {@link Long#MAX_VALUE} for
-   * never. Also drops the cursor's empty sets of offloaded messages, and starts its look-ahead.
-   */
+  /** When something next changes by itself. Also drops empty sets, and starts the look-ahead. */
   long planNext() {
-    var nextDue = cursor.overdue ? null : cursor.open.nextDue(); // The next lease or wait to end.
+    // The next lease or wait to end. MessageTimeouts itself comes back to an overdue cursor.
+    var nextDue = cursor.overdue ? null : cursor.open.nextDue();
     long at = // MessageTimeouts adds the times of dead letters and copies.
         Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, MessageTimeouts.due(cursor));
     at = cursor.headDueMicros == 0 ? at : Math.min(at, cursor.headDueMicros);
@@ -125,7 +122,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     return Math.min(nextWaitingDueMicros(), cursor.deferred.expiryMicros());
   }
 
-  /** Whether the look-ahead has yet to decide on the head, while some delay here is running. */
+  /** Whether the head may be a delayed job, and so counts as not due until a look has decided. */
   private boolean isAboutToDefer() {
     return cursor.lookAhead != null
         && cursor.lookAhead.isPending()
@@ -145,9 +142,9 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   }
 
   /**
-   * Whether the cursor may leave memory: none of its messages is leased, or soon due or expired.
-   * Retries keep it there unless its queue is <em>crowded</em> with idle partitions, and messages
-   * that are not deferred do so while the quota is full.
+   * Whether the cursor may leave memory: its rows can rebuild it, and no message is soon due or
+   * expired. Retries keep it there unless its queue is <em>crowded</em> with idle partitions.
+   * Outside memory even undeferred messages count towards the quota, so they stay while it is full.
    */
   private boolean fitsInRows() {
     return cursor.offloaded().isAllInRows()

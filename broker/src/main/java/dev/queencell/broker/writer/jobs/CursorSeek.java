@@ -4,16 +4,11 @@ import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.Seek;
 
 /**
- * Decides where a seek puts a consumer group in a partition, and which of its uncompleted messages
- * are redelivered or completed. Changes nothing.
- *
- * <p>Those above the new position are closed, and come again as new messages. The others stay open
- * in a seek back. Any other seek completes them, except for jobs that are scheduled after its time
- * if it skips nothing ({@link Seek#keeps}). A seek to the end has the time {@code Long.MAX_VALUE}.
+ * Decides where a seek puts a cursor, and which open messages it repeats or closes, by the rules of
+ * {@link Seek#keeps}. Changes nothing. A seek to the end has the time {@code Long.MAX_VALUE}.
  *
  * @param handedOut the highest offset that counts as handed out after the seek
- * @param firstOffset the partition's first offset; messages below it survive only in the group's
- *     rows
+ * @param firstOffset the partition's; messages below it survive only in the group's rows
  * @param skips the seek passes messages that were never handed out
  */
 record CursorSeek(Seek seek, long handedOut, long firstOffset, boolean skips) {

@@ -25,11 +25,9 @@ import java.util.stream.LongStream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * The <em>deferred</em> messages of a consumer group in one partition: uncompleted messages that
- * wait long for their delay or retry, and so are kept in database rows instead of memory. Each row
- * has a copy of its message, so retention may delete the original. Memory holds a compressed bitmap
- * of their offsets, the number that are due, and the first due and first waiting row. A pop loads
- * due rows; nothing is loaded for a group without consumers.
+ * A cursor's deferred messages, each in a row with its copy. Memory holds a compressed bitmap of
+ * their offsets, the number that are due, and the first due and first waiting row. A pop loads due
+ * rows; nothing is loaded for a group without consumers.
  *
  * <p>Two positions divide the rows, which sort by {@link DueKey} (due time, then offset). Up to
  * {@link #loaded}, which pops move, none is deferred any more. Then come {@link #dueCount} due rows

@@ -4,10 +4,7 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
-/**
- * A summary (offsets, bytes, first due row) of a cursor's deferred rows, which may be millions.
- * Built outside the writer thread while a tenant loads.
- */
+/** Sums up a cursor's deferred rows, perhaps millions, outside the writer while a tenant loads. */
 public final class DeferredSummary {
   final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
   long bytes;

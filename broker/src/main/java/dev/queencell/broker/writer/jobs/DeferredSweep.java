@@ -16,18 +16,21 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * One step of a seek or purge that deletes a consumer group's deferred messages in a partition:
- * delayed or retrying ones that exist only as database rows. They may be millions, so each step
- * deletes a bounded number in its own commit, from the highest offset down, before the group moves.
- * A crash between two steps leaves the seek partly applied, and loses no message that the seek
- * keeps.
+ * One step of a seek or purge that deletes those of a group's deferred messages in a partition that
+ * the seek ends. They may be millions, so each step deletes a bounded number in its own commit,
+ * from the highest offset down, before the seek's own move of the cursor. A crash between two steps
+ * leaves the seek partly applied, and loses no message that the seek keeps.
  *
  * <p>The first step of a seek by time also applies it to the offloaded redeliveries whose segments
- * are gone. A step with {@code below} = 0 does only that, after the group has moved, for those that
- * were offloaded in between. {@link #process} runs again after each read.
+ * are gone, which start afresh if they were written since then. A step with {@code below} = 0 does
+ * only that, after the move, for those offloaded in between. Other seeks need no row to decide on
+ * them. {@link #process} runs again after each read.
  */
 public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
-  /** For so long after a step its group defers nothing, which would undo a cursor's move back. */
+  /**
+   * For so long after a step its group defers nothing, or the look-ahead would pass the swept jobs
+   * again. If the next step is later, the next move closes such rows unread.
+   */
   private static final long REST_MICROS = 5 * MessageCursor.MICROS;
 
   private final SweptCursor subject;
@@ -59,8 +62,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
    * redeliveries without a segment.
    *
    * @param group null for all
-   * @param committed gives the offset behind which a partition's cursors will start; null to leave
-   *     the partition out
+   * @param committed gives the offset behind which a partition's cursors start; null to omit it
    * @param seek null after the move, when only offloaded redeliveries are left to sweep
    */
   public static List<SweptCursor> cursorsToSweep(
@@ -149,7 +151,8 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
       }
     }
     if (repeatsFrom != Long.MAX_VALUE) {
-      // Moves back in the same commit, or a message whose row is gone would count as completed.
+      // Moves back in the same commit, or a message whose row is gone would count as completed. A
+      // seek back without a time closes all open messages from there on, and changes no other.
       cursors.move(cursor, repeatsFrom - 1, new Seek(Long.MAX_VALUE, /* back= */ true));
     }
     cursor.settle();

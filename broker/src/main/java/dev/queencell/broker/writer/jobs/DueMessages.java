@@ -15,8 +15,7 @@ import java.util.stream.Stream;
  *       messages of an {@code ordered} queue, and the delayed jobs of a {@code shared} one.
  *   <li>A message of a {@code shared} queue that has had a lease is {@linkplain #returned
  *       returned}, whatever has ended that lease. It may return for ever, so it can't go first.
- *       Returned messages and the others share each pop, and the kind that got fewer begins the
- *       next.
+ *       These and the others share each pop, and the kind that got fewer begins the next.
  * </ul>
  *
  * <p>Returned messages are served in <em>rounds</em>, by offset. A round ends at the offset that

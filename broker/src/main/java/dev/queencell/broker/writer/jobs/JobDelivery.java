@@ -17,10 +17,7 @@ import dev.queencell.broker.writer.targets.TargetOutcomes;
 import java.util.List;
 import java.util.UUID;
 
-/**
- * The way of delivery of {@code shared} and {@code ordered} queues, and the writer's door to this
- * package. It gets only cursors that {@link #newCursor} has made, so the casts are safe.
- */
+/** The writer's door to this package. The casts are safe, as it gets only cursors that it made. */
 public record JobDelivery(
     OpenCommit commit,
     ColdReader reader,
@@ -43,10 +40,12 @@ public record JobDelivery(
     new MessageOffer(cursor, basket, reader, budget, timeouts).offerNext();
     if (cursor.fetching()) { // The offer has started a read; tell the pop how much that may bring.
       int inRows = cursor.redeliveries.count + cursor.deferred.dueCount();
-      // New messages may follow once the offloaded redeliveries are in memory.
+      // deliverable() leaves out the new messages that wait behind offloaded redeliveries.
       long behind = cursor.offloaded().anyBeforeNew() ? cursor.undelivered() : 0;
+      // The pop wants so many fewer elsewhere. A wrong estimate only costs a try or a read.
       long messagesMax = Math.min(cursor.deliverable() + behind, cursor.concurrencyLeft());
-      basket.awaitRead(cursor, messagesMax, /* mayBeShort= */ inRows == 0); // Only segments.
+      // A short read shares a query with other partitions, which only a read of segments can.
+      basket.awaitRead(cursor, messagesMax, /* mayBeShort= */ inRows == 0);
     }
   }
 

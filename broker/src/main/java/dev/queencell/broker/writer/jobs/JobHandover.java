@@ -42,7 +42,7 @@ public record JobHandover(
   public Plan planBackfill(Group group, boolean isFirstTry) {
     var queue = group.queue;
     long sinceMicros = group.startMicros();
-    var unplaced = // On the first try, an existing cursor has had a backfill of its own.
+    var unplaced = // On the first try, a cursor from a seek or a pop by name has had its backfill.
         queue.partitions.values().stream().filter(one -> !isFirstTry || one.cursor(group) == null);
     var walk =
         walk(
@@ -50,8 +50,8 @@ public record JobHandover(
             queue.options().leasesSpans() ? Stream.empty() : unplaced, // Spans have no copies.
             one -> needsBackfill(group, one) || Backfill.inherits(one.cursor(group)));
     if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && queue.defersJobs())) {
-      long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group);
-      Predicate<Partition> wasPlaced = // The same test for a paged-out partition.
+      long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group); // An earlier one, or 0.
+      Predicate<Partition> wasPlaced = // It has a stored cursor, or that epoch has placed one.
           one ->
               BuiltPartition.rowOf(one).epoch() < placedEpoch
                   || (one.cursor(group) != null && one.cursor(group).stored().hasRow());
@@ -68,7 +68,7 @@ public record JobHandover(
       }
 
       @Override
-      public void run(long fromMicros, Runnable then) {
+      public void run(long fromMicros, Runnable then) { // The group's start, read anew.
         backfill(walk, fromMicros, then);
       }
 
@@ -112,10 +112,11 @@ public record JobHandover(
           Consumer<Boolean> end =
               hadCapacity -> {
                 if (!hadCapacity || walk.group.isBeingDeleted()) {
-                  walk.cancel(); // No further partition gets a turn.
+                  walk.cancel(); // The group never gets the copies of the other partitions.
                 }
                 done.run();
               };
+          // skippedUntilMicros is where the group has sought forward to since the walk began.
           if (cursors.need(partition, walk.group.name) instanceof MessageCursor target) {
             new Backfill(
                     commit, reader, budget, clock, target, sinceMicros, skippedUntilMicros, end)
@@ -145,7 +146,8 @@ public record JobHandover(
   }
 
   private static boolean mayHavePagedCopies(Group group) {
-    var paged = group.queue.pagedOut(); // Copies matter if segments are gone, or may be skipped.
+    // Copies matter if segments are gone, or may go because the remaining groups have skipped them.
+    var paged = group.queue.pagedOut();
     return paged.hasDeferred(group)
         && (paged.totals().outliving() > 0 || group.queue.groups.size() > 1);
   }
@@ -164,7 +166,11 @@ public record JobHandover(
     return walk;
   }
 
-  /** From when the next group inherits if a queue's last one is deleted now; 0 for nothing. */
+  /**
+   * The time from which the next group subscribes if a queue's last one is deleted now; 0 for
+   * nothing to inherit. It gets the messages written since, and the older jobs not due by then. A
+   * repeated deletion keeps the first time, which lies before all that was requeued.
+   */
   @Override
   public long orphanedAtMicros(Group last) {
     if (last.isBeingDeleted()) {
@@ -190,10 +196,7 @@ public record JobHandover(
     return new PartitionWalk(group, inMemory, isWanted, JobHandover::work);
   }
 
-  /**
-   * Estimates a partition's cost for a walk. Only deferred messages have a known size, so any other
-   * open message counts as the most work.
-   */
+  /** A partition's cost for a walk; the most if it has undeferred messages, of unknown size. */
   private static long work(Partition partition) {
     // The walk counts messages and KiB alike.
     long work =

@@ -8,16 +8,15 @@ import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;
 
 /**
- * Defers the long-delayed messages at the <em>head</em> of a {@code shared} queue's partition, the
- * first message that a consumer group has not been handed, without waiting for a pop. The group
- * then stands at its oldest due message, whose age is its lag, also when all consumers are dead.
+ * Defers the long-delayed messages at a {@code shared} cursor's head, without waiting for a pop.
+ * The group then stands at its oldest due message, whose age is its lag, even without consumers.
  *
  * <p>The cursor's wakeup runs each {@link #look}. A look reads the head's segment, and defers
  * messages until it <em>stops</em> at one that is due soon, or the {@link OpenBudget} throttles or
  * <em>refuses</em> that. After a stop no look is needed until pops have moved the head.
  */
 final class LookAhead {
-  /** The usual pause after a look: about one commit, so that lists follow a pop at once. */
+  /** The usual pause after a look: about one commit, so that reported lag follows a pop at once. */
   private static final long LOOK_MICROS = 5_000;
 
   /** After so many looks in a row have missed the cache, the pause is a second. */
@@ -63,7 +62,8 @@ final class LookAhead {
 
   /** Whether the head is a job that neither a look nor a pop could set aside. */
   boolean isRefused() {
-    return refusedDueMicros() > cursor.nowMicros() && cursor.headDueMicros != 0; // Set by a pop.
+    // A pop may still keep a refused job in memory. Only if it can't does it set the cursor's time.
+    return refusedDueMicros() > cursor.nowMicros() && cursor.headDueMicros != 0;
   }
 
   /** No new message is due before this time, as far as pops or looks have found out. */
@@ -75,7 +75,7 @@ final class LookAhead {
     return cursor.gone() || cursor.fetching() || cursor.group.isSeeding();
   }
 
-  /** When the first new message is due; 0 when that is not known. */
+  /** When a look found the head to be due, or 0. Unlike the cursor's field, it stops no pop. */
   long headDueMicros() {
     return cursor.nextWanted() == stoppedAt ? stoppedAtDueMicros : 0;
   }
@@ -163,7 +163,8 @@ final class LookAhead {
       long before = Math.min(cursor.beforeLookAhead, cursor.passed());
       cursor.headDueMicros = 0; // Pops need not wait for this head any more.
       cursor.pass(next);
-      cursor.beforeLookAhead = before; // pass() has reset it, as for a pop.
+      // pass() has reset it, but a seek to a job that only a look has passed is no seek back.
+      cursor.beforeLookAhead = before;
     }
     nextMicros = now; // The whole segment is deferred, so the next look follows at once.
   }

@@ -41,8 +41,14 @@ import java.util.UUID;
  * apply), and reads the messages that become dead letters. Only {@link #apply} changes messages.
  *
  * <p>The statuses are, from the weakest: completed, given back (never begun), postponed, retry,
- * failed, and dead letter at once. If a consumer fails a pop's whole batch, the faulty message is
- * unknown. That usually costs no retry, and the messages then come alone.
+ * failed, and dead letter at once. The last four are <em>unfinished</em>. Postponed waits as long
+ * as it asks, and costs nothing. Failed backs off and uses up a retry, or without one gives the
+ * message up. Retry backs off too, but counts as failed only if the queue {@code countsDeliveries}.
+ *
+ * <p>If a request fails all of a lease of several messages ({@code failedBatches}, {@code
+ * leaseSize}), the faulty one is unknown, so that usually costs no retry. Unless the request also
+ * completes a message, they then come alone, and each further failure counts. Acks with {@code
+ * retriesPerMessage} judge each message by itself, and are exempt from both rules.
  */
 final class MessageAcks implements Acks {
   /** Bounds the dead letters of one call and lease; acks that would add more are refused. */
@@ -80,15 +86,12 @@ final class MessageAcks implements Acks {
   /** In an ordered partition, the offset of the first message that this call fails or postpones. */
   private long firstUnfinished;
 
-  /** Some named message has no failure yet; only then may a failed batch cost no retry. */
+  /** Some named message has no failure yet. If all have one, a failed batch counts against each. */
   private boolean hasUnblamed;
 
   private TenantShares.Share share; // Counts the letters' heap; null before the first.
 
-  /**
-   * Identifies acknowledged messages by lease id (or null) and transaction id. The n-th ack with
-   * one name applies to the n-th such message.
-   */
+  /** An ack's lease id (or null) and key. The n-th ack with a name takes the n-th such message. */
   private record Name(UUID leaseId, TransactionKey key) {}
 
   MessageAcks(
@@ -134,8 +137,10 @@ final class MessageAcks implements Acks {
         batch.missing.add(batch.keys[i]);
       }
       if (messages[i] != null && status(i) != AckStatus.COMPLETED && !cursor.mayHide(messages[i])) {
+        // While the heap is overdrawn, a visible (so unleased) message must stay visible: it can
+        // then be offloaded again, which a waiting one perhaps can't.
         messages[i] = null;
-        verdicts[i] = AckVerdict.NOT_HELD; // Refused, as the heap is overdrawn; it stays visible.
+        verdicts[i] = AckVerdict.NOT_HELD;
       }
       if (messages[i] != null) {
         deciding.merge(messages[i], i, (a, b) -> status(b).compareTo(status(a)) > 0 ? b : a);
@@ -517,10 +522,9 @@ final class MessageAcks implements Acks {
   }
 
   /**
-   * Whether a failed message comes alone from now on, because its consumer may fail several
-   * messages for one of them. That is assumed if the request completes nothing. If it fails several
-   * and completes none only in this partition, that is weak evidence, and just the last try is
-   * alone.
+   * Whether a failed message comes alone from now on, as its consumer may fail several for one of
+   * them. That is assumed if the request completes nothing. If it fails several and completes none
+   * only in this partition, that is weak evidence, and just the last try is alone.
    */
   private boolean comesAlone(OpenMessage message, AckItem item, int failures) {
     if (item.retriesPerMessage() || !countsAsFailure(message) || !cursor.singlesOut()) {

@@ -40,9 +40,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * #redeliveries}). The superclass holds the committed offset, and counts the {@code undelivered}
  * (new) and the {@code pending} (new or open) messages.
  *
- * <p>In a {@code shared} queue any number of consumers work on a partition at once, and
- * redeliveries take turns with new messages ({@link DueMessages}). In an {@code ordered} queue no
- * message is delivered while an earlier one is leased or waits.
+ * <p>In a {@code shared} queue any number of consumers work on a partition at once. In an {@code
+ * ordered} queue no message is delivered while an earlier one is leased or waits.
  *
  * <p>{@link #add}, {@link #place} and {@link #close} change a message and its row; {@link #keep}
  * and {@link #release} only move it into and out of memory. Call {@link #settle} after the last
@@ -75,8 +74,8 @@ final class MessageCursor extends GroupCursor {
 
   LookAhead lookAhead; // Null until the queue has had a message with a delay.
 
-  /** What {@link #passed} was before the {@link LookAhead} moved it; none once a pop has passed. */
-  long beforeLookAhead = Long.MAX_VALUE;
+  /** {@link #passed} without what the {@link LookAhead} has passed; tells if a seek goes back. */
+  long beforeLookAhead = Long.MAX_VALUE; // None once a pop has passed a message.
 
   Turns turns = Turns.START; // Whose turn it is among the DueMessages.
 
@@ -152,10 +151,7 @@ final class MessageCursor extends GroupCursor {
     return options().sqs() == null;
   }
 
-  /**
-   * Whether messages that wait long are deferred: only in a {@code shared} queue that is no SQS
-   * queue. An {@code ordered} partition has few open messages.
-   */
+  /** Whether long waits are deferred: not in SQS, nor in order, where few messages are open. */
   boolean defers() {
     return !keepsOrder() && options().sqs() == null;
   }
@@ -270,6 +266,7 @@ final class MessageCursor extends GroupCursor {
 
   // What a pop may take, and the limits on that.
 
+  /** The most that a pop could get now. Messages that must wait for an earlier one don't count. */
   @Override
   public long deliverable() {
     long messages = due().isNextInMemory() ? open.visible.size() : 0;
@@ -281,7 +278,7 @@ final class MessageCursor extends GroupCursor {
     return Math.min(messages, concurrencyLeft());
   }
 
-  /** Whether new messages may follow the visible ones; in order, only if all others are visible. */
+  /** Whether new messages may follow: none offloaded goes first, and in order all are visible. */
   boolean admitsNew() {
     return !offloaded().anyBeforeNew() && (!ordered || open.visible.size() == open.size());
   }
@@ -349,8 +346,9 @@ final class MessageCursor extends GroupCursor {
   }
 
   /**
-   * Whether a request may lease a message again, or make it wait. Requests load messages beyond the
-   * budget, and visible ones can always be offloaded again, so they stay so while it is overdrawn.
+   * Whether an ack or an SQS call may lease a message again, or make it wait; else it is refused.
+   * Such calls load messages beyond the budget, and only visible ones can always be offloaded
+   * again. So a visible message stays visible while the budget is overdrawn.
    */
   boolean mayHide(OpenMessage message) {
     return message.state() != State.VISIBLE || !budget.isOverdrawn(group);
@@ -368,7 +366,6 @@ final class MessageCursor extends GroupCursor {
     changed(message);
   }
 
-  /** Takes a message into memory, without a change of its row. */
   void keep(OpenMessage message) {
     if (open.size() == 0) {
       open = new OpenMessages();
@@ -420,7 +417,6 @@ final class MessageCursor extends GroupCursor {
     changed(message);
   }
 
-  /** Takes a message out of memory. */
   void release(OpenMessage message) {
     unlist(message);
     open.remove(message);
@@ -451,7 +447,8 @@ final class MessageCursor extends GroupCursor {
     } else if (message.state() == State.WAITING
         && message.deferred
         && deferred != DeferredMessages.NONE) {
-      // Its row still said deferred, so the last search for the next due row may have ended there.
+      // Its row still said deferred, so the last review may have taken it for the next to fall due,
+      // and missed the real one behind it.
       deferred.reviewSoon();
     }
   }
@@ -483,7 +480,6 @@ final class MessageCursor extends GroupCursor {
     return redeliveries;
   }
 
-  /** Whether a message of some bytes may be deferred; see {@link OpenBudget#defers}. */
   OpenBudget.Deferral requestDeferral(int bytes) {
     return budget.defers(group, bytes);
   }
@@ -665,11 +661,13 @@ final class MessageCursor extends GroupCursor {
 
   // Seeks, retention and deletion.
 
+  /** Applies a seek: passed becomes the new position, and committed follows the messages left. */
   @Override
   protected void reset(long newCommitted, Seek seek) {
     var move = CursorSeek.of(this, newCommitted, seek);
     handedOut = move.handedOut();
     List.copyOf(open.all()).forEach(message -> apply(move, message));
+    // A message that the open commit defers has no row yet, so its write is cancelled instead.
     offloaded().close(move, /* hasRow= */ offset -> !closeUnwritten(offset));
     seekTo(Math.min(committed(), handedOut)); // Only back; settle() moves it forward.
     beforeLookAhead = Long.MAX_VALUE;

@@ -39,7 +39,10 @@ import java.util.stream.LongStream;
  * read, and the pop makes a new offer afterwards.
  *
  * <p>The {@link Basket} collects the offers of all partitions that the pop tries, until it is full
- * or closed. A pop that must wait for a read drops them, so nothing is leased before {@link #take}.
+ * or closed. It counts what they lease anew ({@code opening}) and again ({@code redelivering}), and
+ * what the pop's reads will bring ({@code coming}). A pop that must wait for a read drops its
+ * offers, so only {@link #take} leases, and only it or an empty offer moves the cursor over what
+ * was selected. Selecting changes only what holds for any pop, such as closing expired messages.
  */
 final class MessageOffer implements Basket.Offer {
   /** A cold read fetches at least this many messages, because the next pops will want them. */
@@ -91,7 +94,8 @@ final class MessageOffer implements Basket.Offer {
 
   private long headDueMicros; // When a head that has ended the offer is tried again; else 0.
 
-  private boolean isAtOpenLimit; // The limit of open messages has ended the selection.
+  // The plan or the heap has ended the selection. The last test stands; pass() tells the cursor.
+  private boolean isAtOpenLimit;
 
   private int inOrderCount; // The messages in the offer that were due in order.
 
@@ -99,7 +103,7 @@ final class MessageOffer implements Basket.Offer {
   private int returnedCount;
   private long lastReturned;
 
-  private boolean cannotLoad; // The open limit keeps the next message from being loaded.
+  private boolean cannotLoad; // The same for loading a returned or offloaded message.
 
   /** One selected message with the segment that holds it; a new one is not open yet. */
   private record Piece(OpenMessage message, Segment segment, boolean isNew) {}
@@ -148,7 +152,7 @@ final class MessageOffer implements Basket.Offer {
         && !cursor.isAtOpenLimit()
         && wantsMore()
         && (autoAck || available() > 0)) {
-      cursor.deferred().loadIfOnlyDue(); // Spares the pop a read: memory has the first due row.
+      cursor.deferred().loadIfOnlyDue(); // Spares a read, as memory has just the first due row.
     }
     finish(due.anyReturned() ? addInTurns() : addOthers());
   }
@@ -371,6 +375,7 @@ final class MessageOffer implements Basket.Offer {
 
   /** Keeps pops off the cursor while {@code rows} loads a number of messages and calls back. */
   private void load(BiConsumer<Integer, Runnable> rows, int available) {
+    // held() is the whole tenant's count of open messages in memory.
     boolean isHalfFree = available - left > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES;
     int messages =
         Math.min(autoAck ? left : Math.min(left, available), READ_AHEAD_MESSAGES)
@@ -388,8 +393,8 @@ final class MessageOffer implements Basket.Offer {
   // New messages.
 
   /**
-   * Whether the offer may go on to new messages. A pop that names its partition comes here even if
-   * the cursor is not ready; without this check two such pops would alternate reads for ever.
+   * Whether new messages may follow; offloaded or blocking ones go first. A pop by name comes here
+   * even if the cursor is not ready; two such would wake each other with futile reads for ever.
    */
   private boolean mayTakeNew() {
     return cursor.admitsNew() && !cursor.isAtOpenLimit() && cursor.headDueMicros == 0;
@@ -483,11 +488,11 @@ final class MessageOffer implements Basket.Offer {
    */
   private boolean setsAside(OpenMessage delayed, Segment segment, Frames.Reader frame) {
     long now = visible.nowMicros();
-    if (cursor.keepsOrder() || !basket.request.terms().passesDelayed()) {
+    if (cursor.keepsOrder() || !basket.request.terms().passesDelayed()) { // SQS pops pass none.
       headDueMicros = delayed.dueMicros; // No later message may pass it.
       return false;
     }
-    boolean fitsMemory = // The tenant could then still open as many messages as it holds.
+    boolean fitsMemory = // What the tenant could still open must exceed what it would then hold.
         setAside.size() < Limits.BATCH_MAX
             && openingsLeft - 1 > budget.held(cursor.group) + basket.opening() + setAside.size();
     boolean waitsLong = MessageCursor.waitsLong(delayed, now);

@@ -25,7 +25,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     if (cursor.keepsOrder()) {
       return earlier(cursor.open.after(-1), cursor.redeliveries.first());
     }
-    var deferred = cursor.deferred.firstMessage(); // Built from its row, so it may be changed.
+    var deferred = cursor.deferred.firstMessage(); // A throwaway object, so it may be changed.
     var first = earlier(firstNotWaiting(), cursor.redeliveries.first());
     if (deferred != null && deferred.dueMicros <= cursor.nowMicros()) {
       deferred.become(State.VISIBLE);
@@ -58,7 +58,10 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     return one == null || (other != null && other.offset < one.offset) ? other : one;
   }
 
-  /** Since when a message counts as waiting for a consumer; without order, a delay is left out. */
+  /**
+   * Since when a message has waited for a consumer: in order, since its creation. Otherwise since
+   * it fell due, for which its first delivery stands in once it has had one.
+   */
   private long since(OpenMessage message) {
     return cursor.keepsOrder()
         ? message.createdAtMicros
@@ -66,9 +69,10 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
   }
 
   /**
-   * The oldest open message, if it must be reported beside the head by which lag is judged; else
-   * null. It is left out if it is that head, unless it waits for a retry in an unordered queue. The
-   * deferred message that falls due first stands for all deferred ones.
+   * The oldest open message, which a group's status shows beside the head, with an age that counts
+   * from its creation once it was delivered. It is null if it is that head, unless it awaits a
+   * retry without order, as the head then shows the retry's due time. The deferred message that
+   * falls due first stands for all deferred ones.
    */
   @Override
   public Oldest oldestBeside(Head head) {
@@ -93,21 +97,21 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     }
     long leftNanos = Math.max(0, message.dueMicros - cursor.nowMicros()) * 1_000;
     boolean leased = message.state() == State.LEASED;
-    boolean wasDelayed =
+    boolean wasDelayed = // It waits, or is a deferred job that has fallen due.
         message.state() == State.WAITING || (message.deferred && message.deliveries == 0);
     return new Head(
         message.offset,
         /* dueMicros= */ wasDelayed && !cursor.keepsOrder() ? message.dueMicros : 0,
-        since(message),
+        since(message), // For the lag.
         leased
             ? new Hold(message.leaseId, message.holder, message.leasedAtMicros, leftNanos)
             : Hold.NONE,
         message.deliveries,
         message.failures,
         /* retryInNanos= */ awaitsRetry(message) ? leftNanos : 0,
-        // The end of a postponement, which alone leaves a delivered message without an attempt.
+        // The end of a postponement, which takes back its count in deliveries.
         message.deliveries == 0 && message.wasDelivered() ? message.dueMicros : 0,
-        cursor.isLimited());
+        cursor.isLimited()); // The rate, the concurrency or the open limit holds messages back.
   }
 
   @Override
@@ -118,12 +122,13 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
 
   @Override
   public long passedByPops() {
-    return Math.min(cursor.beforeLookAhead, cursor.passed()); // Without the look-ahead's.
+    return Math.min(cursor.beforeLookAhead, cursor.passed()); // Tells whether a seek goes back.
   }
 
   @Override
   public boolean mayGiveUp(long offset) {
-    return offset == cursor.nextWanted() || cursor.isOpen(offset); // As a user's dead letter.
+    // A user may make it a dead letter. Passing a later new one would complete those before it.
+    return offset == cursor.nextWanted() || cursor.isOpen(offset);
   }
 
   @Override

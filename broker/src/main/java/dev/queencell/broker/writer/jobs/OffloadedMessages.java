@@ -11,15 +11,17 @@ import java.util.function.Predicate;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A view of the uncompleted messages of a consumer group in one partition that exist only as
- * database rows: moves them out of memory, loads them again, and applies seeks to them. Those of an
- * unordered queue that wait long for a delay or retry are {@link DeferredMessages}. Those due again
- * that no pop takes are {@link OffloadedRedeliveries}. Created on demand, to save heap.
+ * A view of a cursor's {@link DeferredMessages} and {@link OffloadedRedeliveries}: moves them out
+ * of memory, loads them again, and applies seeks to them. Created on demand, to save heap.
+ *
+ * <p>A seek first asks {@code needsSweep}. A {@code DeferredSweep} then reads and deletes the rows
+ * that it ends, in many commits. Last, the <em>move</em> of the cursor calls {@code close}, which
+ * reads no row, and so learns neither due times nor bytes. Pops may come in between.
  */
 record OffloadedMessages(MessageCursor cursor) {
   /**
-   * With up to so many open messages in a partition, a seek ends them without a {@code
-   * DeferredSweep}. The bound covers all groups, so that a purge counts no copy twice.
+   * With more open messages in a partition, a seek ends deferred ones by a sweep, to keep commits
+   * small. The bound covers all groups, so that a purge counts no copy twice.
    */
   private static final int UNSWEPT_MAX = 100;
 
@@ -36,13 +38,13 @@ record OffloadedMessages(MessageCursor cursor) {
   boolean isAllInRows() {
     return cursor.processing() == 0
         && !cursor.awaitsRead
-        && !cursor.overdue
+        && !cursor.overdue // No passed deadline waits for a later commit.
         && cursor.open.waiting.size() <= WAITING_REBUILT_MAX
         && cursor.open.all().stream()
             .allMatch(message -> message.copyBytes == 0 && message.state() != State.SPENT)
         && !cursor.redeliveries.isReading()
         && !cursor.redeliveries.hasCopies()
-        && cursor.deferred.isSettled();
+        && cursor.deferred.isSettled(); // No read of deferred rows is under way or needed.
   }
 
   /** Whether an offloaded redelivery must be delivered before new messages. */
@@ -127,7 +129,7 @@ record OffloadedMessages(MessageCursor cursor) {
     // A pop before the move can leave the seek nothing to skip, and the move then keeps the rows.
     boolean dependsOnPops = seek.isByTime() && !seek.back() && move.skips();
     if (kept < count && !dependsOnPops) {
-      // That gets their bytes right only if it ends all of them.
+      // The bytes that count towards the quota are then right only if it ends all of them.
       return kept > 0 || cursor.partition.openCount() > UNSWEPT_MAX;
     }
     // Unless the seek goes back, only a row tells whether its message stays; memory has the first.
@@ -138,7 +140,7 @@ record OffloadedMessages(MessageCursor cursor) {
     return !seek.back() && !isOnlyRowKept;
   }
 
-  /** Completes the messages that a seek ends; see {@link DeferredMessages#closeAbove}. */
+  /** Closes the messages that a seek ends. {@code hasRow} is false for one not yet written. */
   void close(CursorSeek move, Predicate<Long> hasRow) {
     // Of a seek by time, a DeferredSweep decides on the messages whose segments are gone.
     long from = move.seek().isByTime() ? move.firstOffset() : 0;

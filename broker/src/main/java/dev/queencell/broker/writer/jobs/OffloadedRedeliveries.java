@@ -137,10 +137,7 @@ final class OffloadedRedeliveries {
     cursor.deleteRow(offset);
   }
 
-  /**
-   * Completes the messages in a range without reading their rows. The bytes of their copies stay
-   * counted until the cursor has no offloaded redelivery.
-   */
+  /** Completes a range unread, so its copies' bytes stay counted until no message is left here. */
   void closeBetween(long from, long to) {
     for (long offset = firstFrom(from); offset < to; offset = firstFrom(offset)) {
       close(offset, 0);

@@ -22,12 +22,11 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * Bounds the number of open (leased, retrying or delayed) messages in memory: for a consumer group,
- * for a tenant by its plan, and for all tenants by the heap, which they share as a {@link Budget}.
- * At a bound no new message is delivered; open ones are still redelivered and completed. Only
- * leased messages count towards the plan, so that failed ones block no other partition or queue.
- * {@link OffloadedRedeliveries} count towards their group, and need heap only when a pop loads
- * them.
+ * Bounds the open messages in memory: for a consumer group, for a tenant by its plan, and for all
+ * tenants by the heap, which they share as a {@link Budget}. At a bound no new message is
+ * delivered; open ones are still redelivered and completed. Only leased messages count towards the
+ * plan, so that failed ones block no other partition or queue. {@link OffloadedRedeliveries} count
+ * towards their group, and need heap only when a pop loads them.
  *
  * <p>A stuck group stops only itself: a group that holds few messages may open some more when the
  * tenant's other groups have used up its plan or its share of the heap.
@@ -73,10 +72,7 @@ public final class OpenBudget {
     }
   }
 
-  /**
-   * The stored bytes of a tenant's deferred messages whose cursors are not in memory, and whether
-   * they are being recounted. Until that ends they are only an upper bound.
-   */
+  /** The deferred bytes of a tenant's cursors outside memory; an upper bound during a recount. */
   public record Elsewhere(ToLongFunction<UUID> bytes, Predicate<UUID> isCounting) {}
 
   private final WriterClock clock;

@@ -7,10 +7,8 @@ import dev.queencell.broker.writer.queue.GroupCursor;
 import java.util.UUID;
 
 /**
- * The delivery state of a message that a consumer group has received, or has set aside until its
- * delay is over, and has not completed. Times are microseconds of the {@code WriterClock}. State,
- * lease and due time place the message in its {@link OpenMessages}, and once there change only
- * through {@link MessageCursor}.
+ * The delivery state of an open message. Times are those of the {@code WriterClock}. State, lease
+ * and due time place it in its {@link OpenMessages}, and then change only through its cursor.
  */
 final class OpenMessage {
   enum State {

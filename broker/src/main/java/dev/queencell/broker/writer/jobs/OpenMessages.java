@@ -122,10 +122,7 @@ final class OpenMessages {
     return byOffset.values();
   }
 
-  /**
-   * The first visible message from an offset on, among those that have had a lease or among the
-   * others; {@link Long#MAX_VALUE} for none.
-   */
+  /** The first visible offset of a kind from one on; {@link Long#MAX_VALUE} for none. */
   long visibleFrom(long offset, boolean returned) {
     if (visible.isEmpty()) {
       return Long.MAX_VALUE;

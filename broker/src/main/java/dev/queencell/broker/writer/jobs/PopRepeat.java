@@ -81,9 +81,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
     }
   }
 
-  /**
-   * Whether the lease is recent and not known to have lost a message, and this one still exists.
-   */
+  /** Whether the lease is recent and not known to have lost a message, and this one exists. */
   private boolean isIntact(OpenMessage message, int stillLeased, long now) {
     return (message.leaseSize == 0 || message.leaseSize == stillLeased)
         && now - message.leasedAtMicros <= withinSeconds * MessageCursor.MICROS

@@ -22,11 +22,13 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * with its ids and the rest of its delay. The same commit deletes its row, so a crash neither loses
  * nor duplicates it. Stored bytes do not grow, so no quota or full disk stops this.
  *
- * <p>If other groups remain, a due message that this group never received becomes a dead letter
- * instead, since a group that was deleted long ago may already have completed it.
+ * <p>If other groups remain, appending makes them all run the message. So one that is due, and that
+ * this group never received, becomes a dead letter instead: it may be a mere leftover, which a
+ * group that was deleted long ago has completed.
  *
  * <p>If two groups that both hold a message are deleted concurrently, the later deletion saves it.
- * The requeue goes through its groups, their partitions, and their copies, in one batch a step.
+ * One requeue has at most one group of each queue. It goes through its groups, their partitions,
+ * and their copies, in one batch a step.
  */
 final class Requeue {
   private static final String CAUSE = "its consumer group was deleted before the message was run";
@@ -150,9 +152,10 @@ final class Requeue {
     if (group.isSeeding() || holds(group, cursor.partition, copy.offset())) {
       return false;
     }
-    boolean wasBackfilled = // A younger group has got the message if its subscription covers it.
+    boolean wasBackfilled = // A backfill takes copies only from a cursor that defers.
         group.subscribes() && group.subscribedFromMicros() <= createdAt && cursor.defers();
-    // Nobody completes a message before it is due.
+    // An older group has passed the message itself, if only by a seek. A younger one has got it if
+    // its subscription covers it, but can't have completed it before it is due.
     return group.createdAtMicros <= createdAt
         || (wasBackfilled && cursor.dueMicros(copy.content()) <= commit.nowMicros());
   }

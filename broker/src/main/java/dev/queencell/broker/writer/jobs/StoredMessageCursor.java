@@ -20,22 +20,24 @@ import java.util.List;
  * <em>saved state</em> of an unloaded queue, which also has what only memory knew. The order of the
  * values in {@link #save} is a stored format, which {@link #restore} follows.
  *
- * <p>A tenant's load calls {@code load} for each row, {@code restore} if a state was saved, and
- * {@code loaded}. A detached cursor gets {@link #loadDetached}, and later perhaps {@link #attach}.
+ * <p>A tenant's load calls {@code load} for the cursor's row, then either {@code restore}, if a
+ * state was saved, or {@code load} for each open row, and last {@code loaded}. A detached cursor
+ * gets {@link #loadDetached}, and later perhaps {@link #attach}.
  */
 record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
   @Override
   public void load(CursorRow row) {
     var state = row.messageState();
     cursor.handedOut = state.handedOut();
-    cursor.beforeLookAhead =
+    cursor.beforeLookAhead = // The row has the offset after it, so that -1 can stand for none.
         state.firstDeferredAhead() < 0 ? Long.MAX_VALUE : state.firstDeferredAhead() - 1;
     cursor.turns = state.turns().equals(Turns.START) ? Turns.START : state.turns(); // Saves heap.
   }
 
+  /** The bytes that count towards the quota while the cursor is out of memory. */
   @Override
   public long deferredBytes() {
-    long others = (long) cursor.openCount() - cursor.deferred.count; // Count too while detached.
+    long others = (long) cursor.openCount() - cursor.deferred.count; // They too are then only rows.
     return others * DeferredMessages.ROW_OVERHEAD_BYTES + cursor.deferred.bytes;
   }
 
@@ -84,7 +86,11 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     return !row.leased() && (row.dueAtMicros() <= nowMicros || hasLease);
   }
 
-  /** Loads rows uncharged. {@link #attach} charges them, and deletes those that a seek ended. */
+  /**
+   * Loads rows uncharged; {@link #attach} charges them, and deletes those that a seek ended. None
+   * is leased, or the cursor would have stayed in memory. {@code waitingFromMicros} is the first
+   * due time that lay ahead when it left, so that the same messages wait as in the queue's sums.
+   */
   @Override
   public void loadDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {
     var deferred = kept.stream().filter(OpenRow::deferred).toList();

@@ -5,11 +5,19 @@
  *
  * <p>A partition is a log of messages (<em>frames</em>), stored in batches (<em>segments</em>).
  * Retention has deleted those below its {@code firstOffset}. A {@code MessageCursor} is one
- * consumer group's position there, and has two offsets. Up to <em>passed</em>, every message is
- * completed or <em>open</em>; those beyond are <em>new</em>, and the first of them is the
- * <em>head</em> ({@code nextWanted}). Up to <em>committed</em>, the group needs no segment, so
- * retention need not wait for it. {@code MessageOffer} chooses a pop's messages, {@code
- * MessageAcks} decides acknowledgements, and {@code MessageTimeouts} expires leases.
+ * consumer group's position there, and has two offsets. Up to <em>committed</em>, the group needs
+ * no segment, so retention need not wait for it. Up to <em>passed</em> (the higher of that and
+ * {@code handedOut}), every message is completed or <em>open</em>; those beyond are <em>new</em>,
+ * and the first of them is the <em>head</em> ({@code nextWanted}). A pop that finds the head not
+ * due sets the cursor's {@code headDueMicros}, which keeps pops from new messages until then; 0
+ * means no such wait. The {@code LookAhead} passes long-delayed heads without a pop, and {@code
+ * beforeLookAhead} keeps where pops had left passed. {@code MessageOffer} chooses a pop's messages,
+ * {@code MessageAcks} decides acknowledgements, and {@code MessageTimeouts} expires leases.
+ *
+ * <p>A <em>seek</em> moves a cursor on a user's request, to a time or (as in a purge) to the end. A
+ * group <em>skips</em> the new messages that a seek or its subscription's start passes. Open
+ * messages above the new position are closed, and come again as new. The others stay in a seek
+ * <em>back</em>. Any other seek completes them, except jobs due after its time if it skips nothing.
  *
  * <p>One thread, the writer, decides in memory, and adds what is <em>dirty</em> to the <em>open
  * commit</em>, its next database transaction. The {@code ColdReader} reads on another thread, after
@@ -48,15 +56,17 @@
  * <p>A message that may have made a batch fail <em>comes alone</em>, in a pop of its own. A
  * <em>target</em> is a URL that the proxy calls with each message; a call is <em>cut</em> if the
  * proxy stops meanwhile. A <em>redrive</em> moves a message to an SQS dead-letter queue. A
- * <em>seek</em> moves a cursor on a user's request. A <em>detached</em> cursor was built from its
- * rows only to be looked at, and is <em>charged</em> to no heap budget or quota until attached.
+ * <em>detached</em> cursor was built from its rows only to be looked at, and is <em>charged</em> to
+ * no heap budget or quota until attached.
  *
  * <h2>Where an open message is</h2>
  *
  * <p>{@code OpenBudget} bounds the open messages in memory, so one without a lease may be
  * <em>offloaded</em>: memory keeps its offset, and the rest is only in its row. A pop or an
  * acknowledgement <em>loads</em> it again. A <em>review</em> reads such rows to count or expire
- * them. A cursor that the budget holds back is <em>at the open limit</em>.
+ * them. A cursor that the budget holds back is <em>at the open limit</em>. Its fields {@code
+ * deferred} and {@code redeliveries} may be shared empty sets; add only through the methods of
+ * those names, which create its own.
  *
  * <ul>
  *   <li>In a {@code shared} queue, a message that has long to wait is <em>deferred</em> ({@code
