@@ -108,10 +108,7 @@ public record DelayWalks(
         && !lacksStorageToDefer.test(queue); // The tenant's quota allows more rows.
   }
 
-  /**
-   * Pages in the next partitions whose deferred messages have ended, which frees their storage, or
-   * expire sooner than their partition's row says.
-   */
+  /** Pages in partitions whose deferred messages expire sooner, or have ended and hold storage. */
   boolean pageInOutdated(Queue queue) {
     var paged = PagedQueue.of(queue);
     if (!paged.hasOutdatedRows()

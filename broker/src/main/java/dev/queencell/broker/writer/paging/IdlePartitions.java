@@ -23,13 +23,17 @@ import java.util.stream.Stream;
  * <p>A new message gives a partition <em>work</em>, which the plan caps, until all its groups have
  * completed it. It also makes it <em>fresh</em>: it stays in memory, and pops find it at once. It
  * stops being fresh when its work ends, or when its queue has too many fresh ones ({@link #shed}).
- * Every other partition is <em>idle</em> here, unless it is <em>resident</em>. An idle one leaves
- * when periodic <em>reviews</em> have found it unused, or at once if more than {@code
- * sizes().waiting()} wait. That bound may be exceeded by a <em>slack</em> before page-ins stop.
+ * Every other partition is <em>idle</em>, even with work, unless it is <em>resident</em>. Only in
+ * the names for what a row stores does "idle" mean "without work". Beyond the few that are {@code
+ * kept()}, an idle one leaves when periodic <em>reviews</em> have found it unused, or at once if
+ * more than {@code waiting()} wait. A <em>slack</em> above that, the queue is overfull or crowded,
+ * and keeps fewer waits and backoffs in memory. At several times the slack, laps and walks get no
+ * page; lookups always do.
  *
- * <p>Each page-in stores the totals of all groups that read paged-out partitions. With a group for
- * each device, a poll would pay for all devices. So in a queue with many groups, the partitions of
- * a group that pops only a few by name are resident: they stay in memory, like the group itself.
+ * <p>Each page-in stores the totals of all groups that read paged-out partitions. If an application
+ * has a group for each of its devices, each pop would pay for all. So in a queue with many groups,
+ * the partitions of a group that pops only a few by name are resident: they stay in memory, like
+ * the group itself.
  */
 public final class IdlePartitions implements Activity {
 
@@ -161,7 +165,7 @@ public final class IdlePartitions implements Activity {
 
   @Override
   public void requeued(Partition partition) {
-    Mark.STORED_IDLE.set(partition, false); // A requeue adds no work, but moves the end offset.
+    Mark.STORED_IDLE.set(partition, false); // The end moves, so follow stores it as idle again.
   }
 
   /** Takes a loaded partition, whose row says at which end offset it last had no work. */
@@ -257,7 +261,7 @@ public final class IdlePartitions implements Activity {
 
   /** Whether, in a queue of many groups, one pops this partition by name and only few others. */
   private boolean belongsToSmallGroup(Partition partition) {
-    int few = all.sizes.kept(); // The number of idle partitions that always stay in memory.
+    int few = all.sizes.kept(); // One threshold serves for both groups and partitions.
     if (queue.groups.size() <= few) {
       return false;
     }
@@ -314,10 +318,7 @@ public final class IdlePartitions implements Activity {
     return fresh > all.shortSizes.fresh() && fresh > sizes().fresh() && isPageable();
   }
 
-  /**
-   * When to {@link #shed} next. The choice visits all partitions, so the fresh ones must have grown
-   * by a quarter, or some time passed.
-   */
+  /** When to {@link #shed}, which visits all: after a quarter more fresh ones, or some time. */
   long sheddingDueMicros() {
     if (!hasSurplus()) {
       return Long.MAX_VALUE;
@@ -381,11 +382,11 @@ public final class IdlePartitions implements Activity {
   @Override
   public boolean hasTooManyLeases(Group group) {
     long max = queue.options().partitionsMax() + (long) OVERFLOW_FACTOR * all.sizes.slack();
-    return queue.options().partitionsMax() > 0 // It is 0 while the queue is within its plan.
+    return queue.options().partitionsMax() > 0 // What the plan includes; 0 until that is outgrown.
         && queue.partitions.size() > max
         && !queue.charge.admitsExtraPartitions() // The tenant has no memory to spare.
         && leasedPartitions(_ -> true) > max
-        // A group with few leases of its own is spared while its tenant is within its share.
+        // A group with few leases of its own is spared while its tenant may still grow.
         && (leasedPartitions(one -> one == group) > all.sizes.slack()
             || !queue.charge.isWithinShare());
   }

@@ -24,7 +24,8 @@ import java.util.stream.Stream;
  * the turns; but that list can't hold paged-out partitions. So a <em>lap</em> goes through the
  * partitions by id, which neither a push nor paging changes, and serves each ready one once. The
  * next lap starts at the lowest id, while a paged-out partition needs a turn. {@link LapRefill}
- * advances the lap, and adds the paged-out partitions.
+ * advances the lap, and adds the paged-out partitions, with a reserve of one <em>step</em>. While
+ * memory allows, it also gives unread partitions cursors, so that they take part.
  *
  * <p>While laps are {@linkplain #isOn on}, a ready cursor in memory is in one of three places:
  *
@@ -34,7 +35,8 @@ import java.util.stream.Stream;
  *       served it yet. It is in the ready list, except while its segments are read ({@code
  *       fetching}), or while it is at the limit on open messages in memory (the <em>open
  *       limit</em>).
- *   <li>It has an <em>early turn</em>, as after a push: it is in the ready list, but not chosen.
+ *   <li>It has an <em>early turn</em>, as when it is <em>pushed</em> (has got messages since its
+ *       last turn): it is in the ready list, but not chosen.
  * </ul>
  */
 public final class Lap extends Rotation {
@@ -164,7 +166,6 @@ public final class Lap extends Rotation {
     stopWaiting(cursor);
   }
 
-  /** Whether a cursor is in the window. */
   @Override
   public boolean isChosen(GroupCursor cursor) {
     return !window.isEmpty() && window.contains(cursor);
@@ -231,7 +232,7 @@ public final class Lap extends Rotation {
           lineUpEarly(_ -> true);
           return false;
         }
-        begin(lastId);
+        begin(lastId); // This lap stops at a paged-out partition, or its end empties the bounds.
         own.beginLap();
       }
     }
@@ -303,10 +304,7 @@ public final class Lap extends Rotation {
     }
   }
 
-  /**
-   * Moves on to an id, and admits the cursors that wait on the way. Returns false if the lap ends,
-   * or the window reaches a size, before that id.
-   */
+  /** Admits waiting cursors up to an id; false if the lap ends or the window fills before it. */
   boolean advanceTo(long id, int size) {
     long lastId = Math.min(id, endId);
     while (windowSize() < size) {
@@ -384,9 +382,9 @@ public final class Lap extends Rotation {
       return true; // A page-out would be undone at once.
     }
     boolean waitsForLap = cursor == null ? isOn() : isWaiting(cursor);
-    return !waitsForLap
+    return !waitsForLap // Without a lap to wait for, its turn is near if any pop is waiting.
         && (group.consumers.awaitsAny() // A pop waits for whichever partition is ready.
-            // A pop of a whole namespace that waits at the open limit is not among those.
+            // awaitsAny misses a pop of many queues (a namespace) that waits at the open limit.
             || (group.cursorsAtOpenLimit() > 0 && group.hasPoppedLately())
             || isSearching());
   }

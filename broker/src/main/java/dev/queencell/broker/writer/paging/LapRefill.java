@@ -9,12 +9,14 @@ import java.util.function.Consumer;
 
 /**
  * Tops up the window of a consumer group's {@link Lap}: the partitions that are next in its round
- * robin. That goes by id, in memory or not, so paging changes no turn while memory allows.
+ * robin. Turns go by partition id, in memory or not, unless memory is too full for a page or a
+ * cursor. A lap is <em>on</em> from a paged-out due backlog until a lap ends without one.
  *
  * <p>A refill admits partitions from memory up to the first id at which a paged-out one may have a
  * backlog. It then requests pages from the pager, which hands them to {@link #admit}. Pops wait for
  * those pages for a while ({@link #waitEndMicros}). {@code lap.size()} is the length of the group's
- * ready list, from which pops take; it has the window, and cursors that were lined up early.
+ * ready list, from which pops take; it has cursors that were lined up early (out of turn), and the
+ * window, less those at the limit of open messages.
  */
 record LapRefill(Lap lap, Cursors cursors, Group group) {
 
@@ -34,9 +36,11 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     int needed = Math.max(width, step);
     int neededFromPages = Math.min(needed, Lap.PAGED_WIDTH_MAX);
     int before = lap.windowSize();
+    // The fill is true if it stops at a paged-out partition. Pages are then read if the window was
+    // short of what this pop can use, which is at most PAGED_WIDTH_MAX paged-out partitions.
     if (before < needed && lap.fillFromMemory(needed + step) && before < neededFromPages) {
       if (admitsPage()) {
-        requestPages(neededFromPages + step); // The fill has stopped at a paged-out partition.
+        requestPages(neededFromPages + step);
       } else if (lap.size() < neededFromPages) {
         lap.lineUpEarly(_ -> true); // No page may be read, so those in memory go out of turn.
       }
@@ -74,7 +78,7 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
       group.queue.activity.review();
       return true;
     }
-    return paged.pagesInFor(group);
+    return paged.pagesInFor(group); // Pages are requested, and may be under way.
   }
 
   /** Goes on with a refill; true if it needs the page after the lap's position. */
@@ -118,6 +122,7 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     long endMicros = own.askedMicros + REFILL_WAIT_MICROS;
     boolean isShort = lap.size() < Math.min(width, PagingSizes.USUAL.windowStep());
     // After that time, only a pop with too few partitions waits, while the search finds some.
+    // It gets a past time, and is tried again when the next page touches its group.
     return group.nowMicros() < endMicros || (isShort && !own.foundNothing) ? endMicros : 0;
   }
 

@@ -75,10 +75,7 @@ public record PageIn(
         });
   }
 
-  /**
-   * Reads the next partitions after an id in which a group may have a due message. Those that
-   * {@code then} pages in get their short backlogs cached.
-   */
+  /** Reads where a group may next have a due message; caches short backlogs that are paged in. */
   void readCandidates(
       Group group, long afterId, PagedGroup.Bounds bounds, Consumer<List<Partition>> then) {
     var queue = group.queue;

@@ -45,7 +45,7 @@ record PagedChanges(PagedQueue paged) {
     // A cursor of single messages that has skipped some counts as having consumed them.
     paged.of(group).hasConsumed |= skipsAll && !paged.queue.options().leasesSpans();
     sums.readByGroup.put(group, sums.stored); // From now on the group reads every partition.
-    sums.outlivingByGroup.put(group, sums.outliving);
+    sums.outlivingByGroup.put(group, sums.outliving); // What it reads, not what is pending.
     if (hadDeferred) {
       searchOutdatedRows();
     }
@@ -54,6 +54,7 @@ record PagedChanges(PagedQueue paged) {
     }
     if (changesBacklog) {
       boolean isAll = readsAll(placement) && !mayKeepDeferred; // Its backlog is all that is stored.
+      // After record, a group is caught up only if the placement has left it nothing to read.
       boolean isKnown = isAll || paged.isCaughtUp(group); // All or nothing; else it is recounted.
       var known = isAll ? sums.stored.unread() : Tally.NONE;
       var atMost = sums.backlogAtMost(sums.backlogOf(group).open());
@@ -70,8 +71,9 @@ record PagedChanges(PagedQueue paged) {
       var first = new Placement(Kind.SUBSCRIPTION, placement.epoch(), placement.sinceMicros());
       own.add(first, paged.hasOutdatedRows());
     } else if (placement.kind() == Kind.SEEK && !mayKeepDeferred) {
-      own.clearBacklog(); // The seek alone sets the new bounds, below.
+      own.clearBacklog(); // The seek alone sets the new bounds, in add.
     }
+    // If earlier placements have outdated rows, a seek by time keeps them to end those rows.
     own.add(placement, paged.hasOutdatedRows());
   }
 
@@ -82,7 +84,7 @@ record PagedChanges(PagedQueue paged) {
         : readsAll(placement) && paged.sums.outliving() == 0;
   }
 
-  /** Whether a seek is to before the oldest paged-out message, which the position of AGE bounds. */
+  /** Whether a seek skips no paged-out message. None is older than the position of AGE. */
   private boolean readsAll(Placement placement) {
     return placement.isSeek()
         && placement.sinceMicros() != Long.MAX_VALUE
@@ -107,7 +109,7 @@ record PagedChanges(PagedQueue paged) {
     paged.readersChanged();
   }
 
-  /** Updates the queue's backlog after a group's, which is known or only an upper bound. */
+  /** Derives the queue's totals from its groups', or recounts if they don't determine them. */
   private void followBacklogOfGroup(boolean isKnown, boolean hadDeferred) {
     var sums = paged.sums;
     boolean isDerived = isKnown && (!hadDeferred || sums.deriveOutliving()) && sums.deriveBacklog();

@@ -11,7 +11,7 @@ import java.util.List;
  * the pages that its pops have requested.
  */
 final class PagedGroup {
-  /** Beyond this many, seeks back are merged, which may repeat messages and loses none. */
+  /** Beyond this many, placements are merged, which may repeat messages and loses none. */
   private static final int PLACEMENTS_MAX = 16;
 
   /**
@@ -38,9 +38,9 @@ final class PagedGroup {
 
   /**
    * Lower bounds on the paged-out partitions in which the group may have a due message, so that a
-   * search can skip the others: {@code after} in the order of last writes, and {@code afterId} in
-   * that of ids. {@code includesUnready} says that the search must also read the rows that are not
-   * marked as ready, since a seek or a shorter delay may have made their messages due.
+   * search can skip the others: {@code after} by last write, which samples advance, and {@code
+   * afterId} by id, for laps. {@code includesUnready} says that the search must also read the rows
+   * that are not marked as ready, since a seek or a shorter delay may have made their messages due.
    */
   record Bounds(Position after, long afterId, boolean includesUnready) {
     static final Bounds NONE = new Bounds(Position.END, Long.MAX_VALUE, false);
@@ -67,16 +67,16 @@ final class PagedGroup {
   /** The bounds of what was paged out during this lap. The lap pages in all the rest. */
   private Bounds readySinceLap = Bounds.NONE;
 
-  /** Up to here, in the order of last writes, no partition has a backlog that was not yet due. */
+  /** Up to here, by last write, no backlog was delayed, blocked or waiting at its page-out. */
   Position delayedAfter = Position.END;
 
-  /** Up to here, in the order of due times, no partition has a waiting message of the group. */
+  /** Up to here, by due time, the group has no waiting message. A load begins at the start. */
   Position waitingAfter = Position.START;
 
-  /** How far the search for the group's next due message has come, in the same order. */
+  /** How far the search for a sooner message has come; unused until it has found a first one. */
   Position nextDueSearchedUpTo = Position.END;
 
-  /** The group's cursors are past no message that was written at this time or later. */
+  /** No cursor is past a message of this time or later. Page-outs raise it, and seeks ask it. */
   long passedBeforeMicros;
 
   /** The group has completed a message that was delivered from one of the partitions. */
@@ -128,7 +128,7 @@ final class PagedGroup {
 
   /** Narrows the bounds after a lap that has passed every id. */
   void endLap() {
-    ready = ready.after.isEnd() ? ready : readySinceLap;
+    ready = ready.after.isEnd() ? ready : readySinceLap; // A sample may have ruled out those too.
   }
 
   boolean hasDelayedBacklog() {
@@ -149,8 +149,10 @@ final class PagedGroup {
   }
 
   /**
-   * Records a placement. A seek replaces the earlier ones, unless it is by time and {@code
-   * hasOutdatedRows}: they may have ended deferred messages whose rows are still stored.
+   * Records a placement. A {@code SEEK} replaces the earlier ones, unless it is by time and {@code
+   * hasOutdatedRows}: only they tell which deferred messages have ended, whose rows would otherwise
+   * come back. Such a seek waits while the list is full ({@code awaitsCleanup}). The other kinds
+   * are appended, or in a full list merged with a last one of their kind.
    */
   void add(Placement next, boolean hasOutdatedRows) {
     long sinceMicros = next.sinceMicros;

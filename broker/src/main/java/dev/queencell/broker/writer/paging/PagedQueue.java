@@ -75,7 +75,7 @@ public final class PagedQueue implements PagedOut {
   /** A pop waits for the page after {@link #dueAfter}. */
   boolean isDuePageAwaited;
 
-  /** Up to here, by last due times, no cursor has yet to set a job aside (defer it) to get past. */
+  /** After here, by last due times, a cursor may stand at a job that it must defer to get past. */
   Position undeferredAfter = Position.END;
 
   /** Up to here, in the order of last due times, no row of a deferred message is outdated. */
@@ -95,7 +95,7 @@ public final class PagedQueue implements PagedOut {
 
   long newestMicros; // The time of the newest message that was ever paged out.
 
-  /** Page-outs since {@link PagedRows#countLoaded} last ran, a scan that keeps loads quick. */
+  /** Page-outs since {@link PagedRows#countLoaded} last made loads skip their index entries. */
   int unscanned;
 
   /** The greatest name, by length and then by text. So ascending ids as names need no lookup. */
@@ -267,12 +267,12 @@ public final class PagedQueue implements PagedOut {
     return placements.isEmpty() ? 0 : placements.getLast().epoch();
   }
 
-  /** Whether a group's cursors may be past a message that was written since a time. */
+  /** Whether a cursor may be past a message written since a time, so a seek must search for it. */
   public boolean mayHavePassed(Group group, long sinceMicros) {
     return sinceMicros < Math.min(peek(group).passedBeforeMicros, newestMicros + 1);
   }
 
-  /** Selects the partitions where the group's last seek left every message since a time unread. */
+  /** Selects what that search skips: where the last seek left all messages since a time unread. */
   public PagedRows.Summable notPassed(Group group, long sinceMicros) {
     var seek = of(group).lastSeek();
     // A seek to that time or before has done so in all partitions that were paged out then. A later
@@ -319,7 +319,7 @@ public final class PagedQueue implements PagedOut {
     changed();
   }
 
-  /** Whether a seek by time must wait: placements are full, and outdated rows still need them. */
+  /** Whether a seek by time must wait: the most placements are kept, to end outdated rows. */
   public boolean awaitsCleanup(Group group) {
     return hasOutdatedRows() && peek(group).isFull();
   }
@@ -338,7 +338,7 @@ public final class PagedQueue implements PagedOut {
     if (count() > 0 && queue.defersJobs()) {
       // If a wrong wall clock made an outage seem longer, earlier delays end later by that excess.
       long excessMicros = LongStream.of(commit.timeline().excesses()).max().orElse(0);
-      undeferredAfter = Position.before(nowMicros() - excessMicros); // Later ones may still run.
+      undeferredAfter = Position.before(nowMicros() - excessMicros); // Earlier jobs are all due.
       discardRead();
     }
   }
@@ -383,7 +383,7 @@ public final class PagedQueue implements PagedOut {
   public long expiryMicros(RetentionSchedule retention) {
     long micros = Long.MAX_VALUE;
     if (count() > 0) {
-      micros = UpgradeGrace.endMicros(queue); // When retention stops sparing for an upgrade.
+      micros = UpgradeGrace.endMicros(queue); // The end of the grace period, if one runs.
       for (var rule : Expiry.values()) {
         micros = Math.min(micros, reachesMicros(retention, rule, expiresAfter.get(rule)));
       }
@@ -473,7 +473,7 @@ public final class PagedQueue implements PagedOut {
     return isReady;
   }
 
-  /** Notes a cursor's new, due open and waiting messages; true if a lap has to visit it. */
+  /** Rewinds the bounds for what is due, and {@code delayedAfter} for the rest; true if any is. */
   private boolean noteBacklog(GroupCursor cursor, long partitionDueMicros) {
     var own = of(cursor.group);
     boolean isReady = false;

@@ -23,20 +23,14 @@ public final class PagedReads {
 
   record Waiting(Request request, Consumer<Page> then) {}
 
-  /**
-   * Asks for the next partitions in an order. {@code withCursors} also reads cursors and dead
-   * letters, which may shorten the page.
-   */
+  /** Asks for a page; {@code withCursors} adds cursors and dead letters, and may shorten it. */
   public record Listing(Order order, Position after, int rowsMax, boolean withCursors)
       implements Request {}
 
-  /** Asks for the next filled partitions by last write, with cursors, except the skipped ones. */
+  /** Asks for what the next scan builds, in which a seek looks for cursors to move back. */
   public record Search(Position after, PagedRows.Summable skipped) implements Request {}
 
-  /**
-   * What a request has found, valid only during the callback. The next page begins after {@code
-   * next}, which is null at the end.
-   */
+  /** A request's result, valid only during the callback; {@code next} is null on the last page. */
   public record Page(List<Partition> partitions, Position next) {
     public static final Page EMPTY = new Page(List.of(), null);
 
@@ -49,15 +43,15 @@ public final class PagedReads {
   final ArrayDeque<Lookup> lookups = new ArrayDeque<>(0);
   final ArrayDeque<Waiting> listings = new ArrayDeque<>(0);
   boolean isUnderWay;
-  boolean isDiscarded; // The queue has changed during the read, so its result is stale.
+  boolean isDiscarded; // The queue has changed during the read. PartitionRead.begin clears this.
 
-  /** The length of the next scan. Scans grow while they leave few partitions to be read. */
+  /** The rows of the next scan, at least a page. They double while scans build few partitions. */
   int scanRows;
 
-  /** Counts reads, so that their kinds take turns. */
+  /** Counts reads, so that lookups, listings and each kind of walk take turns. */
   int turn;
 
-  /** The partitions that have lost dead letters during the read. */
+  /** The partitions whose count of dead letters may be stale: one was deleted during the read. */
   final Set<Long> outdated = new HashSet<>();
 
   /** Ends the read; false if the queue has changed meanwhile, and the read must be repeated. */

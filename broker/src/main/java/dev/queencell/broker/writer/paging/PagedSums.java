@@ -17,7 +17,9 @@ import java.util.Map;
  * queue. A page-out adds a partition, and a page-in subtracts it. After a change of the whole
  * queue, the {@code derive} methods compute the new totals where the old ones determine them;
  * otherwise a {@link Recount} fills a second instance, which this one {@linkplain #take takes}. A
- * {@link Tally} counts partitions, the filled ones of them, messages, segments and bytes.
+ * {@link Tally} counts partitions, the filled ones of them, messages, segments and bytes. That of a
+ * backlog counts only partitions that have one, and has an {@code open} part; its {@code ready()}
+ * messages are those that don't wait. {@code unread()} makes all stored messages a backlog.
  */
 final class PagedSums implements PagedOut.Totals {
 
@@ -141,7 +143,8 @@ final class PagedSums implements PagedOut.Totals {
       pending = Math.max(pending, ofGroup.messages());
       ready = Math.max(ready, ofGroup.ready());
     }
-    // The queue's backlog is that of the slowest group. Only its waiting part counts as open.
+    // The queue's backlog is that of the slowest group. Its open part only says how much of it
+    // waits: what exceeds the most that any group has ready.
     long waiting = pending - ready;
     backlog =
         backlog.plus(
@@ -163,7 +166,7 @@ final class PagedSums implements PagedOut.Totals {
         /* partitions= */ 1, /* filled= */ 1, pending, /* segments= */ 0, bytes, ofOpen);
   }
 
-  /** Adds a sum to the stored totals, to some groups' backlogs, and perhaps to the queue's. */
+  /** Adds the filled partitions that SQL has summed for a recount, as far as take needs them. */
   void addSummed(PagedRows.Sum sum, boolean isBacklog, List<Group> groups) {
     var partitions = new Tally(sum.partitions(), sum.partitions(), sum.messages(), 0, sum.bytes());
     stored = stored.plus(partitions, 1);
@@ -186,7 +189,7 @@ final class PagedSums implements PagedOut.Totals {
     return false;
   }
 
-  /** Applies the end of a group's deferred messages; false if other groups may hold them too. */
+  /** Follows a group's backlog that lost its deferred messages; false if copies may remain. */
   boolean deriveOutliving() {
     if (backlogByGroup.values().stream().allMatch(tally -> tally.open().messages() == 0)) {
       outliving = Outliving.NONE;
@@ -204,8 +207,9 @@ final class PagedSums implements PagedOut.Totals {
 
   /** Takes the result of a recount, which may lack groups that have joined since. */
   void take(PagedSums counted, Recount.Scope scope) {
+    // Any scope renews the backlogs. Of what is stored, only the bytes go stale, by new options.
     stored = scope == Recount.Scope.BACKLOGS ? stored : stored.withBytes(counted.stored.bytes());
-    if (scope == Recount.Scope.READERS) {
+    if (scope == Recount.Scope.READERS) { // Release 0.7 has stored wrong sums of readers.
       // The scan leaves out the empty partitions, so their number stays.
       readByGroup.replaceAll(
           (group, read) ->

@@ -19,6 +19,10 @@ import java.util.stream.LongStream;
  * and times, which {@code restore} must read in the order that {@code toRow} writes. Groups are
  * stored by name, and times apart, since a tenant's move to another broker changes ids and shifts
  * times. The state can't be rebuilt, so every released format must stay readable.
+ *
+ * <p>The values of release 0.5 end with the seedings, those of 0.6 with {@code resumedEpoch}, and
+ * those of 0.7 and 0.8 with {@code includesUnready}. A new one can follow the end mark, which must
+ * then be read. The order of {@code Expiry} is part of the format; groups keep their stored order.
  */
 final class PagingState {
   private static final int FORMAT = 7;
@@ -136,8 +140,8 @@ final class PagingState {
     boolean includesUnready = !in.hasMore() || in.flag();
     boolean hasEndMark = in.hasMore();
     if (!hasEndMark && UpgradeGrace.isRunning(queue)) {
-      // Without the flag that toRow writes last, the state is from release 0.8 or earlier. Its
-      // grace period kept more, so retention looks again at what it has passed.
+      // The state is from release 0.8 or earlier, whose grace period waited for more groups. So
+      // COMPLETION starts again at the oldest message, which the position of AGE bounds.
       paged.rewind(Expiry.COMPLETION, paged.expiresAfter.get(Expiry.AGE).micros());
     }
     restoreDelays(paged, times);
@@ -145,7 +149,7 @@ final class PagingState {
     for (var own : paged.groups.values()) {
       // A seek or a shorter delay makes messages due in partitions whose rows say "not ready".
       if (!own.placements.isEmpty() || includesUnready) {
-        own.addWrittenSince(own.ready.after().micros());
+        own.addWrittenSince(own.ready.after().micros()); // Laps then read those rows too.
       }
     }
     if (recountsReaders || wasCounting) { // A recount's progress is not stored, so it starts over.
@@ -177,6 +181,7 @@ final class PagingState {
   /**
    * A crash during a seeding leaves a group unplaced: it is no subscriber until its next pop. But
    * the sums count it as a reader of all partitions, so a placement from time 0 gives it cursors.
+   * It adds only those that no row or earlier placement gives, which were at the start anyway.
    */
   private static void keepReading(PagedQueue paged, Group group) {
     if (group.isUnplaced() && paged.sums.readBy(group).partitions() == paged.count()) {

@@ -16,10 +16,10 @@ import java.util.List;
 final class Recount {
   /** What a recount covers; each scope includes the ones before it. */
   enum Scope {
-    BACKLOGS, // The backlogs of the groups and of the queue.
-    /** The stored bytes, so the scan covers the finished partitions. */
+    BACKLOGS, // The groups' and the queue's backlogs, after a placement or a group's deletion.
+    /** The stored bytes, after new options, so the scan covers the finished partitions. */
     BYTES,
-    /** The messages that each group reads, so every partition is read with its cursors. */
+    /** What each group reads, after an upgrade from 0.7, so every partition is built. */
     READERS
   }
 
@@ -48,11 +48,13 @@ final class Recount {
 
   /**
    * Starts the next scan. PostgreSQL adds up the partitions that the last seek of each lagging
-   * group has rewound to their beginning.
+   * group has rewound to their beginning: all is backlog there for those groups, and none for the
+   * others.
    */
   void scan(PageIn pageIn) {
     var lagging = paged.laggingGroups(); // The groups that may have a paged-out backlog.
     boolean isRead = paged.sums.hasReaderOfAll(); // Some group reads every partition.
+    // Unless some group reads all or none reads any, a row can't tell whether it has a reader.
     boolean maySum = scope != Scope.READERS && (isRead || paged.sums.isUnread());
     // SQL sums only partitions paged out before this epoch, so 0 selects none.
     long beforeEpoch = maySum ? Long.MAX_VALUE : 0;
@@ -84,7 +86,8 @@ final class Recount {
 
   /** Accounts for a partition that is paged out (1) or in (-1) during the recount. */
   void follow(Partition partition, int sign) {
-    // The scan has yet to come to a later position.
+    // The scan has yet to come to a later position. One that it skipped at its start had no
+    // backlog, and with BACKLOGS the other sums are not taken.
     if (BuiltPartition.writePosition(partition).compareTo(after) <= 0) {
       counted.count(partition, sign);
     }

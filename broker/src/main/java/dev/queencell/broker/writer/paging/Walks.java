@@ -45,7 +45,7 @@ public record Walks(
     }
     Consumer<PagedReads.Page> finish = page -> listings.remove().then().accept(page);
     switch (listings.element().request()) {
-      case PagedReads.Search(var after, var skipped) -> // Needs only what SQL does not add up.
+      case PagedReads.Search(var after, var skipped) -> // The summed ones are the skipped ones.
           pageIn.scan(
               queue,
               after,
@@ -132,7 +132,7 @@ public record Walks(
         break;
       }
     }
-    paged.of(group).ready = paged.of(group).ready.from(reached); // The next search begins there.
+    paged.of(group).ready = paged.of(group).ready.from(reached); // Nothing is due before it.
     group.consumers.touch(null);
     paged.searchAgainIfMissed(group); // In case the search has ended, but the totals have more.
   }
@@ -162,12 +162,13 @@ public record Walks(
 
   /**
    * Pages in the next partitions for the retention rule that is due first; retention then expires
-   * them as usual. It pauses while a {@link PartitionWalk} holds partitions that await their turn.
+   * them as usual. It pauses while a backfill or requeue ({@link PartitionWalk}) has partitions
+   * waiting in memory, since each page-in could add to those.
    */
   boolean expire(Queue queue) {
     var paged = PagedQueue.of(queue);
     long now = commit.nowMicros();
-    retention.followGrace(queue); // Begins or ends the time in which an upgraded queue keeps more.
+    retention.followGrace(queue); // Begins or ends the grace period.
     if (paged.expiryMicros(retention) > now) {
       paged.expiring.clear();
       return false;
@@ -202,7 +203,7 @@ public record Walks(
           switch (rule) {
             case AGE -> true;
             case COMPLETION -> RetentionSchedule.isHeadCompleted(partition); // By every group.
-            case DISUSE, LONG_DISUSE -> partition.openCount() == 0; // Empty, and without copies.
+            case DISUSE, LONG_DISUSE -> partition.openCount() == 0; // No copy outlives a segment.
           };
       if (isDue && rule == Expiry.DISUSE && isSpared(partition)) {
         paged.rewind(Expiry.LONG_DISUSE, position.micros()); // That later scan comes back to it.
@@ -214,7 +215,7 @@ public record Walks(
     }
     paged.expiresAfter.put(rule, after);
     if (rule == Expiry.AGE && after.micros() > paged.purgedAtMicros) {
-      paged.purgedAtMicros = 0; // The scan has passed all partitions that the purge has emptied.
+      paged.purgedAtMicros = 0; // AGE deletes purged segments at once, and has passed them all.
     }
     paged.changed();
   }

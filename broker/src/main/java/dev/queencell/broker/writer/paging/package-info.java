@@ -12,14 +12,17 @@
  * it has yet to complete are <em>pending</em>, or its <em>backlog</em>. A <em>subscriber</em> reads
  * all partitions, and is at the start of those where it has no cursor (<em>unread</em> ones). It
  * gets nothing while its first cursors are placed (<em>seeding</em>). Other groups pop partitions
- * <em>by name</em>. A queue leases either <em>spans</em> (ranges) or single messages.
+ * <em>by name</em>. A queue leases either <em>spans</em> (ranges) or single messages. A partition
+ * is <em>finished</em> if it is empty or its readers have completed all. A push makes it
+ * <em>fresh</em>, which keeps it in memory until it is finished or too many are fresh.
  *
  * <p>A message is <em>open</em> if a group has received it or set it aside, and has not completed
  * it. It is <em>waiting</em> while a delay or retry is not due. It has a row of its own, and is
  * <em>deferred</em> while it is only there, as are all in a paged-out partition. The row may hold a
  * <em>copy</em> of the message, which then <em>outlives</em> its segment. Such rows are
  * <em>outdated</em> if a change of the whole queue has ended their messages, or has changed when
- * they expire.
+ * they expire. A cursor is <em>delayed</em> while its next new message is not due, and
+ * <em>blocked</em> while it can deliver no open one either, as in a backoff.
  *
  * <p>Each <em>pass</em> of the writer's loop fills one <em>open commit</em>. To <em>touch</em> a
  * group has its waiting pops served again; {@code touch(null)} singles out no partition. {@code
@@ -49,13 +52,24 @@
  * their rows, in fields named {@code ...After}. Each position says that no partition up to it needs
  * some work, such as delivery or retention. A page-out may rewind it, and a <em>walk</em> ({@code
  * Walks}, {@code DelayWalks}) advances it, one <em>page</em> of partitions at a time. {@code
- * Position.END} means that there is nothing to do.
+ * Position.END} means that there is nothing to do. {@code own.ready} has the <em>bounds</em> of a
+ * group's due backlog, one by last write and one by id; it lies beyond both. A group is <em>caught
+ * up</em> if they and its {@code delayedAfter} are at the end, and else <em>lagging</em>.
+ *
+ * <p>Retention has a walk for each {@code Expiry} rule. {@code AGE} and {@code COMPLETION} delete
+ * old and completed messages, and go by a partition's oldest one. The two rules for disuse delete
+ * empty partitions, and go by last use. In the <em>grace period</em> after an upgrade from release
+ * 0.7, completed messages are kept for the groups that pop by name.
  *
  * <p>A subscription, seek or purge can't rewrite millions of rows. {@code PagedChanges} records it
  * under a new <em>epoch</em>, the number of that change, and it is applied to a partition of an
  * earlier epoch when that partition is built. A recorded subscription or seek is a
- * <em>placement</em>, since it places a group's cursors. If arithmetic can't tell the new totals, a
- * {@code Recount} scans for them; until it ends ({@code isCounting}), backlogs are upper bounds.
+ * <em>placement</em>, since it places a group's cursors: a {@code SUBSCRIPTION} only the missing
+ * ones, a {@code SEEK} all, and a {@code SEEK_BACK} moves none forward. If arithmetic can't tell
+ * the new totals, a {@code Recount} scans for them; until it ends ({@code isCounting}), backlogs
+ * are upper bounds. In a <em>scan</em>, SQL adds up the partitions that a {@code Summable} selects
+ * (paged out before an epoch, with no message older than a time, and none deferred), and the others
+ * are built.
  *
  * <h2>What brings a partition back</h2>
  *

@@ -12,7 +12,6 @@ public interface Activity {
   /** The partitions that have work, in memory or not; the tenant's plan limits their number. */
   int withWork();
 
-  /** The partitions in memory that have work. */
   int withWorkInMemory();
 
   boolean hasWork(Partition partition);
@@ -68,10 +67,7 @@ public interface Activity {
   /** Whether a partition may take state that will keep it in memory for long. */
   boolean hasRoomFor(Partition partition);
 
-  /**
-   * Whether leases keep more partitions in memory than the plan includes and a group may hold. The
-   * group is null if it does not exist yet.
-   */
+  /** Whether leases keep too many partitions in memory for a group (null if new) to get more. */
   boolean hasTooManyLeases(Group group);
 
   /** Whether a <em>walk</em>, a task of several commits, is going through the partitions. */

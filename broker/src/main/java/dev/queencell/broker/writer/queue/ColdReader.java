@@ -362,10 +362,7 @@ public final class ColdReader {
         then);
   }
 
-  /**
-   * The same as {@link #fetch} for open messages, which may lie anywhere. {@code gone} gets the
-   * offset of each that has been deleted.
-   */
+  /** Like {@link #fetch} for scattered open messages; {@code gone} gets the deleted offsets. */
   public void fetchAt(
       BooleanSupplier popIsOver,
       GroupCursor cursor,

@@ -12,11 +12,13 @@ public interface CursorStatus {
 
   /**
    * A snapshot of the group's oldest uncompleted message in the partition, and of its delivery,
-   * from which lag and status are reported.
+   * from which lag and status are reported. Without order, a due message goes before a waiting one.
    *
    * @param offset the message's; the partition's end if the group has completed all
    * @param dueMicros when the message is due; 0 if that needs a read of its segment
-   * @param sinceMicros when an open message was written or is due; 0 if that needs such a read
+   * @param sinceMicros when it was written, or without order when its delay ends; 0 unless open
+   * @param attempts its deliveries that count as attempts, like {@code Deliveries.count}
+   * @param failures its failures that count towards {@code retryLimit}
    * @param retryInNanos the time left of the queue's {@code retryDelay} after a failure; else 0
    * @param postponedUntilMicros the end of the postponement of an open message that has not failed,
    *     until its next delivery; else 0
@@ -46,12 +48,12 @@ public interface CursorStatus {
   /** How often a message was delivered, and when first; {@code leaseId} is null if unleased. */
   record Deliveries(int count, long firstMicros, UUID leaseId, long createdAtMicros) {}
 
-  /** An open message with the time since which it waits for a consumer. */
+  /** An open message, with when it was written or, until its first attempt, when it is due. */
   record Oldest(long sinceMicros, Head head) {}
 
   Head head();
 
-  /** The oldest open message; null without one, or if the head already reports all of it. */
+  /** The lowest open message, or null. If it is the head, only a retry without order is given. */
   default Oldest oldestBeside(Head head) {
     return null;
   }
@@ -73,9 +75,10 @@ public interface CursorStatus {
   /** Whether messages have been handed to the group here. */
   boolean wasDelivered();
 
-  /** The cursor's {@code passed} before it looked ahead, without a pop, to defer delayed jobs. */
+  /** The last offset that pops have passed; jobs that the cursor deferred by itself don't count. */
   long passedByPops();
 
+  /** Adds the offsets of all open messages, also of those that are only in rows. */
   default void addOpenOffsets(Roaring64NavigableMap offsets) {}
 
   /** Whether a user may give up on the message at an offset, and make it a dead letter. */

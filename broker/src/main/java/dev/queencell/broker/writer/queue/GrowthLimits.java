@@ -18,6 +18,9 @@ import java.util.UUID;
  * this before the {@link QueueDirectory} creates one; {@code CapCheck} checks the caps that come
  * with a request. {@code findPopped} also finds an <em>awaited</em> queue, which only pops have
  * named so far, and whose heap is charged already.
+ *
+ * <p>A plan's cap on partitions counts those with work. The stock plans set it to {@code
+ * BEYOND_STORAGE}, more than their storage holds, so it is only <em>nominal</em>.
  */
 public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAccounting accounting) {
   /** The heap that a new queue takes; 0 if the queue exists or is awaited. */
@@ -50,7 +53,8 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
 
   /** The same for an item that was accepted earlier and spooled, and so may overdraw the memory. */
   public boolean admitsSpooled(UUID tenant, PushItem item) {
-    long bytes = bytesToAppend(tenant, List.of(item)); // Its groups' future cursors count too.
+    long bytes = bytesToAppend(tenant, List.of(item));
+    // The potential is for cursors that groups may yet add. accounting.admits counts it by itself.
     return bytes == 0 || accounting.admitsOverdraft(bytes + accounting.potentialBytes(tenant));
   }
 
@@ -100,6 +104,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   public boolean admitsCopy(Queue queue, String partition) {
     var plan = tenants.limits(queue.key.tenant());
     // A tenant at its limit may still have each message group in a dead-letter queue too.
+    // Other queues grant copies the same multiple of their cap as they do spooled messages.
     return queue.isFifo()
         ? admitsMessageGroup(queue, partition, 2L * plan.count(PlanLimit.MAX_MESSAGE_GROUPS))
         : queue.partitions.containsKey(partition)
@@ -108,6 +113,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
                     * partitionsMax(queue, plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE));
   }
 
+  /** Whether the cap lets a pop by name create a partition, which none does in an SQS queue. */
   public boolean isBelowPartitionCap(Queue queue) {
     return queue.activity.withWork()
         < tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
@@ -121,14 +127,15 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
 
   /** How many partitions a standard SQS queue, which has all in memory, lacks to its plan's cap. */
   public int partitionsLeft(Queue queue) {
+    // A nominal cap needs no lowering here: stock plans include more than such a queue can have.
     return tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
         - queue.partitions.size();
   }
 
   /**
-   * What a cap allows a queue, which may be null. A cap from {@code BEYOND_STORAGE} on is nominal,
-   * and counts on partitions leaving memory. Those of a standard SQS queue ({@code
-   * hasFewPartitions}) never do, so it gets only the included ones.
+   * What a cap allows a queue, which may be null. A nominal cap counts on partitions leaving
+   * memory. Those of a standard SQS queue ({@code hasFewPartitions}) never do, so it gets only the
+   * included ones, unless the stored plan is unknown or unlimited.
    */
   public int partitionsMax(Queue queue, int cap) {
     if (queue == null || !queue.hasFewPartitions() || cap < QueueCaps.BEYOND_STORAGE) {

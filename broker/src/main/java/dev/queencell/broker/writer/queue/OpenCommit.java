@@ -147,7 +147,6 @@ public final class OpenCommit {
     contentsChanged.add(partition);
   }
 
-  /** Whether this commit writes the partition's row. */
   public boolean willWrite(Partition partition) {
     return !contentsChanged.isEmpty() && contentsChanged.contains(partition);
   }

@@ -44,10 +44,7 @@ public interface PagedOut {
   /** The key, by last write, after which a group's backlog lies; END for none or a null group. */
   Position backlogAfter(Group group);
 
-  /**
-   * Whether a partition that is not in memory may exist, and so needs a {@link #lookUp}. A name
-   * with a NUL character needs none, since PostgreSQL can't store it.
-   */
+  /** Whether a name may be paged out, and so needs a {@link #lookUp}; none with a NUL is. */
   boolean mayHold(String name);
 
   /** Pages in some partitions, as far as they exist, and runs a task while they are in memory. */
@@ -80,10 +77,7 @@ public interface PagedOut {
   /** Empties the partitions; returns the number of their messages. */
   long purge();
 
-  /**
-   * Totals of the partitions, so that reporting a queue needs no read: what is <em>stored</em>, and
-   * the <em>backlog</em> that groups have yet to complete.
-   */
+  /** The totals of what is stored and of the backlogs, so that reporting a queue needs no read. */
   interface Totals {
 
     /** All paged-out partitions, and the messages in their segments. */

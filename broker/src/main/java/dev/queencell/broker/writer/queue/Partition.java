@@ -79,7 +79,6 @@ public class Partition extends FilledPartitions.Entry {
   /** A lower bound on the oldest kept message's time. */
   long oldestAtMicros;
 
-  /** The time of the newest message. */
   long newestAtMicros;
 
   /** No delayed message falls due after this; 0 for none. See DueTimes. */

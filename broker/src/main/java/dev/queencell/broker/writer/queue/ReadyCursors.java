@@ -39,7 +39,6 @@ public final class ReadyCursors<C extends ReadyCursors.Entry> {
 
     Entry() {}
 
-    /** Whether the cursor is in its group's ready list. */
     public final boolean inReady() {
       return isListed;
     }

@@ -37,10 +37,7 @@ public abstract class Rotation {
 
   // What pops ask.
 
-  /**
-   * Tops up the ready list for a pop that takes up to {@code width} partitions; returns {@link
-   * #waitEndMicros}, or 0 if the pop has what it needs.
-   */
+  /** Tops up the ready list for {@code width} partitions; returns {@link #waitEndMicros}, or 0. */
   public abstract long prepare(int width, Reads reads);
 
   /**
@@ -143,7 +140,6 @@ public abstract class Rotation {
 
   // What an unloading saves.
 
-  /** The cursors of the ready list, in order. */
   public final List<GroupCursor> cursors() {
     return ready.stream().toList();
   }

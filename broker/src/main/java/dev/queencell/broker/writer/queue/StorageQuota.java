@@ -58,17 +58,13 @@ public final class StorageQuota {
     this.holdings = holdings;
   }
 
-  /**
-   * Refuses with 403 a request that adds to the storage of a full tenant. The refusal says what
-   * takes up the storage, if the caller may know that.
-   */
+  /** Refuses a full tenant's growth with 403, and says what fills it if the caller may know. */
   public void require(UUID tenant, QueueCaps caps) {
     if (refuses(tenant, caps)) {
       throw refusal(tenant, caps);
     }
   }
 
-  /** Whether {@link #require} refuses. */
   public boolean refuses(UUID tenant, QueueCaps caps) {
     return isFull(tenant, caps.retainedBytesMax);
   }

@@ -37,7 +37,6 @@ public interface StoredCursor {
   /** Restores the recent deliveries, which count towards the option {@code partitionRate}. */
   default void load(RateRow row, long nowMicros) {}
 
-  /** Restores one open message. */
   default void load(OpenRow row, long nowMicros) {}
 
   /** Computes readiness and wakeups once a tenant's rows, or its saved state, are in memory. */
