@@ -90,7 +90,6 @@ public final class Queue {
 
   final Counters meters; // The counters of the queue's tenant, over all its queues.
 
-  /** Makes a queue without options; call {@link #change} before any other use. */
   /** What other packages put into each new queue and group; {@code unpaged} holds nothing. */
   public record Features(
       Function<Queue, Activity> activity,
@@ -98,6 +97,7 @@ public final class Queue {
       Function<Group, Rotation> rotation,
       Function<Group, Group.Consumers> consumers) {}
 
+  /** Makes a queue without options; call {@link #change} before any other use. */
   Queue(long id, Key key, Counters meters, MemoryAccounting accounting, Features features) {
     this.pagedOut = features.unpaged();
     this.activity = features.activity().apply(this);
