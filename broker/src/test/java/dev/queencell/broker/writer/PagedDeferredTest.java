@@ -18,6 +18,7 @@ import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Seek;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -205,14 +206,17 @@ class PagedDeferredTest extends PagingFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 3, 10, 25})
-  void aRenameLosesNoJobWhenItsBackfillCrashes(int reads) {
+  @CsvSource({"0, false", "3, false", "10, false", "25, false", "3, true"})
+  void aRenameLosesNoJobWhenItsBackfillCrashes(int reads, boolean changesStart) {
     deferJobs(true);
     simulation.holdReads(true);
     var first =
         simulation.engine().pop(request("v2", 1, PopRequest.Width.SENT, true, 0, false)).result();
     runReads(reads);
     assertFalse(first.isDone());
+    if (changesStart) {
+      assertEquals(1, groups().resubscribe(TENANT, "v2", Instant.EPOCH));
+    }
     simulation.kill();
     simulation.holdReads(false);
 

@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
  * end. Fourth, a <em>backfill</em> adds messages of which only other groups have copies. While the
  * last two steps wait for reads or commits, the group {@code isSeeding}, and gets nothing.
  *
- * <p>From the second step on, {@code toRow()} says <em>seeded</em>. After a crash, an unseeded row
+ * <p>After the last step, the group's row says <em>seeded</em>. After a crash, an unseeded row
  * resumes at the second step, and without a row the next pop begins at the first. Partitions that
  * are not in memory get the start when they are next read, from a record that the second step adds.
  *
@@ -142,7 +142,7 @@ public record Subscriptions(
   private void writeAndBackfill(Group group, List<GroupCursor> placed, Handover.Plan toBackfill) {
     boolean isNeeded = group.isSeeding() && !toBackfill.isEmpty();
     if (isNeeded) {
-      commit.rows().groups.add(group.toRow(/* isSeeded= */ false));
+      commit.rows().groups.add(group.toRow());
     }
     long sinceMicros = group.startMicros();
     Runnable then =
@@ -227,7 +227,7 @@ public record Subscriptions(
     if (group.inherits() || !toBackfill.isEmpty() || hasLeftMemory) {
       // Loading a partition may store its cursor; after a crash, only this row says that it has had
       // no backfill. It also keeps the start, on which an heir and partitions not in memory rely.
-      commit.rows().groups.add(group.toRow(/* isSeeded= */ false));
+      commit.rows().groups.add(group.toRow());
     }
     var _ = addCursorsAtEnds(group); // The callback finds them as unplaced: still unwritten.
     long sinceMicros = group.subscribedFromMicros();

@@ -172,12 +172,9 @@ public final class Group {
     this.consumers = features.consumers().apply(this);
   }
 
+  /** Until a seeding has ended, a load finds the group UNPLACED, and places its cursors again. */
   public GroupRow toRow() {
-    return toRow(subscription != Subscription.UNPLACED);
-  }
-
-  /** With false, a load finds the group UNPLACED, and so places its cursors again. */
-  public GroupRow toRow(boolean isSeeded) {
+    boolean isSeeded = subscription != Subscription.UNPLACED && !isSeeding();
     return new GroupRow(
         id,
         queue.id,
