@@ -61,7 +61,10 @@ final class MessageModelHistory {
   /** A reload takes time. Without any, the next term's clock would begin below stored deadlines. */
   private void reloaded() {
     steps.add("reload");
+    passAMillisecond();
+  }
 
+  private void passAMillisecond() {
     cell.simulation.clock().advance(1_000_000);
     nowMs++;
   }
@@ -84,6 +87,9 @@ final class MessageModelHistory {
                       expect(
                           id + " " + state,
                           id + " " + jobs.state(TENANT, QUEUE, PARTITION, id, null)));
+          // Each commit takes a microsecond of broker time. Lookups that load the tenant make
+          // hundreds, which would put a later deadline behind the model's.
+          passAMillisecond();
         });
   }
 
