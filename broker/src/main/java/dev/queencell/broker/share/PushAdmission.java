@@ -13,8 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * pushes wait, with their bodies unread and oldest first, until an earlier one has its response.
  * Delaying responses alone would not slow a producer that opens a new connection for each push.
  *
- * <p>After a maximum wait a push no longer waits for delayed responses, only for the pushes that
- * are still being stored. Admitting it beside those would finish none sooner.
+ * <p>A push that has waited for the maximum time is <em>overdue</em>. It waits only for the pushes
+ * that are still being stored, since admitting it beside those would finish none sooner.
  *
  * <p>The limit lasts until the tenant's last waiting push is admitted, so that the end of
  * throttling does not admit them all at once. Only {@link #due} advances the time. Thread-safe.
