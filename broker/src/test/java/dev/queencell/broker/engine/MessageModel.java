@@ -203,10 +203,10 @@ final class MessageModel {
         bury(message);
       } else if (status == AckStatus.FAILED
           || (status == AckStatus.RETRY && options.countsDeliveries())) {
-        // With one partition, this also covers the rule for a last attempt.
-        message.suspect |= !completesAny && !item.retriesPerMessage();
-        // The failure of a whole pop counts against no message, unless the queue has no retries.
         boolean wholePop = message.popSize > 1 && failedTogether >= message.popSize;
+        // With one partition, this also covers the rule for a last attempt.
+        message.suspect |= (wholePop || !completesAny) && !item.retriesPerMessage();
+        // The failure of a whole pop counts against no message, unless the queue has no retries.
         if (!wholePop
             || !anyBlameless
             || (status == AckStatus.FAILED && options.retryLimit() == 0)) {

@@ -11,8 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests when a job that has failed is delivered alone for its last attempt. */
+/** Tests when a job that has failed is delivered alone, at the latest for its last attempt. */
 class LastAttemptTest extends PagingFixture {
   private static final String OTHER_CUSTOMER = "other";
 
@@ -40,6 +41,24 @@ class LastAttemptTest extends PagingFixture {
     assertEquals(List.of(4, 1, 1, 1, 1), sizes.subList(retryLimit - 1, sizes.size()));
     assertEquals(List.of("a", "b", "c"), completed);
     assertEquals(deadLetters ? 1 : 0, simulation.storage.deadLetters().size());
+    assertEquals(0, queue.view().pending());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"shared", "ordered"})
+  void aWorkerThatReportsSeveralPopsInOneRequestLosesOnlyTheBadJob(String delivery) {
+    queue.configure("'retryDelay':0,'delivery':'%s','retryLimit':3".formatted(delivery));
+    queue.pushTo("ann", 0, "a", "b", "bad", "c");
+
+    for (int turn = 0; turn < 20; turn++) {
+      var jobs = new ArrayList<>(queue.pop(100));
+      queue.pushTo("customer-" + turn, 0, OTHER_CUSTOMER);
+      jobs.addAll(queue.startOn("customer-" + turn, 0).join());
+      work(jobs);
+    }
+
+    assertEquals(List.of("a", "b", "c"), completed.stream().sorted().toList());
+    assertEquals(1, simulation.storage.deadLetters().size());
     assertEquals(0, queue.view().pending());
   }
 
@@ -78,7 +97,7 @@ class LastAttemptTest extends PagingFixture {
     assertEquals(nextPopSize, queue.pop(100).size());
   }
 
-  /** Reports a whole pop in one request, and returns the number of ann's jobs in it. */
+  /** Reports the jobs in one request, and returns how many of them are ann's. */
   private int work(List<Received> jobs) {
     var ofAnn = texts(jobs).stream().filter(text -> !text.equals(OTHER_CUSTOMER)).toList();
     boolean fails = ofAnn.contains("bad");

@@ -46,9 +46,8 @@ import java.util.UUID;
  * message up. Retry backs off too, but counts as failed only if the queue {@code countsDeliveries}.
  *
  * <p>If a request fails all of a lease of several messages ({@code failedBatches}, {@code
- * leaseSize}), the faulty one is unknown, so that usually costs no retry. Unless the request also
- * completes a message, they then come alone, and each further failure counts. Acks with {@code
- * retriesPerMessage} judge each message by itself, and are exempt from both rules.
+ * leaseSize}), the faulty one is unknown, so that usually costs no retry. They then come alone, and
+ * each further failure counts. Acks with {@code retriesPerMessage} are exempt from both rules.
  */
 final class MessageAcks implements Acks {
   /** Bounds the dead letters of one call and lease; acks that would add more are refused. */
@@ -523,8 +522,8 @@ final class MessageAcks implements Acks {
 
   /**
    * Whether a failed message comes alone from now on, as its consumer may fail several for one of
-   * them. That is assumed if the request completes nothing. If it fails several and completes none
-   * only in this partition, that is weak evidence, and just the last try is alone.
+   * them. That is assumed if the request completes nothing, or fails the whole lease. If it fails
+   * several and completes none only in this partition, just the last try is alone.
    */
   private boolean comesAlone(OpenMessage message, AckItem item, int failures) {
     if (item.retriesPerMessage() || !countsAsFailure(message) || !cursor.singlesOut()) {
@@ -532,6 +531,7 @@ final class MessageAcks implements Acks {
     }
     boolean nextIsLast = failures >= Math.max(1, cursor.options().retryLimit());
     return !batch.failedBatches.completesAny()
+        || batch.failedBatches.contains(item, message.leaseSize)
         || (nextIsLast && batch.failedBatches.partitions().contains(item.partitionId()));
   }
 
