@@ -30,11 +30,9 @@ import java.util.stream.Stream;
 public final class BacklogSamples {
   private static final int MINUTES_KEPT = 60;
 
-  /** A sample walks over every partition on the writer's thread. */
-  private static final int PARTITIONS_MAX = 50_000;
+  private static final int PARTITIONS_MAX = 50_000; // A sample visits each on the writer's thread.
 
-  /** Queues with a backlog in one sample; each takes 16 bytes. */
-  private static final int QUEUES_MAX = 5_000;
+  private static final int QUEUES_MAX = 5_000; // With a backlog in one sample, at 16 bytes each.
 
   /** The gaps of all tenants; each takes 40 bytes, and each tenant with gaps 150 more. */
   private static final int GAPS_MAX = 10_000;

@@ -46,25 +46,27 @@ import java.util.stream.Collectors;
 
 /**
  * Gives read-only snapshots of partitions to requests that read messages without consuming them:
- * browsing, and fetching by offset. No call takes a lease, advances a group or creates a queue. A
- * snapshot is returned after the commit, so all that it shows is durable. A <em>paged-out</em>
- * partition exists only in the database; {@link PartitionLists} reads those in pages, and runs a
- * {@code Copier} of (parts, queue, page) on the writer thread; without the queue there is no page.
- * A <em>job</em> is one message, looked up singly. Thread-safe; throws like {@link Engine}.
+ * browsing, fetching by offset, and looking up one message (a <em>job</em>). A snapshot tells the
+ * caller which offsets exist, and is returned after the commit, so all that it shows is durable. No
+ * call takes a lease, advances a group or creates a queue. Thread-safe; throws like {@link Engine}.
+ *
+ * <p>A list of partitions has two sources: those in memory, and the idle ones that exist only in
+ * the database (<em>paged out</em>). {@link PartitionLists} reads the latter in pages, and passes
+ * each page to a callback (a {@code Copier}) on the writer thread.
  */
 public record LogCalls(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(LogCalls.class);
 
   /**
-   * Collects a bounded number of the most recently written partitions that have messages, by the
-   * {@code MessageOrder} (time, partition id, offset) of their ends. Caller and writer take turns.
+   * Collects the most recently written partitions that have messages, so that a browsing request
+   * finds the newest ones. The calling thread and the writer never use it at the same time.
    */
   private static final class Newest {
     private final int partitionsMax;
     private final Set<Long> ids = new HashSet<>();
     private final TreeMap<MessageOrder, PartitionState> byEnd = new TreeMap<>();
 
-    /** Omitted partitions end before this, so a caller lists only the messages from here on. */
+    /** All omitted partitions end before this, so only the messages from here on are complete. */
     private MessageOrder horizon = MessageOrder.FIRST;
 
     Newest(int partitionsMax) {
@@ -113,10 +115,10 @@ public record LogCalls(WriterCalls calls) {
     }
   }
 
-  /** The partitions that a listing found in memory, and the queues with paged-out ones to read. */
+  /** What a listing found in memory, and the queues whose paged-out partitions it must read. */
   private record Candidates(Newest newest, List<String> pagedQueues, Readers.Mode mode) {}
 
-  /** The partitions of a scope that were written last; those of one name, or for null all. */
+  /** The most recently written partitions of a scope; a name, unless null, selects among them. */
   public PartitionState.Listing partitions(Scope scope, String name, int partitionsMax) {
     var tenant = scope.tenant();
     var found =
@@ -157,7 +159,7 @@ public record LogCalls(WriterCalls calls) {
     return ofEach(tenant, ids, (_, found) -> stateOf(found));
   }
 
-  /** Loads those of some partitions that exist into memory, and copies a view of each, once. */
+  /** Brings partitions into memory and takes a view of each, skipping missing and repeated ids. */
   private <T> List<T> ofEach(
       UUID tenant, List<PartitionId> ids, BiFunction<WriterParts, Partition, T> view) {
     return calls.onPartitions(
@@ -206,7 +208,7 @@ public record LogCalls(WriterCalls calls) {
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
-  /** Where a partition's jobs are stored; empty without it. Throws 400 for an SQS queue. */
+  /** Where a partition's jobs are stored; empty if it is missing. Throws 400 for an SQS queue. */
   public Optional<StoredLog> ofJobs(UUID tenant, String queueName, String name) {
     record Found(boolean isSqs, StoredLog log) {}
     WriterTask.Body<Found> find =
@@ -325,8 +327,8 @@ public record LogCalls(WriterCalls calls) {
 
   /**
    * Returns an {@linkplain Timeline#ascendingMicros ascending time} at or before which no further
-   * message will be written, so a client can resume {@code writtenSince} there. Stores the open
-   * commit's broker time, above which every later owner starts, whatever its wall clock says.
+   * message will be written, so a client can resume {@code writtenSince} there. The time is stored,
+   * so that the next owner of the database starts after it, even if its wall clock is behind.
    */
   public long safeTimeMicros(UUID tenant) {
     return calls.onWriter(
@@ -347,8 +349,8 @@ public record LogCalls(WriterCalls calls) {
       UUID tenant, String queue, long sinceMicros, SortKey after, int count) {
     var timeline = calls.timeline();
     var order = sinceMicros == PartitionWrite.BY_NAME ? Order.NAME : Order.LAST_WRITE;
-    // Gives the rows of a page, then those of the partitions in memory. Only the former count
-    // towards the end of the loop, since the latter may sort after pages that are still unread.
+    // The copier returns two maps: from the page, and from memory. Only the first counts towards
+    // the end of the loop, since partitions in memory may sort after pages that are still unread.
     PartitionLists.Copier<List<Map<SortKey, PartitionWrite>>> copier =
         (_, found, pagedOut) ->
             List.of(
@@ -369,7 +371,7 @@ public record LogCalls(WriterCalls calls) {
     return Optional.of(rows.values().stream().limit(count).toList());
   }
 
-  /** Translates a sort key to the rows' order; no partition that the list wants precedes it. */
+  /** Translates a client's sort key to the position in the stored rows where the list begins. */
   private static Position storedBefore(Timeline timeline, long sinceMicros, SortKey after) {
     long wanted = Math.max(sinceMicros, after.micros());
     long low = 0; // A binary search finds the first broker time that is shown as wanted or later.
@@ -387,7 +389,7 @@ public record LogCalls(WriterCalls calls) {
     return new Position(low, isTie ? after.name().split("\0", 2)[0] : "");
   }
 
-  /** Scans for the first {@code count} after a key: an index by time would cost every push. */
+  /** Scans for the first {@code count} after a key; an index by time would slow every push. */
   private static Map<SortKey, PartitionWrite> first(
       Collection<Partition> partitions,
       Timeline timeline,

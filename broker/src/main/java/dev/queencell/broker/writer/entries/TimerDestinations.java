@@ -18,22 +18,20 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Caches the names of the queues and partitions that pending timers will push to, since these count
- * towards a tenant's plan limits. Used by the writer thread.
+ * Caches the names of the queues and partitions that pending <em>timers</em> (scheduled messages)
+ * will push to. A plan's limits on queues and partitions never refuse a timer that fires, so {@code
+ * CapCheck} counts these names in advance. Otherwise a tenant could exceed its plan with timers.
  *
- * <p>A set of names is read in pages when a command first asks for it. A new timer adds its names
- * at once. A removed timer only marks them as <em>stale</em>, since another timer may have the
- * same. A stale set may have too many names. So a command that they would refuse has them read
- * again ({@link Names#refresh}), at a limited rate.
+ * <p>A set of names is read in pages when a command first asks for it. A new timer adds its name at
+ * once. A removed timer's name stays, since another timer may share it; the set is then
+ * <em>stale</em>. Before it refuses a command, the check has a stale set read again.
  */
 public final class TimerDestinations {
   private static final int NAME_BYTES = 80;
 
-  /** Of all tenants together. */
-  private static final long NAMES_MAX = HeapPlan.NAME_CACHE_BYTES / NAME_BYTES;
+  private static final long NAMES_MAX = HeapPlan.NAME_CACHE_BYTES / NAME_BYTES; // For all tenants.
 
-  /** What an empty set counts towards {@link #NAMES_MAX}. */
-  private static final int SET_WEIGHT = 8;
+  private static final int SET_WEIGHT = 8; // An empty set takes the heap of so many names.
 
   private static final int PAGE_ROWS = 2_000;
 
@@ -43,8 +41,7 @@ public final class TimerDestinations {
   private final ColdReader reader;
   private final WriterClock clock;
 
-  /** Least recently used first. */
-  private final Map<Scope, Names> cached = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Scope, Names> cached = new LinkedHashMap<>(16, 0.75f, true); // In LRU order.
 
   private long weight; // The cached names, plus SET_WEIGHT for each set.
 
@@ -57,8 +54,9 @@ public final class TimerDestinations {
   }
 
   /**
-   * The partitions that the timers of a queue name, or for null the queues that have timers.
-   * Returns null while they are read, and resumes the command afterwards.
+   * Returns the names of the partitions that a queue's timers push to, or for a null queue the
+   * names of the queues that have timers. Returns null while they are read, and then resumes the
+   * command.
    */
   public Names of(WriterCommand<?> command, String queue) {
     var scope = new Scope(command.tenant, queue);
@@ -134,10 +132,7 @@ public final class TimerDestinations {
     }
   }
 
-  /**
-   * The destination names of a tenant's or a queue's timers, as hashes, so that long names take no
-   * more memory than short ones.
-   */
+  /** One set of names. It keeps hashes, so that long names take no more memory than short ones. */
   public final class Names {
     private final Scope scope;
     private final List<WriterCommand<?>> waiting = new ArrayList<>(0);
@@ -175,7 +170,7 @@ public final class TimerDestinations {
     }
 
     private void add(String name) {
-      // One set must not displace all others. Timers beyond this bound count for no cap.
+      // One set must not displace all others. Further names escape the limits of the plan.
       if (size() < NAMES_MAX / 2 && hashes.add(TransactionKey.of(Slice.utf8(name)))) {
         weight++;
       }

@@ -24,16 +24,16 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The command for a retried SQS receive: returns the messages of the first attempt's lease again,
- * with a new deadline and without counting a delivery. Only memory records that one of them was
- * deleted or changed; after a reload, the rest of the lease is returned.
+ * Repeats an SQS receive whose response was lost. The client retries with the same attempt id, from
+ * which the caller derives the lease id. This returns that lease's messages again, with a new
+ * deadline and without counting a delivery. If one of them was deleted or got its own deadline, the
+ * result is empty, and the caller pops as usual, under the same lease id only if that is unused.
  *
  * <p>The messages are charged to their tenant's response memory before they are read. If that is
  * used up, nothing is repeated, and the receive waits for memory like any pop.
  */
 public final class PopRepeat extends WriterCommand<Repeated> {
-  /** What a message counts until it has been read: the largest that SQS takes. */
-  private static final long UNREAD_BYTES = 1 << 20;
+  private static final long UNREAD_BYTES = 1 << 20; // An unread message counts as SQS's largest.
 
   private final String queueName;
   private final UUID leaseId;
@@ -81,7 +81,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
     }
   }
 
-  /** Whether the lease is recent and not known to have lost a message, and this one exists. */
+  /** Whether a message exists, and its lease is recent and has kept its size (0 is unknown). */
   private boolean isIntact(OpenMessage message, int stillLeased, long now) {
     return (message.leaseSize == 0 || message.leaseSize == stillLeased)
         && now - message.leasedAtMicros <= withinSeconds * MessageCursor.MICROS

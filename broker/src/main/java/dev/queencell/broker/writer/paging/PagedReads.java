@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The pending requests to read a queue's paged-out (database-only) partitions, and the state of the
- * one read that may be under way. The {@code Pager} serves the requests.
+ * The requests that wait to read one queue's paged-out partitions, and the state of the read under
+ * way. A queue has one read at a time, so {@code PagedQueue} adds requests here, and the {@code
+ * Pager} serves them in turns: a lookup for a push that names a partition, or a listing for a user.
  */
 public final class PagedReads {
   /** Partitions to page in before {@code then} runs. The pager removes those it has looked up. */
@@ -27,7 +28,7 @@ public final class PagedReads {
   public record Listing(Order order, Position after, int rowsMax, boolean withCursors)
       implements Request {}
 
-  /** Asks for what the next scan builds, in which a seek looks for cursors to move back. */
+  /** Asks for a page without the {@code skipped} partitions, to see if a seek moves backwards. */
   public record Search(Position after, PagedRows.Summable skipped) implements Request {}
 
   /** A request's result, valid only during the callback; {@code next} is null on the last page. */
@@ -41,17 +42,17 @@ public final class PagedReads {
   }
 
   final ArrayDeque<Lookup> lookups = new ArrayDeque<>(0);
-  final ArrayDeque<Waiting> listings = new ArrayDeque<>(0);
+  final ArrayDeque<Waiting> listings = new ArrayDeque<>(0); // Both kinds of Request.
   boolean isUnderWay;
   boolean isDiscarded; // The queue has changed during the read. PartitionRead.begin clears this.
 
-  /** The rows of the next scan, at least a page. They double while scans build few partitions. */
+  /** How many rows the next scan covers. It doubles while SQL can add up nearly all of them. */
   int scanRows;
 
-  /** Counts reads, so that lookups, listings and each kind of walk take turns. */
+  /** Rotates the kind of read that the pager tries first, so that no kind starves the others. */
   int turn;
 
-  /** The partitions whose count of dead letters may be stale: one was deleted during the read. */
+  /** Partitions that lost a dead letter during the read, which may thus have counted too many. */
   final Set<Long> outdated = new HashSet<>();
 
   /** Ends the read; false if the queue has changed meanwhile, and the read must be repeated. */

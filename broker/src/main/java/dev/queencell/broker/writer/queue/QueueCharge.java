@@ -8,14 +8,15 @@ import dev.queencell.platform.Counts;
 import java.util.Map;
 
 /**
- * Estimates the heap of one queue, and charges it to its tenant. That covers its partitions, groups
- * and cursors, and what cursors <em>hold</em>: span leases, open messages and rate limiters. The
- * methods named {@code of...} only say what a change would add, for a check before it.
+ * Estimates the heap of one queue and charges it to its tenant, so that no tenant can exhaust the
+ * broker's memory. It covers partitions, groups, cursors, and what cursors <em>hold</em>: span
+ * leases, open messages and rate limiters. Before a request creates something, it gets the price
+ * from an {@code of...} method, and {@link MemoryAccounting} admits or refuses it.
  *
- * <p>A queue is charged for its first group in advance, and a partition for its first cursor, which
- * is <em>prepaid</em> until it exists. Further cursors that subscribers may need are
- * <em>potential</em>: they only limit the tenant's growth, and are charged when created. So a
- * subscribed group is never refused a cursor, and can always consume.
+ * <p>A subscribed group must always be able to consume, so its cursors are never refused, but
+ * planned for. Take 10 partitions, 3 subscribers, and no cursor yet. One cursor per partition is
+ * charged at once (<em>prepaid</em>), as is a queue's first group. The other 20 are
+ * <em>potential</em>: they limit the tenant's growth, and are charged when created.
  */
 public final class QueueCharge {
   public static final int QUEUE_BYTES = 1_000;
@@ -25,7 +26,7 @@ public final class QueueCharge {
 
   public static final int OPEN_MESSAGE_BYTES = 300; // In memory, without its lease.
 
-  /** A cursor's deferred messages, with a first row, a small bitmap and the cursor's wakeup. */
+  /** The fixed cost of a cursor that has deferred messages: one row, a bitmap and a wakeup. */
   public static final int DEFERRED_BYTES = 750;
 
   private static final int MESSAGE_CURSOR_BYTES = 300;
@@ -103,7 +104,6 @@ public final class QueueCharge {
     return options.leasesSpans() ? SPAN_CURSOR_BYTES : MESSAGE_CURSOR_BYTES;
   }
 
-  /** What the SQS attributes and tags of a queue take; 0 for null. */
   public static long ofSqs(SqsOptions sqs) {
     return sqs == null ? 0 : SQS_BYTES + bytesOf(sqs.attributes()) + bytesOf(sqs.tags());
   }
@@ -139,14 +139,14 @@ public final class QueueCharge {
     return isPaid ? 0 : GROUP_BYTES + bytesOf(name);
   }
 
-  /** Updates the charge for the queue's options, namespace and task. */
+  /** Updates the charge after a change of the queue's options, namespace or task. */
   void described() {
     describedBytes = describedBytes(queue.key.name(), queue.namespace, queue.task, queue.options);
     cursorBytes = cursorBytes(queue.options);
     update();
   }
 
-  /** Counts a partition that the queue has got (1) or lost (-1). */
+  /** Counts a partition that the queue has gained (1) or lost (-1). */
   void count(Partition partition, int sign) {
     nameBytes += sign * bytesOf(partition.name);
     for (var cursor : partition.cursors()) {
@@ -155,7 +155,7 @@ public final class QueueCharge {
     update();
   }
 
-  /** Counts a group that the queue has got (1) or lost (-1). */
+  /** Counts a group that the queue has gained (1) or lost (-1). */
   void count(Group group, int sign) {
     nameBytes += sign * bytesOf(group.name);
     registeredGroups += group.isRegistered() ? sign : 0;
@@ -193,7 +193,7 @@ public final class QueueCharge {
             && !queue.activity.hasTooManyLeases(queue.groups.get(group)));
   }
 
-  /** Whether the {@link MemoryAccounting} would let the tenant grow by another partition. */
+  /** Whether the tenant has memory left for another partition. */
   public boolean isWithinShare() {
     return accounting.admits(queue.key.tenant(), PARTITION_BYTES);
   }
@@ -227,7 +227,7 @@ public final class QueueCharge {
     return chargedBytes;
   }
 
-  /** Recomputes the potential, charged and prepaid bytes, and reports the change of each. */
+  /** Recomputes the potential, charged and (for metrics) prepaid bytes, and reports each change. */
   public void update() {
     long chargedCursors = Math.max(queue.partitions.size(), cursors);
     long spareCursors = Math.max(0, possibleCursors(0) - chargedCursors);

@@ -25,7 +25,6 @@ public final class TenantMeters {
   /** Tenants with counters of their own, at about 150 bytes each. */
   static final int TENANTS_MAX = 100_000;
 
-  /** The label of the tenants that share one set of counters. */
   static final String OTHER = "other";
 
   /** In the order of {@link Metering.TenantCounts}. */

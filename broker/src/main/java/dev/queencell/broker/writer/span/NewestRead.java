@@ -9,11 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The database read for a conflating pop, which delivers only a partition's newest due message. It
- * searches segments backwards, from below the offset {@code before} down to {@code head}. The query
- * skips those that the queue's delay hides; the loop passes at most {@code skipsMax} whose messages
- * all have delays of their own. With {@code withHead}, it reads the oldest too: the pop skips those
- * past the {@code ttl}, and the next starts the wait for a fuller batch ({@code windowBuffer}).
+ * The database read for a conflating pop, which delivers only a partition's newest due message.
+ * {@code SpanOffer} runs it on the reader's thread when the cache lacks a segment. The newest
+ * messages may be delayed, so it searches backwards from the offset {@code before} to the {@code
+ * head}. SQL skips the segments that the queue's delay hides. A message's own delay shows only in
+ * its segment, so the loop reads past at most {@code skipsMax} segments without a due message.
+ *
+ * <p>{@code withHead} adds the oldest segments, which the pop needs to skip expired messages
+ * ({@code ttl}), and to time the wait for more messages ({@code windowBuffer}).
  */
 record NewestRead(
     SegmentReader.Source source,
@@ -22,14 +25,14 @@ record NewestRead(
     Visibility visible,
     int skipsMax,
     boolean withHead) {
-  /** Ends the pop's search, since it is empty and begins at 0. Its write time is irrelevant. */
+  /** An empty segment at offset 0, which marks the end of the search for this loop and the pop. */
   static final Segment NONE = new Segment(0, 0, Long.MAX_VALUE, new byte[0]);
 
   private static final int EXPIRED_SEGMENTS_MAX = 256;
 
   /**
-   * Returns segments newest first, then {@link #NONE}, then those at the head. The pop checks each
-   * itself. If none is due, even in a search cut short, it starts over within a second.
+   * Returns the searched segments newest first, then {@link #NONE}, then those at the head. The pop
+   * picks its message from them; if none is due, the cursor is tried again within a second.
    */
   List<Segment> segments(StoredSegments reader, long bytesMax) throws SQLException {
     var segments = new ArrayList<Segment>();
@@ -50,8 +53,7 @@ record NewestRead(
     }
     long firstHidden = segments.isEmpty() ? head : segments.getFirst().end();
     if (!foundDue && firstHidden < before) {
-      // The first segment that the queue's delay hides shows how long the pop has to wait. It needs
-      // no mark: the pop finds it not due, like any other.
+      // Adds the oldest segment that the queue's delay hides, which tells the pop how long to wait.
       segments.addAll(0, reader.forward(source, firstHidden, firstHidden + 1, 1, bytesMax));
     }
     segments.add(NONE);

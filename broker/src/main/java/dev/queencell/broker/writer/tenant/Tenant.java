@@ -9,8 +9,9 @@ import java.util.UUID;
 /**
  * The writer's record of one tenant: whether its queues are loaded, its plan's limits, and its
  * usage totals. The object stays in memory while the queues are unloaded, so it must stay small.
- * {@link Tenants} creates it and sets its state. Any thread may read its state, summary, limits and
- * refusal; all else is for the writer's thread.
+ * {@link Tenants} creates it and sets its state. By its times, which are the broker's monotonic
+ * time, {@code Eviction} chooses whom to unload when memory fills up. Any thread may read its
+ * state, summary, limits and refusal; all else is for the writer's thread.
  */
 public final class Tenant {
   /**
@@ -25,7 +26,7 @@ public final class Tenant {
     /** The queues are being read or built. */
     LOADING,
     LOADED,
-    /** A busy tenant is about to be unloaded: new requests wait, while those under way end. */
+    /** Others need its memory though it is busy: new requests wait, while those under way end. */
     DRAINING,
     /** Some queues have left memory, and the summary is of those. */
     UNLOADING;
@@ -57,25 +58,24 @@ public final class Tenant {
 
   public final UUID id;
 
-  /** When the loaded tenant last had a request. All times here are the broker's monotonic time. */
-  long usedMicros;
+  long usedMicros; // When the loaded tenant last had a request.
 
   /** It was loaded in the background, and no request has come since, so it may leave sooner. */
   boolean isUnasked;
 
-  /** Idleness alone does not unload the tenant before this time. */
+  /** Keeps an idle tenant loaded, as while metrics show its backlog, unless memory is short. */
   long staysUntilMicros;
 
-  /** Before this time the tenant has something due, and is unloaded only for a waiting request. */
+  /** Work due soon would reload it, so until then it leaves only if others wait for its memory. */
   private long dueUntilMicros;
 
-  /** Backlogs are sampled each minute. The first sample that an unloaded tenant has missed. */
+  /** The first per-minute sample of {@code BacklogSamples} that it has missed while unloaded. */
   private int firstMissedSample;
 
   /** Charts hide the tenant's samples with lower numbers, which may lack its queues. */
   private int firstShownSample;
 
-  /** When its last load ended, or draining it was given up; it is not drained soon after. */
+  /** When its turn in memory began: at the end of its load, or of a drain that was given up. */
   private long loadedMicros;
 
   /** Null unless the last load has failed or lacked memory. */
@@ -84,10 +84,9 @@ public final class Tenant {
   volatile Move move = Move.NONE;
   volatile TenantTotals sums = TenantTotals.NONE; // groups, and bytes of dead letters and traces
 
-  /** Whether the storage quota was used up at its last check. */
-  volatile boolean wasFull;
+  volatile boolean wasFull; // Its storage quota was used up at the last check.
 
-  /** The limits that the proxy sent with the last request; null before the first. */
+  /** The plan's limits as the proxy last sent them, which override the stored ones; or null. */
   volatile TenantLimits namedLimits;
 
   volatile TenantLimits storedLimits = TenantLimits.UNKNOWN; // those in the database
@@ -152,7 +151,7 @@ public final class Tenant {
     beginTurn(nowMicros);
   }
 
-  /** Begins a time in which the tenant is not drained for the sake of others. */
+  /** Begins a short turn in which it is not drained, so that busy tenants all make progress. */
   public void beginTurn(long nowMicros) {
     loadedMicros = nowMicros;
   }
@@ -182,8 +181,6 @@ public final class Tenant {
         && namedLimits == null
         && storedLimits.equals(TenantLimits.UNKNOWN);
   }
-
-  // What other packages read.
 
   public long usedMicros() {
     return usedMicros;
