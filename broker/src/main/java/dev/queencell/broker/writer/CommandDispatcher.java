@@ -19,8 +19,9 @@ import java.sql.SQLException;
 import java.util.function.Consumer;
 
 /**
- * Takes each command to its handler, unless its tenant moves or can't be loaded, or the disk is
- * full. A command that needs a read or free memory is held in {@code waiting}, and then runs again.
+ * Takes each command from the writer's loop to its handler. It refuses a command whose tenant moves
+ * or can't be loaded, or that needs space on a full disk. One that needs a read or free memory runs
+ * again later; until then it is held in {@code waiting}, where the term's end can refuse it.
  */
 record CommandDispatcher(
     OpenCommit commit,
@@ -34,7 +35,6 @@ record CommandDispatcher(
     DedupWindows dedup,
     Handler handler)
     implements WriterCommand.Processor {
-  /** Decides a command, with the parts of the writer that its kind uses. */
   interface Handler {
     void handle(Command command) throws SQLException;
   }
@@ -72,7 +72,6 @@ record CommandDispatcher(
     }
   }
 
-  /** Why a command is refused before its handler sees it; null when it is not. */
   private EngineUnavailableException refusal(Command command) {
     var refusal = tenants.moveRefusal(command.tenant);
     refusal = refusal == null ? residency.refusal(command.tenant) : refusal; // null if loaded
@@ -85,7 +84,7 @@ record CommandDispatcher(
   }
 
   private void refuse(Command command, EngineUnavailableException why) {
-    dedup.release(command); // unpins the deduplication keys that were kept for it
+    dedup.release(command); // The deduplication keys that were read for it may leave memory.
     command.refuse(why);
   }
 
@@ -94,7 +93,7 @@ record CommandDispatcher(
    * are unloaded. The command is refused once no further tenant can be unloaded.
    */
   private void lacksMemory(Command command, EngineUnavailableException why) throws SQLException {
-    if (command.lackMemoryAt(eviction.steps())) { // the first lack, or unloading has gone on
+    if (command.lackMemoryAt(eviction.steps())) { // its first try, or unloading makes progress
       waiting.hold(command);
       commit.later(() -> processHeld(command));
       return;
@@ -127,7 +126,7 @@ record CommandDispatcher(
 
   @Override
   public void finished(WriterCommand<?> command) {
-    abandon(command); // only frees what was held for it
+    abandon(command); // Despite its name, this only frees what was held for the command.
     commit.respond(command);
   }
 
@@ -141,7 +140,7 @@ record CommandDispatcher(
   public void resume(Command command) {
     if (command instanceof WriterCommand<?> task && task.flushes()) {
       waiting.release(command);
-      waiting.repeat(command); // It commits by itself, so it needs a pass of its own.
+      waiting.repeat(command); // It commits by itself, which a read's callback must not do.
     } else {
       processHeld(command);
     }

@@ -17,24 +17,23 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Searches stored messages for the offsets of acknowledged ids that no lease in memory covers. Such
- * a message is nearly always close to the group's cursor, whatever the backlog. So the search goes
- * outward from there, in bounded steps, until it has seen every missing id or reaches a limit.
- * Created by the writer thread, and run by the reader thread.
+ * Searches stored messages for the offsets of acknowledged ids that no lease in memory covers, as
+ * when a consumer repeats an acknowledgement, or sends it after its lease has ended. Such a message
+ * is nearly always just below or above the group's cursor. So the search goes both ways from there,
+ * in bounded steps on the reader thread, until it has seen every missing id or reaches a limit.
  */
 public final class AckLookup {
-  // These hold for each direction.
-  private static final int SEGMENTS_MAX = 5_000;
+  private static final int SEGMENTS_MAX = 5_000; // All three limits hold for each direction.
   private static final int STEP_SEGMENTS = 100;
   private static final long STEP_BYTES = 256 * 1024;
 
   /** The cursor's position when the search began; it may have moved since. */
   final long committed;
 
-  /** How often each key is acknowledged. */
+  /** How often the batch acknowledges each key; several messages may have the same id. */
   private final Map<TransactionKey, Integer> keys = new HashMap<>();
 
-  private final Set<TransactionKey> missing; // Those that no lease had; finding them ends it.
+  private final Set<TransactionKey> missing; // The keys that no lease had.
   private final Source source;
   private final long firstOffset;
   private final long nextOffset; // The partition's offsets are [firstOffset, nextOffset).
@@ -97,8 +96,8 @@ public final class AckLookup {
   }
 
   /**
-   * A key's offset, or a negative reason. If the item must lie in the lease ({@code leased}), a
-   * message above the cursor is refused: the lease would have known it.
+   * A key's first offset above the cursor, or a negative reason why there is none to acknowledge.
+   * If the item must lie in the lease ({@code leased}), it is always a reason: the lease lacked it.
    */
   public long resolve(TransactionKey key, long committedNow, boolean leased) {
     if (!first.containsKey(key)) {

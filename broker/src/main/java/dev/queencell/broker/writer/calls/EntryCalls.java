@@ -12,8 +12,9 @@ import java.util.stream.Collectors;
 
 /**
  * Lets other threads read the totals of the stored entries (key-value pairs, timers, stream
- * processors' state), and use the schedule by which timers fire and keys expire. Changes no entry.
- * Thread-safe; only {@link #stillUnloaded} waits for the writer.
+ * processors' state), and tells the {@code DueEntries} threads when to fire timers and delete
+ * expired keys. For that, memory has a <em>schedule</em> of tenants, each with the time of its
+ * first due entry. Thread-safe; only {@link #stillUnloaded} waits for the writer.
  */
 public record EntryCalls(Term term) {
 
@@ -28,9 +29,9 @@ public record EntryCalls(Term term) {
   }
 
   /**
-   * Waits at most {@code waitMicrosMax} until an entry of a kind has been due for {@code
-   * lateMicros}, so that more gather, and takes some tenants with due entries off the schedule. The
-   * caller reads their rows, and calls {@link #schedule} for each.
+   * Takes some tenants with due entries off the schedule; the caller handles those, and must put
+   * the tenants back. First waits, at most {@code waitMicrosMax}, until an entry has been due for
+   * {@code lateMicros}, so that several share a commit.
    */
   public List<UUID> awaitDue(
       EntryKey.Kind kind, int tenantsMax, long lateMicros, long waitMicrosMax)
@@ -38,12 +39,12 @@ public record EntryCalls(Term term) {
     return term.parts.entries.schedule(kind).take(tenantsMax, lateMicros, waitMicrosMax);
   }
 
-  /** Starts to load tenants, and returns those that are still unloaded after a wait. */
+  /** Loads tenants, so that their entries can change; returns those not loaded within the wait. */
   public Set<UUID> stillUnloaded(List<UUID> tenants, long waitMs) {
     var loads =
         tenants.stream()
             .filter(term.tenants::isUnloaded)
-            .map(tenant -> term.tell(tenant, _ -> {}).exceptionally(_ -> null)) // Loads it.
+            .map(tenant -> term.tell(tenant, _ -> {}).exceptionally(_ -> null)) // An empty task.
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(loads).completeOnTimeout(null, waitMs, TimeUnit.MILLISECONDS).join();
     return tenants.stream().filter(term.tenants::isUnloaded).collect(Collectors.toSet());
@@ -54,7 +55,10 @@ public record EntryCalls(Term term) {
     term.parts.entries.schedule(kind).again(tenant, atMicros);
   }
 
-  /** Makes all tenants with timers due, and gives them. The empty task awaits the open commit. */
+  /**
+   * Makes all tenants with timers due, and returns them, so that cron times are recomputed after a
+   * jump of the wall clock. The empty task waits until the open commit's timers are stored.
+   */
   public CompletableFuture<List<UUID>> wakeTimers() {
     return term.tell(null, _ -> {}).thenApplyAsync(_ -> term.parts.entries.wakeTimers());
   }

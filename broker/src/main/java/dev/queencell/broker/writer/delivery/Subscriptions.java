@@ -16,21 +16,22 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /**
- * Decides where a consumer group starts to read, and places its cursors there (<em>seeding</em>).
+ * Decides where a new consumer group starts to read: at all stored messages, at new ones, or at a
+ * time. Its first queue-wide pop <em>registers</em> that start, and later pops can't change it.
  *
- * <p>First, a group's first queue-wide pop <em>registers</em> it: fixes its start (all messages,
- * new ones, or a time), whatever later pops ask. Second, it <em>subscribes</em>: it reads each
- * partition from its beginning, unless it has a cursor there. Third, it gets a cursor wherever it
- * skips stored messages; until the offsets for a start time are read, these stand unwritten at the
- * end. Fourth, a <em>backfill</em> adds messages of which only other groups have copies. While the
- * last two steps wait for reads or commits, the group {@code isSeeding}, and gets nothing.
+ * <p>The group then <em>subscribes</em>, which means that it reads a partition from the beginning
+ * unless it has a cursor there. So <em>seeding</em> gives it a cursor wherever it must skip stored
+ * messages. For a start time, these cursors wait at the partitions' ends, unstored, until a read
+ * has found the offsets. Last, a <em>backfill</em> gives the group the messages since its start
+ * that retention has deleted, but of which other groups still keep copies. While any of this waits
+ * for reads or commits, the group gets no messages. A partition that is not in memory gets its
+ * cursor when it is next read.
  *
- * <p>After the last step, the group's row says <em>seeded</em>. After a crash, an unseeded row
- * resumes at the second step, and without a row the next pop begins at the first. Partitions that
- * are not in memory get the start when they are next read, from a record that the second step adds.
+ * <p>Only at the end does the group's row say <em>seeded</em>. After a crash, an unseeded row is
+ * seeded again from its stored start, and without a row the next pop registers the group anew.
  *
- * <p>A queue's only group <em>inherits</em> the waiting jobs that a deleted last group has left
- * (<em>orphaned</em>): with the start "new", it begins at that deletion.
+ * <p>When a queue's last group is deleted, its waiting jobs are <em>orphaned</em>. The next group
+ * <em>inherits</em> them: if it is the only one, its start "new" means the time of that deletion.
  */
 public record Subscriptions(
     OpenCommit commit, ColdReader reader, Cursors cursors, Handover handover) {
@@ -40,8 +41,7 @@ public record Subscriptions(
 
   private static final int CURSORS_PER_COMMIT = 1_000;
 
-  /** The end of the year 9999. */
-  private static final long SECONDS_MAX = 253_402_300_799L;
+  private static final long SECONDS_MAX = 253_402_300_799L; // The end of the year 9999.
 
   public void register(Group group, PopRequest request) {
     seedOnce(group, () -> fixStart(group, request));
@@ -84,8 +84,8 @@ public record Subscriptions(
     } else {
       placeSince(group, toBackfill);
     }
-    // Marks unused partitions as idle in their rows. Otherwise the tenant's next load would take
-    // their new backlog for work, and count them against its plan's cap on partitions.
+    // Unused partitions may have a backlog now. Unless their rows say that they are idle, the
+    // tenant's next load would count them against its plan's cap on partitions.
     group.queue.activity.storeAllIdleWithBacklog();
   }
 
@@ -111,7 +111,7 @@ public record Subscriptions(
     group.register(NEW, orphanedAt == 0 ? commit.nowMicros() : orphanedAt, conflates);
   }
 
-  /** Puts a cursor behind the kept messages wherever a group has none; returns the new ones. */
+  /** Gives a group a cursor at the end of each non-empty partition without one; returns those. */
   private List<GroupCursor> addCursorsAtEnds(Group group) {
     var placed = new ArrayList<GroupCursor>();
     for (var partition : group.queue.partitions.values()) {
@@ -178,7 +178,6 @@ public record Subscriptions(
     }
   }
 
-  /** Ends a seeding that had to wait, and stores the group as seeded. */
   private void endSeeding(Group group) {
     if (group.endSeeding()) {
       group.queue.size.readersChanged(); // The backlog for maxSize must be counted anew.
@@ -193,7 +192,7 @@ public record Subscriptions(
     }
   }
 
-  /** Retention keeps all messages during a seeding, and looks again at a cursor that is stored. */
+  /** Retention keeps all messages during a seeding. Storing a cursor makes it look again. */
   private void resumeRetention(Group group) {
     group.queue.reconsiderCompleted(); // For the partitions that are not in memory.
     var waiting =
@@ -205,8 +204,8 @@ public record Subscriptions(
   }
 
   private static void write(GroupCursor placed) {
-    // Without a row, a subscriber starts at the beginning, where it has completed nothing that
-    // retention could delete. Any other group would be placed anew.
+    // A subscriber needs no row while it has skipped nothing, since it starts at the beginning
+    // without one. A group that pops by name always does, or its next pop would place it anew.
     boolean needsRow =
         placed.committed() >= placed.partition.firstOffset() || !placed.group.subscribes();
     if (needsRow && !placed.gone()) {
@@ -225,11 +224,11 @@ public record Subscriptions(
     group.beginSeeding();
     boolean hasLeftMemory = !group.queue.hasStayedWhole(); // Some partition, at any time.
     if (group.inherits() || !toBackfill.isEmpty() || hasLeftMemory) {
-      // Loading a partition may store its cursor; after a crash, only this row says that it has had
-      // no backfill. It also keeps the start, on which an heir and partitions not in memory rely.
+      // After a crash, the row must say that the backfill is missing, even where a cursor is
+      // stored. It also keeps the start, which inheriting and partitions not in memory rely on.
       commit.rows().groups.add(group.toRow());
     }
-    var _ = addCursorsAtEnds(group); // The callback finds them as unplaced: still unwritten.
+    var _ = addCursorsAtEnds(group); // The callback finds these again by isUnplaced().
     long sinceMicros = group.subscribedFromMicros();
     var ids = group.queue.partitionsById.keySet().stream().mapToLong(Long::longValue).toArray();
     reader.read(
@@ -257,7 +256,7 @@ public record Subscriptions(
         });
   }
 
-  /** Whether an unwritten cursor is at the beginning and unused, so its absence says the same. */
+  /** Whether a new cursor is unused and at the beginning, where a subscriber starts without one. */
   private static boolean isNeedless(GroupCursor cursor) {
     return cursor.committed() < cursor.partition.firstOffset()
         && cursor.group.isSeeding()
@@ -267,9 +266,8 @@ public record Subscriptions(
   }
 
   /**
-   * Places a cursor for a pop on one partition, if the group has none there. All messages of a
-   * partition that is younger than the group are new: it may replace one that the cleanup has
-   * removed, together with the group's cursor.
+   * Places a cursor for a pop by name, if the group has none there. The start "new" skips nothing
+   * in a partition younger than the group, which may replace one that was removed with its cursor.
    */
   public void seedByName(Group group, Partition partition, PopRequest request) {
     if (partition.cursor(group) != null) {
@@ -277,7 +275,7 @@ public record Subscriptions(
     }
     Instant from = request.subscriber().from(); // The pop's start time, or null.
     if (partition.nextOffset() == 0) { // It has never had a message.
-      // A start in the future leaves the place open, since the group skips what comes before.
+      // A future start gets no cursor yet: messages that arrive before it must be skipped.
       if (from == null || micros(from, commit.timeline()) <= commit.nowMicros()) {
         write(cursors.add(group, partition, -1)); // -1: before the first offset
       }

@@ -7,15 +7,16 @@ import dev.queencell.broker.writer.queue.DueTimes;
 import dev.queencell.broker.writer.queue.GroupCursor;
 
 /**
- * Plans the one wakeup of a {@link MessageCursor}, and runs what is then due. It also tells when
- * the cursor's tenant must be in memory ({@code wakeMicros}), whether its partition must stay there
- * ({@code needsMemory}) or is of use to pops ({@code hasDue}), and whether its backlog must wait
- * ({@code isDelayed}). Created on demand, to save heap.
+ * Works out when something next happens to a {@link MessageCursor} without a request, as when a
+ * lease expires or a delay ends. The cursor sets its one wakeup by {@code planNext} after each
+ * change, and the wakeup calls {@code runDue}. The other methods tell those who move idle
+ * partitions and tenants out of memory whether this one may go, and when it must be back. Created
+ * on demand, to save heap.
  */
 record CursorSchedule(MessageCursor cursor) implements CursorTimes {
-  /** When something next changes by itself. Also drops empty sets, and starts the look-ahead. */
+  /** The time of the next wakeup. On the way, it frees empty sets and creates the look-ahead. */
   long planNext() {
-    // The next lease or wait to end. MessageTimeouts itself comes back to an overdue cursor.
+    // An overdue cursor has more passed deadlines than a commit takes; they need no wakeup.
     var nextDue = cursor.overdue ? null : cursor.open.nextDue();
     long at = // MessageTimeouts adds the times of dead letters and copies.
         Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, MessageTimeouts.due(cursor));
@@ -55,11 +56,10 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     return Math.min(cursor.offloadsAtMicros, cursor.redeliveries.dueMicros());
   }
 
-  /** When the cursor next needs its tenant in memory; 0 for at once. */
   @Override
   public long wakeMicros() {
     if (cursor.isAtOpenLimit()) {
-      return 0; // The OpenBudget keeps trying to wake it.
+      return 0; // It needs its tenant in memory now: the OpenBudget keeps trying to wake it.
     }
     if (isDeferralRefused() && cursor.openCount() == cursor.deferred.count) {
       // The look-ahead's retries are no reason to keep the tenant in memory.
@@ -69,7 +69,6 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     return cursor.wakeupMicros;
   }
 
-  /** Does all that is due; the caller settles the cursor. */
   void runDue(MessageTimeouts timeouts, ColdReader reader) {
     cursor.headDueMicros = cursor.headDueMicros <= cursor.nowMicros() ? 0 : cursor.headDueMicros;
     timeouts.begin(cursor); // Ends leases and waits; starts dead letters, deferrals or copies.
@@ -94,7 +93,6 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     return Math.max(cursor.suspension().untilMicros(), waits ? first.dueMicros : 0);
   }
 
-  /** No new message is delivered before this time; 0 if nothing is known. */
   @Override
   public long delayedUntilMicros() {
     long blocked = blockedUntilMicros();
@@ -104,7 +102,6 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     return cursor.lookAhead == null ? cursor.headDueMicros : cursor.lookAhead.delayedUntilMicros();
   }
 
-  /** Whether a full quota or disk keeps the first new job, not yet due, from being deferred. */
   @Override
   public boolean isDeferralRefused() {
     return cursor.lookAhead != null && cursor.lookAhead.isRefused();
@@ -122,7 +119,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
     return Math.min(nextWaitingDueMicros(), cursor.deferred.expiryMicros());
   }
 
-  /** Whether the head may be a delayed job, and so counts as not due until a look has decided. */
+  /** Whether the head may be a delayed job, and the look-ahead has yet to examine or defer it. */
   private boolean isAboutToDefer() {
     return cursor.lookAhead != null
         && cursor.lookAhead.isPending()
@@ -130,7 +127,6 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
         && new DueTimes(cursor.partition).isRunningAt(cursor.nowMicros(), cursor.timeline());
   }
 
-  /** Whether some message may be due: not all are known to wait for a delay or a retry. */
   @Override
   public boolean hasDue() {
     return !isDelayed() && !cursor.isWaiting() && !isAboutToDefer();
@@ -142,9 +138,10 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   }
 
   /**
-   * Whether the cursor may leave memory: its rows can rebuild it, and no message is soon due or
-   * expired. Retries keep it there unless its queue is <em>crowded</em> with idle partitions.
-   * Outside memory even undeferred messages count towards the quota, so they stay while it is full.
+   * Whether a cursor with open messages may leave memory. Its rows must be able to rebuild it, and
+   * no message may be soon due or expired. One that waits for retries leaves only if the queue has
+   * too many idle partitions in memory. Leaving defers all open messages, which takes storage
+   * quota, so a full quota keeps it unless all are deferred already.
    */
   private boolean fitsInRows() {
     return cursor.offloaded().isAllInRows()

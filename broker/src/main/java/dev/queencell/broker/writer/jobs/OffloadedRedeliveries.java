@@ -33,7 +33,7 @@ final class OffloadedRedeliveries {
 
   private static final int EXPIRY_ROWS_MAX = 500;
 
-  // Estimates of the heap: this object with its first row, and each run.
+  // Estimates of the heap: this object with its first row, and each run (range of offsets).
   private static final int OWN_BYTES = 312;
   private static final int RUN_BYTES = 90;
 
@@ -42,7 +42,7 @@ final class OffloadedRedeliveries {
   private final ColdReader reader;
   private final RedeliveryRuns runs = new RedeliveryRuns();
 
-  int count;
+  int count; // The offloaded messages.
   private int reads; // Those under way.
   private long copyBytes; // The size of the copies that some of the rows have.
 

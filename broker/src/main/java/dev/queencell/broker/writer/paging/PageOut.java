@@ -22,9 +22,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Evicts idle partitions of a queue from memory, so that they remain only as database rows. A
- * partition stays while it is in use, has state that its rows can't hold, or would be paged in
- * again at once.
+ * Evicts idle partitions of a queue from memory, when the {@code Pager} asks. {@code
+ * IdlePartitions} proposes them, and this class refuses one that is in use, has state that its rows
+ * can't hold, or would be paged in again at once. Of the others it updates the rows, and adds their
+ * totals to the {@code PagedQueue}.
  */
 public record PageOut(
     OpenCommit commit,
@@ -45,8 +46,7 @@ public record PageOut(
       shed(queue);
     }
     int rowsEach = 1 + PagedQueue.cursorsEach(queue); // The partition's row, and its cursors'.
-    // The subscribers whose pops will soon reach their unread partitions.
-    var beginning =
+    var beginning = // The subscribers whose pops will soon reach their unread partitions.
         queue.filled.subscribers().stream().filter(one -> Lap.of(one).needsUnread()).toList();
     boolean isSettled = queue.filled.subscribers().stream().noneMatch(Group::isPlacingCursors);
     int removed =
@@ -67,9 +67,8 @@ public record PageOut(
   }
 
   /**
-   * Makes the surplus of fresh partitions (those that a recent push keeps in memory) idle, newest
-   * first. Partitions with a due message for an active consumer stay while the tenant's share of
-   * memory allows.
+   * Bounds the number of fresh partitions, by making the newest idle. Those with a due message for
+   * an active consumer all stay fresh, or at least half if the tenant is short of memory.
    */
   private void shed(Queue queue) {
     var consuming = queue.filled.subscribers().stream().filter(Group::isConsuming).toList();
@@ -95,7 +94,7 @@ public record PageOut(
             .anyMatch(group -> group.isConsuming() && partition.hasDueFor(group));
   }
 
-  /** Whether some group has yet to begin a partition, and will do so soon. */
+  /** Whether a partition is unread by a group whose pops will soon reach its unread ones. */
   private static boolean isNextOfAny(List<Group> groups, Partition partition) {
     return partition.firstOffset() < partition.nextOffset()
         && groups.stream()
@@ -151,14 +150,14 @@ public record PageOut(
         && !PartitionKeys.areInUse(partition) // Deduplication does not need it now.
         && Stream.of(partition.cursors()).noneMatch(PageOut::needsMemory)
         && partition.openCount() <= PartitionRead.DEFERRED_ROWS_MAX
-        && !IdlePartitions.of(partition.queue).isHeld(partition) // No PartitionWalk waits for it.
+        && !IdlePartitions.of(partition.queue).isHeld(partition) // No long task waits for it.
         && !hasDelayedSqsMessages(partition)
         && retention.wakeMicros(partition) > commit.nowMicros() + Walks.EXPIRY_LEAD_MICROS
         && partition.queue.groupsAwaiting(partition.name).isEmpty() // No pop by name waits for it.
         && Stream.of(partition.cursors()).noneMatch(cursor -> Lap.of(cursor.group).needs(cursor));
   }
 
-  /** A cursor in a backoff or rate limit stays for its status, unless the queue is crowded. */
+  /** A backoff or rate limit keeps a cursor, so that status shows it, unless too many are idle. */
   private static boolean needsMemory(GroupCursor cursor) {
     var suspension = cursor.suspension(); // A pause of its deliveries.
     boolean mayEndSuspension =
@@ -173,7 +172,10 @@ public record PageOut(
         || cursor.times().needsMemory(); // A lease or a timeout is running.
   }
 
-  /** SQS counts its delayed messages in memory, also those that a native group has skipped. */
+  /**
+   * SQS counts a FIFO queue's delayed messages only in memory, even those that a group of the
+   * native API has skipped. Paged out, they would count as visible.
+   */
   private boolean hasDelayedSqsMessages(Partition partition) {
     var queue = partition.queue;
     return queue.isFifo()

@@ -17,8 +17,7 @@ import java.util.Set;
 public final class GroupPops implements Group.Consumers {
   final Group group;
 
-  /** Pops on the whole queue, in order of arrival. */
-  final LinkedHashSet<PopCommand> parked = new LinkedHashSet<>();
+  final LinkedHashSet<PopCommand> parked = new LinkedHashSet<>(); // Pops on the whole queue.
 
   /** Pops on one partition, by its name. */
   final Map<String, SequencedSet<PopCommand>> byName = new HashMap<>();

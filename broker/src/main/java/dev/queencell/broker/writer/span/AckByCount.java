@@ -10,12 +10,13 @@ import dev.queencell.broker.writer.queue.QueueMinutes;
 import java.util.UUID;
 
 /**
- * Validates and applies a stream processor's acknowledgement, which completes the next so many
- * leased messages instead of naming them. The methods come in the order of use.
+ * Takes the acknowledgement with which a stream processor commits a batch: it completes the next so
+ * many leased messages, instead of naming each. It is part of a transaction, which calls {@code
+ * isReady}, then {@code refusal}, and {@code apply} only if none of its parts is refused.
  */
 public record AckByCount(QueueDirectory directory, SpanLeases leases, QueueMinutes history) {
 
-  /** False when the lease's offsets must be read first, for which the command waits. */
+  /** False if the command must wait for a read: after a crash, a lease knows only its range. */
   public boolean isReady(StreamAck ack, WriterCommand<?> waiter) {
     var cursor = cursorUnderLease(waiter.tenant, ack);
     if (cursor == null || cursor.lease.hasKeys()) {
@@ -34,7 +35,7 @@ public record AckByCount(QueueDirectory directory, SpanLeases leases, QueueMinut
     return isRepeated(cursor, ack) ? AckOutcome.ALREADY_COMMITTED : null;
   }
 
-  /** Whether this is a retry: it kept its lease, and names a message that is already completed. */
+  /** Detects a retry, which would complete further messages, by the one id that it may name. */
   private static boolean isRepeated(SpanCursor cursor, StreamAck ack) {
     if (!ack.completed()
         || ack.transactionId() == null
@@ -43,8 +44,8 @@ public record AckByCount(QueueDirectory directory, SpanLeases leases, QueueMinut
       return false;
     }
     var key = TransactionKey.of(ack.transactionId());
-    // No uncompleted message has the key, but a completed one has (-1 searches all). A lease that
-    // was loaded from its row (pop number 0) lacks the completed ones, so there the first suffices.
+    // It is a retry if only the lease's completed part has the key (-1 searches both parts). After
+    // a crash (pop number 0) that part is unknown, so it is enough that the rest lacks the key.
     return cursor.findLeased(key, cursor.committed()) < 0
         && (cursor.lease.popNumber == 0 || cursor.findLeased(key, -1) >= 0);
   }
