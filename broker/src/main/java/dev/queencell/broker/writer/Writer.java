@@ -8,15 +8,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 
 /**
- * The broker's single-threaded event loop. It owns the state of all queues, makes every decision in
- * memory, and makes the decisions durable with one group commit at a time.
- *
- * <p>Each pass takes the waiting commands, decides them, seals the new segments, gives ready
- * partitions to waiting consumers, writes one commit, and then responds to that commit's requests.
- * So a lone request commits at once, the next commit fills while one is in flight or the {@code
+ * The broker's single-threaded event loop. Each pass decides the waiting commands in memory, gives
+ * ready partitions to waiting consumers, writes one commit, and then responds to its requests. So a
+ * lone request commits at once, the next commit fills while one is in flight or the {@code
  * CommitPace} pauses, and a push with a waiting consumer is appended and leased by the same commit.
- * Memory runs ahead of the database; when a commit fails, all state is dropped and reloaded, so
- * that it never holds what PostgreSQL does not.
+ * Memory runs ahead of the database, so all state is dropped and reloaded when a commit fails.
  *
  * <p>A commit is <em>pending</em> in {@code parts.stage} until the writer has taken its outcome. It
  * <em>overlaps</em> if another thread writes it: the writer then decides the next one once enough
@@ -124,7 +120,7 @@ final class Writer {
       Commit commit,
       List<Command> dropped) {}
 
-  /** The failed pass; call this after the writer's loop has ended. */
+  /** The failed pass, so that its commands can be retried or refused; call it after the loop. */
   Unfinished unfinished() {
     var commands = List.copyOf(gathered);
     var decided = List.copyOf(parts.commit.responses);

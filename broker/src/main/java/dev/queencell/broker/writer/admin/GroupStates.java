@@ -25,11 +25,14 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Builds immutable snapshots of consumer groups and their backlogs, for other threads. A snapshot
- * lists some cursors, and has totals for the <em>unlisted</em> ones that are only in the database.
- * Only one with a {@code Detail} covers all in memory too. A cursor's <em>head</em> is its first
- * uncompleted message; in an unordered queue it is one that is due, or the next to be, so an open
- * one may precede it. A due time is null where only a database read could tell it.
+ * Copies the state of consumer groups into immutable snapshots, from which other threads build the
+ * lists of groups, the metrics and the overview. A group may have millions of cursors, so a
+ * snapshot lists only some. It has totals for the <em>unlisted</em> ones that are only in the
+ * database, and, if a {@code Detail} was asked for, for the unlisted ones in memory too.
+ *
+ * <p>A cursor's <em>head</em> is the message whose age is the group's lag: the first uncompleted
+ * one, or in an unordered queue the oldest that is due, or else the next to be. Nothing here reads
+ * the database, so a due time that is not in memory is null.
  */
 public record GroupStates(
     WriterClock clock,
@@ -42,13 +45,13 @@ public record GroupStates(
   /** A step ends with the queue or the group that brings it to so many cursors. */
   private static final int CURSORS_PER_STEP = 2_000;
 
-  /** How many cursors a backlog lists for a group: those whose head was delivered most often. */
+  /** A queue's backlog lists so many cursors per group: the most attempted, which may be stuck. */
   private static final int CURSORS_JUDGED_MAX = 8;
 
   /** Which of a group's cursors in memory a snapshot lists. */
   public enum Detail {
     ALL_CURSORS,
-    /** Those with a backlog, but {@link LaggingCursors} bounds the unread. Totals stay exact. */
+    /** Those with a backlog; of many unread partitions only the oldest ({@link LaggingCursors}). */
     BACKLOG
   }
 
@@ -56,8 +59,8 @@ public record GroupStates(
   public record Name(String group, String queue) {}
 
   /**
-   * The names of a tenant's groups of one name, or for null all, ordered by group and queue, in
-   * parts that each take one short step of {@link #of(UUID, List, Detail)}.
+   * Splits a tenant's groups of one name (null: all), ordered by group and queue, into short steps.
+   * The caller passes each to {@link #of(UUID, List, Detail)} in a command of its own.
    */
   public List<List<Name>> steps(UUID tenant, String name, Detail detail) {
     Comparator<Group> byName = Comparator.comparing(group -> group.name);
@@ -101,7 +104,6 @@ public record GroupStates(
     return snapshot(group, cursors, new QueueTotals(group.queue).unlisted(group));
   }
 
-  /** Lists the lagging cursors that were found, and adds the others in memory to the unlisted. */
   private GroupState withLagging(Group group, LaggingCursors.Found found) {
     int partitions = group.subscribes() ? group.queue.partitions.size() : group.cursorCount();
     boolean consumed = group.cursors().stream().anyMatch(GroupStates::hasConsumed);
@@ -165,7 +167,6 @@ public record GroupStates(
         oldest(cursor, head));
   }
 
-  /** Whether the group has received messages here, and has completed at least one. */
   private static boolean hasConsumed(GroupCursor cursor) {
     return cursor.status().wasDelivered() && cursor.passed() + 1 > cursor.openCount();
   }
@@ -196,7 +197,7 @@ public record GroupStates(
   private Instant nextDueAt(GroupCursor cursor) {
     var ofNew = cachedDueAt(cursor, cursor.nextWanted());
     long deferredMicros = cursor.status().deferredDueMicros();
-    if (deferredMicros != Long.MAX_VALUE) { // Then it is past: a message not in memory is due.
+    if (deferredMicros != Long.MAX_VALUE) { // A message that waits only in its row is due.
       var ofDeferred = instantOf(deferredMicros);
       return ofNew == null || ofDeferred.isBefore(ofNew) ? ofDeferred : ofNew;
     }
@@ -212,7 +213,6 @@ public record GroupStates(
         : instantOf(Visibility.dueMicros(cached, offset, partition.queue.options()));
   }
 
-  /** A message's lease ({@code hold}), attempts and last error. */
   private GroupState.Delivery delivery(GroupCursor cursor, CursorStatus.Head head) {
     var now = clock.instant();
     boolean tried = head.attempts() > 0 || head.failures() > 0;
@@ -236,7 +236,7 @@ public record GroupStates(
                 commit.timeline().wallMicros(failure.atMicros())));
   }
 
-  /** The backlogs of as many first queues of a list as fit one step; a deleted queue's is empty. */
+  /** The backlogs of the list's first queues, as many as fit a step. A deleted one's is empty. */
   public List<QueueBacklog> step(List<Queue> queues) {
     var backlogs = new ArrayList<QueueBacklog>();
     for (long cursors = 0; cursors < CURSORS_PER_STEP && backlogs.size() < queues.size(); ) {

@@ -24,10 +24,12 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Lists a queue's partitions as a lazy {@link Stream} of pages, with one writer command for each
- * page. Partitions that are only in the database (<em>paged out</em>) come as temporary copies, and
- * enter memory only if a filter names one. Pages by name have all partitions; pages in any other
- * order have only paged-out ones, so the caller adds {@code queue.partitions}. Thread-safe.
+ * Lets request threads list a queue's partitions, of which there may be millions, without holding
+ * up the writer: a list is a lazy {@link Stream} of pages, each one writer command. Thread-safe.
+ *
+ * <p>Partitions that are only in the database (<em>paged out</em>) come as temporary copies. Pages
+ * ordered by name have all partitions. Pages in any other order have only the paged-out ones, so
+ * the caller must add those in memory, {@code queue.partitions}.
  */
 public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   private static final int PAGE_MAX = 1_000;
@@ -50,7 +52,8 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
    *
    * @param after where the next page of paged-out partitions begins, latest write first
    * @param listed the names that earlier pages have returned
-   * @param contenders the last page's candidates; no other in memory can be listed. Null at first
+   * @param contenders the previous page's candidates, or null on the first page. No other partition
+   *     in memory can enter the list, so only the first page ranks them all
    */
   private record Ranking(Position after, Set<String> listed, List<String> contenders) {
     static final Ranking START = new Ranking(Position.END, Set.of(), null);
@@ -76,8 +79,8 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   }
 
   /**
-   * The pages of a filter: the partition that it names; or without a limit all, by name; or else
-   * the busiest, ranked by a group's backlog, or for null by the slowest group's.
+   * The one partition that a filter names, or else all by name, or with a limit the busiest. Those
+   * are ranked by the backlog of {@code group}, or of the slowest group if that is null.
    */
   public <T> Stream<T> of(PartitionFilter filter, String group, Copier<T> copier) {
     if (filter.name() != null) {
@@ -136,10 +139,7 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
     return pagesFrom(after, from -> page(order, from, PAGE_MAX, /* withCursors= */ true, copier));
   }
 
-  /**
-   * All pages of paged-out partitions after a position by last write, without the empty ones and
-   * those that the filter {@code skipped} selects.
-   */
+  /** Pages by last write, leaving out empty partitions and those that {@code skipped} selects. */
   <T> Stream<T> pagesWithout(PagedRows.Summable skipped, Position after, Copier<T> copier) {
     return pagesFrom(after, from -> read(new PagedReads.Search(from, skipped), copying(copier)));
   }
@@ -151,7 +151,6 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
         .map(Copied::value);
   }
 
-  /** One page; empty without the queue. */
   <T> Optional<Copied<T, Position>> page(
       Order order, Position after, int rowsMax, boolean withCursors, Copier<T> copier) {
     return read(new PagedReads.Listing(order, after, rowsMax, withCursors), copying(copier));

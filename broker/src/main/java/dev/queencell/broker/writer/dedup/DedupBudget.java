@@ -53,7 +53,6 @@ public final class DedupBudget {
     used(partition, /* bytesBefore= */ 0);
   }
 
-  /** Counts a window's growth, and marks the window as the most recently used. */
   void used(Partition partition, long bytesBefore) {
     byUse.addLast(partition);
     resized(partition, bytesBefore);

@@ -9,8 +9,12 @@ import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Metrics for each kind of command (push, pop, acknowledgement, maintenance): how long commands
- * wait for the writer thread, and how many share a commit. Thread-safe.
+ * Counts for each kind of command how long commands wait for the writer thread, and how many share
+ * a commit. The metrics page shows this, and {@code CellLoad} detects overload by it. Thread-safe.
+ *
+ * <p>A batch usually has one round, but a tenant that is alone on the broker gets several. Its
+ * commands then wait in a larger commit instead of the inbox, which would hide an overload. So the
+ * {@code saved} counters have the extra commits and wait that one commit per round would have cost.
  */
 public final class CommandMeters {
   private final Map<CommandKind, Counters> byKind = new EnumMap<>(CommandKind.class);
@@ -18,13 +22,13 @@ public final class CommandMeters {
   private static final class Counters {
     final LongAdder arrived = new LongAdder();
     final LongAdder admitted = new LongAdder(); // taken from the inbox
-    final LongAdder refused = new LongAdder();
+    final LongAdder refused = new LongAdder(); // left in a closed inbox
     final LongAdder waitNanos = new LongAdder(); // spent in the inbox
     final LongAdder commits = new LongAdder(); // that carried this kind
     final LongAdder requests = new LongAdder();
     final LongAdder messages = new LongAdder();
-    final LongAdder savedCommits = new LongAdder(); // by batches of several rounds
-    final LongAdder savedWaitNanos = new LongAdder(); // in the inbox, by the same
+    final LongAdder savedCommits = new LongAdder();
+    final LongAdder savedWaitNanos = new LongAdder();
   }
 
   public CommandMeters() {
@@ -46,15 +50,13 @@ public final class CommandMeters {
     counters.waitNanos.add(Math.max(0, nanoTime - command.arrivedNanos));
   }
 
-  /** Counts a command that was left in a closed inbox. */
   void refused(Command command) {
     byKind.get(command.kind).refused.increment();
   }
 
   /**
-   * Counts a commit, and what a batch of several rounds has saved, so that overload is judged as
-   * with usual batches. Had each round been a commit, a request would have spent only one round's
-   * part of its time in the commit, and the rest in the inbox.
+   * Counts a commit. Had each of its n rounds been a commit, a command would have spent only 1/n of
+   * this time in a commit. The rest would have been a wait in the inbox, and counts as saved.
    */
   public void committed(List<Command> commands, long nanoTime) {
     var kinds = EnumSet.noneOf(CommandKind.class);

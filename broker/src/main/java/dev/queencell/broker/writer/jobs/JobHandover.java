@@ -20,13 +20,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Chooses the partitions that need a {@link Backfill} or a {@link Requeue}, and has a {@link
- * PartitionWalk} give each its turn. The walk tests its filter only at a partition's turn.
+ * Finds the partitions with messages that survive only as copies in a group's rows, and has a
+ * {@link PartitionWalk} visit them. When a group subscribes or seeks in the past, a {@link
+ * Backfill} gives it such messages. Before a group is deleted, a {@link Requeue} saves its own.
  *
- * <p>A partition may be <em>paged out</em>: it exists only as rows, and the queue keeps totals,
- * such as the messages that are <em>outliving</em> their segments. The walk reads such partitions
- * only if those totals say that they may matter. A seek or a subscription <em>places</em> a cursor;
- * it gets a new <em>epoch</em>, and applies later to the partitions paged out in earlier ones.
+ * <p>A <em>paged-out</em> partition exists only as rows, which the walk reads only if the queue's
+ * totals say that they may matter; {@code outliving} counts the copies whose segment is deleted. A
+ * seek or subscription <em>places</em> a group's cursors, but leaves those rows alone. It gets a
+ * rising number, its <em>epoch</em>, and is applied when a row with a lower epoch is read.
  */
 public record JobHandover(
     OpenCommit commit,
@@ -37,7 +38,7 @@ public record JobHandover(
     Appends appends,
     DeadLetterFiling deadLetters)
     implements Handover {
-  /** Plans the backfill of a new subscription, or of one whose seeding was interrupted. */
+  /** Plans a subscription's backfill; {@code isFirstTry} unless its seeding was interrupted. */
   @Override
   public Plan planBackfill(Group group, boolean isFirstTry) {
     var queue = group.queue;
@@ -50,8 +51,8 @@ public record JobHandover(
             queue.options().leasesSpans() ? Stream.empty() : unplaced, // Spans have no copies.
             one -> needsBackfill(group, one) || Backfill.inherits(one.cursor(group)));
     if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && queue.defersJobs())) {
-      long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group); // An earlier one, or 0.
-      Predicate<Partition> wasPlaced = // It has a stored cursor, or that epoch has placed one.
+      long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group); // 0 if never placed.
+      Predicate<Partition> wasPlaced = // The group had a cursor there before this subscription.
           one ->
               BuiltPartition.rowOf(one).epoch() < placedEpoch
                   || (one.cursor(group) != null && one.cursor(group).stored().hasRow());
@@ -116,7 +117,6 @@ public record JobHandover(
                 }
                 done.run();
               };
-          // skippedUntilMicros is where the group has sought forward to since the walk began.
           if (cursors.need(partition, walk.group.name) instanceof MessageCursor target) {
             new Backfill(
                     commit, reader, budget, clock, target, sinceMicros, skippedUntilMicros, end)
@@ -157,7 +157,7 @@ public record JobHandover(
     new Requeue(commit, reader, appends, deadLetters).start(groups, then);
   }
 
-  /** A walk over the partitions with a group's copies; the filter selects those to be read. */
+  /** A walk over the partitions with a group's copies; the filter is for the paged-out ones. */
   static PartitionWalk walkOfCopies(Group group, Predicate<Partition> isWorthReading) {
     var walk = walk(group, withCopies(group), one -> Requeue.hasCopies(group, one));
     if (mayHavePagedCopies(group)) {
@@ -167,9 +167,9 @@ public record JobHandover(
   }
 
   /**
-   * The time from which the next group subscribes if a queue's last one is deleted now; 0 for
-   * nothing to inherit. It gets the messages written since, and the older jobs not due by then. A
-   * repeated deletion keeps the first time, which lies before all that was requeued.
+   * If a queue's last group is deleted now, the next one gets the messages written since this time,
+   * and the older jobs not due by then; 0 if there is nothing to inherit. A retried deletion keeps
+   * the time of its first try, so that the next group also gets what that try has requeued.
    */
   @Override
   public long orphanedAtMicros(Group last) {
@@ -196,9 +196,11 @@ public record JobHandover(
     return new PartitionWalk(group, inMemory, isWanted, JobHandover::work);
   }
 
-  /** A partition's cost for a walk; the most if it has undeferred messages, of unknown size. */
+  /**
+   * Estimates a visit's cost in messages plus KiB, so that small partitions can share a commit. An
+   * open message that is not deferred has no known size, so it counts as huge.
+   */
   private static long work(Partition partition) {
-    // The walk counts messages and KiB alike.
     long work =
         partition.nextOffset() - partition.firstOffset() + partition.deferredBytes() / 1_024;
     for (var cursor : partition.cursors()) {

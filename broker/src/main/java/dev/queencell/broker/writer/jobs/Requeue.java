@@ -17,23 +17,20 @@ import java.util.stream.LongStream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Before a consumer group is deleted, saves the uncompleted messages that would be lost with its
- * rows. A message that no other group holds or has completed is appended to its partition again,
- * with its ids and the rest of its delay. The same commit deletes its row, so a crash neither loses
- * nor duplicates it. Stored bytes do not grow, so no quota or full disk stops this.
+ * Before a consumer group is deleted, saves the messages that would be lost with its rows, such as
+ * a job due next week whose segment retention has deleted. If no other group holds or has completed
+ * it, it is appended to its partition again, with its ids and the rest of its delay. The same
+ * commit deletes its row, so a crash neither loses nor duplicates it. Stored bytes do not grow, so
+ * no quota or full disk stops this. One requeue has at most one group of each queue.
  *
- * <p>If other groups remain, appending makes them all run the message. So one that is due, and that
- * this group never received, becomes a dead letter instead: it may be a mere leftover, which a
- * group that was deleted long ago has completed.
- *
- * <p>If two groups that both hold a message are deleted concurrently, the later deletion saves it.
- * One requeue has at most one group of each queue. It goes through its groups, their partitions,
- * and their copies, in one batch a step.
+ * <p>Appending makes all remaining groups run the message. So if there are any, a due message that
+ * this group never received becomes a dead letter instead: a group that was deleted long ago may
+ * have completed it, and it would run twice.
  */
 final class Requeue {
   private static final String CAUSE = "its consumer group was deleted before the message was run";
 
-  /** How long after a step the groups count as being deleted, in case the request never ends. */
+  /** A deletion lapses so long after its last step, so that an abandoned one frees its groups. */
   private static final long DELETION_MICROS = 60 * MessageCursor.MICROS;
 
   private final OpenCommit commit;
@@ -43,7 +40,10 @@ final class Requeue {
   private final Group.Deletion deletion; // Shared by the groups; it has the waiting requests.
   private final ArrayDeque<Group> groupsLeft = new ArrayDeque<>();
 
-  /** The groups whose deletion began before this one, and which so keep no message. */
+  /**
+   * The other groups whose deletion began before this one. They leave a message that both hold to
+   * the later deletion, so this one must not count on them to keep it.
+   */
   private final Set<Group> earlier = new HashSet<>();
 
   Requeue(OpenCommit commit, ColdReader reader, Appends appends, DeadLetterFiling deadLetters) {
@@ -134,7 +134,7 @@ final class Requeue {
         .noneMatch(group -> holds(group, partition, offset) && !earlier.contains(group));
   }
 
-  /** Whether another group inherits the deleted one's jobs; that one then counts as the last. */
+  /** Whether the next group has come during the last one's deletion, and inherits its jobs. */
   private static boolean hasHeir(Group deleted, List<Group> others) {
     return deleted.hasOrphaned() // Its deletion began while it was the queue's last group.
         && others.stream().anyMatch(one -> one.inherits() && !one.isBeingDeleted());
@@ -146,7 +146,7 @@ final class Requeue {
     return cursor == null ? offset >= partition.firstOffset() : cursor.isPending(offset);
   }
 
-  /** Whether a group has got a message, and holds it no longer. */
+  /** Whether another group seems to have completed a message, which then need not be saved. */
   private boolean hasCompleted(Group group, MessageCursor cursor, Copy copy) {
     long createdAt = copy.row().createdAtMicros();
     if (group.isSeeding() || holds(group, cursor.partition, copy.offset())) {

@@ -8,17 +8,18 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Decides whether a tenant that is to be loaded fits in memory. It records the size of the largest
- * one that did not fit when loads were last considered, so that {@link Eviction} makes room for it.
+ * Tells {@code Residency} whether a tenant fits in memory before its rows are read. If not, it
+ * waits, and {@link Eviction} makes room for the largest waiting one. A tenant's size is only an
+ * estimate, so the read is aborted if it exceeds the free heap. The estimate is then raised, and
+ * the tenant waits for that much room.
  */
 public final class LoadAdmission {
   /** A tenant of up to this much heap is <em>small</em>, and so is one without a summary. */
   static final long SMALL_BYTES_MAX = 256L << 10;
 
   /**
-   * A load may overdraw the memory for tenants by this fraction, so that a tenant that once fitted
-   * can be loaded again. Half of that is a reserve, for wanted small tenants and for tenants larger
-   * than the whole capacity.
+   * Loads may exceed the capacity by this fraction, so that a tenant that once fitted fits again.
+   * Half of it is reserved for wanted small tenants, and for those larger than the capacity.
    */
   private static final double OVERDRAFT = 0.1;
 
@@ -46,15 +47,15 @@ public final class LoadAdmission {
     return accounting.use(); // The used and total heap for tenants.
   }
 
-  /** Forgets the tenants that did not fit; those that still wait are checked again. */
+  /** Begins a planning of loads, in which the tenants that still wait are checked again. */
   void beginRound() {
     lackingBytes = 0;
     givesWayFromBytes = Long.MAX_VALUE;
   }
 
   /**
-   * Admits a tenant's load, or else notes the memory that it lacks. A tenant that can never fit is
-   * admitted too, since waiting would not help: its read then exceeds its bound, and it is refused.
+   * Admits a tenant's load, or else notes the memory that it lacks. Waiting would not help one that
+   * can never fit, so it is admitted too: its read is then aborted, and its requests are refused.
    */
   boolean admit(UUID tenant, boolean isWanted, BudgetUse use) {
     long bytes = heapBytes(tenant);
@@ -72,9 +73,8 @@ public final class LoadAdmission {
     return false;
   }
 
-  /** The free heap with the overdraft. A load's read is aborted beyond this bound. */
   static long availableBytes(BudgetUse use) {
-    return (long) (use.capacity() * (1 + OVERDRAFT)) - use.used();
+    return (long) (use.capacity() * (1 + OVERDRAFT)) - use.used(); // The bound of a load's read.
   }
 
   /** After a read that exceeded {@code triedBytes}: whether unloading others may make room. */

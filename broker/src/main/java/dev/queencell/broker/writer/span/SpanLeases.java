@@ -17,11 +17,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Manages the life cycle of span leases. {@code watch} starts one: it joins the {@code index} of
- * lease ids, and gets a wakeup. An acknowledgement or an expiry leads to {@code release}, after
- * which {@code ended} may keep it for late transactions. An expiry adds to the cursor's {@code
- * unanswered} (expiries in a row), and to {@code retries} (failures) only if the queue counts
- * deliveries. At the limit of either, the message is <em>given up</em>: dead-lettered, or dropped.
+ * Tracks span leases from {@code watch} to {@code release}, and expires them, so that the messages
+ * of a crashed consumer come again. Consecutive expiries add to the cursor's {@code unanswered},
+ * and to its {@code retries} if the queue is set to count expiries as failures. At the limit of
+ * either, the message is <em>given up</em> (dead-lettered or dropped), or it would block the rest.
  *
  * <p>A relaxed lease is stored only after 0.5 s. Most end sooner, which saves a row and often a
  * commit; a crash before then makes its messages deliverable again. Deadlines are monotonic {@code
@@ -104,7 +103,7 @@ public record SpanLeases(
       cursor.singlyUpTo = lease.end; // Each message now gets its own lease, to find the poison.
     }
     cursor.retries = decision.retries();
-    // Clears the lease in the row: a load takes one that it finds there as not yet counted.
+    // Clears the lease in the row, or after a restart it would expire and be counted again.
     cursor.markDirty();
     cursor.markReady();
   }
@@ -139,7 +138,7 @@ public record SpanLeases(
       lease.wakeup.cancel();
       cursor.partition.queue.charge.hold(-lease.chargedBytes); // Gives its heap back.
       index.remove(lease.id, cursor);
-      ended.add(cursor, lease); // Keeps it only if a late transaction may come.
+      ended.add(cursor, lease); // Keeps it if a transaction may yet acknowledge a message of it.
     }
   }
 
@@ -148,13 +147,13 @@ public record SpanLeases(
     ended.of(cursor).forEach(lease -> ended.remove(cursor, lease));
   }
 
-  /** Reads the keys of a lease that was loaded without them; its messages fit one response. */
+  /** Reads a lease's keys, by which acknowledgements find their offsets, and which rows lack. */
   void readKeys(SpanCursor cursor, Runnable then) {
     var lease = cursor.lease;
     var source = cursor.partition.source();
     // A conflating lease was given for its last message alone.
     long from = cursor.group.conflation() ? lease.end : cursor.committed() + 1;
-    reader.readInSteps(
+    reader.readInSteps( // One read is enough, since the lease's messages fitted one response.
         cursor.tenant(),
         stored -> stored.forward(source, from, lease.end + 1, Limits.BATCH_MAX, Long.MAX_VALUE),
         segments -> {

@@ -27,9 +27,10 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The API through which a {@link TransactionParticipant} reads and changes its tenant's data inside
- * a transaction: key-value entries, timers, messages, and a stream processor's acknowledgement.
- * Valid only on the writer thread, during the participant's method that receives it.
+ * The API through which a {@link TransactionParticipant} (a batch of key-value or timer changes, a
+ * timer that fires, a stream's cycle) uses its tenant's data on the writer thread. It is valid only
+ * during the participant's method that receives it. Changes in memory can't be undone, so only the
+ * participant's {@code apply} may call methods that change something, after all checks have passed.
  */
 public final class ParticipantContext {
   /** A group without a lease counts as idle so long after its last pop or acknowledgement. */
@@ -71,7 +72,6 @@ public final class ParticipantContext {
     this.tenant = command.tenant;
   }
 
-  /** The time of the transaction's commit, in broker time. */
   public long nowMicros() {
     return commit.nowMicros();
   }
@@ -88,7 +88,10 @@ public final class ParticipantContext {
     return commit.mint();
   }
 
-  /** The entry of one of the participant's keys, or null; only key-value state has its value. */
+  /**
+   * The entry of a key in the participant's {@code keys()}, or null. A key-value pair comes with
+   * its value; other entries, such as timers, come without it.
+   */
   public Entry entry(EntryKey key) {
     return entries.get(key);
   }
@@ -128,9 +131,8 @@ public final class ParticipantContext {
     return (encryption.cipher().loaded() ? encryption.sealed(value) : value).toBytes();
   }
 
-  /** A stored value as its client sent it. */
   public Slice opened(Slice stored) {
-    return encryption.opened(stored);
+    return encryption.opened(stored); // Decrypts it, if it is encrypted.
   }
 
   /** The name of a partition's queue; null when the tenant has no such partition. */
@@ -226,10 +228,10 @@ public final class ParticipantContext {
   }
 
   /**
-   * The names of the groups that have yet to complete a message of a queue that exists; once one
-   * has completed it, idle ones are left out. Null when it waits for nobody, and empty when it is
-   * stored but no group reads it. {@code appendedAtMicros} tells its partition from a later one of
-   * the same name.
+   * The groups that have yet to complete a message of an existing queue, so that a schedule can
+   * skip a run while its previous one is unfinished. Idle groups are left out once another has
+   * completed it. Null means that it is finished or gone, and an empty list that it is stored but
+   * no group reads it. {@code appendedAtMicros} detects a partition that was created anew.
    */
   public List<String> awaitedGroups(
       String queueName, String partitionName, long offset, long appendedAtMicros) {
