@@ -170,9 +170,8 @@ public final class Term {
     return ended.getCount() == 0;
   }
 
-  /** Ends the term: the ownership was lost, or the writer has failed. */
   public void end() {
-    ended.countDown();
+    ended.countDown(); // The ownership was lost, or the writer has failed.
   }
 
   public void awaitEnd() throws InterruptedException {

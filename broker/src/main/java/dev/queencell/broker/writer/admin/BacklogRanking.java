@@ -30,28 +30,31 @@ import java.util.stream.Stream;
 
 /**
  * Chooses which consumer groups get their own backlog series (a labelled metric) on the metrics
- * page, which has a bounded number of them. The other groups only add to sums.
+ * page. Their number is bounded, and the other groups only add to sums. Alerts need a group's own
+ * series, so a group whose consumer has died must not be crowded out.
  *
- * <p>A group is <em>dormant</em> after a day without a pop, an acknowledgement or a message; it
- * only adds to one sum. The other groups with a backlog are chosen in round robin: first by plan
- * and by whether a consumer is active, then by tenant. So neither many tenants of one plan, nor
- * many groups of one tenant, nor many healthy groups hide a consumer that has died. An unloaded
- * tenant takes part with the <em>copies</em> that {@link #leave} made, and else with its summary.
+ * <p>Groups with a backlog are therefore chosen in round robin: first by plan and by whether a
+ * consumer is active, then by tenant. So neither many tenants of one plan, nor many groups of one
+ * tenant, nor many healthy groups take all places. A group is <em>dormant</em>, and only adds to a
+ * sum, after a day without a pop, an acknowledgement or a message.
+ *
+ * <p>Alerts must also outlast a tenant's unloading. So {@link #leave} caches snapshots
+ * (<em>copies</em>) of its lagging groups, which are ranked like groups in memory.
  */
 public final class BacklogRanking {
   private static final long DORMANT_MICROS = TimeUnit.DAYS.toMicros(1);
   private static final long ABSENT_MICROS = TimeUnit.SECONDS.toMicros(30);
 
-  /** Groups without a backlog fill a bounded page up to so many. */
+  /** Groups without a backlog are listed only while the page has fewer groups than this. */
   private static final int FILLED_TO = 50;
 
-  /** The cursors that a page lists to show the age of lags, shared evenly by the lagging groups. */
+  /** The most cursors that are examined to tell how old lags are; groups share them evenly. */
   private static final int AGES_MAX = 2_000;
 
-  /** The same for one group of an unloaded tenant. */
+  /** The most cursors that the copy of one group keeps for that purpose. */
   private static final int COPIED_CURSORS_MAX = 16;
 
-  /** Of groups without a consumer, the one that lost it last; of all others, the largest. */
+  /** Sorts absent consumers first, the most recently seen on top; others by largest backlog. */
   private static final Comparator<Count> URGENT_FIRST =
       Comparator.comparing(Count::consumer)
           .thenComparingLong(
@@ -127,15 +130,14 @@ public final class BacklogRanking {
         caughtUp.add(count);
       }
     }
-    // The ranking has the lagging groups in turns, then the dormant ones if all are wanted, and
-    // last those without a backlog.
+    // Lagging groups rank first, then dormant ones if all are wanted, then those without backlog.
     lagging.sort(URGENT_FIRST);
     var ranked = new ArrayList<>(inTurns(inTurns(lagging, one -> one.queue.tenant()), this::lane));
     if (all) {
       ranked.addAll(dormant);
       dormant.clear();
     }
-    int withAges = Math.min(ranked.size(), ListedBacklogs.GROUPS_MAX); // These list cursors too.
+    int withAges = Math.min(ranked.size(), ListedBacklogs.GROUPS_MAX); // These get cursors too.
     ranked.addAll(caughtUp);
     int shown = all ? ranked.size() : Math.min(ranked.size(), Math.max(withAges, FILLED_TO));
     var listed = new ArrayList<GroupBacklog>();
@@ -167,7 +169,7 @@ public final class BacklogRanking {
     return counts;
   }
 
-  /** Copies the series of queues that leave memory, perhaps in several calls; returns their lag. */
+  /** Makes copies for queues that are being unloaded, perhaps in parts; returns their lag. */
   public Lag leave(UUID tenant, Collection<Queue> queues) {
     long nowMicros = commit.nowMicros();
     unloadedGroups.expire(nowMicros);
@@ -207,13 +209,12 @@ public final class BacklogRanking {
         count.pushedMicros);
   }
 
-  /** Drops the copies of a tenant that is loaded again. */
   public void dropCopies(UUID tenant) {
     unloadedGroups.remove(tenant);
     unloadedDeadLetters.remove(tenant);
   }
 
-  /** An unloaded tenant's dead letters by queue, the rest without a name. For any thread. */
+  /** An unloaded tenant's dead letters by queue, with "" for unknown queues. For any thread. */
   public List<QueueDepth> deadLetters(UUID tenant, TenantSummary.DeadLetters sum) {
     if (sum.count() == 0) {
       return List.of();

@@ -23,8 +23,8 @@ public record Committer(
     Consumer<Runnable> responding) {
 
   /**
-   * Commits the next batch of rows that the last term left lagging, as recomputed (rolled forward)
-   * from its segments and log. All precede the first command, since a tenant's load reads them.
+   * Commits the next batch of the rows that the last term left out of date, and that this one has
+   * recomputed (rolled forward). All go before the first command, as a tenant's load reads them.
    */
   public void writeRolledForward() throws SQLException {
     long now = clock.nanoTime();
@@ -71,7 +71,7 @@ public record Committer(
   }
 
   public void flushLast(long nanoTime) throws SQLException {
-    checkpoints.beginLast(nanoTime);
+    checkpoints.beginLast(nanoTime); // the writer is stopping, so a checkpoint is due at once
     flush(nanoTime, /* overlaps= */ false);
   }
 }

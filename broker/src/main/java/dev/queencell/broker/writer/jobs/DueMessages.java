@@ -7,26 +7,27 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * A view of a consumer group's open messages in one partition that are due, which decides in what
- * order pops take them. There are two lines, of messages in memory and offloaded ones alike:
+ * Tells {@code MessageOffer} in what order a pop takes a cursor's due open messages, whether they
+ * are in memory or offloaded. There are two kinds:
  *
  * <ul>
  *   <li>Messages {@linkplain #inOrder in order} go by offset, before the new ones. These are all
  *       messages of an {@code ordered} queue, and the delayed jobs of a {@code shared} one.
  *   <li>A message of a {@code shared} queue that has had a lease is {@linkplain #returned
- *       returned}, whatever has ended that lease. It may return for ever, so it can't go first.
- *       These and the others share each pop, and the kind that got fewer begins the next.
+ *       returned}. It may fail for ever, and would starve the others if it always went first. So
+ *       the two kinds share each pop, and the kind that got fewer begins the next.
  * </ul>
  *
- * <p>Returned messages are served in <em>rounds</em>, by offset. A round ends at the offset that
- * was next when it began, or else new messages that return could prolong it for ever. {@link
- * DeferredMessages} can be read only by their due times, whatever their line. While the first of
- * them is a returned one, they are loaded at half the rate at which returned messages are served,
- * so that neither they nor the messages with short waits fall behind, and sooner if a pop would
- * otherwise be short.
+ * <p>Returned messages are served in <em>rounds</em>, by offset: if 3, 5 and 8 have returned and 3
+ * fails again, it waits until 5 and 8 have had their turn. A round covers only the offsets passed
+ * when it began, or else new messages that return could prolong it for ever.
  *
- * <p>Created on demand, to save heap. The state is the cursor's {@link Turns}: where the round goes
- * on and ends, how many returned messages are served until the next load, and which kind begins.
+ * <p>{@link DeferredMessages} can be read only by due time, so they join a round once loaded. If
+ * the first is a returned one, {@code loadDeferred} paces the loads: two returned messages are
+ * served for each one loaded, so that neither long nor short waits fall behind. A pop that would
+ * otherwise be short loads sooner.
+ *
+ * <p>This view is created on demand, to save heap; its state is the cursor's {@link Turns}.
  */
 record DueMessages(MessageCursor cursor) {
   private static final long NONE = Long.MAX_VALUE;

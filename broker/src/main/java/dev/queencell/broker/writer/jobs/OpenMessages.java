@@ -117,9 +117,8 @@ final class OpenMessages {
     return size() == 0 ? 0 : OWN_BYTES + (long) size() * QueueCharge.OPEN_MESSAGE_BYTES;
   }
 
-  /** All messages by offset; a view. */
   Collection<OpenMessage> all() {
-    return byOffset.values();
+    return byOffset.values(); // A view, not a copy.
   }
 
   /** The first visible offset of a kind from one on; {@link Long#MAX_VALUE} for none. */

@@ -26,13 +26,13 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * The in-memory summary of a queue's paged-out (database-only) partitions: their totals, and the
- * positions from which delivery and retention search them.
+ * Stands in memory for all of a queue's paged-out (database-only) partitions. Its totals give the
+ * queue's size and backlogs without a read. Its positions tell delivery and retention where in an
+ * index to search for partitions that need them, without a full scan.
  *
  * <p>A queue has {@link #NONE} until its first page-out; from then on it {@link #hasBegun}. Each
  * page-out calls {@link #add}, which rewinds the positions to the partition, and each page-in calls
- * {@link #remove}. A subscription, seek or purge goes to {@link PagedChanges}, which records it
- * under a new epoch. {@link #changed} has the open commit store the summary.
+ * {@link #remove}. Changes of the whole queue, such as a seek, go to {@link PagedChanges}.
  */
 public final class PagedQueue implements PagedOut {
   /** Shared by the queues that have never paged out a partition, and never changed. */
@@ -75,10 +75,10 @@ public final class PagedQueue implements PagedOut {
   /** A pop waits for the page after {@link #dueAfter}. */
   boolean isDuePageAwaited;
 
-  /** After here, by last due times, a cursor may stand at a job that it must defer to get past. */
+  /** Where the search for jobs that cursors have yet to defer goes on, by last due time. */
   Position undeferredAfter = Position.END;
 
-  /** Up to here, in the order of last due times, no row of a deferred message is outdated. */
+  /** Where the search for outdated rows of deferred messages goes on, by last due time. */
   Position outdatedAfter = Position.END;
 
   /** The number of the last change of the whole queue; a partition is paged out under it. */
@@ -95,26 +95,25 @@ public final class PagedQueue implements PagedOut {
 
   long newestMicros; // The time of the newest message that was ever paged out.
 
-  /** Page-outs since {@link PagedRows#countLoaded} last made loads skip their index entries. */
+  /** Page-outs since {@link PagedRows#countLoaded} last ran, which keeps tenant loads fast. */
   int unscanned;
 
-  /** The greatest name, by length and then by text. So ascending ids as names need no lookup. */
+  /** The greatest name, by length and then text. Greater ones, like rising ids, need no lookup. */
   String lastName = "";
 
-  /** The longest time from the oldest to the newest message of a partition at its page-out. */
+  /** The widest age range of a paged-out partition's messages, for estimates of stored size. */
   long spanMicrosMax;
 
   /** The most cursors with which a partition was ever paged out. */
   int cursorsMax;
 
   /**
-   * How many of the partitions had work (a pushed message to complete, which the plan caps) at
-   * their page-out. Only the number is stored, so the first that return with a backlog count.
+   * How many partitions were paged out with a pushed message still to complete; the plan limits
+   * such partitions. Which ones is not stored, so any that returns unfinished counts as one.
    */
   int withWork;
 
-  /** The recount that is under way, or null. */
-  Recount recount;
+  Recount recount; // Null unless one is under way.
 
   final Queue queue;
   private final OpenCommit commit;
@@ -173,7 +172,6 @@ public final class PagedQueue implements PagedOut {
     return !outdatedAfter.isEnd();
   }
 
-  /** Whether a name may be that of a paged-out partition, and so needs a lookup. */
   @Override
   public boolean mayHold(String name) {
     return count() > 0
@@ -221,9 +219,8 @@ public final class PagedQueue implements PagedOut {
     return groups.computeIfAbsent(group, _ -> new PagedGroup());
   }
 
-  /** A group's state for reading only; it is not created. */
   private PagedGroup peek(Group group) {
-    return groups.getOrDefault(group, NO_BACKLOG);
+    return groups.getOrDefault(group, NO_BACKLOG); // Only for reading, as it may be shared.
   }
 
   /**
@@ -272,11 +269,11 @@ public final class PagedQueue implements PagedOut {
     return sinceMicros < Math.min(peek(group).passedBeforeMicros, newestMicros + 1);
   }
 
-  /** Selects what that search skips: where the last seek left all messages since a time unread. */
+  /** Selects the partitions that this search may skip, as the group is not past that time there. */
   public PagedRows.Summable notPassed(Group group, long sinceMicros) {
     var seek = of(group).lastSeek();
-    // A seek to that time or before has done so in all partitions that were paged out then. A later
-    // one has done so only in those whose oldest message is not older than its own time.
+    // A last seek to that time or before ensures this in all partitions that were paged out then.
+    // One to a later time ensures it only in those that have no message older than its own time.
     return seek == null
         ? new PagedRows.Summable(purgedEpoch, /* beforeEpoch= */ 0, 0) // This selects none.
         : new PagedRows.Summable(
@@ -313,13 +310,12 @@ public final class PagedQueue implements PagedOut {
     return ++epoch;
   }
 
-  /** Discards the read under way, whose result would undo a change. */
   void discardRead() {
     reads.isDiscarded = true;
     changed();
   }
 
-  /** Whether a seek by time must wait: the most placements are kept, to end outdated rows. */
+  /** Whether a seek by time must wait: the placements are full, and outdated rows need them. */
   public boolean awaitsCleanup(Group group) {
     return hasOutdatedRows() && peek(group).isFull();
   }
@@ -505,7 +501,6 @@ public final class PagedQueue implements PagedOut {
     }
   }
 
-  /** Makes a retention rule's scan return to a time, unless it is still before it. */
   void rewind(Expiry rule, long micros) {
     expiresAfter.put(rule, expiresAfter.get(rule).rewoundTo(micros));
   }

@@ -12,10 +12,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Fills the {@link Basket} of one try of a pop: chooses how many of a group's partitions to try,
- * and asks each for an offer, while the tenant has memory for the response. That is the basket's
- * <em>allowance</em>, the tenant's part of the heap (budget) for responses; at 0 the pop lacks
- * <em>capacity</em>. Fetched segments are charged already, so they raise it, up to a ceiling.
+ * Fills the {@link Basket} of one try of a pop. The caller passes a group to {@code claimReady}, or
+ * one cursor to {@code claim}; then {@code settle} tells whether the offers may be leased.
+ *
+ * <p>Responses take heap until they are sent, so each tenant has a share of a budget for them. What
+ * is left of it is the basket's <em>allowance</em>; at 0 the pop must wait for <em>capacity</em>.
+ * Segments that were fetched for the pop are paid for already, so it may take those anyway.
  */
 final class PopClaims {
   /** A response ends with the message that exceeds this, or its tenant's allowance. */
@@ -27,9 +29,9 @@ final class PopClaims {
 
   int width; // The number of partitions that autopilot has chosen; 0 without autopilot.
 
-  private final Map<Group, Integer> widths = new HashMap<>(0); // The same by group, for PopReads.
+  private final Map<Group, Integer> widths = new HashMap<>(0); // The same by group, for next tries.
 
-  /** How much of that heap other tenants hold, which sets the ceiling {@code popBytesMax}. */
+  /** How much of that budget other tenants hold; the more, the smaller a response must be. */
   private final Pressure pressure;
 
   private boolean lacksCapacity; // Messages were left for lack of response memory.
@@ -67,7 +69,7 @@ final class PopClaims {
     return pop.request.batch().width() == Width.SHADOW;
   }
 
-  /** The partitions that the pop may claim in all, when it reads this group. */
+  /** The pop's width: the most partitions that its basket may hold, when it reads this group. */
   private int partitionsMax(Group group) {
     var batch = pop.request.batch();
     int sent = batch.partitions() <= 0 ? Integer.MAX_VALUE : batch.partitions(); // 0: no limit.
@@ -79,12 +81,12 @@ final class PopClaims {
     if (batch.width() != Width.AUTOPILOT && batch.width() != Width.SHADOW) {
       return sent;
     }
-    // Waiting pops share the ready list evenly, unless it has only a part of the ready partitions.
+    // Autopilot divides the ready list among the waiting pops, unless more partitions wait outside.
     int share =
         group.rotation.hasMore()
             ? batch.messages()
             : Math.ceilDiv(group.rotation.size(), Math.max(1, GroupPops.of(group).parked.size()));
-    // It keeps an earlier round's width: that round may have shortened the ready list.
+    // Cursors that an earlier try is reading have left the ready list, so keep that try's width.
     width = Math.clamp(Math.max(share, pop.reads.width(group)), 1, batch.messages());
     widths.put(group, width);
     return isShadow() ? sent : width;
@@ -113,7 +115,7 @@ final class PopClaims {
     if (!reading.isEmpty()) {
       pop.reads.addRound(reading, widths, nowMicros);
     }
-    // While others overdraw the heap, a basket has one message. A large one waits until they stop.
+    // While other tenants overdraw the budget, a pop gets one message, and only if that is small.
     pop.metLargeMessage = pressure == Pressure.OVERDRAWN && basket.bytes() > pressure.popBytesMax();
     lacksCapacity |= pop.metLargeMessage;
     if (offers.isEmpty() || pop.metLargeMessage || (basket.mayWaitForReads && !reading.isEmpty())) {

@@ -7,21 +7,24 @@ import dev.queencell.broker.store.Segment;
 import java.util.UUID;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
-/** What a consumer group's cursor shows to lists, lookups and dead letters. Changes nothing. */
+/**
+ * Read-only questions about a cursor, for group status, message lookups, seeks and dead letters.
+ * Spans and jobs each have an implementation, so callers need not know how a queue delivers. The
+ * default methods answer for spans, which have no open messages.
+ */
 public interface CursorStatus {
 
   /**
-   * A snapshot of the group's oldest uncompleted message in the partition, and of its delivery,
-   * from which lag and status are reported. Without order, a due message goes before a waiting one.
+   * A snapshot of the message whose age is reported as the group's lag: its oldest uncompleted one.
+   * A {@code shared} queue keeps no order, so there a due message is preferred to a waiting one.
    *
-   * @param offset the message's; the partition's end if the group has completed all
+   * @param offset the partition's end if the group has completed all messages
    * @param dueMicros when the message is due; 0 if that needs a read of its segment
-   * @param sinceMicros when it was written, or without order when its delay ends; 0 unless open
+   * @param sinceMicros when it was written, or in a shared queue when it is due; 0 unless open
    * @param attempts its deliveries that count as attempts, like {@code Deliveries.count}
    * @param failures its failures that count towards {@code retryLimit}
    * @param retryInNanos the time left of the queue's {@code retryDelay} after a failure; else 0
-   * @param postponedUntilMicros the end of the postponement of an open message that has not failed,
-   *     until its next delivery; else 0
+   * @param postponedUntilMicros when its postponement ends or ended, if it never failed; else 0
    * @param limited a limit of the partition, or the bound of open messages, holds messages back
    */
   record Head(
@@ -53,7 +56,10 @@ public interface CursorStatus {
 
   Head head();
 
-  /** The lowest open message, or null. If it is the head, only a retry without order is given. */
+  /**
+   * The open message with the lowest offset, such as a retry that later messages have overtaken.
+   * Null if there is none, or if it is the head, unless that awaits a retry in a shared queue.
+   */
   default Oldest oldestBeside(Head head) {
     return null;
   }
@@ -72,10 +78,9 @@ public interface CursorStatus {
    */
   JobState stateAt(long offset, JobState undelivered, long nowMicros);
 
-  /** Whether messages have been handed to the group here. */
   boolean wasDelivered();
 
-  /** The last offset that pops have passed; jobs that the cursor deferred by itself don't count. */
+  /** The last offset that pops have reached, by which a seek knows whether it goes back. */
   long passedByPops();
 
   /** Adds the offsets of all open messages, also of those that are only in rows. */
@@ -89,6 +94,5 @@ public interface CursorStatus {
     return new Deliveries(0, 0, null, segment.createdAtMicros());
   }
 
-  /** The failures of a message that count towards {@code retryLimit}. */
-  int failuresOf(long offset);
+  int failuresOf(long offset); // Those that count towards retryLimit.
 }

@@ -21,6 +21,10 @@ import java.util.UUID;
  * position, up to {@link #end}. It has their keys, so that an acknowledgement finds its offset
  * without a read; after a crash they must be read back first. The deadline is monotonic: a jump of
  * the wall clock neither shortens nor prolongs it.
+ *
+ * <p>A consumer may acknowledge each message in a transaction of its own. If that of message 2
+ * comes first, it completes 1 too, yet that of 1 must still commit, exactly once. So a lease notes
+ * which messages have had a transaction, and may be kept after its end for those still to come.
  */
 public final class Lease {
   /** Above so many messages, a map from keys to offsets is cheaper than a scan. */
@@ -39,16 +43,14 @@ public final class Lease {
   long deadlineNanos;
   Wakeups.Wakeup<Runnable> wakeup; // Expires the lease; once it has ended, forgets it.
 
-  /** The {@link #heapBytes} that the memory accounting has been charged. */
-  int chargedBytes;
+  int chargedBytes; // The heapBytes() that the tenant has been charged.
 
-  /** Who popped; null after a crash. */
-  Caller holder;
+  Caller holder; // Who popped; null after a crash.
 
   /** Only in memory so far, which {@code leaseDurability=relaxed} allows for a short time. */
   boolean unwritten;
 
-  /** The number of the lease's pop, since pops may share a lease id; 0 after a crash. */
+  /** Which pop took it, since clients may give several pops one lease id; 0 after a crash. */
   long popNumber;
 
   /** The highest offset that acknowledgements have completed during this lease; -1 for none. */
@@ -99,7 +101,6 @@ public final class Lease {
     }
   }
 
-  /** Notes that a transaction has acknowledged a message; ignores one that is not leased here. */
   void transacted(long offset) {
     if (count > 0 && offset >= offsets[0] && offset <= end) {
       transacted = transacted == null ? new BitSet() : transacted;

@@ -10,23 +10,24 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
- * Tracks and limits the heap that each tenant's state takes in the writer: its queues, the ids of
- * its leases, and its partition ids from before a move. Code asks {@link #admits} before it creates
- * a queue, a group or a partition. {@link #charge} never refuses, so free bytes may be negative.
+ * Keeps the tenants' state in the writer, chiefly their queues, from exhausting the heap. Code asks
+ * {@link #admits} before it creates a queue, a group or a partition, and a refusal makes the writer
+ * unload idle tenants. {@link #charge} never refuses, so free bytes may be negative.
  *
- * <p>The largest tenants are refused first. A tenant whose plan caps its partitions may hold as
- * much as stays free, as in any {@link Budget}. A tenant without a cap may fill all but a
- * thirty-second of the capacity, so that it can have a broker to itself. Another thirty-second is
- * reserved for <em>open</em> messages, which are leased, retrying or delayed.
+ * <p>The largest tenants are refused first. One whose plan caps its partitions must leave as much
+ * free as it holds, as in any {@link Budget}. One without a cap need leave only 1/32 of the
+ * capacity, so that it can have a broker to itself. Another 1/32 is reserved for <em>open</em>
+ * messages, which are leased, retrying or delayed.
  *
- * <p>The cursors that a tenant's groups may still need are its <em>potential</em> heap. In the pass
- * that adds it, it counts against everybody's growth, and later only against that tenant's. So each
- * tenant fits by itself, and when several together overdraw the capacity, the largest are unloaded.
+ * <p>A subscribed group gets a cursor in each partition that it reaches, and is never refused one.
+ * The heap of those future cursors is the tenant's <em>potential</em>. It is not charged, but the
+ * tenant may grow only if its potential fits too. Other tenants respect it only during the pass
+ * that adds it. If several then overdraw the capacity together, the largest are unloaded.
  *
  * <p>For the writer's thread; {@link #use} and {@link #openMessageBytes} for any thread.
  */
 public final class MemoryAccounting {
-  private static final int RESERVE_PARTS = 32; // Each of these is a divisor.
+  private static final int RESERVE_PARTS = 32; // The reserve is 1/32, and so on.
   private static final int OVERDRAFT_PARTS = 10;
   private static final int EXTRA_PARTITIONS_PARTS = 16;
 
@@ -36,15 +37,13 @@ public final class MemoryAccounting {
   private final Budget<UUID> budget;
   private final long reserveBytes;
 
-  /** Whether a tenant's plan caps its partitions. */
-  private final Predicate<UUID> isCapped;
+  private final Predicate<UUID> isCapped; // Whether a tenant's plan caps its partitions.
 
   private boolean lacked; // Some growth was refused in this pass.
 
-  /** Each tenant's potential heap; none for 0. */
   private final Map<UUID, Long> potential = new HashMap<>();
 
-  /** The growth of all tenants' potential heap in this pass, whose end may create the cursors. */
+  /** The potential that all tenants have added in this pass; its pops may create those cursors. */
   private long newPotentialBytes;
 
   /** The potential heap of the tenant last refused, for which unloading must make room too. */
@@ -60,7 +59,7 @@ public final class MemoryAccounting {
     return lackingPotentialBytes;
   }
 
-  /** Whether a tenant may grow by some bytes. A refusal is noted, and has tenants unloaded. */
+  /** Whether a tenant may grow by some bytes. A refusal is noted for {@code takeLack}. */
   public boolean admits(UUID tenant, long bytes) {
     if (bytes <= 0) {
       return true;
@@ -85,20 +84,19 @@ public final class MemoryAccounting {
     newPotentialBytes += Math.max(0, moreBytes);
   }
 
-  /** Whether new cursors, which are never refused, have overdrawn a tenth and the reserve too. */
+  /** Whether new cursors have overdrawn the budget by more than a tenth plus the reserve. */
   public boolean isExceeded() {
     return budget.free() < -budget.capacity() / OVERDRAFT_PARTS - reserveBytes;
   }
 
-  /** Whether bytes fit with a tenth overdrawn, as leases and already accepted pushes may. */
+  /** Whether bytes fit with a tenth overdrawn, which leases and already accepted pushes may do. */
   public boolean admitsOverdraft(long bytes) {
     return noted(bytes <= 0 || bytes <= budget.free() + budget.capacity() / OVERDRAFT_PARTS);
   }
 
   /**
-   * Whether a tenant may keep more idle partitions in memory than each queue's fixed allowance, as
-   * its consumers do when they work through a backlog that memory does not hold. No cap counts
-   * those, so a tenant with a cap may hold only a small part of what is free.
+   * Whether a tenant has memory to spare for more idle partitions than each queue is granted, as
+   * while it works through a large backlog. No cap counts those, so a capped tenant gets little.
    */
   public boolean admitsExtraPartitions(UUID tenant) {
     return budget.held(tenant) + potentialBytes(tenant)
@@ -110,7 +108,7 @@ public final class MemoryAccounting {
     return admitted;
   }
 
-  /** Ends a pass; returns whether some growth was refused in it. */
+  /** Ends a pass; true if some growth was refused in it, so that the writer must free memory. */
   public boolean takeLack() {
     boolean before = lacked;
     lacked = false;
@@ -132,7 +130,7 @@ public final class MemoryAccounting {
     return budget.held(tenant);
   }
 
-  /** Whether over half is taken, with a tenant's potential; only then may others crowd it out. */
+  /** Whether over half of the budget is taken, counting a tenant's potential as taken. */
   public boolean isShort(UUID tenant) {
     return budget.free() - potentialBytes(tenant) < budget.capacity() / 2;
   }
@@ -146,7 +144,6 @@ public final class MemoryAccounting {
     return budget.use();
   }
 
-  /** Charges a tenant, or refunds it for a negative number. */
   public void charge(UUID tenant, long moreBytes) {
     if (moreBytes > 0) {
       budget.take(tenant, moreBytes);
