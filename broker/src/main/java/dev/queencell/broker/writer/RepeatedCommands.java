@@ -8,26 +8,29 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Keeps commands for a retry after PostgreSQL has rejected the rows of their group commit, which
- * stores nothing and makes the writer reload. Each retryable command of that commit gets a commit
- * of its own, so only the faulty one fails. Commands that had not been processed are queued again;
- * pops wait out the reload by themselves. Thread-safe.
+ * Keeps one faulty command from failing all others in its group commit. If PostgreSQL rejects a
+ * row, the whole commit is lost and the term ends. The commands wait here, and the next term
+ * retries each in a commit of its own, so only the faulty one is rejected again. Pops don't come
+ * here, since they wait for the next term anyway. Thread-safe, as it outlives each writer thread.
  */
 final class RepeatedCommands {
-  /** Bounds the retries of a command that waits for a read, and so is never alone in a commit. */
+  /**
+   * A command fails at this many rejections (strikes), even if it was never alone: a retry that has
+   * to wait for a read is resumed among other commands.
+   */
   private static final int STRIKES_MAX = 3;
 
   private final Set<Command> repeated = new LinkedHashSet<>(); // Each gets a commit of its own.
   private final Set<Command> waiting = new LinkedHashSet<>(); // These go to the next inbox.
 
-  /** Takes the commands of a rejected commit, and those that were to follow it. */
+  /** Takes the commands of a rejected commit, and the blameless ones queued {@code behind} it. */
   synchronized void refused(List<Command> inCommit, List<Command> behind) {
     if (inCommit.size() == 1 && inCommit.getFirst().strikes() > 0) {
       // Its commit was rejected before, and now it was alone, so it is the faulty one.
       inCommit.getFirst().fail();
     } else {
       for (var command : inCommit) {
-        // strike() counts this rejection; again() resets the command, if it can be retried.
+        // again() resets the command, or returns false if it can't be retried.
         if (command.strike() < STRIKES_MAX && command.again()) {
           repeated.add(command);
         } else {

@@ -40,9 +40,8 @@ import java.util.stream.Stream;
 public record GroupCalls(WriterCalls calls) {
   /**
    * A tenant's groups of a name (null: all), once for each queue that they read, ordered by name
-   * and queue. Groups times partitions can be millions of cursors, so the writer copies them in
-   * short steps, as the stream is read. Each list is one step, and is charged to the tenant's pace
-   * for background work.
+   * and queue. They can have millions of cursors, so the writer copies one list in each step, as
+   * the stream is read.
    */
   public Stream<List<GroupState>> list(UUID tenant, String name) {
     return list(tenant, name, Detail.ALL_CURSORS);
@@ -109,10 +108,7 @@ public record GroupCalls(WriterCalls calls) {
     }
   }
 
-  /**
-   * Gives the backlog of every queue in memory to a consumer, on the caller's thread. The writer
-   * counts in short steps, and serves requests between them.
-   */
+  /** Gives a consumer, on the caller's thread, each loaded queue's backlog, counted in steps. */
   public static void forEachBacklog(Term term, Consumer<QueueBacklog> consumer) {
     var queues = term.call(null, writer -> List.copyOf(writer.directory.queues()));
     for (int done = 0; done < queues.size(); ) {

@@ -6,10 +6,7 @@ import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.store.Rows.ClockRow;
 import java.time.Instant;
 
-/**
- * The writer's clock: gives the current time, and runs scheduled tasks (wakeups) on the writer's
- * thread. Any thread may read the time.
- */
+/** Gives the time to any thread, and runs scheduled tasks (wakeups) on the writer's thread. */
 public final class WriterClock {
   public final BrokerTime time;
   private final Wakeups<Runnable> wakeups = new Wakeups<>();

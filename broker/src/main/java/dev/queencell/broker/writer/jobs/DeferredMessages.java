@@ -25,18 +25,22 @@ import java.util.stream.LongStream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A cursor's deferred messages, each in a row with its copy. Memory holds a compressed bitmap of
- * their offsets, the number that are due, and the first due and first waiting row. A pop loads due
- * rows; nothing is loaded for a group without consumers.
+ * Keeps track of a cursor's deferred messages, so that a million jobs for next week take hardly any
+ * heap. Each is only in its row, with its copy. Memory has a compressed bitmap of their offsets,
+ * and what pops and a group's status need at once: how many are due, and which comes first. A row
+ * is loaded only when its message is needed, as by a pop; a {@link #review} just counts those that
+ * fall due.
  *
- * <p>Two positions divide the rows, which sort by {@link DueKey} (due time, then offset). Up to
- * {@link #loaded}, which pops move, none is deferred any more. Then come {@link #dueCount} due rows
- * from {@link #firstDue} up to {@link #counted}, which each {@link #review} moves. The rest begin
- * with {@link #upcoming}. A message is deferred only until a later time, so none appears before
- * these positions, unless a {@link Backfill} adds old messages and rewinds them.
+ * <p>The rows sort by {@link DueKey} (due time, then offset), and two positions divide them:
  *
- * <p>A read may bring rows that were completed meanwhile, or loaded: a row says deferred until its
- * message changes. So the bitmap decides, and only <em>current</em> rows are used.
+ * <pre>
+ * no message is deferred | dueCount due rows, from firstDue | uncounted rows, from upcoming
+ *                      loaded                            counted
+ * </pre>
+ *
+ * <p>Both move forward, since a message is deferred only until a future time; only a {@link
+ * Backfill} or a seek rewinds them. A read may bring the row of a message that was completed or
+ * loaded meanwhile. So the bitmap decides, and only the rows in it are <em>current</em>.
  */
 final class DeferredMessages {
   /** Shared by all cursors that defer nothing; {@link MessageCursor#deferred()} replaces it. */
@@ -79,13 +83,13 @@ final class DeferredMessages {
 
   private OpenRow firstDue; // The first of those; valid while dueCount is above 0.
 
-  /** The first row after {@link #counted}, or a stand-in ({@link #noteUpcoming}); null for none. */
+  /** The first uncounted row, or null. Until a read finds that, an earlier row may stand in. */
   private OpenRow upcoming;
 
   /** {@link #upcoming} has fallen due, and is not counted yet; more rows may have. */
   private boolean upcomingIsDue;
 
-  /** {@link #firstDue} or {@link #upcoming} may be gone; a read must find its successor. */
+  /** {@link #firstDue} or {@link #upcoming} may be wrong, so a review must read them anew. */
   private boolean outdated;
 
   private long oldestMicros = Long.MAX_VALUE; // No deferred message was written before.
@@ -102,7 +106,6 @@ final class DeferredMessages {
     /** A {@link #recount} came after the read began, so its rows must move no position. */
     boolean isVoid;
 
-    /** Whether a row that was read is the present state of a deferred message. */
     boolean isCurrent(OpenRow row) {
       return contains(row.offset()) && !added.contains(row.offset());
     }
@@ -139,7 +142,6 @@ final class DeferredMessages {
     return upcoming == null || upcomingIsDue ? Long.MAX_VALUE : upcoming.dueAtMicros();
   }
 
-  /** The row that falls due first; null without messages. */
   OpenRow first() {
     return dueCount > 0 ? firstDue : upcoming;
   }
@@ -164,7 +166,7 @@ final class DeferredMessages {
     return LongStream.range(fromRank, toRank).map(offsets::select).boxed().toList();
   }
 
-  /** Counts a row as deferred that is stored, or that the open commit stores. */
+  /** Counts a row as deferred; it is stored already, or by the open commit. */
   void add(OpenRow row) {
     offsets.addLong(row.offset());
     if (++additions % 4_096 == 0) {
@@ -181,7 +183,6 @@ final class DeferredMessages {
     }
   }
 
-  /** Takes the rows of a cursor that is being loaded. */
   void restore(DeferredSummary stored) {
     offsets.or(stored.offsets);
     offsets.runOptimize();
@@ -235,7 +236,7 @@ final class DeferredMessages {
   }
 
   void save(StateOutput out) {
-    out.flag(this != NONE); // The caller of restore() reads this flag.
+    out.flag(this != NONE); // The caller of restore(StateInput) reads this flag.
     if (this == NONE) {
       return;
     }
@@ -375,7 +376,7 @@ final class DeferredMessages {
     readAt(wanted, rows -> load(rows, then));
   }
 
-  /** Loads the first message of each transaction key, given by its halves. */
+  /** Loads messages for acknowledgements, which name them by the halves of their ids' hashes. */
   void loadByKeys(List<Long> highs, List<Long> lows, Runnable then) {
     read(rows -> rows.byKeys(highs, lows), (read, rows) -> load(read.current(rows), then));
   }
@@ -484,7 +485,7 @@ final class DeferredMessages {
     nextReviewMicros = 0;
   }
 
-  /** Updates {@link #upcomingIsDue}, and returns when a row falls due or a review is needed. */
+  /** Notes whether {@link #upcoming} has fallen due, and returns when the cursor must wake next. */
   long dueMicros(long nowMicros) {
     if (this == NONE) {
       return Long.MAX_VALUE;
@@ -492,13 +493,13 @@ final class DeferredMessages {
     upcoming = count == dueCount ? null : upcoming;
     upcomingIsDue = upcoming != null && upcoming.dueAtMicros() <= nowMicros;
     countIfOnly();
-    // A row that falls due is noted on time; a review waits for its pause, and for the last one.
+    // Wake when the next row falls due, or for a needed review once its pause is over.
     long next = upcomingMicros();
     long review = outdated || upcomingIsDue ? 0 : expiryMicros(); // 0 means at once.
     return inReview || count == 0 ? next : Math.min(next, Math.max(review, nextReviewMicros));
   }
 
-  /** When the oldest message may reach its maximum age. Retention expires no copies. */
+  /** When the oldest may reach its maximum age. A review ends it, as retention skips these rows. */
   long expiryMicros() {
     return count == 0 ? Long.MAX_VALUE : cursor.expiryMicros(oldestMicros);
   }

@@ -22,26 +22,25 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * Bounds the open messages in memory: for a consumer group, for a tenant by its plan, and for all
- * tenants by the heap, which they share as a {@link Budget}. At a bound no new message is
- * delivered; open ones are still redelivered and completed. Only leased messages count towards the
- * plan, so that failed ones block no other partition or queue. {@link OffloadedRedeliveries} count
- * towards their group, and need heap only when a pop loads them.
+ * Keeps consumers that complete nothing from filling the heap with open messages. A pop asks {@link
+ * #available} how many it may open, and cursors report each change here. There are three bounds: on
+ * a group's open messages, on a tenant's leased ones by its plan, and on those of all tenants by
+ * the heap, which they share as a {@link Budget}. Messages that await a retry don't count towards
+ * the plan, so failures block no other queue. {@link OffloadedRedeliveries} count towards their
+ * group, and towards the heap only once loaded.
  *
- * <p>A stuck group stops only itself: a group that holds few messages may open some more when the
- * tenant's other groups have used up its plan or its share of the heap.
+ * <p>At a bound a cursor delivers no new message, but still redelivers open ones. It waits until a
+ * lease of its tenant ends, or for a periodic retry, and then goes first. Each group has a small
+ * <em>reserve</em> beyond its tenant's bounds, so that one stuck group does not stop the others.
  *
- * <p>{@link DeferredMessages} don't count. Their rows are bounded by the tenant's storage quota,
- * since each group makes rows of its own, and their writes are throttled for each tenant.
- *
- * <p>A cursor that a bound keeps from opening a message is <em>at the open limit</em>: it waits
- * until one of its tenant's leases ends, or for a periodic retry, and then goes first.
+ * <p>{@link DeferredMessages} take storage instead, with a row for each group. So {@link #defers}
+ * checks the tenant's storage quota, and throttles its writes of such rows.
  */
 public final class OpenBudget {
-  /** A tenant may open this many messages even when other tenants have taken the memory. */
+  /** What a tenant may open even in a full heap, and also a group's reserve of heap. */
   private static final int TENANT_MESSAGES_MIN = 10;
 
-  /** A group may lease a twentieth of the plan's limit while its tenant is below twice that. */
+  /** A group's reserve of leases is the plan's limit divided by this. */
   private static final int GROUP_PARTS = 20;
 
   /** How often cursors at the limit retry: other tenants and a new plan free capacity too. */
@@ -60,7 +59,7 @@ public final class OpenBudget {
   /** Whether a waiting message may be moved from memory to a database row: now, later or not. */
   public enum Deferral {
     NOW(0),
-    /** The tenant is ahead of its pace, or a seek is under way. */
+    /** The tenant's throttle is exhausted, or the group is in a seek or being deleted. */
     LATER(100_000),
     /** The tenant's quota or the disk is full. */
     NO(10_000_000);
@@ -72,7 +71,7 @@ public final class OpenBudget {
     }
   }
 
-  /** The deferred bytes of a tenant's cursors outside memory; an upper bound during a recount. */
+  /** A tenant's deferred bytes in partitions outside memory; at most that while being counted. */
   public record Elsewhere(ToLongFunction<UUID> bytes, Predicate<UUID> isCounting) {}
 
   private final WriterClock clock;
@@ -82,10 +81,9 @@ public final class OpenBudget {
 
   private final Elsewhere elsewhere;
 
-  private final Budget<UUID> open; // Counts messages. No tenant may hold more than stays free.
+  private final Budget<UUID> open; // The heap, in messages. One tenant gets at most half.
   private final Map<UUID, Account> accounts = new HashMap<>();
 
-  /** One tenant's counts of leased, loading and deferred messages, and its cursors at the limit. */
   private static final class Account {
     final Map<Group, SequencedSet<MessageCursor>> atLimit = new LinkedHashMap<>(); // Oldest first.
 
@@ -132,7 +130,7 @@ public final class OpenBudget {
     var account = accounts.get(tenant);
     long max = terms.openMax(); // The plan's limit on the tenant's leased messages.
     long leased = account == null ? 0 : account.leased;
-    long ofPlan = // What the tenant has left, or else the group's own reserve.
+    long ofPlan = // The tenant's rest, or the group's reserve up to twice the plan in all.
         Math.max(
             max - leased, Math.min(max / GROUP_PARTS - group.leasedMessages(), 2 * max - leased));
     long ofHeap = // Likewise; the reserve ends when the tenant holds twice what is free.
@@ -172,7 +170,6 @@ public final class OpenBudget {
     return deferral;
   }
 
-  /** Whether a group may defer a message; charges nothing. */
   Deferral mayDefer(Group group) {
     if (isFull(group)) {
       return Deferral.NO;
@@ -216,7 +213,7 @@ public final class OpenBudget {
         .isPresent();
   }
 
-  /** Whether a recount may show that the quota is not full. */
+  /** Whether the bytes {@code elsewhere} are being counted, so the quota may only seem full. */
   boolean isCounting(Group group) {
     return elsewhere.isCounting.test(group.queue.key.tenant());
   }
@@ -254,7 +251,7 @@ public final class OpenBudget {
     capacityFreed(cursor);
   }
 
-  /** With the writer's next pass, wakes one cursor at the limit in each group for each call. */
+  /** Notes room for one message. The next pass wakes as many cursors per group as were noted. */
   void capacityFreed(MessageCursor cursor) {
     var account = accounts.get(cursor.tenant());
     if (account == null) {

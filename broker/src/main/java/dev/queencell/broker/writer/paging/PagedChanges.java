@@ -11,9 +11,11 @@ import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.Tally;
 
 /**
- * Applies a queue-wide change (a subscription, seek, purge, group deletion or new options) to the
- * partitions that are only in the database. It updates their summary ({@link PagedQueue}), not
- * their rows. If the new totals can't be computed from the old ones, a {@link Recount} follows.
+ * Applies a subscription, seek, purge, group deletion or change of options to a queue's paged-out
+ * partitions, without rewriting their rows. Say a group seeks to the end of a million partitions.
+ * This only records the seek in the {@link PagedQueue} under a new epoch, and sets the group's
+ * backlog to zero; {@code PartitionRead} moves each cursor when its partition is next built. A seek
+ * to noon leaves an unknown backlog, so an upper bound stands in until a {@link Recount} ends.
  */
 record PagedChanges(PagedQueue paged) {
 
@@ -26,7 +28,7 @@ record PagedChanges(PagedQueue paged) {
     if (paged.count() == 0 || (onlyAddsCursors && read == paged.count())) {
       return; // No paged-out cursor would be added or moved.
     }
-    // Without cursors, or with all at their ends, a placement moves every cursor like a seek.
+    // If the group has no cursor, or seeks back from the end, every cursor moves: a plain seek.
     var kind = read == 0 || (isBack && paged.isCaughtUp(group)) ? Kind.SEEK : asked;
     // Unlike a seek to the end, a seek to a time behind all messages keeps the scheduled jobs.
     long startMicros = skipsAll && !paged.hasDeferred(group) ? Long.MAX_VALUE : sinceMicros;
@@ -36,16 +38,16 @@ record PagedChanges(PagedQueue paged) {
   /** Records a placement, and derives the group's new backlog, or starts a recount. */
   private void apply(Group group, Placement placement, boolean skipsAll) {
     var sums = paged.sums;
-    // A group that skips all keeps an empty backlog. But where no group reads, the queue's backlog
-    // has all messages, so that may still change.
+    // A caught-up group that skips all changes no backlog, unless some partition had no reader: its
+    // messages have counted as the queue's backlog, and the group now completes them.
     boolean changesBacklog = !(skipsAll && paged.isCaughtUp(group) && sums.hasReaderOfAll());
     boolean hadDeferred = paged.hasDeferred(group);
     boolean mayKeepDeferred = hadDeferred && !endsAllDeferred(placement);
     record(group, placement, mayKeepDeferred);
-    // A cursor of single messages that has skipped some counts as having consumed them.
+    // In a queue that leases single messages, skipping messages counts as consuming them.
     paged.of(group).hasConsumed |= skipsAll && !paged.queue.options().leasesSpans();
     sums.readByGroup.put(group, sums.stored); // From now on the group reads every partition.
-    sums.outlivingByGroup.put(group, sums.outliving); // What it reads, not what is pending.
+    sums.outlivingByGroup.put(group, sums.outliving); // Including their outliving copies.
     if (hadDeferred) {
       searchOutdatedRows();
     }
@@ -67,13 +69,12 @@ record PagedChanges(PagedQueue paged) {
   private void record(Group group, Placement placement, boolean mayKeepDeferred) {
     var own = paged.of(group);
     if (placement.kind() == Kind.SEEK_BACK && !paged.sums.readsAll(group)) {
-      // A seek back leaves a missing cursor at the beginning, which is right only for a subscriber.
+      // A seek back takes a missing cursor to be at the start, so first create those at its time.
       var first = new Placement(Kind.SUBSCRIPTION, placement.epoch(), placement.sinceMicros());
       own.add(first, paged.hasOutdatedRows());
     } else if (placement.kind() == Kind.SEEK && !mayKeepDeferred) {
-      own.clearBacklog(); // The seek alone sets the new bounds, in add.
+      own.clearBacklog(); // The old backlog is void; add() sets the bounds of the new one.
     }
-    // If earlier placements have outdated rows, a seek by time keeps them to end those rows.
     own.add(placement, paged.hasOutdatedRows());
   }
 
@@ -84,7 +85,10 @@ record PagedChanges(PagedQueue paged) {
         : readsAll(placement) && paged.sums.outliving() == 0;
   }
 
-  /** Whether a seek skips no paged-out message. None is older than the position of AGE. */
+  /**
+   * Whether a seek goes before all paged-out messages. Retention's walk by age goes by each
+   * partition's oldest message, so none is older than that walk's position.
+   */
   private boolean readsAll(Placement placement) {
     return placement.isSeek()
         && placement.sinceMicros() != Long.MAX_VALUE
@@ -121,14 +125,17 @@ record PagedChanges(PagedQueue paged) {
     }
   }
 
-  /** Adjusts the sums when new options change the estimated overhead of stored messages. */
+  /**
+   * Adjusts the stored bytes when new options change the estimated overhead of messages. If that
+   * depends on each partition's time span, the sums can't give it exactly, and a recount follows.
+   */
   private void resize(StoredSize before, StoredSize size) {
     var stored = paged.sums.stored;
-    long span = paged.spanMicrosMax; // The estimate may depend on the age range of a partition.
+    long span = paged.spanMicrosMax; // The longest time between two messages of a partition.
     long addedBytes =
         size.overheadBytes(stored.segments(), stored.messages(), span)
             - before.overheadBytes(stored.segments(), stored.messages(), span);
-    boolean isExact = size.ignoresSpan(span) && before.ignoresSpan(span); // Here it does not.
+    boolean isExact = size.ignoresSpan(span) && before.ignoresSpan(span);
     if (size.equals(before) || (isExact && addedBytes == 0)) {
       return;
     }
@@ -166,7 +173,7 @@ record PagedChanges(PagedQueue paged) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
         // A cursor defers only the jobs whose own delay is longer than the queue's.
         paged.searchJobsToDefer();
-        long epoch = paged.beginEpoch(); // Other backoff options end the running backoffs.
+        long epoch = paged.beginEpoch(); // A changed retry delay ends all earlier backoffs.
         paged.resumedEpoch = options.hasBackoffOf(before) ? paged.resumedEpoch : epoch;
       }
       if (paged.queue.retention().allSeconds() != RetentionPolicy.of(before).allSeconds()) {
@@ -177,7 +184,7 @@ record PagedChanges(PagedQueue paged) {
     }
   }
 
-  /** Has the pager go through the partitions with deferred messages, whose rows may be outdated. */
+  /** Starts a walk that cleans up the rows of deferred messages which this change has outdated. */
   private void searchOutdatedRows() {
     if (paged.hasDeferred()) {
       paged.outdatedAfter = Position.START;

@@ -202,7 +202,6 @@ public final class ParkedPops {
     return all;
   }
 
-  /** Has a pop wait until its tenant has memory for another response. */
   void waitForCapacity(PopCommand pop) {
     // Segments that were read for this pop may be what fills the tenant's budget.
     pop.reads.end(reader);
@@ -236,7 +235,6 @@ public final class ParkedPops {
         && group.rotation.maySearchLong();
   }
 
-  /** Has a client retry a pop, because an empty response would claim that no message is due. */
   void refuseDuringSearch(PopCommand pop) {
     leave(pop);
     pop.reject(

@@ -1,15 +1,16 @@
 package dev.queencell.broker.writer.queue;
 
 /**
- * Follows which of a queue's partitions are in use, so that its implementation, {@code
- * IdlePartitions}, can choose those that leave memory. The queue only reports each event here.
+ * Tracks which of a queue's partitions are in use, from the events reported here. This serves to
+ * enforce the plan's cap on partitions with work, and to choose those that leave memory, since a
+ * queue may have millions. {@code IdlePartitions} implements it.
  *
- * <p>A partition <em>has work</em>, and counts against a plan's cap, from a new message until every
- * group that reads it has completed all its messages. A later seek or subscription does not change
- * that. Without work it is <em>idle</em>.
+ * <p>A partition <em>has work</em> from a new message until every group that reads it has completed
+ * all its messages. Otherwise it is <em>idle</em>, even if a later seek or subscription gives it a
+ * backlog. For {@link #isCrowded}, one that may leave memory despite its work is idle too.
  */
 public interface Activity {
-  /** The partitions that have work, in memory or not; the tenant's plan limits their number. */
+  /** The number of partitions that have work, in memory or not. */
   int withWork();
 
   int withWorkInMemory();
@@ -20,27 +21,26 @@ public interface Activity {
   void add(Partition partition);
 
   /**
-   * Takes a loaded partition. It is idle if it still ends at {@code idleOffset}, which {@link
-   * #storeIfIdleWithBacklog} has stored; else it has work until it is found finished.
+   * Takes a loaded partition, which is idle if it still ends at the stored {@code idleOffset}, and
+   * else has work until {@link #follow} finds all its messages completed.
    */
   void load(Partition partition, long idleOffset);
 
   /** Notes that all partitions of a loaded queue are there. */
   void loaded();
 
-  /** Notes that a partition is about to get a message. */
+  /** Notes that a partition is about to get a new message, and so has work. */
   void appended(Partition partition);
 
   /** Notes that a partition is about to get a requeued message, which leaves it idle if it is. */
   void requeued(Partition partition);
 
-  /** Reclassifies a partition after a change of its cursors or messages. */
+  /** Checks whether a partition's work has ended, after a change of its cursors or messages. */
   void follow(Partition partition);
 
-  /** Reclassifies all partitions, since they have lost a reader. */
+  /** Checks the same for all partitions, since they have lost a reader. */
   void groupRemoved();
 
-  /** Forgets a partition that has left its queue. */
   void remove(Partition partition);
 
   /** Notes that the queue is deleted or unloaded. */
@@ -58,19 +58,19 @@ public interface Activity {
   /** Asks that the reads and evictions that are due for the queue run before the commit closes. */
   void review();
 
-  /** Whether the queue has more idle partitions in memory than it is granted. */
+  /** Whether far too many are idle in memory; then even those that await a retry may leave. */
   boolean isCrowded();
 
-  /** Like {@link #isCrowded}, but may leave out the partitions expected to get work again. */
+  /** The same, but while memory allows, it ignores those that are likely to get work again. */
   boolean isOverfull();
 
-  /** Whether a partition may take state that will keep it in memory for long. */
+  /** Whether a partition may keep a long-delayed message in memory, which pins it there. */
   boolean hasRoomFor(Partition partition);
 
-  /** Whether leases keep too many partitions in memory for a group (null if new) to get more. */
+  /** Whether a group (null if new) gets no more leases, as they pin too many partitions. */
   boolean hasTooManyLeases(Group group);
 
-  /** Whether a <em>walk</em>, a task of several commits, is going through the partitions. */
+  /** Whether a <em>walk</em> (a backfill or requeue, over many commits) visits the partitions. */
   boolean isWalked();
 
   /** Makes the walks skip the partitions that they have not begun. */

@@ -7,14 +7,15 @@ import dev.queencell.broker.store.Rows.RetryRow;
 import java.util.List;
 
 /**
- * Builds a consumer group's cursor from its rows, and saves what they lack when its queue is
- * unloaded. Each way of delivery takes the kinds of rows that it writes, and ignores the others.
- * The order of the values in {@link #save} is a stored format.
+ * The part of a cursor that rebuilds it from the database, so that loaders need not know its way of
+ * delivery. {@code StoredSpan} and {@code StoredMessageCursor} implement it; each overrides the
+ * {@code load} methods for the kinds of rows that it writes.
  *
- * <p>A tenant's load calls {@code builtFrom}, {@code load} for each row, {@code restore} if a state
- * was saved, and {@code loaded}. A {@linkplain Partition#isDetached detached} partition gets {@code
- * builtFrom}, {@code load}, {@code loadDetached} and {@code moveDetached}, as far as they apply. It
- * may only be looked at, so it sets no wakeup and is charged no memory before {@link #attach}.
+ * <p>A tenant's load calls {@code builtFrom}, {@code load} for each row, {@code restore} if its
+ * unloading has saved a state, and {@code loaded}. A {@linkplain Partition#isDetached detached}
+ * partition gets the first two, then {@code moveDetached} and {@code loadDetached} if they apply.
+ * It may be built only to be looked at, so it sets no wakeup and is charged no memory before {@link
+ * #attach}.
  */
 public interface StoredCursor {
   GroupCursor cursor();
@@ -23,7 +24,7 @@ public interface StoredCursor {
     return cursor().revision > 0;
   }
 
-  /** Notes that the cursor has a row, and which revision its next write follows. */
+  /** Notes that the cursor has a row, and takes its revision: the count of the row's writes. */
   default void builtFrom(CursorRow row) {
     cursor().revision = row.revision();
   }
@@ -31,7 +32,6 @@ public interface StoredCursor {
   /** Restores the lease and the counts of the cursor's own row. */
   void load(CursorRow row);
 
-  /** Restores what failed deliveries have left. */
   default void load(RetryRow row) {}
 
   /** Restores the recent deliveries, which count towards the option {@code partitionRate}. */
@@ -50,7 +50,7 @@ public interface StoredCursor {
    */
   default void loadDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {}
 
-  /** Applies a seek or a purge that the row of a detached cursor does not show yet. */
+  /** Applies a seek or a purge that happened while the partition was not in memory. */
   default void moveDetached(long passed) {
     cursor().pass(passed); // Every message up to this offset is completed or open.
     outdate();
@@ -65,7 +65,7 @@ public interface StoredCursor {
   default void attach() {
     if (cursor().dirty) {
       cursor().dirty = false; // Otherwise markDirty would take it as listed for the commit.
-      cursor().partition.withoutUse(cursor()::markDirty); // Does not postpone its cleanup.
+      cursor().partition.withoutUse(cursor()::markDirty); // An unused partition still expires.
     }
   }
 
@@ -74,14 +74,17 @@ public interface StoredCursor {
     return 0;
   }
 
-  /** Has the open commit write a lease that is only in memory, as relaxed durability allows. */
+  /** Has the open commit write a lease that a queue with relaxed durability has not yet stored. */
   default void writeLease() {}
 
   default boolean hasStateToSave() {
     return cursor().suspension().isOn() || cursor().skipTo > cursor().partition.firstOffset;
   }
 
-  /** Saves a suspension, and {@code skipTo}: the end of a gap that retention has left. */
+  /**
+   * Saves what no row has, when the queue is unloaded: {@code skipTo}, the end of a gap left by
+   * retention, and any pause in delivery (suspension). The order of the values is a stored format.
+   */
   default void save(StateOutput out) {
     var suspension = cursor().suspension();
     out.number(cursor().skipTo).flag(suspension.isOn());

@@ -11,10 +11,11 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Remembers ended leases in which some messages were completed only by the acknowledgement of a
- * later one. A consumer that processes a batch in parallel may still send a transaction for each of
- * those, which the lease tells from a duplicate (see {@link LateAcks}). A lease is kept until at
- * most a minute after its deadline, within its tenant's share of a small budget.
+ * Keeps ended leases for transactions that come late. Say a consumer processes the leased messages
+ * 1 and 2 in parallel, and acknowledges each in a transaction. That of 2 comes first, completes
+ * both, and ends the lease. That of 1 must still commit, but only once. Only the lease knows which
+ * messages have had a transaction, so without it {@link LateAcks} must refuse this one. A lease is
+ * kept until at most a minute after its deadline, within its tenant's share of a small budget.
  */
 public final class EndedLeases {
   private static final long AFTER_DEADLINE_NANOS = 60_000_000_000L;
@@ -22,8 +23,7 @@ public final class EndedLeases {
 
   private final TenantShares budget;
 
-  /** Oldest first. */
-  private final Map<GroupCursor, List<Kept>> byCursor = new HashMap<>();
+  private final Map<GroupCursor, List<Kept>> byCursor = new HashMap<>(); // Oldest first.
 
   private final WriterClock clock;
 
@@ -41,8 +41,8 @@ public final class EndedLeases {
     }
     var earlier = byCursor.getOrDefault(cursor, List.of());
     if (!lease.hasTransactions()) { // No transaction has acknowledged any of its messages.
-      // Most consumers without transactions name only a batch's last message, and send nothing
-      // later. Their leases get one place for each cursor, and a quarter of the budget.
+      // Its consumer most likely acknowledges only each batch's last message, and sends no more.
+      // So keep it only if the cursor has no other, and three quarters of the budget are free.
       if (!earlier.isEmpty() || budget.freeBytes() < budget.budgetBytes() * 3 / 4) {
         return;
       }
@@ -69,10 +69,9 @@ public final class EndedLeases {
   }
 
   /**
-   * Whether a cursor's ended leases keep its partition in memory. A consumer that acknowledges only
-   * each batch's last message leaves one on every partition, for minutes. With too many idle
-   * partitions in memory ({@code isOverfull}), a queue drops those that have seen no transaction,
-   * or its groups could not reach the rest of their backlog.
+   * Whether a cursor's ended leases keep its partition in memory. Those without a transaction don't
+   * while the queue has too many idle partitions there: ordinary consumers leave such a lease on
+   * every partition, which would leave no room to load the partitions that still have a backlog.
    */
   boolean needsMemory(GroupCursor cursor) {
     return keepsAnyOf(cursor)
