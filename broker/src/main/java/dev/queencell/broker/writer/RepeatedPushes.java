@@ -28,12 +28,15 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
 /**
- * Makes the proxy's retries of a push, SQS send or transaction idempotent. Every attempt gives a
- * message the same <em>tag</em>, which becomes part of its id. So a retry finds what an earlier
- * attempt has stored, by searching the last minute of its partitions backwards; if the search may
- * have missed something, the retry is refused as in doubt. A tenant's concurrent retries share one
- * search. An earlier attempt may still be in flight or spooled, so a retry <em>supersedes</em> it:
- * from then on only the latest attempt may append. Outlives terms. Thread-safe.
+ * Keeps a push, SQS send or transaction from being stored twice when the proxy has lost the
+ * response and retries. Every attempt gives a message the same <em>tag</em>, which becomes part of
+ * its id. A retry's thread first calls {@code findStored}, which searches the last minute of the
+ * partitions for its tags, so that only the missing messages are stored. If the search may have
+ * missed one, the retry is refused as in doubt. A tenant's concurrent retries share one search.
+ *
+ * <p>An earlier attempt may still be in the inbox or the spool, where no search finds it. So the
+ * retry <em>supersedes</em> it, and the writer asks {@code isSuperseded} before it appends. This
+ * object outlives terms, and is thread-safe.
  */
 public final class RepeatedPushes implements PushCommand.Attempts {
   /** Twice the time within which a proxy retries a push. */
@@ -41,14 +44,14 @@ public final class RepeatedPushes implements PushCommand.Attempts {
 
   private static final long SEARCH_MICROS = SEARCH_SECONDS * 1_000_000L;
 
-  /** A gap between segments adds at most this to their age: the clock may jump between terms. */
+  /** Caps the time counted between two segments, so that a clock jump can't end a scan early. */
   private static final long GAP_MICROS_MAX = 5_000_000;
 
   private static final int PAGE_SEGMENTS = 256; // the bounds of one read
   private static final long PAGE_BYTES = 2L * 1024 * 1024;
   private static final int REPEATS_MAX = 10_000; // Older retries are forgotten.
 
-  /** By {@code key}, the token ({@code tag.repeat()}) of a push's last retry. Guarded by this. */
+  /** For each retried push, the object that identifies its latest attempt. Guarded by this. */
   private final SequencedMap<Long, Object> latest = new LinkedHashMap<>();
 
   private final Map<UUID, Line> lines = new ConcurrentHashMap<>(); // by tenant
@@ -84,9 +87,9 @@ public final class RepeatedPushes implements PushCommand.Attempts {
     }
     if (item.tag() != null) {
       var repeat = latest(tenant, item.tag().value());
-      return repeat != null && !repeat.equals(item.tag().repeat()); // A first attempt has no token.
+      return repeat != null && !repeat.equals(item.tag().repeat()); // Null in a first attempt.
     }
-    // A retry spools its messages without their tags, so a spooled one is a first attempt's.
+    // A spooled message has a tag only in its id, and only if a first attempt has spooled it.
     return item.wasSpooled() && latest(tenant, PushTag.valueIn(item.id())) != null;
   }
 
@@ -145,7 +148,7 @@ public final class RepeatedPushes implements PushCommand.Attempts {
         tags.computeIfAbsent(destination(item), _ -> new HashSet<>()).add(item.tag().value());
       }
     }
-    // The writer tells the ends only after its commit, so all messages below them can be read.
+    // onPartitions returns after the writer's commit, so all messages before each end are stored.
     var wanted = tags.keySet();
     Consumer<PartitionNames> used =
         names -> wanted.forEach(to -> names.add(to.queue(), to.partition()));
@@ -229,7 +232,7 @@ public final class RepeatedPushes implements PushCommand.Attempts {
           if (tags.remove(tag)) {
             found.put(tag, frame.id());
           }
-          // An earlier release may have stored the first attempt, without its tags.
+          // A recent message of a release that stores no tags may be the first attempt.
           isCertain &= !isRecent || IdMint.keepsTags(frame.idHigh(), frame.idLow());
         }
       }

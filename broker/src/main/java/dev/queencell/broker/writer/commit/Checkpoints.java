@@ -12,14 +12,17 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * Decides when a commit carries a checkpoint, and completes the last term's at the start of a term.
- * To save updates, the row of a partition may lag its stored segments, and the row of a cursor may
- * lag the <em>cursor log</em>, to which a busy commit appends its changes. A <em>checkpoint</em>
- * brings those rows up to date, in steps over several commits. After a crash they are <em>rolled
- * forward</em> from segments and log, before anything else is decided. Used by the writer thread.
+ * Decides when the writer's commits bring lagging rows up to date (a <em>checkpoint</em>). Updates
+ * are costly, so a push only inserts a segment and leaves its partition's row behind, and a busy
+ * commit appends its changed cursors to the <em>cursor log</em>. Every few seconds a checkpoint
+ * updates those rows, over several commits. Its last commit stores {@code checkpointMicros}: the
+ * partitions' rows include all segments older than that.
+ *
+ * <p>After a crash, the next term <em>rolls the rows forward</em> from the newer segments and the
+ * log. It does so before any command, because loading a tenant reads only the rows.
  */
 public final class Checkpoints {
-  /** The partitions, and the cursors, of a checkpoint in a commit that requests wait for. */
+  /** How many partitions, and cursors, one commit updates while requests wait for it. */
   private static final int CHECKPOINT_STEP_ROWS = 128;
 
   /** The same in a commit at a start or stop. */
@@ -35,7 +38,7 @@ public final class Checkpoints {
   private final Disk disk;
   private final RetentionSchedule retention;
 
-  /** By partition id, what its row must still be set to. A tenant's load reads only that row. */
+  /** By partition id, the rolled-forward values that are still to be written to its row. */
   private final SequencedMap<Long, Contents> rolledForward = new LinkedHashMap<>();
 
   private long nextCheckpointNanos;
@@ -54,13 +57,12 @@ public final class Checkpoints {
     this.retention = retention;
   }
 
-  /** Reads what the last term has left behind its checkpoint. */
   public void load(Snapshot snapshot) throws SQLException {
     snapshot.rolledForward(rolledForward::put);
     nextCheckpointNanos = clock.nanoTime();
   }
 
-  /** Whether what the last term has left behind its checkpoint is still to be written. */
+  /** Whether rows that the last term left lagging are still to be written. */
   public boolean rollsForward() {
     return !rolledForward.isEmpty() || cursorWrites.isRestoring(); // partitions, or the log
   }
@@ -79,10 +81,9 @@ public final class Checkpoints {
   /** Adds the changed cursors to the open commit, and a step of the checkpoint if one is due. */
   void addOffsets(long nanoTime) {
     boolean isDue = !rollsForward() && untilDueNanos(nanoTime) == 0;
-    // A checkpoint is to empty the log. The log also needs free disk space, unlike an update.
+    // No logging while a checkpoint empties the log, or on a nearly full disk, as the log grows.
     boolean mayLog = !isDue && !stopping && disk.marksPassed() == 0;
-    // A stamp of 0 writes the cursors to their rows instead of the log.
-    long logStamp = mayLog ? commit.nowMicros() : 0;
+    long logStamp = mayLog ? commit.nowMicros() : 0; // 0 writes the cursors to their rows
     // Retention learns of each changed cursor, since old segments may have waited for it.
     cursorWrites.close(commit.rows(), logStamp, retention::completed);
     if (isDue) {

@@ -16,20 +16,21 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * One step of a seek or purge that deletes those of a group's deferred messages in a partition that
- * the seek ends. They may be millions, so each step deletes a bounded number in its own commit,
- * from the highest offset down, before the seek's own move of the cursor. A crash between two steps
- * leaves the seek partly applied, and loses no message that the seek keeps.
+ * One step of deleting the deferred messages that a seek or purge ends, for one cursor. A group may
+ * have millions of delayed jobs that exist only as rows, which is too many for the commit that
+ * moves the cursor. So {@code Seeks.sweepDeferred} first runs these steps, each in its own commit,
+ * from the highest offset down. A crash between two steps leaves the seek partly applied, and loses
+ * no message that the seek keeps. {@link #process} runs again after each read.
  *
- * <p>The first step of a seek by time also applies it to the offloaded redeliveries whose segments
- * are gone, which start afresh if they were written since then. A step with {@code below} = 0 does
- * only that, after the move, for those offloaded in between. Other seeks need no row to decide on
- * them. {@link #process} runs again after each read.
+ * <p>A seek by time must also read the offloaded redeliveries whose segments are gone: only their
+ * rows tell whether they were written since that time, and so come again as if never delivered. The
+ * first step does that. An extra step with {@code below} = 0 repeats it after the cursor's move,
+ * for the messages that were offloaded meanwhile.
  */
 public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   /**
-   * For so long after a step its group defers nothing, or the look-ahead would pass the swept jobs
-   * again. If the next step is later, the next move closes such rows unread.
+   * How long the group defers nothing after a step that may move its cursor back, or the look-ahead
+   * would defer the swept jobs again. If the next step is late, the next move closes those rows.
    */
   private static final long REST_MICROS = 5 * MessageCursor.MICROS;
 
@@ -41,12 +42,12 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   private boolean hasSoughtRedeliveries;
   private Swept swept; // The result, once the step's read has ended.
 
-  /** A cursor to sweep, and the offset after which it will start once it has moved. */
+  /** A cursor to sweep; after the seek, it will deliver from {@code committed} + 1. */
   public record SweptCursor(String group, PartitionId partitionId, long committed) {}
 
   /**
-   * A step's result: the offset {@code below} which the next step looks, or 0 for no further step,
-   * and how many completed messages were only {@code copies}, which a purge adds to its count.
+   * A step's result: the next step's {@code below}, or 0 if the cursor is done, and how many of the
+   * deleted messages had no segment and existed only as {@code copies}, which a purge counts.
    */
   public record Swept(long below, long copies) {}
 
@@ -119,7 +120,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     var partition = cursor.partition;
     var deferred = cursor.deferred();
     long place = Math.max(subject.committed, partition.firstOffset() - 1);
-    // These three are ranks among the deferred offsets. A seek back keeps all up to its place.
+    // Indexes into the sorted deferred offsets. A seek back keeps those up to the new position.
     long end = deferred.countBelow(below);
     long first = seek.back() ? Math.min(end, deferred.countBelow(place + 1)) : 0;
     long from = Math.max(first, end - OpenCommit.OPEN_MESSAGES_MAX);
@@ -151,8 +152,8 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
       }
     }
     if (repeatsFrom != Long.MAX_VALUE) {
-      // Moves back in the same commit, or a message whose row is gone would count as completed. A
-      // seek back without a time closes all open messages from there on, and changes no other.
+      // A passed message without a row counts as completed. These must come again, so the cursor
+      // moves before them in the same commit. This Seek closes only the open messages after it.
       cursors.move(cursor, repeatsFrom - 1, new Seek(Long.MAX_VALUE, /* back= */ true));
     }
     cursor.settle();

@@ -27,7 +27,7 @@ final class OpenMessage {
   /** The {@link #leaseSize} of a message whose call was cut. */
   static final int CUT = -2;
 
-  /** The {@link #leaseSize} of a message whose deadline SQS has changed apart from its lease's. */
+  /** The {@link #leaseSize} of a message to which an SQS call has given a deadline of its own. */
   static final int APART = -1;
 
   final long offset;
@@ -60,7 +60,7 @@ final class OpenMessage {
 
   boolean alone; // Each pop that takes the message takes no other: it may have made a batch fail.
 
-  boolean returned; // It had had a lease when OpenMessages indexed it, which sorts by this.
+  boolean returned; // It was leased before. Set only by OpenMessages, which sorts by this.
 
   /** Who popped, and the number of that pop; null and 0 after a crash, since no row has them. */
   Caller holder;

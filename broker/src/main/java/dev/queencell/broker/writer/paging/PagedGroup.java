@@ -6,9 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One consumer group's state in a queue's partitions that are only in the database (paged out): its
- * seeks and subscriptions that their rows don't reflect yet, bounds on where it has a backlog, and
- * the pages that its pops have requested.
+ * Remembers where one consumer group may have work in a queue's paged-out partitions, so that its
+ * pops and its status need not read millions of rows. A page-out with a backlog rewinds the
+ * positions here, and laps and walks search from them and advance them. A position that is too
+ * early only costs reads; one that is too late hides messages. It also holds the group's seeks and
+ * subscriptions that the rows don't reflect yet, and its pops' request for more pages.
  */
 final class PagedGroup {
   /** Beyond this many, placements are merged, which may repeat messages and loses none. */
@@ -37,10 +39,10 @@ final class PagedGroup {
   final List<Placement> placements = new ArrayList<>(0);
 
   /**
-   * Lower bounds on the paged-out partitions in which the group may have a due message, so that a
-   * search can skip the others: {@code after} by last write, which samples advance, and {@code
-   * afterId} by id, for laps. {@code includesUnready} says that the search must also read the rows
-   * that are not marked as ready, since a seek or a shorter delay may have made their messages due.
+   * Where a search for the group's due messages may start, in two orders: {@code after} by last
+   * write, for the search for a sample, and {@code afterId} by id, for laps. {@code
+   * includesUnready} says that it must also read the rows without {@code paged_ready}, since a seek
+   * or a shorter delay may have made their messages due.
    */
   record Bounds(Position after, long afterId, boolean includesUnready) {
     static final Bounds NONE = new Bounds(Position.END, Long.MAX_VALUE, false);
@@ -61,22 +63,21 @@ final class PagedGroup {
     }
   }
 
-  /** Where the search for partitions with a due message of the group may begin. */
   Bounds ready = Bounds.NONE;
 
-  /** The bounds of what was paged out during this lap. The lap pages in all the rest. */
+  /** Covers only what was added during this lap; it replaces {@code ready} when the lap ends. */
   private Bounds readySinceLap = Bounds.NONE;
 
-  /** Up to here, by last write, no backlog was delayed, blocked or waiting at its page-out. */
+  /** By last write, the partitions whose backlog was not due at their page-out lie beyond this. */
   Position delayedAfter = Position.END;
 
-  /** Up to here, by due time, the group has no waiting message. A load begins at the start. */
+  /** By due time, the partitions with a waiting message lie beyond this. Unknown after a load. */
   Position waitingAfter = Position.START;
 
-  /** How far the search for a sooner message has come; unused until it has found a first one. */
+  /** Once the status has a next due message, how far the search for a sooner one has come. */
   Position nextDueSearchedUpTo = Position.END;
 
-  /** No cursor is past a message of this time or later. Page-outs raise it, and seeks ask it. */
+  /** No cursor is past a message of this time or later, so a seek to such a time can't go back. */
   long passedBeforeMicros;
 
   /** The group has completed a message that was delivered from one of the partitions. */
@@ -128,7 +129,7 @@ final class PagedGroup {
 
   /** Narrows the bounds after a lap that has passed every id. */
   void endLap() {
-    ready = ready.after.isEnd() ? ready : readySinceLap; // A sample may have ruled out those too.
+    ready = ready.after.isEnd() ? ready : readySinceLap; // At the end, nothing at all is due.
   }
 
   boolean hasDelayedBacklog() {
@@ -149,10 +150,10 @@ final class PagedGroup {
   }
 
   /**
-   * Records a placement. A {@code SEEK} replaces the earlier ones, unless it is by time and {@code
-   * hasOutdatedRows}: only they tell which deferred messages have ended, whose rows would otherwise
-   * come back. Such a seek waits while the list is full ({@code awaitsCleanup}). The other kinds
-   * are appended, or in a full list merged with a last one of their kind.
+   * Records a placement. A {@code SEEK} moves all cursors, so it replaces the earlier placements.
+   * But a seek by time keeps them while deferred messages that they have ended still have rows
+   * ({@code hasOutdatedRows}), or those messages would come back. If the list is full, the caller
+   * delays such a seek; the other kinds are merged with the last placement if it is of their kind.
    */
   void add(Placement next, boolean hasOutdatedRows) {
     long sinceMicros = next.sinceMicros;

@@ -34,17 +34,17 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Runs the writer's database reads, one at a time, with a thread and a session of its own, and
- * passes each result back to the writer's thread. A read begins only after the commit that was open
- * when it was requested, so it sees everything that the writer had in memory then: a row that is
- * not found really is gone. It goes through {@link #ask}, {@link #start}, its tenant's turn, and
- * {@link #run}. A <em>short</em> read, of a few small messages, first tries to share a statement
- * with others in a {@link ReadBatch}, and else runs <em>alone</em>.
+ * Reads what the writer lacks in memory (<em>cold</em> data), such as an old segment for a pop, so
+ * that the writer never waits for a query. Reads run one at a time, tenants in turn, on a thread
+ * and session of their own; callbacks run on the writer's thread. A read begins only after the
+ * commit that was open at its request, so a row that is not found really is gone. Every read passes
+ * {@link #ask}, {@link #start} and {@link #run}. A <em>short</em> read, of a few small messages,
+ * first tries to share a statement in a {@link ReadBatch}, and else runs <em>alone</em>.
  *
- * <p>Tenants take turns, so a long task requests several small reads. Segments that are
- * <em>fetched</em> for a pop count against the tenant's memory for responses until the pop has
- * taken them, and none are read while that is used up. Other data, such as dead letters, is read
- * <em>in steps</em>: after {@link OpenCommit#COPIED_BYTES_MAX}, the reader waits for a commit.
+ * <p>Two rules keep results from filling the heap. Segments that are <em>fetched</em> for a pop
+ * stay in {@code cursor.fetched} for its next try, and count against the tenant's memory for
+ * responses; none are read while that is used up. Other large results are read <em>in steps</em>:
+ * after {@link OpenCommit#COPIED_BYTES_MAX}, the reader pauses until the writer has committed.
  */
 public final class ColdReader {
   private static final int FETCH_SEGMENTS_MAX = 256;
@@ -75,11 +75,10 @@ public final class ColdReader {
 
   private final ExecutorService executor; // The reader's thread; drops reads after the term.
 
-  private volatile Storage.Reader session;
+  private volatile Storage.Reader session; // Opened by the first read.
 
   private long stepBytes; // Read since the last wait for a commit; for the reader's thread.
 
-  /** The reader's thread and session start with the first read. */
   public ColdReader(
       Callable<Storage.Reader> opener,
       ExecutorService executor,
@@ -155,9 +154,8 @@ public final class ColdReader {
   }
 
   /**
-   * Brings the segments from an offset on into the cache, adds them to what was fetched for the
-   * cursor, and makes it ready. {@code before} has the earlier segments of the same delivery, which
-   * the cursor keeps meanwhile.
+   * Fetches and caches the segments from an offset on, and then makes the cursor ready again. The
+   * cursor also keeps {@code before}, the pop's earlier segments, which the cache may evict.
    */
   public void fetch(
       BooleanSupplier popIsOver,
@@ -186,7 +184,7 @@ public final class ColdReader {
         });
   }
 
-  /** Like {@link #fetch}, for what a search finds. Nothing from an empty segment on is cached. */
+  /** Like {@link #fetch}, with the caller's own query. Caching stops at an empty segment. */
   public void fetchBy(BooleanSupplier popIsOver, GroupCursor cursor, BoundedReading reading) {
     cursor.fetched = List.of();
     readFor(
@@ -200,16 +198,14 @@ public final class ColdReader {
                 .forEach(segment -> cache.add(cursor.partition, segment)));
   }
 
-  /** A search for segments, on the reader's thread. */
   public interface BoundedReading {
     List<Segment> read(StoredSegments reader, long bytesMax) throws SQLException;
   }
 
   /**
-   * Adds segments to those of a cursor, which pops skip meanwhile. They are dropped if the cursor
-   * has moved, or the pop has ended. If the tenant has no memory for responses, nothing is read,
-   * and {@code found} is not called. {@code shortRead} is tried before {@code reading}, unless
-   * null.
+   * Appends a read's segments to {@code cursor.fetched}; pops skip the cursor meanwhile. They are
+   * dropped if the cursor has moved or the pop has ended. If the tenant has no memory for
+   * responses, nothing is read and {@code found} is not called. A {@code shortRead} is tried first.
    */
   private void readFor(
       BooleanSupplier popIsOver,
@@ -319,8 +315,8 @@ public final class ColdReader {
   }
 
   /**
-   * Reads the messages at the first of some ascending offsets, at least one, each as a segment of
-   * its own. The segment of a message that is gone is empty.
+   * Reads the messages at some ascending offsets, each as a segment of its own, which is empty if
+   * the message is gone. The read is bounded, so it may stop after any offset.
    */
   public void messages(GroupCursor cursor, List<Long> offsets, Consumer<List<Segment>> then) {
     messages(cursor.partition, at(cursor.partition, cursor.group.id, offsets), then);
@@ -338,7 +334,7 @@ public final class ColdReader {
                 then));
   }
 
-  /** Reads segments that no budget counts, so the reader must not run ahead of the writer. */
+  /** Reads segments in steps, since no memory budget counts them. */
   public void readInSteps(
       UUID tenant,
       SqlFunction<StoredSegments, List<Segment>> reading,

@@ -50,17 +50,14 @@ public class Partition extends FilledPartitions.Entry {
   public final String name;
   public final long createdAtMicros;
 
-  /** The oldest offset that is kept. */
-  long firstOffset;
+  long firstOffset; // The oldest offset that is kept.
 
-  /** The next offset to give; counts the open commit's messages too. */
-  long nextOffset;
+  long nextOffset; // The next offset to give; counts the open commit's messages too.
 
   /** The messages of the open commit; null when there are none. */
   private OpenSegment open;
 
-  /** How many stored dead letters came from this partition. */
-  private long deadLetters;
+  private long deadLetters; // How many stored ones came from this partition.
 
   State state = State.CURRENT;
 
@@ -84,7 +81,7 @@ public class Partition extends FilledPartitions.Entry {
   /** No delayed message falls due after this; 0 for none. See DueTimes. */
   long lastDueMicros;
 
-  /** What the row is known to have of that, in minutes since the epoch. */
+  /** The {@code lastDueMicros} that the row is known to have, in minutes since the epoch. */
   int storedDueMinutes;
 
   private GroupCursor[] cursors = NO_CURSORS;
@@ -175,7 +172,6 @@ public class Partition extends FilledPartitions.Entry {
     uncacheBelow(firstOffset);
   }
 
-  /** Notes that the rows of all dropped segments are deleted. */
   public void swept() {
     sweepDue = false;
   }
@@ -243,7 +239,6 @@ public class Partition extends FilledPartitions.Entry {
     usedAtSeconds = (int) Math.min(Integer.MAX_VALUE, micros / 1_000_000);
   }
 
-  /** Changes the dead-letter counts of the partition and its queue. */
   public void addDeadLetters(long more) {
     deadLetters += more;
     queue.deadLetters.addAndGet(more);

@@ -73,8 +73,7 @@ public final class TailCache {
   private final ArrayDeque<Entry> young = new ArrayDeque<>();
   private final ArrayDeque<Entry> old = new ArrayDeque<>();
 
-  /** The bytes of each tenant among the old segments. */
-  private final Map<UUID, Long> oldBytes = new HashMap<>();
+  private final Map<UUID, Long> oldBytes = new HashMap<>(); // By tenant.
 
   private final long budgetBytes;
   private final LongSupplier plannedBytes; // How much of the budget the heap has room for now.

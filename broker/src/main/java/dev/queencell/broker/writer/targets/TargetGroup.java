@@ -5,16 +5,19 @@ import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.Queue;
 
-/** What a queue's target may get, by the state of the consumer group that it reads as. */
+/**
+ * Tells from a queue's default group when its target may be called, and how many calls at once.
+ * {@code DueTargets} asks this to time its listings and to limit the deliverer's pops.
+ */
 public final class TargetGroup {
   private TargetGroup() {}
 
+  /** Whether the queue still has the target with the settings that a listing or call was for. */
   static boolean isCurrent(Queue queue, long revision) {
     var target = queue == null ? null : queue.options().target();
     return target != null && target.revision() == revision;
   }
 
-  /** Whether a queue's target reads as this group. */
   static boolean is(Group group) {
     return group.queue.options().target() != null && group.isQueueMode();
   }
@@ -46,8 +49,8 @@ public final class TargetGroup {
   }
 
   /**
-   * From when a pop may get a message, unless a request or the wakeup of a cursor changes that;
-   * {@code Long.MAX_VALUE} for never. Only a pop can tell for sure, so this errs on the early side.
+   * When to list the target, as things stand; a push or an ending delay may make it sooner. Only a
+   * pop can tell for sure whether a message is there, so this errs on the early side.
    */
   static long dueMicros(Queue queue) {
     long slotAt = TargetRules.firstSlotMicros(queue.options(), leased(queue), cut(queue));
@@ -56,7 +59,7 @@ public final class TargetGroup {
     }
     var group = of(queue);
     if (group == null || !group.subscribes() || hasReady(queue) || group.rotation.hasMore()) {
-      return slotAt; // A message may be there now: only a pop can tell, or a partition is in line.
+      return slotAt; // A partition is in line, or the group has yet to subscribe by its first pop.
     }
     return Math.max(slotAt, group.rotation.dueMicros()); // When a partition out of memory is due.
   }
@@ -66,7 +69,7 @@ public final class TargetGroup {
     return group != null && group.rotation.size() > 0;
   }
 
-  /** When the next delay, backoff, lease or rate limit ends; {@code Long.MAX_VALUE} for never. */
+  /** When the next delay, backoff, lease or rate limit ends, so an unloaded tenant must return. */
   static long nextWakeupMicros(Queue queue) {
     var group = of(queue);
     if (group == null || queue.options().paused().pops()) {
