@@ -31,13 +31,14 @@ import java.util.UUID;
  * dead-letters a stuck message. An action that names the offset or lease that the user saw never
  * hits the next message or consumer, even if the request is repeated or late.
  *
- * <p>{@code Seeks} runs a seek's phases: {@code movePagedOut}, a <em>sweep</em> of the waiting
- * messages that it ends, steps of {@code move}, {@code restartLap} and {@code backfill}. A seek
- * goes to a time or to the end, and is a <em>seek back</em> if it moves any cursor back.
+ * <p>A seek goes to a time or to the end, and is a <em>seek back</em> if it moves any cursor back.
+ * It may cover millions of partitions, so {@code Seeks} runs it in steps. Those that exist only in
+ * the database (<em>paged out</em>) get it from {@code movePagedOut}. In the others, a
+ * <em>sweep</em> deletes the waiting messages that it ends, and {@code move} sets the cursors.
  *
- * <p>A message that has outlived its segment exists only as groups' copies. The {@link Handover}
- * gives it to a group that seeks by time (<em>backfill</em>), or appends it again before its last
- * holder is deleted (<em>requeue</em>). A <em>paged-out</em> partition exists only in the database.
+ * <p>A delayed message may outlive its segment, and then exists only as groups' copies. So the
+ * {@link Handover} copies it to a group that seeks to an earlier time (<em>backfill</em>), and
+ * appends it again before the last group that has it is deleted (<em>requeue</em>).
  */
 public record GroupAdmin(
     QueueDirectory directory,
@@ -51,9 +52,10 @@ public record GroupAdmin(
     RetentionSchedule retention) {
   /**
    * Dead-letters a group's next message, an open one, or any pending one of a group that gets only
-   * the newest; any other is {@code NOT_FIRST}. {@code loads}, {@code reads} and {@code
-   * looksUpTarget} return true if they start a read: of an open message's state, its content, or an
-   * SQS dead-letter queue. The resumed command calls this again, with the same {@code lookup}.
+   * the newest; any other is {@code NOT_FIRST}. It may need three reads: of the message's state
+   * ({@code loads}), its content ({@code reads}) and an SQS dead-letter queue ({@code
+   * looksUpTarget}). Each returns true if it has started one; the command then calls this again,
+   * with the same {@code lookup}.
    */
   public void deadLetter(
       CursorKey key,
@@ -128,8 +130,8 @@ public record GroupAdmin(
   }
 
   /**
-   * Returns the groups to delete. A queue's last group <em>orphans</em> its waiting messages: the
-   * queue records a time, from which its next group <em>inherits</em> them.
+   * Returns the groups to delete. The waiting messages of a queue's last group must not be lost, so
+   * the queue records a time ({@code orphan}) from which its next group <em>inherits</em> them.
    */
   public List<Group> beginDeletion(UUID tenant, String name, String queue, boolean deleteMetadata) {
     var groups = named(tenant, name, queue);
@@ -153,8 +155,9 @@ public record GroupAdmin(
 
   /**
    * Records a seek, which a queue's paged-out partitions get when they are next read. The caller
-   * has checked that the plan allows the group, and retries on false: too many records are kept
-   * until the rows that their seeks ended are deleted. A seek to the end replaces all records.
+   * has checked that the plan allows the group. It retries on false: a group has only so many
+   * records, and each stays until the messages that it ends are deleted. A seek to the end replaces
+   * all.
    */
   public boolean movePagedOut(CursorKey key, Seek seek) {
     var queue = directory.find(key.tenant(), key.queue());
@@ -173,12 +176,12 @@ public record GroupAdmin(
     return true;
   }
 
-  /** A seek back must drop no work, but a cursor that leases ranges (spans) goes either way. */
+  /** Whether no cursor may move forward: a seek back drops no work, unless leases cover ranges. */
   private static boolean neverSkips(Seek seek, Queue queue) {
     return seek.back() && !queue.options().leasesSpans();
   }
 
-  /** Restarts a group's round over the partitions at the oldest, after a whole queue's seek. */
+  /** Makes pops begin at the oldest partitions again, after the seek of a whole queue. */
   public void restartLap(CursorKey key) {
     named(key.tenant(), key.group(), key.queue()).forEach(group -> group.rotation.restart());
   }
@@ -217,8 +220,8 @@ public record GroupAdmin(
         long committed = start.getValue() - 1; // A cursor stands just before its next message.
         PartitionWalk.sought(group, partition, seek); // Tells running backfills.
         if (!seek.back()) {
-          // The sweep has paused the setting aside of delayed messages, which would undo a move
-          // back. So after a seek back, that pause is left to run out.
+          // The sweep may have stopped the group from setting delayed messages aside, which would
+          // carry a cursor forward again. After a seek back, that pause ends only by its timeout.
           group.resumeDeferrals();
         }
         openMessages += cursor == null ? 0 : cursor.openCount();

@@ -8,24 +8,29 @@ import dev.queencell.broker.store.Disk;
 import java.util.UUID;
 
 /**
- * A request as the writer thread processes it. It waits in the {@link Inbox}, is decided in memory
- * (again from its start, if it had to wait for a read or for memory), and gets {@link #respond}
- * once its commit is durable. If the term ends before that, it gets {@link #refuse}, or {@link
- * #again} and a retry in the next term, or {@link #fail} if its own rows are at fault.
+ * A request as the writer thread processes it. It waits in the {@link Inbox}, is decided in memory,
+ * and gets {@link #respond} once its commit is durable. If the term ends first, it gets {@link
+ * #refuse}, or {@link #again} and a retry in the next term, or {@link #fail} if its rows are bad.
+ *
+ * <p>A command that has to wait for a database read or for memory runs again from its start. Its
+ * four private fields record what it has been through, so that no kind of retry goes on for ever.
  */
 public abstract class Command {
   public final UUID tenant;
 
-  /** The number of commits with this command that the database has refused. */
+  /** How many commits with this command the database has refused; after a few it fails. */
   private int strikes;
 
-  /** The count of the steps that unload tenants, when it last lacked memory; -1 for never. */
+  /** The progress count of {@code Eviction} when it last lacked memory; -1 for never. */
   private long lackedAtStep = -1;
 
-  /** When it first waited for a read of the queues that timers will fill, in broker time. */
+  /**
+   * When it first waited for a read of the queues that pending timers will push to, which count
+   * towards plan limits. Any read since then is fresh enough, so it does not ask for another.
+   */
   private long awaitedTimersAtMicros = Long.MAX_VALUE; // never
 
-  /** A token of the term that has read its partitions, so that it does so once; null before. */
+  /** Identifies the term that has loaded its partitions, which each term does once; or null. */
   private Object lookedUpIn;
 
   long arrivedNanos;
@@ -72,24 +77,22 @@ public abstract class Command {
     lookedUpIn = term;
   }
 
-  /** Counts a refused commit with this command, and returns their number. */
   public int strike() {
     return ++strikes;
   }
 
-  /** Notes a lack of memory; true if it is the first, or tenants were unloaded since the last. */
+  /** True if a retry may find memory: this is its first lack, or unloading has progressed since. */
   public boolean lackMemoryAt(long evictionStep) {
     boolean isNew = lackedAtStep != evictionStep;
     lackedAtStep = evictionStep;
     return isNew;
   }
 
-  /** Notes a wait for a read of timers. Any read since the first wait is fresh enough for it. */
   public void awaitTimers(long nowMicros) {
     awaitedTimersAtMicros = Math.min(awaitedTimersAtMicros, nowMicros);
   }
 
-  public boolean lacksCapacity(Disk disk) {
+  public boolean lacksCapacity(Disk disk) { // Whether to refuse it because the disk is too full.
     return false;
   }
 
@@ -98,7 +101,6 @@ public abstract class Command {
     return false;
   }
 
-  /** Responds to the request, after the command's commit is durable. */
   public abstract void respond();
 
   /** Refuses the request: the command was not applied, or its commit is in doubt. */

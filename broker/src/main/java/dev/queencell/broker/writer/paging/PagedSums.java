@@ -12,21 +12,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Keeps the {@link PagedOut.Totals} of a queue's paged-out partitions: what they store, which of
- * them each consumer group reads, and the backlog (uncompleted messages) of each group and of the
- * queue. A page-out adds a partition, and a page-in subtracts it. After a change of the whole
- * queue, the {@code derive} methods compute the new totals where the old ones determine them;
- * otherwise a {@link Recount} fills a second instance, which this one {@linkplain #take takes}. A
- * {@link Tally} counts partitions, the filled ones of them, messages, segments and bytes. That of a
- * backlog counts only partitions that have one, and has an {@code open} part; its {@code ready()}
- * messages are those that don't wait. {@code unread()} makes all stored messages a backlog.
+ * Keeps the {@link PagedOut.Totals} of a queue's paged-out partitions, so that its size and its
+ * groups' backlogs can be reported without reading millions of rows. A page-out adds a partition,
+ * and a page-in subtracts it.
+ *
+ * <p>A seek or a group's deletion changes all those partitions at once. {@code PagedChanges} then
+ * sets that group's totals, and tries the {@code derive} methods for the queue's. If they fail, a
+ * {@link Recount} scans the rows into a second instance, which this one {@linkplain #take takes}.
+ *
+ * <p>Each total is a {@link Tally}. Its {@code ready()} messages wait for no delay or retry, and
+ * {@code unread()} turns stored messages into the backlog of a group that has completed none.
  */
 final class PagedSums implements PagedOut.Totals {
 
-  /**
-   * A count of the deferred messages that are stored only as copies, since retention has deleted
-   * their segments; and of those of their partitions that have no segment at all.
-   */
+  /** Counts the messages that survive only as copies, and their partitions that have no segment. */
   record Outliving(long messages, long emptyPartitions) {
     static final Outliving NONE = new Outliving(0, 0);
 
@@ -105,7 +104,6 @@ final class PagedSums implements PagedOut.Totals {
     return backlogByGroup.getOrDefault(group, Tally.NONE);
   }
 
-  /** A group's backlog, plus all messages and copies of the partitions that it does not read. */
   @Override
   public Tally depthOf(Group group) {
     var unread = outliving.plus(outlivingReadBy(group), -1);
@@ -143,15 +141,14 @@ final class PagedSums implements PagedOut.Totals {
       pending = Math.max(pending, ofGroup.messages());
       ready = Math.max(ready, ofGroup.ready());
     }
-    // The queue's backlog is that of the slowest group. Its open part only says how much of it
-    // waits: what exceeds the most that any group has ready.
+    // The queue's backlog is that of the slowest group. As much of it counts as ready as any group
+    // has ready, and the rest as waiting.
     long waiting = pending - ready;
     backlog =
         backlog.plus(
             readers.isEmpty() ? all.unread() : backlogIn(all, pending, waiting, waiting, 0), sign);
   }
 
-  /** The backlog in one partition, from what it stores and how many messages are pending. */
   private static Tally backlogIn(
       Tally partition, long pending, long open, long waiting, long openBytes) {
     if (pending == 0) {
@@ -166,7 +163,7 @@ final class PagedSums implements PagedOut.Totals {
         /* partitions= */ 1, /* filled= */ 1, pending, /* segments= */ 0, bytes, ofOpen);
   }
 
-  /** Adds the filled partitions that SQL has summed for a recount, as far as take needs them. */
+  /** For a recount, adds partitions that SQL has summed; all of it is these groups' backlog. */
   void addSummed(PagedRows.Sum sum, boolean isBacklog, List<Group> groups) {
     var partitions = new Tally(sum.partitions(), sum.partitions(), sum.messages(), 0, sum.bytes());
     stored = stored.plus(partitions, 1);
@@ -189,7 +186,7 @@ final class PagedSums implements PagedOut.Totals {
     return false;
   }
 
-  /** Follows a group's backlog that lost its deferred messages; false if copies may remain. */
+  /** Clears the count of copies if no group has an open message left; false if some may remain. */
   boolean deriveOutliving() {
     if (backlogByGroup.values().stream().allMatch(tally -> tally.open().messages() == 0)) {
       outliving = Outliving.NONE;
@@ -198,7 +195,7 @@ final class PagedSums implements PagedOut.Totals {
     return outliving() == 0;
   }
 
-  /** The largest backlog that a reader with these open messages can have. */
+  /** An upper bound of a reader's backlog, which stands in for it until a recount has ended. */
   Tally backlogAtMost(Tally.Open open) {
     long filled = stored.filled() + outliving.emptyPartitions;
     var noneWaiting = new Tally.Open(open.messages(), 0, 0, open.bytes());
@@ -207,9 +204,9 @@ final class PagedSums implements PagedOut.Totals {
 
   /** Takes the result of a recount, which may lack groups that have joined since. */
   void take(PagedSums counted, Recount.Scope scope) {
-    // Any scope renews the backlogs. Of what is stored, only the bytes go stale, by new options.
+    // A recount corrects only the bytes of what is stored: they are estimated from queue options.
     stored = scope == Recount.Scope.BACKLOGS ? stored : stored.withBytes(counted.stored.bytes());
-    if (scope == Recount.Scope.READERS) { // Release 0.7 has stored wrong sums of readers.
+    if (scope == Recount.Scope.READERS) { // An upgrade: release 0.7 overcounted readByGroup.
       // The scan leaves out the empty partitions, so their number stays.
       readByGroup.replaceAll(
           (group, read) ->

@@ -19,10 +19,10 @@ import java.util.Set;
  *   <li>{@link DiscoveryPops} go through all queues of their namespace or task.
  * </ol>
  *
- * <p>Each try is the same: reserve the pop ({@link PopCommand#take}), collect offers in a {@link
- * PopClaims}, and let the {@link PopServer} lease them. A pop that gets nothing stays parked if it
- * is a long poll. A short poll ends empty, unless a database read under way may still bring it
- * messages, or it waits for response memory.
+ * <p>A client may end its pop from another thread, so each try first reserves it ({@link
+ * PopCommand#take}). It then collects offers in a {@link PopClaims}. The {@link PopServer} leases
+ * them and unparks the pop, or else releases the reservation. An unserved long poll stays parked. A
+ * short poll ends empty, unless it waits for a database read or for response memory.
  *
  * @param touched the groups that got a pop or a ready partition since the last pass
  * @param pollHoldNanos how long a short poll is held when its group polls too often
@@ -48,7 +48,6 @@ public record PopMatch(
     discovery.match(parked, server, nanoTime);
   }
 
-  /** Serves a group's pops by name on the marked partitions, and ends the other short polls. */
   private void matchByName(GroupPops pops, long nanoTime) {
     var group = pops.group;
     for (var name : pops.takeMarkedNames()) {
@@ -67,22 +66,18 @@ public record PopMatch(
     }
   }
 
-  /**
-   * Serves the pops that wait for one partition, oldest first. It stops at the first that gets
-   * nothing, since thousands may wait, unless the partition still has messages.
-   */
+  /** Serves one partition's pops, oldest first. Thousands may wait, so it stops at a failure. */
   private void serveByName(SequencedSet<PopCommand> waiting, GroupCursor cursor, long nanoTime) {
     boolean served = true;
     while (served && !waiting.isEmpty()) {
       served = serveFromCursor(waiting.getFirst(), cursor, nanoTime);
     }
     if (cursor.isReady()) {
-      // The first pop has ended, or its tenant has no memory for a response.
+      // Messages are left, so only that pop failed: it has ended, or lacks response memory.
       List.copyOf(waiting).forEach(pop -> serveFromCursor(pop, cursor, nanoTime));
     }
   }
 
-  /** Tries to serve a pop from one partition; true if it has got messages. */
   private boolean serveFromCursor(PopCommand pop, GroupCursor cursor, long nanoTime) {
     if (!pop.take()) { // It has ended.
       return false;
@@ -101,7 +96,8 @@ public record PopMatch(
     if (pops.parked.isEmpty()) {
       return;
     }
-    // Called only to fill the ready list, which may be empty; the loop asks again for each pop.
+    // This call also tops up the ready list from partitions in memory, or the loop might not start.
+    // It returns true if the pop must await a search, lest it take partitions out of turn.
     var _ = parked.waitsForRotation(pops.parked.getFirst(), group);
     boolean held = false;
     for (int tries = pops.parked.size(); tries > 0 && !held && group.rotation.size() > 0; tries--) {
@@ -115,14 +111,15 @@ public record PopMatch(
         serveFromRotation(pops, pop, nanoTime);
       }
     }
-    pops.linger.awaitsRead &= group.fetching() > 0; // Holds may begin again after the reads.
+    // Pops whose reads have returned were tried above, so holds for a fuller batch may begin again.
+    pops.linger.awaitsRead &= group.fetching() > 0;
     endShortPolls(pops, held, nanoTime);
   }
 
-  /** Decides on the short polls that are left: each ends empty, or waits on for a read. */
+  /** Ends the remaining short polls, except those that still have something to wait for. */
   private void endShortPolls(GroupPops pops, boolean isFirstHeld, long nanoTime) {
     var group = pops.group;
-    // With an empty ready list, the rotation looks for more partitions; short polls wait for that.
+    // If the ready list is empty, this starts a search for more partitions; short polls await it.
     boolean refills = !pops.parked.isEmpty() && group.rotation.search();
     for (var pop : new ArrayList<>(pops.shortPolls)) {
       if (isFirstHeld && group.rotation.size() > 0) { // A hold for a batch stops no short poll.
@@ -131,18 +128,18 @@ public record PopMatch(
       boolean reads = refills || group.fetching() > 0;
       boolean foundNothing = !pop.isOver() && !reads && !parked.awaitsCapacity(pop);
       if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold) {
-        // The group polls too often, so this pop waits briefly for messages, like a long poll.
+        // The group polls too often, so this pop waits briefly for messages, like a long poll. The
+        // HTTP layer sets mayHold only where that blocks no thread and no slot of the proxy.
         pops.shortPolls.remove(pop);
         parked.endAt(pop, nanoTime + pollHoldNanos);
       } else if (reads && parked.hasSearchedTooLong(pop, group, nanoTime)) {
-        parked.refuseDuringSearch(pop);
+        parked.refuseDuringSearch(pop); // A 429, as an empty response would say that none is due.
       } else {
         parked.endIfShortPoll(pop, reads);
       }
     }
   }
 
-  /** Tries to serve a pop from its group's ready partitions; one that waits goes to the end. */
   private void serveFromRotation(GroupPops pops, PopCommand pop, long nanoTime) {
     if (pop.reads.areUnderWay()) {
       moveToEnd(pops, pop);
@@ -150,7 +147,7 @@ public record PopMatch(
       var claims = server.claims(pop, nanoTime);
       claims.claimReady(pops.group);
       boolean served = server.serve(claims);
-      if (pop.waits) { // It was not held, so it is not held when its reads return either.
+      if (pop.waits) { // A long poll, past its hold. While it reads, the group starts no new hold.
         pops.linger.awaitsRead = !served && pop.reads.areUnderWay();
       }
       if (!served) {

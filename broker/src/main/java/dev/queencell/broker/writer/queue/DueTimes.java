@@ -4,18 +4,20 @@ import dev.queencell.broker.store.Timeline;
 
 /**
  * Maintains {@link Partition#lastDueMicros}, an upper bound of the time at which a partition's last
- * delayed message falls due; 0 without such messages. To survive crashes and moves, it is stored in
- * the partition's row, rounded up to a minute ({@code storedDueMinutes}), so messages with equal
- * delays update the row at most once a minute.
+ * delayed message (job) falls due. It tells without reading messages whether a delay may still be
+ * running. Cursors ask that before they count their next message as due, and a new group asks it to
+ * find the jobs that it inherits. A bound that is too low hides jobs; a high one costs a look.
+ *
+ * <p>To survive crashes and moves, the bound is stored in the partition's row. It is rounded up to
+ * a minute there, so that messages with equal delays update the row at most once a minute.
  */
 public record DueTimes(Partition partition) {
   private static final long SECOND_MICROS = 1_000_000;
   private static final long MINUTE_MICROS = 60 * SECOND_MICROS;
 
-  /** A delay up to this long writes no row; a load assumes it for the newest message. */
+  /** A delay up to this long is not stored, so a load assumes that the newest message has one. */
   private static final int UNSTORED_SECONDS_MAX = 60;
 
-  /** Notes a delayed message that the open commit appends. */
   public void add(int delaySeconds, OpenCommit commit) {
     raise(commit.nowMicros(), delaySeconds);
     int minutes = (int) Math.ceilDiv(partition.lastDueMicros, MINUTE_MICROS);
@@ -25,7 +27,6 @@ public record DueTimes(Partition partition) {
     }
   }
 
-  /** Restores an upper bound from the partition's row. */
   public void load(long storedMicros) {
     if (partition.queue.options.delaysMessages()) {
       partition.lastDueMicros = partition.firstOffset < partition.nextOffset ? storedMicros : 0;
@@ -33,16 +34,19 @@ public record DueTimes(Partition partition) {
     }
   }
 
-  /** Whether a delay was running when the queue's last group was deleted, so jobs await an heir. */
+  /** Whether it may have jobs that were still waiting when the queue's last group was deleted. */
   public boolean hasOrphanedJobs(Timeline timeline) {
     long orphanedAt = partition.queue.options.orphanedAtMicros(); // 0 if nothing is orphaned.
     return partition.oldestAtMicros < orphanedAt && isRunningAt(orphanedAt, timeline);
   }
 
-  /** Before a page-out, forgets the time, unless a seek or an heir can bring back a waiting job. */
+  /**
+   * Prepares the bound for the row of a partition that is paged out. Searches for jobs and deferred
+   * messages skip rows that have 0, so the bound is cleared only if they would find nothing here.
+   */
   public void forgetIfEnded(OpenCommit commit) {
     if (partition.openCount() > 0) {
-      // Partitions with deferred messages are found by an index of this time, so it must not be 0.
+      // Even without a delay, as for a retry, it must not be 0. The last write serves as a time.
       partition.lastDueMicros = Math.max(partition.lastDueMicros, partition.writtenMicros());
     } else if (!isRunningAt(commit.nowMicros(), commit.timeline())
         && !hasOrphanedJobs(commit.timeline())) {
@@ -50,15 +54,19 @@ public record DueTimes(Partition partition) {
     }
   }
 
-  /** Whether a delay runs at a time. Allows for outages that a wrong wall clock has overstated. */
+  /**
+   * Whether a delay may be running at a time. The length of an outage is estimated from the wall
+   * clock. If that proves too long, {@code ageFrom} moves the times before it later by the excess,
+   * and their delays end later too. The oldest message's shift is used for the whole partition.
+   */
   public boolean isRunningAt(long micros, Timeline timeline) {
-    long oldest = partition.oldestAtMicros; // ageFrom(oldest) - oldest is the overstated time.
+    long oldest = partition.oldestAtMicros;
     return partition.lastDueMicros != 0
         && partition.firstOffset < partition.nextOffset
         && micros <= partition.lastDueMicros + timeline.ageFrom(oldest) - oldest;
   }
 
-  /** An added second covers the time until the message's segment is sealed. */
+  /** Adds a second as a margin, in case the message is stored with a slightly later time. */
   private void raise(long writtenMicros, int delaySeconds) {
     partition.lastDueMicros =
         Math.max(partition.lastDueMicros, writtenMicros + (delaySeconds + 1) * SECOND_MICROS);

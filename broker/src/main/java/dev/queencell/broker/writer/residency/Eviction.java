@@ -21,20 +21,21 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Unloads tenants from memory, least recently used first. The fuller the memory for tenants, the
- * shorter the idle time after which a tenant is unloaded. While that memory is nearly empty, every
- * tenant stays.
+ * Chooses the tenants to unload, so that a broker can serve more than its heap holds. The least
+ * recently used go first. The fuller the memory for tenants, the shorter the idle time after which
+ * one is unloaded. While that memory is nearly empty, every tenant stays.
  *
  * <p>Unless memory is short, an idle tenant also stays while it has something due soon, or a
  * backlog that the metrics page shows. When memory is short, it stays only for what is due within
- * seconds, and only if no request needs its memory.
+ * seconds, and only if it is not <em>in the way</em> of a request that needs its memory.
  *
- * <p>If no idle tenant is left and a load still does not fit, or the memory is overdrawn, the
- * largest tenant is unloaded although it is busy; its new requests wait meanwhile.
+ * <p>If no idle tenant is left and a load still does not fit, the largest tenant is drained and
+ * unloaded although it is busy. The same happens when cursors, which are never refused, have taken
+ * well over the capacity ({@code isExceeded}). So large tenants take <em>turns</em> in memory.
  *
- * <p>The writer calls {@link #review} after each pass. That chooses tenants, or drains one, and so
- * adds them to {@code leaving}. Each review then unloads some of their queues (a <em>step</em>), so
- * that other tenants are served in between. A tenant counts as unloaded from its first step on.
+ * <p>The writer calls {@link #review} after each pass. It adds the tenants that it chooses to
+ * {@code leaving}, and unloads only some of their queues (a <em>step</em>), so that other tenants
+ * are served in between. A tenant counts as unloaded from its first step on.
  */
 public final class Eviction {
   /** Shares of the memory for tenants. Above {@code SHORT}, memory is <em>short</em>. */
@@ -46,13 +47,9 @@ public final class Eviction {
   /** How long a tenant must have been unused (silent) to be unloaded, while memory is not short. */
   private static final long SILENCE_MICROS = TimeUnit.HOURS.toMicros(1);
 
-  /**
-   * The idle time while memory is short. Also the least time between the unloading of a tenant and
-   * its next load in the background.
-   */
+  /** The idle time while memory is short; also the least time before a background reload. */
   private static final long SHORT_SILENCE_MICROS = TimeUnit.SECONDS.toMicros(10);
 
-  /** The idle time while memory is nearly full. */
   private static final long FULL_SILENCE_MICROS = TimeUnit.SECONDS.toMicros(1);
 
   /** A larger tenant loads more slowly, so it must be idle for longer: 35 minutes for a GiB. */
@@ -66,10 +63,10 @@ public final class Eviction {
 
   private static final long REVIEW_MICROS = TimeUnit.SECONDS.toMicros(1);
 
-  /** A review ends with the queue that brings it to this many bytes, and the next follows soon. */
+  /** A step ends with the queue that brings it to this many bytes. */
   private static final long STEP_BYTES = 8L << 20;
 
-  /** A busy tenant stays this long after its load, and is drained for at most as long. */
+  /** A busy tenant is not drained for this long after its load; a drain lasts at most as long. */
   private static final long TURN_MICROS = TimeUnit.SECONDS.toMicros(1);
 
   private static final int STEP_TENANTS_MAX = 100;
@@ -92,7 +89,7 @@ public final class Eviction {
   private Tenant draining;
 
   private long drainsUntilMicros;
-  private boolean wasExceeded; // The memory was beyond its overdraft after the last pass.
+  private boolean wasExceeded; // At the last review; only a new excess makes one urgent.
   private long reviewAtMicros;
 
   /** Counts the reviews that made progress; a command that lacks memory retries while it rises. */
@@ -147,7 +144,7 @@ public final class Eviction {
     boolean mayHaveMore = !leaving.isEmpty() || choose(use, now, lacked);
     boolean drains = (draining != null || leaving.isEmpty()) && drainLargest(now);
     boolean unloads = !leaving.isEmpty() && unloadSome(now + SHORT_SILENCE_MICROS);
-    // A choice that was cut short without a result is progress too: the next one gets further.
+    // If choose() hit its bounds and found nobody, its next run gets further, so that counts too.
     steps += unloads || (mayHaveMore && leaving.isEmpty()) ? 1 : 0;
     if (now >= reviewAtMicros || drains || !leaving.isEmpty()) {
       reviewAtMicros = now + (mayHaveMore || drains ? STEP_PAUSE_MICROS : REVIEW_MICROS);
@@ -176,7 +173,7 @@ public final class Eviction {
       var tenant = resident.id;
       long bytes = accounting.bytes(tenant);
       boolean isInTheWay = wantsCapacity || (use.used() >= use.capacity() && residency.isAwaited());
-      // Too early for its size, or it was just found to have work due (see expectWorkUntil).
+      // It has not been idle long enough for its size, or a recent review found work due for it.
       boolean isEarly =
           silence < bytes * SILENCE_MICROS_PER_BYTE || now < resident.dueUntilMicros();
       if ((isEarly && !isInTheWay) || (now < resident.staysUntilMicros() && !isShort(use))) {
@@ -212,14 +209,14 @@ public final class Eviction {
       leaving.put(draining.id, new ArrayList<>());
       draining = null;
     } else if (now >= drainsUntilMicros) {
-      draining.beginTurn(now); // Resets loadedMicros, so the next largest is tried meanwhile.
+      draining.beginTurn(now); // It stays for another turn, and the next largest is tried.
       residency.cancelDrain(draining.id);
       draining = null;
     }
     return true;
   }
 
-  /** The busy tenant that must give way to a waiting load, or end an overdraft; or null. */
+  /** The busy tenant to unload for a waiting load, or because the capacity is exceeded; or null. */
   private Tenant largestInTheWay(long now) {
     // The least size of a tenant that must give way; Long.MAX_VALUE if no wanted load lacks memory.
     long bytesMin = accounting.isExceeded() ? 0 : residency.admission.givesWayFromBytes;
@@ -228,7 +225,7 @@ public final class Eviction {
     }
     var largest =
         tenants.loaded().stream().mapToLong(tenant -> accounting.bytes(tenant.id)).max().orElse(0);
-    // While the largest still has its turn, no tenant of less than half its size leaves for it.
+    // If the largest was just loaded, wait for it rather than drain one of under half its size.
     return tenants.loaded().stream()
         .filter(tenant -> now - tenant.loadedMicros() >= TURN_MICROS)
         .filter(tenant -> accounting.bytes(tenant.id) >= Math.max(bytesMin, largest / 2))
@@ -236,7 +233,6 @@ public final class Eviction {
         .orElse(null);
   }
 
-  /** How long a tenant must have been idle to be unloaded, at some use of memory. */
   private static long silenceMicros(BudgetUse use) {
     if (use.used() > NEARLY_FULL * use.capacity()) {
       return FULL_SILENCE_MICROS;

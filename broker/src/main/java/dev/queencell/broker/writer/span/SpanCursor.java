@@ -17,19 +17,22 @@ import java.util.UUID;
 
 /**
  * A consumer group's position in one partition under the delivery mode {@code span}. {@link
- * #deliver} gives it a lease, which ends by an acknowledgement, an expiry, {@link #giveBack} or a
- * seek. Three counts concern the batch at the head: {@link #attempts}, {@link #retries} and {@link
- * #unanswered}. The other classes of this package change them too.
+ * #deliver} gives it a lease, until an acknowledgement, an expiry, {@link #giveBack} or a seek.
+ *
+ * <p>The span at the head comes again until it is completed, so the cursor counts what became of
+ * it. {@link #attempts} sets the backoff. {@link #retries} and {@link #unanswered} each have a
+ * limit at which a message becomes a dead letter. They are separate because a worker that is killed
+ * says little about its messages. {@code SpanAcks} and {@code SpanLeases} change these counts too.
  */
 public final class SpanCursor extends GroupCursor {
   Lease lease; // Null without one; past its deadline it stays until SpanLeases expires it.
 
-  /** Deliveries of the batch at {@link #attemptBase}; shown to consumers, and sets the backoff. */
+  /** Deliveries of the span that begins at {@link #attemptBase}; shown to consumers. */
   int attempts;
 
-  long attemptBase = -1; // The first offset of the last delivered batch; -1 before any.
+  long attemptBase = -1; // The first offset of the last delivered span; -1 before any.
 
-  /** The failures of the batch at the cursor that count towards {@code retryLimit}. */
+  /** The failures of the span at the head that count towards {@code retryLimit}. */
   int retries;
 
   /** Leases in a row that expired without an acknowledgement, see {@code LeaseExpiry}. */
@@ -38,7 +41,7 @@ public final class SpanCursor extends GroupCursor {
   /** Up to this offset each lease covers one message, to find the poison one; else -1. */
   long singlyUpTo = -1;
 
-  /** A stored {@link RetryRow} has {@code unanswered}, {@code singlyUpTo} or a backoff's end. */
+  /** Whether it has a {@link RetryRow}, which stores the two fields above and a backoff's end. */
   boolean hasStoredRetry;
 
   private final SpanLeases leases;
@@ -88,14 +91,11 @@ public final class SpanCursor extends GroupCursor {
     }
     attemptBase = start;
     lease = next;
-    lease.unwritten = options().relaxesLeases(); // The option leaseDurability=relaxed.
+    lease.unwritten = options().relaxesLeases(); // It is stored only if it lasts a while.
     leases.watch(this); // Indexes the lease, and schedules its expiry.
   }
 
-  /**
-   * Completes the messages up to an offset, and sets the failures of the batch that now begins at
-   * the cursor. Returns whether either has changed.
-   */
+  /** Completes up to an offset, and sets the failures of what follows; true if either changed. */
   boolean acknowledge(long upTo, int failures) {
     boolean changes = upTo != committed() || failures != retries;
     completeUpTo(upTo);
@@ -103,7 +103,6 @@ public final class SpanCursor extends GroupCursor {
     return changes;
   }
 
-  /** Notes that a consumer has responded, which ends a row of expired leases. */
   void answered() {
     if (unanswered > 0) {
       unanswered = 0;
@@ -118,7 +117,6 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public long deliverable() {
-    // Of a conflated partition only the newest message is delivered.
     return group.conflation() ? Math.min(1, undelivered()) : undelivered();
   }
 
@@ -141,7 +139,7 @@ public final class SpanCursor extends GroupCursor {
     return new Renewal(1, lease.deadlineNanos - now); // One lease, and the time that it has left.
   }
 
-  /** Ends the lease at no cost in attempts, if that pop took it; a number of 0 matches any. */
+  /** Undoes a delivery, unless another pop has taken the lease; a pop number of 0 matches any. */
   @Override
   public void giveBack(UUID leaseId, long popNumber) {
     if (popNumber == 0 || lease.popNumber == 0 || lease.popNumber == popNumber) {
@@ -160,10 +158,7 @@ public final class SpanCursor extends GroupCursor {
     return true;
   }
 
-  /**
-   * As {@link #retries}, but 0 if the cursor has no lease and retention has deleted the first
-   * message of the batch that failed, so that the head is another message.
-   */
+  /** As {@link #retries}, but 0 if no lease runs and retention has deleted the failed message. */
   int headFailures() {
     long head = nextWanted();
     return lease == null && head != attemptBase && head > committed() + 1 ? 0 : retries;
@@ -205,14 +200,13 @@ public final class SpanCursor extends GroupCursor {
     lease.chargedBytes = lease.heapBytes();
   }
 
-  /** As {@link Lease#find} in the live lease; charges the index that the search may build. */
+  /** As {@link Lease#find}; charges the tenant for the heap of the index that it may build. */
   long findLeased(TransactionKey key, long above) {
     long offset = lease.find(key, above);
     chargeLease();
     return offset;
   }
 
-  /** The last leased offset; -1 without a lease. */
   long leaseEnd() {
     return lease == null ? -1 : lease.end;
   }
