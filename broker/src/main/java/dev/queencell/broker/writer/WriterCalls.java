@@ -72,7 +72,6 @@ public final class WriterCalls {
     }
   }
 
-  /** Reads segments on the request's thread; throws like {@link #read}. */
   public <T> T readSegments(SqlFunction<SegmentReader, T> reading) {
     return read(session -> reading.apply(new SegmentReader(session)));
   }
@@ -167,7 +166,6 @@ public final class WriterCalls {
     return term == null ? TenantTotals.NONE : term.tenants.sums(tenant);
   }
 
-  /** The deadline for the response to a request that arrives now. */
   public static long deadlineNanos(Clock clock) {
     return clock.nanoTime() + RESPONSE_NANOS_MAX;
   }
@@ -226,7 +224,6 @@ public final class WriterCalls {
     return run(tenant, () -> new WriterTask<>(tenant, steps));
   }
 
-  /** Like {@link #submit}, and waits for the value. */
   public <T> T run(UUID tenant, Supplier<WriterCommand<T>> command) {
     return joined(submit(tenant, command));
   }
@@ -259,7 +256,6 @@ public final class WriterCalls {
     return inDoubt("the database did not respond in time");
   }
 
-  /** Makes a response fail as in doubt at the deadline. */
   private <T> CompletableFuture<T> limit(CompletableFuture<T> response, long deadlineNanos) {
     whenLate(clock, response, deadlineNanos, () -> response.completeExceptionally(tooLate()));
     return response;
@@ -279,7 +275,6 @@ public final class WriterCalls {
     }
   }
 
-  /** A future's failure without its wrapper; null for null. */
   public static Throwable cause(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()

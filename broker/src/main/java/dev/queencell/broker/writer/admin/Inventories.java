@@ -102,8 +102,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
         tenant, fingerprint, rows, bytesBesideQueues(tenant), holdings(tenant, sizes));
   }
 
-  /** What takes up the storage of a loaded tenant. */
-  public Holdings holdingsOf(UUID tenant) {
+  public Holdings holdingsOf(UUID tenant) { // The tenant must be loaded.
     return holdings(tenant, sizes(tenant));
   }
 
@@ -159,8 +158,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
     long sum = 0;
     for (var queue : queues) {
       long print = new QueueTotals(queue).fingerprint(MIX);
-      // Mixed, so that opposite changes of two queues don't cancel each other.
-      sum += (print ^ (print >>> 32)) * MIX;
+      sum += (print ^ (print >>> 32)) * MIX; // Mixed, so two queues' changes don't cancel out.
     }
     return sum;
   }

@@ -100,7 +100,6 @@ public record QueueCalls(WriterCalls calls) {
   /** A purge's progress: the partitions left to empty, and the messages that are gone already. */
   private record Purge(List<String> names, long emptiedAtOnce) {}
 
-  /** Null when the queue or the partition is missing. */
   private static Purge beginPurge(Queue queue, String partition) {
     if (queue == null || (partition != null && !queue.partitions.containsKey(partition))) {
       return null;

@@ -26,9 +26,14 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * A database read of one partition's deduplication keys: its window, a search for single keys, or a
- * survey. The writer thread plans it (the {@code plan} methods) and takes its result; the reader
- * thread runs it, by {@link #takeTurn}. It is a list of bounded steps, and a step may add more.
+ * Reads one partition's deduplication keys from the database, when memory can't tell whether a
+ * pushed id is a duplicate. {@code DedupWindows} creates it on the writer thread, and says by the
+ * {@code plan} methods what it needs: the window, if that is not in memory; a search, for ids that
+ * the window may have forgotten; or a survey, which keeps later searches short.
+ *
+ * <p>A window may have millions of keys, so a plan is a list of bounded steps, and a step may add
+ * more. The reader thread takes a few in each {@link #takeTurn}, and serves other reads in between.
+ * After the last, the writer takes the result from {@code window} or {@code found}.
  */
 final class DedupRead {
   /** Up to this many keys are cheaper to read whole than to search. */
@@ -37,10 +42,9 @@ final class DedupRead {
   /** Windows within the last so many offsets of their partitions are read together. */
   private static final int TAIL_OFFSETS = 128;
 
-  /** Offsets whose keys one step reads. */
-  private static final int PAGE_OFFSETS = 16_384;
+  private static final int PAGE_OFFSETS = 16_384; // Offsets whose keys one step reads.
 
-  /** A search that builds the index takes a step of it for so many pages that it had to read. */
+  /** A search that extends the index adds one step of that for every so many pages it reads. */
   private static final int PAGES_PER_INDEX_STEP = 4;
 
   /** A long survey stores its ranges after so many offsets; a later term goes on from there. */
@@ -70,12 +74,11 @@ final class DedupRead {
   private final TimeShift timeShift; // How moves between brokers shifted its times, or null.
   private final ArrayDeque<Step> steps = new ArrayDeque<>();
 
-  /** The newest occurrence of each key that the searches found. */
-  final Map<TransactionKey, Seen> found = new HashMap<>();
+  final Map<TransactionKey, Seen> found = new HashMap<>(); // Each found key's newest occurrence.
 
   DedupWindow window; // The result of planWindow or planMeasured.
 
-  /** The size in keys, at most, of a window left for {@link #planMeasured} to read; else 0. */
+  /** The number of offsets in a window that was measured and is still to be read; else 0. */
   long measuredKeys;
 
   private StoredKeys keys; // These two use the reader's session, and are set for each turn.
@@ -91,8 +94,8 @@ final class DedupRead {
   }
 
   /**
-   * Plans to read the {@link #window}: whole up to {@code keysMax} keys, else as a summary. A whole
-   * window of more than a few keys is only measured, so that the caller can first wait for memory.
+   * Plans to read the {@link #window}, or only its summary if it has over {@code keysMax} keys. One
+   * that fits but exceeds {@code FEW_KEYS} is only measured; the caller waits for memory for it.
    */
   void planWindow(long keysMax) {
     steps.add(() -> readWindow(keysMax));
@@ -108,15 +111,15 @@ final class DedupRead {
    * hold them. With {@code growsIndex} it extends the index, so that later searches read less.
    */
   void planSearch(Set<TransactionKey> asked, long below, boolean growsIndex) {
-    // First, before a later survey stores ranges that begin after this read's sinceMicros.
+    // It goes first: a newer read's survey may store ranges that lack our window's oldest keys.
     steps.addFirst(() -> search(asked, below, growsIndex));
   }
 
-  /** Plans a search for one of the broker's own ids. */
+  /** Plans a search for a minted id, which has no stored key and is found only in its segment. */
   void planMinted(TransactionKey key) {
     steps.add(() -> findMinted(key, /* shiftMicros= */ 0));
     if (timeShift != null) {
-      // An id from before the tenant moved here holds the broker time of its former cell.
+      // The tenant's move here has shifted its segments' times, but not the times in older ids.
       steps.add(() -> findMinted(key, timeShift.latestMicros()));
     }
   }
@@ -135,7 +138,7 @@ final class DedupRead {
     return steps.isEmpty();
   }
 
-  /** Reads many partitions' windows at once, instead of in steps; empty for a long one. */
+  /** Reads the last keys of many partitions at once; empty where a window reaches further back. */
   static List<Optional<DedupWindow>> shortWindows(Storage.Reader stored, List<DedupRead> reads)
       throws SQLException {
     var windows = new ArrayList<DedupWindow>();
@@ -149,7 +152,7 @@ final class DedupRead {
               read.sinceMicros,
               into(windows.getLast())));
     }
-    var tooShort = stored.keyTails(tails); // Fills the windows; names those that reach further.
+    var tooShort = stored.keyTails(tails); // Fills the windows, and names the incomplete ones.
     return IntStream.range(0, reads.size())
         .mapToObj(
             i ->
@@ -169,7 +172,7 @@ final class DedupRead {
     }
     var ranges = storedRanges();
     long from = keys.firstSince(0, nextOffset, sinceMicros); // The window's first offset.
-    // A window with ranges has outgrown memory before.
+    // Stored ranges show that the window has outgrown memory before, so a summary must do.
     if (!ranges.isEmpty() || nextOffset - from > keysMax) {
       survey(ranges); // Adds steps, so the next one sees the finished ranges.
       steps.add(() -> window = new DedupWindow(sinceMicros, ranges.summary(), nextOffset));

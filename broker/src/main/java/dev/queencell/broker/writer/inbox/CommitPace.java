@@ -9,21 +9,21 @@ import java.util.List;
  * Decides how long the writer thread waits before its next group commit. A commit costs far more
  * than a request in it, so under steady traffic the writer lets requests accumulate until commits
  * take no more than a share of the CPU. Each commit is charged to a {@link Throttle}, a token
- * bucket of CPU time, and the wait lasts until the bucket's debt is paid.
+ * bucket of CPU time, and {@link Inbox} pauses until its debt is paid or an urgent command comes.
  *
- * <p>Acknowledgements wait first. They then share the next push's commit, which about halves the
- * commits and delays no delivery to a waiting consumer. Pushes and pops (<em>delivery</em>) wait
- * only if their own commits exceed the share.
+ * <p>There are two buckets of the same rate. Acknowledgements wait for the one that pays for all
+ * commits. Pushes and pops (<em>delivery</em>) wait for the one that pays only for theirs. So under
+ * moderate load only acknowledgements wait, and join the next push's commit. That about halves the
+ * commits, and delays no message.
  *
- * <p>An idle period earns credit for a run of commits. A wait is <em>futile</em> if no requests
- * accumulate, as when every client awaits a response before it sends more. Several of those begin a
- * <em>break</em> without waits. The {@link Inbox} ends a wait early for urgent commands.
+ * <p>A wait is <em>futile</em> if no requests accumulate, as when every client awaits a response
+ * before it sends more. Several of those begin a <em>break</em> without waits.
  */
 public final class CommitPace {
   /** The longest idle time that is saved up for later commits. */
   private static final long CREDIT_NANOS = 50_000_000;
 
-  /** The same for pushes and pops, whose latency should not follow a CPU that is briefly slower. */
+  /** The same for delivery; it is larger, so that a brief slowdown of the CPU delays no push. */
   private static final long DELIVERY_CREDIT_NANOS = 1_000_000_000;
 
   /** So many futile waits in a row begin a break; random arrivals rarely cause as many. */
@@ -39,12 +39,10 @@ public final class CommitPace {
   private static final int CPU_FACTOR = 12;
 
   private static final long BREAK_NANOS = 250_000_000;
-  private static final int WELL_SHARED_REQUESTS = 8; // the "many small requests" below
+  private static final int WELL_SHARED_REQUESTS = 8;
 
   private final Throttle allCommits;
-
-  /** Is charged for every commit that carries more than acknowledgements. */
-  private final Throttle deliveryCommits;
+  private final Throttle deliveryCommits; // not charged for a commit of acknowledgements alone
 
   private final long waitNanosMax;
   private long breakEndNanos;
@@ -59,12 +57,12 @@ public final class CommitPace {
 
   /**
    * Charges a commit's CPU time, estimated from that of the thread that wrote it, and at most its
-   * duration; a wait for a disk or a network is free. Many small requests share a commit well
-   * already, and their consumers need two commits for each message, so the longest wait halves.
+   * duration. After a commit of many single-message requests, the longest wait is halved. A full
+   * one would save little more, and slow down consumers, who wait twice: to pop and to acknowledge.
    */
   public void committed(
       long startNanos, long endNanos, long threadCpuNanos, List<Command> requests, long messages) {
-    long cpuNanos = Math.min(CPU_FACTOR * threadCpuNanos, endNanos - startNanos);
+    long cpuNanos = Math.min(CPU_FACTOR * threadCpuNanos, endNanos - startNanos); // I/O is free
     allCommits.take(cpuNanos, startNanos);
     if (requests.stream().anyMatch(request -> request.kind != CommandKind.ACK)) {
       deliveryCommits.take(cpuNanos, startNanos);

@@ -8,12 +8,14 @@ import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;
 
 /**
- * Defers the long-delayed messages at a {@code shared} cursor's head, without waiting for a pop.
- * The group then stands at its oldest due message, whose age is its lag, even without consumers.
+ * Defers the long-delayed messages at a {@code shared} cursor's head, without waiting for a pop. A
+ * group's lag is the age of its oldest due message. If the head is a job for tomorrow and nobody
+ * pops, only this class gets past it, to the due messages behind it.
  *
- * <p>The cursor's wakeup runs each {@link #look}. A look reads the head's segment, and defers
- * messages until it <em>stops</em> at one that is due soon, or the {@link OpenBudget} throttles or
- * <em>refuses</em> that. After a stop no look is needed until pops have moved the head.
+ * <p>The cursor's wakeup runs each {@link #look}, which reads the head's segment and defers jobs.
+ * It <em>stops</em> at a message that is due soon, and no look is needed until the head moves. It
+ * tries again later if the {@link OpenBudget} throttles it, or <em>refuses</em> because the quota
+ * or the disk is full. {@code CursorSchedule} asks it whether the cursor may leave memory.
  */
 final class LookAhead {
   /** The usual pause after a look: about one commit, so that reported lag follows a pop at once. */
@@ -25,12 +27,11 @@ final class LookAhead {
   private final MessageCursor cursor;
 
   private long stoppedAt = -1; // The head at which the last look has stopped, or -1.
-
   private long stoppedAtDueMicros; // When that message is due.
 
   private long refusedAt = -1; // The head that a full quota or disk kept from being deferred.
-
   private long refusedDueMicros; // When that message is due.
+
   private long nextMicros; // No look begins before this time.
   private boolean reading;
   private int misses; // The looks in a row whose segment was not in memory.
@@ -62,7 +63,7 @@ final class LookAhead {
 
   /** Whether the head is a job that neither a look nor a pop could set aside. */
   boolean isRefused() {
-    // A pop may still keep a refused job in memory. Only if it can't does it set the cursor's time.
+    // A pop may still set the job aside in memory; if it can't, it sets cursor.headDueMicros.
     return refusedDueMicros() > cursor.nowMicros() && cursor.headDueMicros != 0;
   }
 
@@ -75,12 +76,12 @@ final class LookAhead {
     return cursor.gone() || cursor.fetching() || cursor.group.isSeeding();
   }
 
-  /** When a look found the head to be due, or 0. Unlike the cursor's field, it stops no pop. */
+  /** The head's due time if a look has stopped there, else 0. Pops don't wait for this time. */
   long headDueMicros() {
     return cursor.nextWanted() == stoppedAt ? stoppedAtDueMicros : 0;
   }
 
-  /** Looks again at a head that is known, after a seek or new options. */
+  /** Has the head looked at again, since a seek or new options may have changed the result. */
   void forget() {
     stoppedAt = -1;
     refusedAt = -1;
@@ -160,10 +161,11 @@ final class LookAhead {
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
       message.dueMicros = due;
       cursor.offloaded().addDeferred(message, walk.only(segment, next));
+      // To the user, a job that no pop has passed still lies ahead, so a seek to it is no seek
+      // back. pass() forgets where pops had left the cursor, so that is put back below.
       long before = Math.min(cursor.beforeLookAhead, cursor.passed());
       cursor.headDueMicros = 0; // Pops need not wait for this head any more.
       cursor.pass(next);
-      // pass() has reset it, but a seek to a job that only a look has passed is no seek back.
       cursor.beforeLookAhead = before;
     }
     nextMicros = now; // The whole segment is deferred, so the next look follows at once.

@@ -16,13 +16,15 @@ import java.util.HashMap;
 import java.util.List;
 
 /**
- * Converts a cursor's open messages to and from their rows, which survive a crash, and the
- * <em>saved state</em> of an unloaded queue, which also has what only memory knew. The order of the
+ * Writes a cursor's open messages to their rows, and rebuilds the cursor when it returns to memory.
+ * After a crash there are only the rows. An idle queue that is unloaded in good order also gets a
+ * <em>saved state</em>, with what only memory knew, such as who holds each lease. The order of the
  * values in {@link #save} is a stored format, which {@link #restore} follows.
  *
  * <p>A tenant's load calls {@code load} for the cursor's row, then either {@code restore}, if a
- * state was saved, or {@code load} for each open row, and last {@code loaded}. A detached cursor
- * gets {@link #loadDetached}, and later perhaps {@link #attach}.
+ * state was saved, or {@code load} for each open row, and last {@code loaded}. An idle partition
+ * may also leave memory alone. It is read back detached, by {@link #loadDetached}, and gets {@link
+ * #attach} only if it is to stay, as for a pop and not for a listing.
  */
 record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
   @Override
@@ -80,16 +82,17 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     }
   }
 
-  /** An unleased row that still has a lease id was written when that lease expired. */
+  /** Whether a pop may take it: it is unleased, and due or still has an expired lease's id. */
   private static boolean isVisible(OpenRow row, long nowMicros) {
     boolean hasLease = row.leaseHigh() != 0 || row.leaseLow() != 0;
     return !row.leased() && (row.dueAtMicros() <= nowMicros || hasLease);
   }
 
   /**
-   * Loads rows uncharged; {@link #attach} charges them, and deletes those that a seek ended. None
-   * is leased, or the cursor would have stayed in memory. {@code waitingFromMicros} is the first
-   * due time that lay ahead when it left, so that the same messages wait as in the queue's sums.
+   * Loads a detached cursor's open rows; none is leased, or the cursor would have stayed in memory.
+   * A seek or a purge has closed the {@code ended} ones meanwhile, and {@link #attach} deletes
+   * them. Messages due before {@code waitingFromMicros} count as visible. That time is from when
+   * the cursor left, not the present, so that its counts match what the queue's totals hold for it.
    */
   @Override
   public void loadDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {
@@ -136,7 +139,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     } else if (isVisible(row, nowMicros)) {
       message.become(State.VISIBLE);
     } else if (row.deferred()) {
-      // It is not deferred again at once: a transaction needs all its messages in memory together.
+      // It stays a while: a transaction that acknowledges several must find them all in memory.
       cursor.defersFromMicros = nowMicros + DeferredMessages.WAIT_MICROS_MIN;
     }
     cursor.keep(message);
@@ -144,7 +147,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
   }
 
   @Override
-  public boolean hasStateToSave() {
+  public boolean hasStateToSave() { // If false, the cursor's row is enough to rebuild it.
     return StoredCursor.super.hasStateToSave()
         || cursor.openCount() > 0
         || cursor.headDueMicros != 0

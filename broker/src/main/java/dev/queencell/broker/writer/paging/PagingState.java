@@ -15,23 +15,29 @@ import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 
 /**
- * Serializes a {@link PagedQueue} to its row, and restores it. The row has two sequences, values
- * and times, which {@code restore} must read in the order that {@code toRow} writes. Groups are
- * stored by name, and times apart, since a tenant's move to another broker changes ids and shifts
- * times. The state can't be rebuilt, so every released format must stay readable.
+ * Serializes a {@link PagedQueue} to its row, and restores it when the tenant is loaded. The row
+ * has two sequences, values and times, which {@code restore} must read in the order that {@code
+ * toRow} writes. Times are apart and groups go by name, since a tenant's move to another broker
+ * shifts times and changes ids. The order of {@code Expiry} is part of the format, and groups keep
+ * their stored order.
  *
- * <p>The values of release 0.5 end with the seedings, those of 0.6 with {@code resumedEpoch}, and
- * those of 0.7 and 0.8 with {@code includesUnready}. A new one can follow the end mark, which must
- * then be read. The order of {@code Expiry} is part of the format; groups keep their stored order.
+ * <p>The state can't be rebuilt, so every release's rows must stay readable. A value can be
+ * appended under the same {@code FORMAT}, if it is read only when {@code hasMore()}; a new time
+ * needs a new format. After the unfinished seedings, the values go on like this:
+ *
+ * <ul>
+ *   <li>Format 6: release 0.5 has nothing more, and 0.6 has {@code withWork} and {@code
+ *       resumedEpoch}. Release 0.7 adds an obsolete number and {@code includesUnready}.
+ *   <li>Format 7: release 0.8 has the two values of {@code restoreReaders} in place of that number.
+ *       Later releases add a last flag, the end mark, which is true and so far never read.
+ * </ul>
  */
 final class PagingState {
   private static final int FORMAT = 7;
 
-  /** The format of releases 0.5 to 0.7, each of which appended fields. */
-  private static final int FORMAT_WITH_OPTIONAL_END = 6;
+  private static final int FORMAT_WITH_OPTIONAL_END = 6; // Lacks the time of LONG_DISUSE.
 
-  /** Stands for the end of time, which a move must not shift. */
-  private static final long NEVER = -1;
+  private static final long NEVER = -1; // Stands for the end of time, which a move must not shift.
 
   private PagingState() {}
 
@@ -55,8 +61,7 @@ final class PagingState {
     out.number(paged.withWork).number(paged.resumedEpoch).number(paged.cursorsMax);
     out.flag(paged.isCounting() && paged.recount.scope == Recount.Scope.READERS);
     out.flag(paged.groups.values().stream().anyMatch(own -> own.ready.includesUnready()));
-    // The end mark: its presence tells this state from one of release 0.8, which ends before it.
-    out.flag(true);
+    out.flag(true); // The end mark, which tells this row from one of release 0.8.
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     times.add(paged.outdatedAfter.micros()).add(paged.undeferredAfter.micros());
     paged.groups.values().forEach(own -> times.add(own.delayedAfter.micros()));
@@ -130,26 +135,26 @@ final class PagingState {
       restoreDeferred(paged, in);
     }
     in.each(() -> queue.groups.get(in.text()).restoreSeeding(in)); // Unfinished seedings.
-    // The state of a release 0.5 ends here.
-    if (in.hasMore()) {
+    if (in.hasMore()) { // A row of release 0.5 has ended, and leaves both at 0.
       paged.withWork = in.integer();
       paged.resumedEpoch = in.number();
     }
     boolean recountsReaders = format == FORMAT ? restoreReaders(paged, in) : skipReaders(paged, in);
-    // Release 0.6 and earlier ones marked no row as ready.
+    // Whether some group's laps must also read rows without paged_ready, which 0.6 never set.
     boolean includesUnready = !in.hasMore() || in.flag();
     boolean hasEndMark = in.hasMore();
     if (!hasEndMark && UpgradeGrace.isRunning(queue)) {
-      // The state is from release 0.8 or earlier, whose grace period waited for more groups. So
-      // COMPLETION starts again at the oldest message, which the position of AGE bounds.
+      // Release 0.8 kept too many completed messages in the grace period, and its COMPLETION walk
+      // has passed them. So it starts over at the position of AGE, before which no message lies.
       paged.rewind(Expiry.COMPLETION, paged.expiresAfter.get(Expiry.AGE).micros());
     }
     restoreDelays(paged, times);
     paged.groups.keySet().forEach(group -> keepReading(paged, group));
     for (var own : paged.groups.values()) {
-      // A seek or a shorter delay makes messages due in partitions whose rows say "not ready".
+      // A seek or a shorter delay makes messages due in rows without paged_ready. The stored flag
+      // doesn't say for which group, so all read those rows; that costs reads, and hides nothing.
       if (!own.placements.isEmpty() || includesUnready) {
-        own.addWrittenSince(own.ready.after().micros()); // Laps then read those rows too.
+        own.addWrittenSince(own.ready.after().micros()); // Only sets includesUnready.
       }
     }
     if (recountsReaders || wasCounting) { // A recount's progress is not stored, so it starts over.
@@ -166,11 +171,11 @@ final class PagingState {
   }
 
   /**
-   * Reads the earlier format in place of {@code restoreReaders}. Release 0.7 summed a group that
-   * pops by name as a reader of all younger partitions, so such sums need a recount.
+   * Reads format 6 in place of {@code restoreReaders}. True if a group pops only by name: release
+   * 0.7 counted it as a reader of all partitions younger than itself, so its sums need a recount.
    */
   private static boolean skipReaders(PagedQueue paged, StateInput in) {
-    paged.cursorsMax = paged.queue.groups.size();
+    paged.cursorsMax = paged.queue.groups.size(); // No partition can have had more cursors.
     if (!in.hasMore()) {
       return false;
     }
@@ -179,9 +184,10 @@ final class PagingState {
   }
 
   /**
-   * A crash during a seeding leaves a group unplaced: it is no subscriber until its next pop. But
-   * the sums count it as a reader of all partitions, so a placement from time 0 gives it cursors.
-   * It adds only those that no row or earlier placement gives, which were at the start anyway.
+   * Keeps a group reading the paged-out partitions if a crash has interrupted its seeding. Such a
+   * group is loaded as <em>unplaced</em>, which is no subscriber until it is seeded again. If the
+   * sums already count it as a reader of all partitions, those that are built meanwhile must agree.
+   * So a placement gives it a cursor at the start wherever it has none, which skips no message.
    */
   private static void keepReading(PagedQueue paged, Group group) {
     if (group.isUnplaced() && paged.sums.readBy(group).partitions() == paged.count()) {
@@ -189,7 +195,7 @@ final class PagingState {
       if (!placements.isEmpty()
           && !placements.getLast().isSeek()
           && placements.getLast().sinceMicros() == 0) {
-        placements.removeLast(); // An earlier load may have added it; they must not pile up.
+        placements.removeLast(); // The new one covers it, so repeated loads pile none up.
       }
       placements.add(new Placement(Placement.Kind.SUBSCRIPTION, ++paged.epoch, 0));
     }

@@ -15,8 +15,9 @@ import dev.queencell.broker.writer.queue.QueueMinutes;
 import java.util.ArrayList;
 
 /**
- * Completes a pop: leases the messages that its {@link PopClaims} have collected, builds the
- * result, and updates the metrics.
+ * Begins and ends each try to serve a pop. {@code PopMatch} or {@code DiscoveryPops} gets empty
+ * {@link PopClaims} from {@code claims}, collects the cursors' offers in them, and calls {@code
+ * serve}. That leases the offered messages and queues the response, or lets the pop wait on.
  */
 public record PopServer(
     OpenCommit commit,
@@ -27,13 +28,13 @@ public record PopServer(
     QueueMinutes history, // Each queue's counts by minute, for charts.
     EngineCounters counters,
     Overload overload, // Throttles producers when pops fall behind.
-    PopHooks hooks) {
-  /** Begins the claims of a pop that the writer has {@linkplain PopCommand#take taken}. */
+    PopHooks hooks) { // Lets the package targets limit and follow the deliverer's pops.
+  /** Begins a try. {@link PopCommand#take} has reserved the pop, so no other thread ends it. */
   PopClaims claims(PopCommand pop, long nanoTime) {
     var chosen = pop.request.lease().id(); // Null unless the request names its lease.
     var leaseId = pop.request.autoAck() ? null : chosen == null ? commit.mint() : chosen;
     int batchMax = hooks.batchMax(pop.request, pop.group);
-    var pressure = responses.pressure(pop.tenant); // How much of that heap others hold.
+    var pressure = responses.pressure(pop.tenant); // OVERDRAWN: other tenants hold far too much.
     int batch = pressure == Pressure.OVERDRAWN ? 1 : pop.request.batch().messages();
     long allowance = Math.min(PopClaims.RESPONSE_BYTES_MAX, responses.popAllowance(pop.tenant));
     var basket = new Basket(pop, leaseId, Math.min(batch, batchMax), allowance, commit, nanoTime);
@@ -43,8 +44,8 @@ public record PopServer(
   /** Serves the pop with its offers. False when there are none, or the pop waits for its reads. */
   boolean serve(PopClaims claims) {
     var pop = claims.pop;
-    if (!claims.settle(commit.nowMicros())) {
-      if (!pop.untake()) { // It has ended meanwhile.
+    if (!claims.settle(commit.nowMicros())) { // It has given any offers back.
+      if (!pop.untake()) { // Ends the reservation; false if the pop has ended meanwhile.
         parked.leave(pop);
       } else if (claims.awaitsCapacity()) {
         parked.waitForCapacity(pop);
@@ -59,13 +60,13 @@ public record PopServer(
     for (var offer : claims.basket.offers) {
       taken.add(take(claims, offer));
     }
-    int width = claims.isShadow() ? 0 : claims.width;
+    int width = claims.isShadow() ? 0 : claims.width; // Autopilot's choice, or 0.
     var result =
         new PopResult(claims.basket.leaseId, taken, pop.policy, width, claims.basket.bytes());
     if (result.sharedBytes() > 0) { // A small response is not charged.
       var share = responses.open(pop.tenant);
       share.resize(result.sharedBytes());
-      pop.share = share; // The pop closes it.
+      pop.share = share; // The pop releases this heap when it responds.
     }
     pop.serve(result, claims.basket.messages());
     if (claims.width > 0) {

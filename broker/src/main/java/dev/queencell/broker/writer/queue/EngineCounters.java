@@ -23,9 +23,7 @@ public final class EngineCounters {
   public final LongAdder redeliveries = new LongAdder();
   public final LongAdder coldReads = new LongAdder();
   public final LongAdder memoryRefusals = new LongAdder();
-
-  /** Commands that were refused because there was no memory to load their tenant. */
-  public final LongAdder loadRefusals = new LongAdder();
+  public final LongAdder loadRefusals = new LongAdder(); // No memory to load the tenant.
 
   /** Cursors committed outside their partition, or moved back without a seek: always a bug. */
   public final LongAdder cursorFaults = new LongAdder();

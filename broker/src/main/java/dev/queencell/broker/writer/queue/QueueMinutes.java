@@ -217,7 +217,6 @@ public final class QueueMinutes {
     return new Named(queue.key.tenant(), queue.key.name(), queue.namespace, queue.task);
   }
 
-  /** A copy of a queue's counts, with the present values of its two gauges. */
   private static QueueCounts unwritten(Queue queue) {
     var counts = queue.minuteCounts.copy();
     counts.set(QueueCount.PARTITION_COUNT, queue.partitionCount());
@@ -225,7 +224,6 @@ public final class QueueMinutes {
     return counts;
   }
 
-  /** Writes the counts of a queue that leaves memory, with the open commit. */
   void unload(Queue queue) {
     if (touched.remove(queue)) {
       var whole = closePart(queue);

@@ -96,7 +96,6 @@ final class SpanOffer implements Basket.Offer {
     offer(found, (int) (offset - start), offset - 1);
   }
 
-  /** Suspends the cursor while the head is delayed or in its window; true if it has done so. */
   private boolean suspendsUntilDue(Segment head, int index) {
     long delay = Math.max(visible.untilVisibleMicros(head), visible.untilDueMicros(head, index));
     if (delay > 0) {
@@ -178,7 +177,6 @@ final class SpanOffer implements Basket.Offer {
         || visible.ttlMicros() > 0;
   }
 
-  /** Whether the pop waits for the read of the oldest pending message, or for its window to end. */
   private boolean waitsForHead(long start) {
     var head = cursor.segmentAt(start);
     if (head == null && cursor.fetched().isEmpty()) {

@@ -55,29 +55,29 @@ import java.util.stream.Stream;
 
 /**
  * The command for a transaction: pushes, acknowledgements and {@link TransactionParticipant}s that
- * are applied atomically. {@code process} first checks the quota, the caps, the participants, the
- * pushes and the acknowledgements, and changes nothing. Only then does it apply them all.
+ * are applied atomically, as when a worker completes a message and pushes its result. {@code
+ * TransactionCalls} builds it on the request's thread, and the writer thread runs {@code process}.
+ * Changes in memory can't be rolled back, so that applies nothing until all checks have passed.
  *
  * <p>Each check returns a {@code Step}. After {@code READING}, {@code process} runs again when the
  * read ends; after {@code REFUSED}, the command has its outcome. Some limits throw instead.
  */
 public final class TransactionCommand extends WriterCommand<Outcome> {
-  /** Of an id in a refusal's text; the index of the operation says the rest. */
+  /** A refusal's text quotes at most so many characters of an id. */
   private static final int ID_CHARS_MAX = 100;
 
-  /** Dead letters that are allowed even when the tenant's response memory is used up. */
+  /** The bytes of dead letters that are allowed even when the tenant's heap share is used up. */
   private static final long LETTER_BYTES_MIN = 1024 * 1024;
 
-  /** The acknowledgements by partition and group, and their operations' indices; set by callers. */
+  /** The acknowledgements by partition and group, with their indices; the creator fills it. */
   public final Map<AckBatch, List<Integer>> batches = new LinkedHashMap<>();
 
-  /** Tells if a retry has superseded this request; null for the broker's own transactions. */
+  /** Tells if the proxy has sent this request again, so this attempt must not commit; or null. */
   private final Attempts repeats;
 
   private final List<Operation> operations;
 
-  /** For each operation: its message; null for an acknowledgement. */
-  private final PushItem[] items;
+  private final PushItem[] items; // For each operation: its message, or null if it is no push.
 
   /** For each operation: its deduplication key; null without one, or if it has a leader. */
   private final TransactionKey[] keys;
@@ -90,11 +90,10 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private final List<Destination> destinations = new ArrayList<>(0); // For the check of the caps.
   private final List<EntryKey> entryKeys;
 
-  /** Charges the dead letters to the tenant's response memory until the commit; or null. */
+  /** Charges the dead letters' copies to the tenant's heap share for responses; or null. */
   private Share letters;
 
-  /** The dead letters may be as large together as the response to one pop. */
-  private long letterBytesMax;
+  private long letterBytesMax; // Together they may be as large as the response to one pop.
 
   /** A deduplication key with the names of its queue and partition, which may not exist yet. */
   private record OwnKey(String queue, String partition, TransactionKey key) {}
@@ -231,10 +230,10 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   /**
-   * For a retried request: the outcome of an earlier attempt, rebuilt from its stored messages;
-   * null when none has committed, and then none will. {@code findStored} blocks, and gives their
-   * ids by <em>tag</em>, a number that is the same in every attempt. Throws {@link HttpProblem}
-   * ("in doubt") without pushes, or when a part of the outcome can't be rebuilt.
+   * Tells the proxy's retry of a request what an earlier attempt has done; null if none has
+   * committed. {@code findStored} blocks, keeps earlier attempts from committing later, and gives
+   * the ids of their stored messages by <em>tag</em>, a number that is the same in every attempt.
+   * Throws {@link HttpProblem} ("in doubt") without pushes, or if a result can't be rebuilt.
    */
   public Outcome earlierOutcome(Function<List<PushItem>, Map<Long, UUID>> findStored) {
     var pushes = pushes().toList();
@@ -331,7 +330,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     }
     for (int i = 0; i < batch.items.size() && step == Step.READY; i++) {
       var verdict = batch.acks().verdict(i);
-      if (verdict != AckVerdict.DONE) { // Also if completed before, or a retry would push twice.
+      if (verdict != AckVerdict.DONE) { // Even an earlier ack refuses, so no retry pushes twice.
         int index = batches.get(batch).get(i);
         return refuseAck(acks, index, why(verdict, batch.items.get(i)), verdict);
       }
@@ -358,8 +357,9 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   /**
-   * Refuses the transaction for one acknowledgement. A code that says "committed before" is sent
-   * only if no other acknowledgement is new, since otherwise this is not a mere retry.
+   * Refuses the transaction for one acknowledgement. If its message was completed before, the error
+   * code tells the client that an earlier try has committed, or may have. That code is left out if
+   * another acknowledgement here would succeed, since then this transaction has not run before.
    */
   private Step refuseAck(Acknowledgements acks, int index, String error, AckVerdict verdict) {
     boolean mayRepeat = verdict == AckVerdict.REPEATED || verdict == AckVerdict.DONE_BEFORE;
@@ -408,7 +408,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     return "ack of \"%s\" can't be done: %s".formatted(begin, why);
   }
 
-  /** The refusal of the acknowledgement at an operation's index, which is that of the whole. */
+  /** The outcome of a transaction that is refused for the acknowledgement at an index. */
   public static Outcome rejected(int index, String error, String code) {
     return new Outcome(
         Reason.ACK_REJECTED, "QTXN " + error + "; transaction rolled back", index, List.of(), code);
