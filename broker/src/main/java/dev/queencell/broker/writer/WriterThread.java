@@ -16,9 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the writer's loop on its own thread while this broker owns the database, until an orderly
- * stop or the first failure. It then refuses the unfinished commands or passes them on: only a
- * commit of unknown outcome and the {@link RepeatedCommands} to retry are kept. Thread-safe.
+ * Runs the writer's loop on its own thread for one term, and sees to it that no request is
+ * forgotten when the term ends. {@code TermRunner} starts it and calls {@link #end}. Thread-safe.
+ *
+ * <p>An unfinished command is refused, so that {@code WriterCalls} submits it in the next term; a
+ * pop waits for that term by itself. But the commands of a commit in doubt wait until its outcome
+ * is known, and if PostgreSQL rejected a row, {@link RepeatedCommands} retries them singly.
  */
 final class WriterThread {
   private static final Logger LOG = LoggerFactory.getLogger(WriterThread.class);
@@ -29,7 +32,7 @@ final class WriterThread {
   final Thread thread = Thread.ofPlatform().name("writer").unstarted(this::run);
   private final Set<PopCommand> leftPops = Collections.synchronizedSet(new LinkedHashSet<>());
 
-  /** PostgreSQL has rejected the last commit's rows, so the waiting commands are kept. */
+  /** PostgreSQL has rejected a row, so {@link #end} keeps waiting commands for the retry too. */
   private volatile boolean rowsWereRefused;
 
   private volatile Doubt doubt; // null unless the last commit is in doubt
@@ -65,11 +68,7 @@ final class WriterThread {
     }
   }
 
-  /**
-   * Ends the term after a failure of the writer. If PostgreSQL rejected the rows, the commands are
-   * kept for a retry. If the session was lost, those of the commit are in doubt. All others had no
-   * effect, and are refused as such; {@code WriterCalls} then submits them in the next term.
-   */
+  /** Ends the term after a failure of the writer, and sorts its commands as described above. */
   void failed(Exception cause) {
     if (!term.isOver()) {
       LOG.warn("the writer of epoch {} failed, reloading: {}", term.epoch, text(cause));
@@ -119,7 +118,7 @@ final class WriterThread {
     }
   }
 
-  /** Collects a pop, which may also be parked, for {@link #end} to pass on once; else false. */
+  /** Keeps a pop for {@link #end}, in a set since it may also be parked; false for others. */
   private boolean keepIfPop(Command command) {
     if (command instanceof PopCommand pop) {
       leftPops.add(pop);
@@ -128,7 +127,7 @@ final class WriterThread {
     return false;
   }
 
-  /** A refused row is a tenant's data, which PostgreSQL's text would quote. */
+  /** The failure's text for the log, without PostgreSQL's, which would quote a tenant's row. */
   private static String text(Exception cause) {
     return cause instanceof SQLException e && Database.rowsRefused(e)
         ? "PostgreSQL refused a row, SQLSTATE " + e.getSQLState()

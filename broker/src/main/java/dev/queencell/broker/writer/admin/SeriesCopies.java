@@ -16,17 +16,23 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
- * A bounded cache of the last metric values (<em>copies</em>) of unloaded tenants, so that they
- * stay on the metrics page and their alerts keep firing. The caller sorts copies into categories
- * (<em>lanes</em>), such as by plan, and gives each a size in <em>places</em>. The last {@link
- * #LANE_TENANTS_MAX} tenants of each lane keep at least one copy; further ones share a {@link
- * Budget}, of which a tenant may hold as much as stays free. Thread-safe.
+ * Keeps the last metric values (<em>copies</em>) of unloaded tenants, such as a group's backlog.
+ * Without them, unloading a tenant would take its series off the metrics page, and so end its
+ * alerts. {@code BacklogRanking} adds and reads them. Thread-safe.
+ *
+ * <p>Two limits bound the heap. Each copy has a size in <em>places</em>: a tenant's first copy is
+ * always kept, and its others only if they fit in a {@link Budget} that all tenants share. And
+ * tenants are counted by <em>lane</em>, a category such as their plan: a full lane drops its oldest
+ * tenant, so the many tenants of one plan can't push out those of another.
  */
 final class SeriesCopies<T> {
   /** The shared budget. A place is some hundred bytes; a tenant's first one is free. */
   private static final int PLACES = 5_000;
 
-  /** Four times the 500 groups that the page shows, which prefers the latest to lose a consumer. */
+  /**
+   * Four times the 500 groups that the page shows. The page prefers the groups that have lost their
+   * consumer most recently, so the oldest tenants are the ones to drop.
+   */
   static final int LANE_TENANTS_MAX = 2_000;
 
   private final Budget<UUID> places = new Budget<>(PLACES);
@@ -46,12 +52,11 @@ final class SeriesCopies<T> {
     this.placesOf = placesOf;
   }
 
-  /** How many places a tenant may still take; one at least. */
   synchronized int available(UUID tenant) {
-    return 1 + (int) Math.max(0, places.available(tenant));
+    return 1 + (int) Math.max(0, places.available(tenant)); // The free place, and its share.
   }
 
-  /** Adds to a tenant's copies, and keeps as many of the first as there are places for. */
+  /** Merges more copies with a tenant's own, and keeps those that fit, trying them in order. */
   synchronized void add(UUID tenant, Stream<T> more, Comparator<T> order, long untilMicros) {
     var all = Stream.concat(of(tenant).stream(), more).sorted(order).toList();
     remove(tenant); // Frees its places, and makes it the newest when it is put back.

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public record TargetCalls(WriterCalls calls) {
 
-  /** A refusal is a value on the writer's thread, where a 400 or 409 would end the term. */
+  /** Carries a 400 or 409 to the caller; thrown on the writer's thread, it would end the term. */
   private record Attempt(Changed changed, HttpProblem refusal) {}
 
   /** Sets a queue's target, creating the queue if the plan allows; a 400 or 409 changes nothing. */
@@ -50,7 +50,6 @@ public record TargetCalls(WriterCalls calls) {
         tenant, writer -> writer.targetAdmin.view(writer.directory.find(tenant, queue)));
   }
 
-  /** A tenant's targets, by the names of their queues. */
   public List<View> targets(UUID tenant) {
     var views = calls.onQueues(tenant, (writer, one) -> writer.targetAdmin.view(one).orElse(null));
     return views.sorted(Comparator.comparing(View::queue)).toList();

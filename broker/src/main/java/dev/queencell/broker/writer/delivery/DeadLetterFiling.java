@@ -21,8 +21,8 @@ import java.util.List;
 
 /**
  * Stores the messages that a consumer group gives up on as dead letters, in the current commit. A
- * caller checks {@link #isOverQuota}, gets the message with {@link #reads}, calls {@link #file},
- * and then completes the message in its cursor.
+ * caller checks {@link #isOverQuota}, gets the message to copy with {@link #reads}, calls {@link
+ * #file}, and then completes the message in its cursor.
  *
  * <p>A message that the SQS consumers' group gives up on goes to the dead-letter queue (the
  * <em>target</em>) of its queue's redrive policy instead, if that queue takes it. A named group
@@ -40,7 +40,7 @@ public record DeadLetterFiling(
   private static final String LAST_LEASE_EXPIRED =
       "Retries exhausted: the lease of the last delivery expired without an acknowledgement";
 
-  /** Holds one future dead letter's segment, from the cache or PostgreSQL; see {@code reads}. */
+  /** The message that {@code reads} has found. A caller keeps this object between its tries. */
   public static final class Lookup {
     Segment segment;
     private long readOffset = -1; // The offset last read, so that a deleted one is not read again.
@@ -71,15 +71,18 @@ public record DeadLetterFiling(
   }
 
   /**
-   * The cached segment of a message that is to be filed; null when it must be read. Also null once
-   * the commit has its fill of copies, so that further ones go through the throttled reader.
+   * The cached segment of a message to be filed; null when it must be read. Also null once the
+   * commit has copied too many bytes: the reader then waits for commits, which bounds their size.
    */
   public Segment cached(GroupCursor cursor, long offset) {
     boolean hasRoom = commit.copiedBytes() < OpenCommit.COPIED_BYTES_MAX;
     return hasRoom ? cursor.partition.cachedAt(offset) : null;
   }
 
-  /** Fills a lookup from the cache, or starts a read and returns true; {@code then} asks again. */
+  /**
+   * Puts a message into the lookup. Returns true if that has started a database read; {@code then}
+   * runs after it, and must call this again.
+   */
   public boolean reads(Lookup lookup, GroupCursor cursor, long offset, Runnable then) {
     var cached = cached(cursor, offset);
     if (cached != null) {
@@ -129,7 +132,7 @@ public record DeadLetterFiling(
     directory.file(partition, letter);
   }
 
-  /** Files a message that its expired leases have given up; see {@link LeaseExpiry}. */
+  /** Files a message whose lease has expired too often; {@link LeaseExpiry} explains the counts. */
   public void fileExpired(
       GroupCursor cursor, Segment segment, long offset, int retries, int unanswered) {
     if (cursor.options().countsDeliveries()) { // Each expiry was a failure; + 1 is the last one.
@@ -174,9 +177,8 @@ public record DeadLetterFiling(
   }
 
   /**
-   * Call this before {@link #file}, which can't redrive to a partition that may exist only in the
-   * database. True when that partition is being loaded, after which {@code then} runs. Creates a
-   * missing one, to spare a second lookup. The redrive may be null.
+   * Loads or creates the partition that a redrive appends to, since {@link #file} can't wait for a
+   * read. True if the caller must wait, and {@code then} runs afterwards; false for a null redrive.
    */
   public boolean looksUpTarget(GroupCursor cursor, Redrive redrive, Runnable then) {
     var queue = redrive != null && needsLookup(cursor, redrive) ? target(cursor, redrive) : null;

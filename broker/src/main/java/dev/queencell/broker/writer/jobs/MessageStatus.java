@@ -8,8 +8,9 @@ import dev.queencell.broker.writer.queue.CursorStatus;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * What a {@link MessageCursor} shows: the delivery state of single messages, and a {@code Head}.
- * Here that is the message, open or new, whose age is the group's lag. Changes nothing.
+ * Answers read-only questions about a {@link MessageCursor}, for a group's status, message lookups
+ * and seeks. Most of it picks the message whose age users see as the group's lag. That is the
+ * {@code Head} here, and unlike the head elsewhere in this package it may be an open message.
  */
 record MessageStatus(MessageCursor cursor) implements CursorStatus {
   @Override
@@ -18,8 +19,8 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
   }
 
   /**
-   * The open message by which lag is judged; null for the first new message. Without order that is
-   * the oldest one that is due, and while none is due the one that comes next.
+   * The open message that gives the lag, or null if the first new one does. An {@code ordered}
+   * queue takes the lowest offset; a {@code shared} one the oldest due message, or the next due.
    */
   private OpenMessage first() {
     if (cursor.keepsOrder()) {
@@ -58,10 +59,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     return one == null || (other != null && other.offset < one.offset) ? other : one;
   }
 
-  /**
-   * Since when a message has waited for a consumer: in order, since its creation. Otherwise since
-   * it fell due, for which its first delivery stands in once it has had one.
-   */
+  /** When a message's lag began: at its creation, but a shared queue leaves its delay out. */
   private long since(OpenMessage message) {
     return cursor.keepsOrder()
         ? message.createdAtMicros
@@ -69,10 +67,10 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
   }
 
   /**
-   * The oldest open message, which a group's status shows beside the head, with an age that counts
-   * from its creation once it was delivered. It is null if it is that head, unless it awaits a
-   * retry without order, as the head then shows the retry's due time. The deferred message that
-   * falls due first stands for all deferred ones.
+   * The open message with the lowest offset, such as a retry that later messages have overtaken.
+   * Null if the status shows it as the head already, unless it awaits a retry in a shared queue:
+   * the head then has the retry's due time, and hides its age. Of the deferred messages, only the
+   * first to fall due is considered.
    */
   @Override
   public Oldest oldestBeside(Head head) {
@@ -90,7 +88,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     return message.state() == State.WAITING && message.wasDelivered();
   }
 
-  /** The delivery of an open message, or for null of the first new one. */
+  /** Describes an open message for the status; null stands for the first new message. */
   private Head head(OpenMessage message) {
     if (message == null) {
       return Head.undelivered(cursor.nextWanted(), cursor.isLimited());
@@ -109,7 +107,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
         message.deliveries,
         message.failures,
         /* retryInNanos= */ awaitsRetry(message) ? leftNanos : 0,
-        // The end of a postponement, which takes back its count in deliveries.
+        // When a postponement ends. Only a postponed message was delivered and yet counts 0.
         message.deliveries == 0 && message.wasDelivered() ? message.dueMicros : 0,
         cursor.isLimited()); // The rate, the concurrency or the open limit holds messages back.
   }
@@ -127,7 +125,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
 
   @Override
   public boolean mayGiveUp(long offset) {
-    // A user may make it a dead letter. Passing a later new one would complete those before it.
+    // Of the new messages only the first, since passing a later one would complete those before it.
     return offset == cursor.nextWanted() || cursor.isOpen(offset);
   }
 

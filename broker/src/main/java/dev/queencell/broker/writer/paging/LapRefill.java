@@ -8,19 +8,18 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Tops up the window of a consumer group's {@link Lap}: the partitions that are next in its round
- * robin. Turns go by partition id, in memory or not, unless memory is too full for a page or a
- * cursor. A lap is <em>on</em> from a paged-out due backlog until a lap ends without one.
+ * Keeps pops supplied while a group's backlog is partly paged out, which is when its {@link Lap} is
+ * <em>on</em>. Pops take only from the group's ready list ({@code lap.size()} is its length), so
+ * the partitions that are next by id, the lap's <em>window</em>, must be loaded and put there.
  *
- * <p>A refill admits partitions from memory up to the first id at which a paged-out one may have a
- * backlog. It then requests pages from the pager, which hands them to {@link #admit}. Pops wait for
- * those pages for a while ({@link #waitEndMicros}). {@code lap.size()} is the length of the group's
- * ready list, from which pops take; it has cursors that were lined up early (out of turn), and the
- * window, less those at the limit of open messages.
+ * <p>A refill adds partitions from memory, up to the first id at which a paged-out one may have a
+ * backlog. It then asks for pages, which {@code Walks} reads and hands to {@link #admit}. Pops wait
+ * for those for a while, or the partitions in memory would always be served first. If memory has no
+ * room for a page, these are <em>lined up early</em>: they join the ready list out of turn.
  */
 record LapRefill(Lap lap, Cursors cursors, Group group) {
 
-  /** All pops wait this long for the pages of a refill, which keeps the order of delivery. */
+  /** Pops wait this long for the pages of a refill, so that no partition loses its turn. */
   private static final long REFILL_WAIT_MICROS = 1_000_000;
 
   /** Refills a window that runs low, before a pop takes up to {@code width} partitions. */
@@ -36,8 +35,8 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     int needed = Math.max(width, step);
     int neededFromPages = Math.min(needed, Lap.PAGED_WIDTH_MAX);
     int before = lap.windowSize();
-    // The fill is true if it stops at a paged-out partition. Pages are then read if the window was
-    // short of what this pop can use, which is at most PAGED_WIDTH_MAX paged-out partitions.
+    // fillFromMemory returns true if it has stopped at a paged-out partition. A page is worth its
+    // read only if the window was smaller than the number of those that one pop may take.
     if (before < needed && lap.fillFromMemory(needed + step) && before < neededFromPages) {
       if (admitsPage()) {
         requestPages(neededFromPages + step);
@@ -46,13 +45,12 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
       }
     }
     if (group.cursorsAtOpenLimit() > 0 && lap.size() == 0) {
-      // The window waits at the limit of open messages, and only completions free capacity. So
-      // cursors go first that have an open message which is due, and not leased.
+      // The group may open no more messages until it completes some. So the cursors go first that
+      // can redeliver one which is open already.
       lap.lineUpEarly(one -> one.openCount() > one.waitingCount() + one.processing());
     }
   }
 
-  /** Has the pager read pages until the window has a size. */
   private void requestPages(int size) {
     var own = PagedQueue.of(group.queue).of(group);
     own.askedMicros = own.wantedSize == 0 ? group.nowMicros() : own.askedMicros;
@@ -81,9 +79,9 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     return paged.pagesInFor(group); // Pages are requested, and may be under way.
   }
 
-  /** Goes on with a refill; true if it needs the page after the lap's position. */
+  /** Fills the window from memory; true if a page must be read to bring it near {@code size}. */
   boolean needsPage(int size) {
-    // Most of a page that tops the window up would be read in vain.
+    // A nearly full window counts as full, since most of another page would be read in vain.
     int enough = size - IdlePartitions.of(group.queue).sizes().windowStep() / 2;
     return lap.isOn()
         && delivers()
@@ -121,8 +119,8 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     var own = paged.of(group);
     long endMicros = own.askedMicros + REFILL_WAIT_MICROS;
     boolean isShort = lap.size() < Math.min(width, PagingSizes.USUAL.windowStep());
-    // After that time, only a pop with too few partitions waits, while the search finds some.
-    // It gets a past time, and is tried again when the next page touches its group.
+    // Past endMicros, a pop waits on only if it has too few partitions and the last page had some.
+    // Any result but 0 makes it wait, even a past time; the next page then wakes it.
     return group.nowMicros() < endMicros || (isShort && !own.foundNothing) ? endMicros : 0;
   }
 

@@ -16,11 +16,11 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Scans a queue's paged-out partitions: to list them, deliver from them, recount their totals and
- * delete old messages. The pager calls {@link #list}, {@link #laps}, {@link #recount} and {@link
- * #expire} in turn. Each starts the read of one page if that is due, and returns whether it did.
- * The callback gets built partitions, pages in those that it needs, and advances the walk's
- * position. It does not run for a discarded read, which a later visit repeats.
+ * Finds the work that waits in a queue's paged-out partitions, which the rest of the writer can't
+ * see. The pager tries four walks in turn: {@link #list} for a user's request, {@link #laps} for a
+ * group's backlog, {@link #recount} for the totals, and {@link #expire} for retention. Each starts
+ * the read of one page if it has work, and returns whether it did. The read's callback pages in the
+ * partitions that it needs, and advances the walk's position; a discarded read is just repeated.
  */
 public record Walks(
     OpenCommit commit,
@@ -34,7 +34,7 @@ public record Walks(
   /** No further page is read for retention while this many partitions wait for it. */
   private static final int EXPIRING_MAX = 1_536;
 
-  /** The index of loaded partitions is scanned after this many page-outs. */
+  /** {@link #scanLoaded} waits for at least this many page-outs. */
   private static final int UNSCANNED_MAX = 5_000;
 
   /** Reads a page for the first caller that waits for a list of partitions; pages nothing in. */
@@ -45,7 +45,7 @@ public record Walks(
     }
     Consumer<PagedReads.Page> finish = page -> listings.remove().then().accept(page);
     switch (listings.element().request()) {
-      case PagedReads.Search(var after, var skipped) -> // The summed ones are the skipped ones.
+      case PagedReads.Search(var after, var skipped) -> // A seek's check; it needs no sum.
           pageIn.scan(
               queue,
               after,
@@ -65,8 +65,8 @@ public record Walks(
   }
 
   /**
-   * Reads a page for the first group that needs one: for its lap, if its pops have requested a
-   * window of {@code wantedSize}, or else {@code withSamples} for a sample of its lag.
+   * Reads a page for the first group that needs one: to refill its lap's window, if its pops have
+   * asked for that ({@code wantedSize}), or else to find a sample that gives its lag an age.
    */
   boolean laps(Queue queue, boolean withSamples) {
     var paged = PagedQueue.of(queue);
@@ -162,8 +162,8 @@ public record Walks(
 
   /**
    * Pages in the next partitions for the retention rule that is due first; retention then expires
-   * them as usual. It pauses while a backfill or requeue ({@link PartitionWalk}) has partitions
-   * waiting in memory, since each page-in could add to those.
+   * them as usual. It pauses while a task that visits all partitions ({@link PartitionWalk}) has
+   * some waiting in memory, since each page-in could add to those.
    */
   boolean expire(Queue queue) {
     var paged = PagedQueue.of(queue);
@@ -227,8 +227,9 @@ public record Walks(
   }
 
   /**
-   * Counts the rows of the partitions in memory, only for the side effect: PostgreSQL marks the
-   * index entries of paged-out ones as dead, so loads skip them. May overlap the queue's read.
+   * Speeds up the tenant's next load. A page-out leaves a stale entry in the index that loads use,
+   * and PostgreSQL marks those as dead when a scan meets them. So this runs a count, and ignores
+   * the result. It may overlap the queue's one read.
    */
   void scanLoaded(Queue queue) {
     if (PagedQueue.of(queue).unscanned >= Math.max(UNSCANNED_MAX, queue.partitions.size())) {

@@ -83,7 +83,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     group.changed(this);
   }
 
-  /** Marks the cursor as {@link #gone}; for a subclass that discards it. */
   protected final void retire() {
     gone = true;
   }

@@ -5,20 +5,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Gives a consumer group's next partitions, or says "wait". A pop calls {@link #prepare}, and
- * unless that makes it wait, calls {@link #first} and {@link #take} while {@link #size} is not 0.
+ * Decides which partition a consumer group's pops take from next, so that none starves. A pop calls
+ * {@link #prepare}, and unless it must wait, {@link #first} and {@link #take} while {@link #size}
+ * is not 0. These work on the <em>ready list</em>: the ready cursors and the group's unread {@link
+ * FilledPartitions}, longest ready first.
  *
- * <p>This class has the <em>ready list</em>: the ready cursors and the group's unread {@link
- * FilledPartitions}, longest ready first. While all of a backlog is in memory, the ready list alone
- * decides. Otherwise the subclass <em>chooses</em> which cursors join it, and <em>searches</em> the
- * database for the other partitions; each with a due message then gets one turn before any gets a
- * second.
+ * <p>That list is enough while the whole backlog is in memory. Otherwise the one subclass
+ * <em>searches</em> the database for the other partitions, and <em>chooses</em> which cursors join
+ * the list when, so that each partition with a due message gets one turn before any gets a second.
  */
 public abstract class Rotation {
   protected final Group group;
   protected final ReadyCursors<GroupCursor> ready = new ReadyCursors<>();
 
-  /** A pop's reads of uncached segments. It reads in rounds, and is tried again after each. */
+  /** How far a pop is with reading uncached segments; it is tried again after each round. */
   public interface Reads {
     /** Whether the pop may wait for another round: it has rounds left, and time. */
     boolean mayGoOn();
@@ -41,8 +41,8 @@ public abstract class Rotation {
   public abstract long prepare(int width, Reads reads);
 
   /**
-   * 0, or else the pop must wait for a search, so that it takes no partition out of turn. It is
-   * tried again when more have joined the list, and should ask again at this time at the latest.
+   * Until when a pop should wait for a search, so that it takes no partition out of turn; 0 for no
+   * wait. The pop is tried again at that time, and whenever more partitions have joined the list.
    */
   public abstract long waitEndMicros(int width);
 
@@ -54,13 +54,13 @@ public abstract class Rotation {
   /** Whether a search may have to pass any number of partitions without a due message. */
   public abstract boolean maySearchLong();
 
-  /** Whether partitions outside the ready list may need a turn, so the subclass is choosing. */
+  /** Whether the ready list is incomplete: partitions outside it may need a turn too. */
   public abstract boolean hasMore();
 
   /** When a partition outside the ready list next falls due; {@code Long.MAX_VALUE} for never. */
   public abstract long dueMicros();
 
-  /** Like {@link #dueMicros}, if the group has a deferred message there; else never. */
+  /** Like {@link #dueMicros}, but never unless those partitions hold a deferred message. */
   public abstract long deferredDueMicros();
 
   /** The length of the ready list. Some of its cursors may have nothing to deliver any more. */
@@ -85,8 +85,7 @@ public abstract class Rotation {
     return ready.borrowFirst();
   }
 
-  /** Notes that a pop has got messages from a cursor. */
-  public abstract void served(GroupCursor cursor);
+  public abstract void served(GroupCursor cursor); // A pop has got messages from it.
 
   // What changes the ready list.
 
@@ -115,13 +114,12 @@ public abstract class Rotation {
   /** Starts at the oldest partitions again, after a seek or a subscription. */
   public abstract void restart();
 
-  /** Forgets all cursors, which the group has lost. */
-  public abstract void clear();
+  public abstract void clear(); // The group has lost all its cursors.
 
   /**
-   * Sorts the ready list of a FIFO queue, oldest message group first; a seeding, or a load after a
-   * crash, fills it in no order. {@code nextMicros} has, by partition id, the time of the next new
-   * message where that is not the oldest.
+   * Sorts the ready list of a FIFO queue by each partition's next message, oldest first, after a
+   * seeding or a load has filled it in no order. {@code nextMicros} has that message's time by
+   * partition id, unless it is the partition's oldest stored one.
    */
   public final void sort(Map<Long, Long> nextMicros) {
     if (group.queue.isFifo()) {
