@@ -10,12 +10,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The broker's clock for timestamps and deadlines. It advances with the monotonic clock, so it
- * never jumps. The {@link Timeline} maps it to wall time, as a list of <em>periods</em>, each with
- * the <em>offset</em> by which broker time is ahead. A step of the wall clock only adds a period.
+ * The clock for stored timestamps and deadlines. It advances with the monotonic clock, so setting
+ * the wall clock expires no lease and reorders no messages. Schedules and shown times need the wall
+ * clock, so the {@link Timeline} records how far broker time is ahead of it (the <em>offset</em>).
+ * Each step of the wall clock begins a new <em>period</em> there, with its own offset.
  *
- * <p>After a restart within one boot of the machine, it continues by the same monotonic clock.
- * Otherwise it estimates the outage from the wall clocks of broker and database. Thread-safe.
+ * <p>After a restart within one boot of the machine, the stored row lets it continue by the same
+ * monotonic clock. Otherwise it estimates the outage from the wall clocks of broker and database,
+ * and notes that in a period, so that ages can be corrected if it proves too long. Thread-safe.
  */
 public final class BrokerTime {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerTime.class);
@@ -30,14 +32,12 @@ public final class BrokerTime {
   private volatile ClockRow row; // the timeline, and one instant by both nanos and micros
 
   /**
-   * Set on data of a release that stored no clock, if the wall clock is over a year behind it. Such
-   * a release continued from the stored date, and so does the first term after it, until the clock
-   * is set, so that an upgrade does not move schedules by years.
+   * Set in the first term after an upgrade from a release that stored no clock, while the wall
+   * clock is over a year behind the data. Following that clock would move schedules by years.
    */
   private volatile boolean ignoresWallClock;
 
-  /** The last timestamp; guarded by this. */
-  private long last;
+  private long last; // The last timestamp; guarded by this.
 
   /** A commit's timestamp, with the state of the clock that is to be stored with it. */
   public record Stamp(long micros, ClockRow clock) {}
@@ -54,7 +54,7 @@ public final class BrokerTime {
       long start = estimate(clock.wallMicros() + offset, stored.databaseMicros() + offset);
       long startNanos = clock.nanoTime();
       if (last > 0) { // An empty database has had no outage.
-        timeline = timeline.with(new Period(start, offset, start - last - 1)); // with the outage
+        timeline = timeline.with(new Period(start, offset, start - last - 1));
       }
       ignoresWallClock = row.equals(ClockRow.NONE) && timeline.isYearsAheadOf(clock.wallMicros());
       row = new ClockRow(clock.bootId(), start, startNanos, timeline);
@@ -94,7 +94,7 @@ public final class BrokerTime {
   /** The timeline, with every step of the wall clock up to now. */
   public Timeline timeline() {
     if (ignoresWallClock && !row.timeline().isYearsAheadOf(clock.wallMicros())) {
-      ignoresWallClock = false; // It has been set.
+      ignoresWallClock = false; // The wall clock has been corrected.
     }
     if (!ignoresWallClock && stepMicros() != 0) {
       recordStep();

@@ -16,13 +16,14 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Indexes the live leases by id, and renews and gives them back; it also suspends cursors. One id
- * may cover many partitions. Each way of delivery expires its own leases.
+ * Finds the cursors that a lease covers. One pop may lease messages in many partitions under one
+ * id, and a renewal names only that id. Each way of delivery adds, removes and expires its own
+ * leases. All of them also use this class to <em>suspend</em> a cursor, as for a backoff.
  */
 public final class Leases {
   private static final int DEFAULT_RENEWAL_SECONDS_MIN = 60;
 
-  /** The heap of an id with its entry in the index, without its caller. */
+  /** The heap of an id with its entry in the index, without its holder. */
   private static final int ID_BYTES = 120;
 
   private final WriterClock clock;
@@ -39,12 +40,12 @@ public final class Leases {
     this.reader = reader;
   }
 
-  /** Stores the leases that {@code leaseDurability=relaxed} has so far kept in memory only. */
+  /** Before a stop or unload, stores what {@code leaseDurability=relaxed} keeps only in memory. */
   public void writeAll() {
     byId.values().forEach(covered -> covered.cursors.forEach(one -> one.stored().writeLease()));
   }
 
-  /** Gives no lease on a partition before an instant. */
+  /** Keeps pops away from a cursor until an instant of the monotonic clock. */
   public void suspend(GroupCursor cursor, Suspension.Why why, long untilNanos) {
     reader.drop(cursor); // Frees the segments that were read for it.
     Runnable resume =
@@ -61,7 +62,7 @@ public final class Leases {
     suspend(cursor, why, clock.time.nanosAt(micros));
   }
 
-  /** Indexes a cursor under a lease on some of its messages; a loaded lease has a null holder. */
+  /** Indexes a cursor. {@code holder} sent the pop, and is null for a lease loaded from a row. */
   public void add(UUID leaseId, Caller holder, GroupCursor cursor) {
     var covered = byId.get(leaseId);
     if (covered == null) {
@@ -117,7 +118,7 @@ public final class Leases {
     held(tenant, leaseId).forEach(cursor -> cursor.giveBack(leaseId, popNumber));
   }
 
-  /** Releases the leases of an id that a pop repeats: the first response was lost. */
+  /** Releases what a pop's first attempt has leased. A client retries with the same lease id. */
   public void releaseRepeated(PopRequest pop) {
     for (var cursor : held(pop.tenant(), pop.lease().id())) {
       if (cursor.group.name.equals(pop.group())) {

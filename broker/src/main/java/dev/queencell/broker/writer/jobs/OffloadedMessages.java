@@ -11,29 +11,29 @@ import java.util.function.Predicate;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A view of a cursor's {@link DeferredMessages} and {@link OffloadedRedeliveries}: moves them out
- * of memory, loads them again, and applies seeks to them. Created on demand, to save heap.
+ * Lets callers treat a cursor's two kinds of offloaded messages, {@link DeferredMessages} and
+ * {@link OffloadedRedeliveries}, as one. It has no state, and is created on demand to save heap.
  *
- * <p>A seek first asks {@code needsSweep}. A {@code DeferredSweep} then reads and deletes the rows
- * that it ends, in many commits. Last, the <em>move</em> of the cursor calls {@code close}, which
- * reads no row, and so learns neither due times nor bytes. Pops may come in between.
+ * <p>A seek ends such messages in two ways. The commit that moves the cursor calls {@code close},
+ * which can't wait for a read, and so knows only offsets. If {@code needsSweep} says that this is
+ * not enough, a {@code DeferredSweep} first reads and deletes rows, in many commits.
  */
 record OffloadedMessages(MessageCursor cursor) {
   /**
-   * With more open messages in a partition, a seek ends deferred ones by a sweep, to keep commits
-   * small. The bound covers all groups, so that a purge counts no copy twice.
+   * With more open messages in a partition, a seek sweeps, to keep commits small. All groups count
+   * together, so a purge sweeps all of them or none, and counts no message in both ways.
    */
   private static final int UNSWEPT_MAX = 100;
 
   /** A cursor built from its rows keeps so many waiting messages in memory, even over budget. */
   private static final int WAITING_REBUILT_MAX = 16;
 
-  /** The wait between two steps of offloading, and for the end of a read. */
+  /** The wait until {@code offloadVisible} runs again, also if a read has prevented it. */
   private static final long OFFLOAD_PAUSE_MICROS = 20_000;
 
   /**
-   * Whether the open messages can be rebuilt from their rows alone. A copy that is not deferred
-   * needs the cursor's wakeup to expire.
+   * Whether the cursor could leave memory, and be rebuilt from the rows of its open messages. A
+   * copy that is not deferred prevents that, since only the cursor's wakeup would expire it.
    */
   boolean isAllInRows() {
     return cursor.processing() == 0
@@ -113,26 +113,26 @@ record OffloadedMessages(MessageCursor cursor) {
       cursor.redeliveries.add(message.toRow(cursor));
       cursor.release(message);
     }
-    // Offloaded redeliveries ignore the plan's limit, so a cursor at the limit tries again.
+    // Offloading has freed some of the OpenBudget, so a cursor at the limit tries again.
     cursor.retryAtOpenLimit();
   }
 
-  /** Whether a seek must read the deferred rows, because {@link #close} would not be exact. */
+  /** Whether a seek must read the deferred rows, for their due times, sizes or large number. */
   boolean needsSweep(long newCommitted, Seek seek) {
     int count = cursor.deferred.count;
     if (count == 0) {
       return false;
     }
     var move = CursorSeek.of(cursor, newCommitted, seek);
-    // The seek's move calls close(), which keeps so many rows and ends the others without a read.
+    // The number of rows that close() would keep.
     long kept = cursor.deferred.countBelow(move.closesDeferredAbove() + 1);
-    // A pop before the move can leave the seek nothing to skip, and the move then keeps the rows.
+    // Pops may take the messages to be skipped before close() runs, which then keeps the rows.
     boolean dependsOnPops = seek.isByTime() && !seek.back() && move.skips();
     if (kept < count && !dependsOnPops) {
-      // The bytes that count towards the quota are then right only if it ends all of them.
+      // Without the rows' sizes, close() can correct the storage quota only if it ends them all.
       return kept > 0 || cursor.partition.openCount() > UNSWEPT_MAX;
     }
-    // Unless the seek goes back, only a row tells whether its message stays; memory has the first.
+    // A seek back goes by offsets. Any other needs the due times, and memory has only the first.
     boolean isOnlyRowKept =
         count == 1
             && cursor.deferred.isSettled()

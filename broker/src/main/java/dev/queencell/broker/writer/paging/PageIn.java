@@ -17,9 +17,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Reads paged-out partitions, a page at a time, and puts chosen ones back into their queue. A read
- * is asynchronous: its query runs on the reader thread, and {@code then} on the writer thread, with
- * built partitions. {@code then} must {@link #take} those that are to stay in memory.
+ * Reads paged-out partitions a page at a time, for walks and recounts, and puts chosen ones back
+ * into their queue. A query runs on the reader thread. {@code then} gets the built partitions on
+ * the writer thread, and must {@link #take} those to keep. If the read is discarded, {@code then}
+ * is not called, and the pager starts it again.
  */
 public record PageIn(
     OpenCommit commit,
@@ -31,7 +32,7 @@ public record PageIn(
 
   private static final int PAGE_CURSORS_MAX = 2_048;
 
-  /** A scan that only adds up rows covers up to this many pages. */
+  /** The most pages that SQL goes through in one query, if it returns few of their rows. */
   private static final int SCAN_PAGES_MAX = 32;
 
   /** How many partitions one read brings with their cursors. */
@@ -47,7 +48,6 @@ public record PageIn(
         && directory.find(read.queue.key.tenant(), read.queue.id) == read.queue;
   }
 
-  /** Reads a page with cursors. An outdated page is dropped, and the pager tries again. */
   void read(
       Queue queue, Order order, Position after, BiConsumer<PartitionRead, PagedReads.Page> then) {
     read(PartitionRead.begin(queue, /* withCursors= */ true), order, after, pageSize(queue), then);
@@ -75,7 +75,11 @@ public record PageIn(
         });
   }
 
-  /** Reads where a group may next have a due message; caches short backlogs that are paged in. */
+  /**
+   * Reads the next page of a group's lap: partitions after {@code afterId} that may have a due
+   * message. It also reads and caches their segments where few messages are left, so that the pops
+   * need no further read for each partition.
+   */
   void readCandidates(
       Group group, long afterId, PagedGroup.Bounds bounds, Consumer<List<Partition>> then) {
     var queue = group.queue;
@@ -89,7 +93,7 @@ public record PageIn(
             bounds.includesUnready(),
             /* scannedMax= */ SCAN_PAGES_MAX * pageSize(queue),
             /* rowsMax= */ pageSize(queue),
-            isAheadOfOthers(group) ? group.id : 0, // Leaves out what it has finished; 0 does not.
+            isAheadOfOthers(group) ? group.id : 0, // Omits what this group has finished; 0: none.
             placedEpoch);
     var slots = queue.slots(); // The tables that may hold the queue's segments.
     reader.askInSteps(
@@ -98,7 +102,7 @@ public record PageIn(
           read.rows.addAll(stored.paged().candidates(wanted));
           return read.readDetails(stored).shortBacklogs(stored, group.id, placedEpoch, slots);
         },
-        segments -> segments.values().stream().mapToLong(Segment::bytesOf).sum(), // Its heap.
+        segments -> segments.values().stream().mapToLong(Segment::bytesOf).sum(),
         segments -> {
           if (end(read)) {
             var page = read.partitions(cursors);
@@ -123,7 +127,7 @@ public record PageIn(
     return 3 * totals.backlogOf(group).partitions() < 2 * totals.backlog().partitions();
   }
 
-  /** Adds up a range of partitions, and reads at most a page of others with their cursors. */
+  /** Has SQL add up the summable partitions of a range, and builds up to a page of the rest. */
   void scan(
       Queue queue,
       Position after,
@@ -174,7 +178,7 @@ public record PageIn(
     }
     for (var group : partition.queue.filled.subscribers()) {
       if (partition.cursor(group) == null && partition.pendingFor(group) > 0) {
-        cursors.addIfNeeded(group, partition); // Most queues leave that to the first pop.
+        cursors.addIfNeeded(group, partition); // Most groups get a cursor only when they pop.
         group.consumers.touch(partition.name);
       }
     }

@@ -26,7 +26,9 @@ import java.util.stream.Stream;
  *
  * <p>A try subscribes the pop's group name on each matching queue, which has its own {@code Group}.
  * It then collects offers: from queues of higher {@code priority} first, and among equals from the
- * least recently served. If that starts reads, their end marks the group for the next try.
+ * least recently served. If that starts reads, their end marks the group for the next try. That try
+ * <em>skips</em> the groups that were seeding or at the open limit before. Otherwise they could
+ * displace what was read, and a pop's result would depend on what happened to be cached.
  */
 public final class DiscoveryPops {
   private static final Comparator<Group> ORDER =
@@ -70,24 +72,21 @@ public final class DiscoveryPops {
       if (!group.name.equals(pop.request.group())) {
         return false;
       }
-      // A parked short poll, or a pop that has begun reads or waits for a rotation, is tried even
-      // without a match: the queue that it waited for may have got another label since.
+      // A pop that waits for the database, as a parked short poll does, must be tried when that
+      // wait ends, even if the queue has lost its namespace or task meanwhile.
       boolean waitsForReads = !pop.waits || pop.reads.areAwaited();
       boolean hasBacklog = group.rotation.size() > 0 || group.rotation.hasMore();
       return waitsForReads || (hasBacklog && group.queue.matches(pop.request));
     }
 
-    /**
-     * Whether a queue matches a pop whose group has yet to subscribe to it. If the group has
-     * subscribed, the pop notes that group's policy for its response.
-     */
+    /** Whether a queue matches a pop, and the pop's group has yet to subscribe to it. */
     private static boolean isNewTo(Queue queue, PopCommand pop) {
       if (!queue.matches(pop.request)) {
         return false;
       }
       var group = queue.groups.get(pop.request.group());
       if (group != null && group.subscribes()) {
-        pop.asks(group);
+        pop.asks(group); // The response reports on this group too, even if it is empty.
         return false;
       }
       return true;
@@ -219,17 +218,17 @@ public final class DiscoveryPops {
     // Whether a group is left out only because an earlier round has skipped it.
     boolean mayTrySkipped = found.skipped.stream().anyMatch(group -> !group.isSeeding());
     collect(found, claims, parked);
-    if (server.serve(claims)) { // If false, it has undone take(), and ended finished reads.
+    if (server.serve(claims)) { // If false, it has undone take().
       found.offering.forEach(queue -> queue.servedAs(++lastServingNumber));
     } else if (pop.reads.haveBegun()) { // It waits for reads, and its next try skips the same.
       pop.reads.skipped = found.skipped;
     } else if (mayTrySkipped) {
-      // The reads have brought nothing, so the pop tries the skipped groups after all. Ending them,
-      // server.serve has emptied reads.skipped, so this recurs only once.
+      // The reads have brought nothing, so the pop tries the skipped groups after all. This recurs
+      // only once, since server.serve has reset pop.reads, with its list of skipped groups.
       serve(pop, parked, server, nanoTime);
       return;
     }
-    // Both ignore a served pop. An empty response during a search would claim that nothing is due.
+    // Ends an unserved short poll. During a search, an empty response would claim nothing is due.
     if (found.awaitsReads
         && found.candidates.stream()
             .anyMatch(one -> parked.hasSearchedTooLong(pop, one, nanoTime))) {
@@ -249,8 +248,6 @@ public final class DiscoveryPops {
         group.popped(); // Notes the time of its last pop.
         pop.asks(group); // Notes the flags that the response reports.
         found.awaitsReads |= group.rotation.isSearching() || group.fetching() > 0;
-        // While the pop may go on reading, a group that had nothing to offer when its reads began
-        // stays skipped. Else it could displace what was read, and results would depend on caching.
         if (group.isSeeding() || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
           found.skipped.add(group);
         } else if (group.rotation.size() > 0
@@ -272,12 +269,12 @@ public final class DiscoveryPops {
         && growth.hasCapacity(request.tenant(), queue.charge.ofRegistering(request.group()));
   }
 
-  /** Collects offers in order. It stops at a rotation that says "wait", so none overtakes that. */
+  /** Collects offers in order. It stops at a group that must wait, so no later one overtakes it. */
   private static void collect(Findings found, PopClaims claims, ParkedPops parked) {
     var pop = claims.pop;
     for (var group : found.candidates) {
       var rotation = group.rotation;
-      if (parked.waitsForRotation(pop, group)) { // Unlike waitsForSearch, it lines cursors up.
+      if (parked.waitsForRotation(pop, group)) { // Also has the rotation fill its ready list.
         found.awaitsReads = true;
         return;
       }
@@ -287,7 +284,7 @@ public final class DiscoveryPops {
         found.skipped.add(group);
       }
       found.awaitsReads |= group.fetching() > 0; // The number of its cursors that are being read.
-      if (rotation.size() == 0 && rotation.search()) { // True if more have lined up, or may.
+      if (rotation.size() == 0 && rotation.search()) { // True if it has found more, or still may.
         found.awaitsReads = true;
         // What the search finds comes first, if the pop may wait; it marks the group for a new try.
         if (parked.waitsForSearch(pop, group) || (rotation.size() > 0 && pop.reads.mayGoOn())) {

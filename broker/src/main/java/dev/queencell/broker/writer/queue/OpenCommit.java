@@ -22,15 +22,16 @@ import java.util.function.Consumer;
 
 /**
  * The database commit that the writer is currently filling: its rows, its timestamp, the changed
- * partitions and cursors, and the commands that get their response once it is durable.
+ * partitions and cursors, and the commands that get their response once it is durable. One object
+ * serves all commits of a term. {@link #begin} and {@link #stamp} open one. To close it, the writer
+ * turns the new messages of the {@link #opened} partitions into segments, adds the changed cursors,
+ * calls {@link #closeContents}, sends the {@link #rows}, and empties the public collections.
  *
- * <p>One object serves all commits of a term. {@link #begin} and {@link #stamp} open one, and
- * commands add to it. To close it, the writer seals the {@link #opened} segments, adds the changed
- * cursors and perhaps a {@link #checkpoint(int)} step, calls {@link #closeContents}, and sends the
- * {@link #rows}. It empties the public collections itself.
+ * <p>Updating a row costs more than storing a message, so a push leaves its partition's row as it
+ * is. Every few seconds, {@link #checkpoint(int)} updates such rows, some in each commit.
  */
 public final class OpenCommit {
-  /** A commit that has copied this many bytes of stored messages takes no more from the cache. */
+  /** About the most bytes of stored messages that one commit writes again, as for dead letters. */
   public static final long COPIED_BYTES_MAX = 1024 * 1024;
 
   /**
@@ -46,18 +47,18 @@ public final class OpenCommit {
 
   int messagesAppended;
 
-  /** Tenants with a lagging consumer, whose pops and acknowledgements may end commit pauses. */
+  /** Tenants with a lagging consumer, whose pops and acks cut the wait between commits short. */
   public final Set<UUID> behind = new HashSet<>();
 
   public final List<Command> responses = new ArrayList<>();
 
-  /** The partitions that have an {@link OpenSegment}. */
+  /** The partitions with new messages, which are buffered in an {@link OpenSegment}. */
   public final List<Partition> opened = new ArrayList<>();
 
-  /** The partitions created since the last sealing; retention must learn of those left empty. */
+  /** The new partitions. Retention must learn of those that get no message, to remove them. */
   public final List<Partition> created = new ArrayList<>();
 
-  /** What adds a queue's summary row when the commit closes, however often that changes before. */
+  /** Each adds a queue's <em>summary</em>, the row about its partitions outside memory. */
   private final Map<Queue, Consumer<Commit>> queueRows = new LinkedHashMap<>();
 
   private final Disk disk; // Tracks each tenant's writes, to decide who may grow as the disk fills.
@@ -131,18 +132,17 @@ public final class OpenCommit {
     return mint.next(nowMicros);
   }
 
-  /** Sends a command's response once the commit is durable. */
   public void respond(Command command) {
     responses.add(command);
   }
 
-  /** Marks a cursor as changed: it is written or logged as it stands when the commit closes. */
+  /** Marks a cursor as changed: the commit stores it as it stands at closing. */
   void dirty(GroupCursor cursor) {
     cursor.partition.usedAt(nowMicros); // Postpones the deletion of an empty partition.
     cursors.markDirty(cursor);
   }
 
-  /** Marks a partition as changed: the commit writes its row. */
+  /** Marks a partition as changed: this commit writes its row, without awaiting a checkpoint. */
   public void contentsChanged(Partition partition) {
     contentsChanged.add(partition);
   }
@@ -162,7 +162,7 @@ public final class OpenCommit {
     queueRows.clear();
   }
 
-  /** Has a queue's summary added once, as it stands when the commit closes. */
+  /** Has a queue's summary added once, when the commit closes, however often it changes before. */
   public void addWhenClosing(Queue queue, Consumer<Commit> adding) {
     queueRows.putIfAbsent(queue, adding);
   }
@@ -198,7 +198,6 @@ public final class OpenCommit {
     return cursors.checkpoint(rows, rowsOfEach) && all;
   }
 
-  /** Adds the checkpoint of a tenant's cursors now. */
   public void checkpointCursors(UUID tenant) {
     cursors.checkpoint(rows, queue -> queue.key.tenant().equals(tenant));
   }
@@ -225,14 +224,12 @@ public final class OpenCommit {
     checkpointDue.removeIf(Partition::isDetached);
   }
 
-  /** Forgets the lagging row of a deleted partition. */
   public void drop(Partition partition) {
     if (partition.state == Partition.State.CHECKPOINT_DUE) {
       checkpointDue.remove(partition);
     }
   }
 
-  /** Forgets the lagging rows and the summary of a deleted queue. */
   public void drop(Queue queue) {
     cursors.drop(queue);
     queueRows.remove(queue);

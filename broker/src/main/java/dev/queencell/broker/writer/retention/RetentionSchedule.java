@@ -30,12 +30,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * empty partition is removed. A queue has two periods: after {@code allSeconds} every segment goes,
  * and after {@code completedSeconds} one that all groups have completed; 0 means never.
  *
- * <p>A partition goes through {@link #watch}, {@link #take}, {@link #expire} and {@link #swept},
- * and is then watched again. If old segments stay for a slow group, it <em>waits</em> until that
+ * <p>All this runs on the writer thread. {@link #watch} gives a partition an {@code Appointment}.
+ * Retention's thread has the writer {@link #take} the due ones, reads their heads, and passes them
+ * to {@link #expire}. Once the new first offsets are durable, it deletes the rows and reports them
+ * {@link #swept}. If old segments stay for a slow group, the partition <em>waits</em> until that
  * group completes a message. An empty one goes through {@link #unused} to {@link #removeUnused}.
- * Its {@code Appointment} is scheduled, taken or neither, and has a flag for waiting. {@code clear}
- * makes it neither, and keeps the flag; {@code cancel()} only takes it out of {@code due}. Only the
- * writer decides what goes, and the new first offset is durable before any row goes.
  */
 public final class RetentionSchedule {
   private static final long MICROS = 1_000_000L;
@@ -101,7 +100,7 @@ public final class RetentionSchedule {
   /** Schedules a partition that has been loaded, and may have been waiting for a group. */
   public void watchLoaded(Partition partition) {
     if (Appointment.waitsForGroup(partition)) {
-      // Release 0.8 kept more during its upgrade grace, so a wait that it stored may be needless.
+      // Release 0.8 waited for more groups during the grace, so its stored wait may be needless.
       if (UpgradeGrace.isRunning(partition.queue) && isHeadCompleted(partition)) {
         Appointment.setWaiting(partition, false);
       } else {
@@ -119,7 +118,7 @@ public final class RetentionSchedule {
     }
   }
 
-  /** Takes a tenant's size. Above half its quota, {@code cleanupMicros} spares no partition. */
+  /** Notes a tenant's stored bytes. Above half its quota, more empty partitions go early. */
   public void measured(UUID tenant, long storedBytes, long quotaBytes) {
     for (var queue : directory.queuesOf(tenant)) {
       if (queue.measured(storedBytes > quotaBytes / 2)) { // True if it has just passed the half.
@@ -138,8 +137,8 @@ public final class RetentionSchedule {
   }
 
   public void cancel(Partition partition) {
-    Appointment.of(partition).cancel();
-    Appointment.clear(partition);
+    Appointment.of(partition).cancel(); // Takes it out of due.
+    Appointment.clear(partition); // Keeps only whether the partition waits for a group.
   }
 
   /** Computes a partition's due time anew, also when it becomes later. */
@@ -236,7 +235,7 @@ public final class RetentionSchedule {
       }
     }
     publishNext();
-    // Expiry queues cursors for pops; by id, their order is the same after a tenant's load.
+    // Expiry offers cursors to pops in this order, which must not change when a tenant is reloaded.
     taken.sort(Comparator.comparingLong(partition -> partition.id));
     return taken;
   }
@@ -319,9 +318,9 @@ public final class RetentionSchedule {
     }
     long below = Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
-      // A group's deletion appends again only those waiting jobs that have no segment. The others
-      // would be lost with their segments, until the next group has taken them over (inherited).
-      // While a new group's start is being read (seeding), its cursor at the end says nothing.
+      // A cursor may have passed delayed messages that still wait. While they go from a deleted
+      // group to the next one, which inherits them, only their segments hold them. The cursor of a
+      // new group that is still looking for its start (seeding) says nothing yet.
       var group = cursor.group;
       boolean needsAll = group.isBeingDeleted() || group.isInheriting() || group.isSeeding();
       below = Math.min(below, needsAll ? 0 : cursor.committed() + 1);
@@ -334,10 +333,7 @@ public final class RetentionSchedule {
     return new Start(partition.id, partition.firstOffset(), partition.queue.slots());
   }
 
-  /**
-   * Moves the first offsets of partitions past those of their oldest segments ({@code heads}) that
-   * have expired by now. Returns the partitions that have rows to delete.
-   */
+  /** Moves first offsets past the expired heads; returns the partitions with rows to delete. */
   public List<Dead> expire(List<Partition> partitions, Map<Long, List<Head>> heads) {
     long now = commit.nowMicros();
     var dead = new ArrayList<Dead>();
@@ -365,7 +361,7 @@ public final class RetentionSchedule {
     return dead;
   }
 
-  /** The counter of the rule by which a segment goes, or null. The first two make allSeconds. */
+  /** The statistic that counts a segment's deletion, by its reason; null if the segment stays. */
   private QueueCount rule(RetentionPolicy policy, Head head, long completedBelow, long now) {
     long createdAt = head.createdAtMicros();
     if (isOlder(createdAt, policy.ageSeconds(), now)) { // The option retentionSeconds.
