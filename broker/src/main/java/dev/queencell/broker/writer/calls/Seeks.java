@@ -26,22 +26,21 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * Moves a consumer group's cursors to a point in time, for {@link GroupCalls#seek}, in commits of
- * bounded size. Thread-safe; throws like {@link Engine}.
+ * Moves a consumer group's cursors to a point in time, for {@link GroupCalls#seek}, so that a user
+ * can replay the last hour or skip a backlog. A queue may have millions of partitions, so this
+ * takes many commits of bounded size. Thread-safe; throws like {@link Engine}.
  *
- * <p>A <em>survey</em> first finds each cursor's new start. Messages from there on come anew.
- * Leased or waiting ones before it are completed, except that a job scheduled for after the time
- * stays if no new message is skipped. If any cursor would go back, it is a <em>seek back</em>: the
- * user wants work repeated, so all of them stay, in every partition.
+ * <p>A <em>survey</em> first finds each cursor's new start, and with it the direction. If any
+ * cursor would go back, this is a <em>seek back</em>: the user wants work repeated, so no partition
+ * may drop an unfinished job. {@code Seek} has the rules for leased and waiting messages.
  *
  * <p>Partitions that exist only in the database (<em>paged out</em>) get the seek as one record in
  * their queue. For the others, a <em>sweep</em> deletes the <em>deferred</em> messages (waiting in
- * rows of their own) that the seek ends, and the cursors move. Last, a <em>backfill</em> adds the
- * messages that survive only as other groups' copies.
+ * rows of their own) that the seek ends, and the cursors move. Last, a <em>backfill</em> gives the
+ * group those messages whose segments are deleted, but of which other groups still have copies.
  */
 public record Seeks(WriterCalls calls) {
-  /** A seek over more partitions, or over many open messages, is several commits. */
-  private static final int PARTITIONS_PER_MOVE = 1_000;
+  private static final int PARTITIONS_PER_MOVE = 1_000; // Bounds one commit, and one read.
 
   /**
    * Seeks to a time (MAX_VALUE: the end), and counts the partitions. {@code offsets} reads, by
@@ -61,7 +60,7 @@ public record Seeks(WriterCalls calls) {
     if (survey.pagedOut == 0) {
       return move(key, survey.queueId, starts, seek, groupsMax);
     }
-    // Partitions may have come or left since the survey. One seek keeps one direction.
+    // Partitions may have entered or left memory, so they are surveyed again; the direction stays.
     var rest = movePagedOut(key, seek, groupsMax, wait);
     int moved = move(key, rest.queueId, starts(rest.moves, offsets), seek, groupsMax);
     wait.untilCounted(key.queue()); // The paged-out backlog may need a recount.
@@ -104,7 +103,7 @@ public record Seeks(WriterCalls calls) {
     var seen = new HashSet<>(survey.moves.stream().map(Move::partition).toList());
     PartitionLists.Copier<List<Move>> withPagedIn =
         (_, queue, page) -> {
-          // Pages lack what has entered memory since the last one; seen has what was there then.
+          // A page lacks the partitions now in memory, so add those that came since the last page.
           var pagedIn = queue.partitions.values().stream().filter(one -> !seen.contains(one.id));
           var moves = movesOf(Stream.concat(page.stream(), pagedIn), key.group(), since);
           seen.clear();
@@ -132,7 +131,7 @@ public record Seeks(WriterCalls calls) {
   /** Sweeps, moves and backfills, given each partition's next offset; counts those that exist. */
   public int move(CursorKey key, long queueId, Map<Long, Long> starts, Seek seek, int groupsMax) {
     var tenant = key.tenant();
-    Function<Partition, Long> committed = // The offset before the start; null if not sought.
+    Function<Partition, Long> committed = // The offset before the start; null if unaffected.
         found -> starts.containsKey(found.id) ? starts.get(found.id) - 1 : null;
     Function<Queue, List<SweptCursor>> toSweep =
         queue ->
@@ -143,7 +142,6 @@ public record Seeks(WriterCalls calls) {
     var _ = sweepDeferred(tenant, key.queue(), toSweep, seek, Long.MAX_VALUE); // No count needed.
     var all = List.copyOf(starts.entrySet());
     int moved = 0;
-    // Some partitions at a time, so that others are served between.
     for (int done = 0; done < all.size(); ) {
       var some = all.subList(done, Math.min(all.size(), done + PARTITIONS_PER_MOVE));
       int left = all.size() - done;
@@ -165,8 +163,8 @@ public record Seeks(WriterCalls calls) {
       moved += step.found();
     }
     if (seek.isByTime()) {
-      // Redeliveries that have left memory since the first sweep have escaped it and the move. The
-      // null selects their cursors; with an end of 0, a sweep applies the seek to them alone.
+      // A message that awaits redelivery may have left memory between the sweep and the move, and
+      // so missed both. The arguments null and 0 limit this second sweep to such messages.
       toSweep = queue -> DeferredSweep.cursorsToSweep(queue, key.group(), committed, null);
       var _ = sweepDeferred(tenant, key.queue(), toSweep, seek, 0);
       backfill(key, seek.sinceMicros());
@@ -174,7 +172,7 @@ public record Seeks(WriterCalls calls) {
     return moved;
   }
 
-  /** The cursors paged out since the survey. A seek to the end needs none: its move ends all. */
+  /** The cursors paged out since the survey. A seek to the end needs no sweep of them. */
   private static Stream<SweptCursor> pagedOutSince(
       Queue queue, String group, Map<Long, Long> starts, Seek seek) {
     if (!seek.isByTime() || !queue.pagedOut().hasDeferred()) {
@@ -194,8 +192,8 @@ public record Seeks(WriterCalls calls) {
   }
 
   /**
-   * Sweeps the deferred messages below the offset {@code end}, from the highest down, in one commit
-   * for each {@link DeferredSweep}. Returns, for a purge, how many of them no segment had.
+   * Sweeps the deferred messages below the offset {@code end}, in one commit for each {@link
+   * DeferredSweep}. Returns, for a purge, how many of the deleted ones existed only as copies.
    */
   public long sweepDeferred(
       UUID tenant, String queue, Function<Queue, List<SweptCursor>> toSweep, Seek seek, long end) {
@@ -225,9 +223,10 @@ public record Seeks(WriterCalls calls) {
   private record Move(long partition, long passed, long start, boolean needsRead) {}
 
   /**
-   * The partitions that a seek affects: a move for each in memory, and a count of the others. The
-   * search of those for the seek's direction (by last write) omits what the filter {@code skipped}
-   * selects: where the last seek has left all since the time unread. It is null for no search.
+   * The partitions that a seek affects: a move for each in memory, and a count of the others.
+   *
+   * @param skipped the paged-out partitions that {@code goesBackInPagedOut} need not read, since an
+   *     earlier seek shows that they can't go back; null if no such search is needed at all
    */
   private record Survey(long queueId, List<Move> moves, int pagedOut, PagedRows.Summable skipped) {}
 

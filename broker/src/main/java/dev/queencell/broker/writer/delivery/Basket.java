@@ -23,20 +23,20 @@ import java.util.UUID;
 
 /**
  * Collects the messages for one try of a pop, within its batch size and its response's byte limit.
- * While it {@link #wantsMore}, a partition's {@link DeliveryMode} adds an {@link Offer}, or starts
- * a read. The pop then takes all offers; or it leaves them to other pops, waits for its reads, and
- * tries again with a new basket.
+ * While the basket {@link #wantsMore}, {@code PopClaims} passes it to one ready cursor after
+ * another. The cursor's {@link DeliveryMode} adds an {@link Offer}, or starts a database read.
+ *
+ * <p>Nothing is leased while the basket fills. So a pop that finds 10 of its 100 messages in memory
+ * can leave those to other pops, wait for its reads, and try again with a new basket.
  */
 public final class Basket {
-  /** The long reads that one try may start. Short ones share a query, and have a higher bound. */
-  private static final int READS_MAX = 8;
+  private static final int READS_MAX = 8; // Per try, of the reads that need a query of their own.
 
   public final Pop pop;
   public final PopRequest request;
   public final long nanoTime;
 
-  /** Null for a pop with auto-ack. */
-  public final UUID leaseId;
+  public final UUID leaseId; // Null for a pop with auto-ack.
 
   public final List<Offer> offers = new ArrayList<>(1);
 
@@ -52,19 +52,17 @@ public final class Basket {
   /** The bytes that the tenant's heap budget allows this response; 0 when it is used up. */
   private final long allowance;
 
-  /** The allowance, or more for segments that were read for the pop and are charged already. */
+  /** The response's byte limit: the allowance, or more after {@code allow}. */
   private long bytesMax;
 
   private long bytes; // Of the offers so far, as is the number of messages.
   private int messages;
 
-  /** The messages that the pop's batch lacks after the offers so far. */
-  private int wanted;
+  private int wanted; // The messages that the pop's batch still lacks.
 
-  /** The wanted messages that the reads under way will bring. */
-  private int coming;
+  private int coming; // How many of those the reads under way will bring.
 
-  /** The reads that can't be combined with those of other partitions; <em>short</em> ones can. */
+  /** The reads too large to share a query with other partitions, as <em>short</em> ones do. */
   private int longReads;
 
   // The messages that the offers so far would lease for the first time, and those leased again.
@@ -83,7 +81,7 @@ public final class Basket {
 
     Rotation.Reads reads(); // The reads of all its tries so far.
 
-    /** Notes that the limit of open messages has kept messages from the pop. */
+    /** Notes that the pop was denied messages because too many are open in memory. */
     void markLimited();
   }
 
@@ -192,8 +190,8 @@ public final class Basket {
   }
 
   /**
-   * Notes that a cursor is being read for the pop, which may bring up to {@code messagesMax}. A
-   * read that wants only the next segments {@code mayBeShort}, and is so if they are few and small.
+   * Notes that a cursor is being read for the pop, which may bring up to {@code messagesMax}. Pass
+   * {@code mayBeShort} if the read needs only the next segments, and no rows of open messages.
    */
   public void awaitRead(GroupCursor cursor, long messagesMax, boolean mayBeShort) {
     reading.add(cursor);
@@ -204,7 +202,7 @@ public final class Basket {
     }
   }
 
-  /** Makes room, up to a ceiling, for segments that were read for the pop. */
+  /** Raises the byte limit for segments read for this pop, whose heap is charged already. */
   public void allow(long fetchedBytes, long ceiling) {
     bytesMax = Math.max(bytesMax, Math.clamp(bytes + fetchedBytes, 1, ceiling));
   }
@@ -213,8 +211,7 @@ public final class Basket {
     return bytesMax == 0;
   }
 
-  /** Ends the search: no further partition is tried. */
-  public void close() {
+  public void close() { // No further partition is tried.
     isClosed = true;
   }
 
@@ -222,7 +219,7 @@ public final class Basket {
     return isClosed;
   }
 
-  /** Counts an offered message that will be leased, for the limit of open messages. */
+  /** Counts a message that will be leased, so that the next offers can't open too many. */
   public void countLease(boolean isNew) {
     opening += isNew ? 1 : 0;
     redelivering += isNew ? 0 : 1;

@@ -194,7 +194,6 @@ final class MessageCursor extends GroupCursor {
     return lookAhead == null ? 0 : lookAhead.headDueMicros();
   }
 
-  /** Whether a message waits long enough to be deferred. */
   static boolean waitsLong(OpenMessage message, long nowMicros) {
     return message.dueMicros > nowMicros + DeferredMessages.WAIT_MICROS_MIN;
   }
@@ -283,7 +282,6 @@ final class MessageCursor extends GroupCursor {
     return !offloaded().anyBeforeNew() && (!ordered || open.visible.size() == open.size());
   }
 
-  /** How many more messages {@code partitionConcurrency} lets be leased. */
   int concurrencyLeft() {
     int limit = options().partitionConcurrency();
     return limit == 0

@@ -17,23 +17,21 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Tracks which of a queue's partitions in memory may be paged out, and offers them, longest idle
- * first. Each partition carries its own {@link Mark}s.
+ * Chooses which of a queue's partitions to page out, longest idle first, so that a queue with
+ * millions fits in memory. {@code PageOut} asks through {@code evict}, and may refuse each one. The
+ * state is in each partition's {@link Mark}s, and the thresholds are in {@code PagingSizes}.
  *
- * <p>A new message gives a partition <em>work</em>, which the plan caps, until all its groups have
- * completed it. It also makes it <em>fresh</em>: it stays in memory, and pops find it at once. It
- * stops being fresh when its work ends, or when its queue has too many fresh ones ({@link #shed}).
- * Every other partition is <em>idle</em>, even with work, unless it is <em>resident</em>. Only in
- * the names for what a row stores does "idle" mean "without work". Beyond the few that are {@code
- * kept()}, an idle one leaves when periodic <em>reviews</em> have found it unused, or at once if
- * more than {@code waiting()} wait. A <em>slack</em> above that, the queue is overfull or crowded,
- * and keeps fewer waits and backoffs in memory. At several times the slack, laps and walks get no
- * page; lookups always do.
+ * <p>A partition in memory is fresh, resident or idle. A push makes it <em>fresh</em>, so that pops
+ * find it at once, until it is finished or the queue has too many fresh ones ({@link #shed}).
+ * <em>Resident</em> ones stay too; see {@code belongsToSmallGroup}. All others are <em>idle</em>.
+ * Beyond the few that are always {@code kept()}, an idle one leaves when several periodic
+ * <em>reviews</em> have found it unused, or at once if more than {@code waiting()} wait. If far
+ * more pile up, laps and walks get no further page, but a request's lookup is always served.
  *
- * <p>Each page-in stores the totals of all groups that read paged-out partitions. If an application
- * has a group for each of its devices, each pop would pay for all. So in a queue with many groups,
- * the partitions of a group that pops only a few by name are resident: they stay in memory, like
- * the group itself.
+ * <p>The class also counts the partitions with <em>work</em>, which the tenant's plan caps. A push
+ * gives a partition work until it is finished, even if it turns idle first. A backlog from a seek
+ * back is no work. In {@code STORED_IDLE}, {@code idleOffset} and {@code ...IdleWithBacklog},
+ * "idle" has another meaning: without work.
  */
 public final class IdlePartitions implements Activity {
 
@@ -49,10 +47,10 @@ public final class IdlePartitions implements Activity {
   private static final int STEP_VISITS_MAX = 2_000; // Bounds the time of one pass.
   private static final long BACKOFF_MICROS = 200_000;
 
-  /** A lap may keep this multiple of the slack in memory, whatever its tenant holds. */
+  /** Laps and walks stop at this many times {@code slack()} idle ones, unless memory is spare. */
   private static final int OVERFLOW_FACTOR = 8;
 
-  private static final int STORED_PER_COMMIT = 1_000; // See storeIfIdleWithBacklog.
+  private static final int STORED_PER_COMMIT = 1_000; // Partitions that storeSome handles at once.
 
   /** A group with up to so many partitions keeps them resident, whatever its tenant holds. */
   private static final int RESIDENT_PER_GROUP_MIN = 8;
@@ -91,7 +89,7 @@ public final class IdlePartitions implements Activity {
 
   private long shedAtMicros;
 
-  /** The walks under way, which keep partitions in memory until they have visited them. */
+  /** The backfills and requeues under way, which keep partitions in memory until their turns. */
   final List<PartitionWalk> walks = new ArrayList<>(0);
 
   private final WriterClock clock;
@@ -147,8 +145,7 @@ public final class IdlePartitions implements Activity {
     return withWork + queue.pagedOut().withWork();
   }
 
-  /** The idle partitions in memory. */
-  int count() {
+  int count() { // The idle partitions in memory.
     return queue.partitions.size() - fresh - resident;
   }
 
@@ -165,10 +162,9 @@ public final class IdlePartitions implements Activity {
 
   @Override
   public void requeued(Partition partition) {
-    Mark.STORED_IDLE.set(partition, false); // The end moves, so follow stores it as idle again.
+    Mark.STORED_IDLE.set(partition, false); // The stored idleOffset is about to be outdated.
   }
 
-  /** Takes a loaded partition, whose row says at which end offset it last had no work. */
   @Override
   public void load(Partition partition, long idleOffset) {
     Mark.STORED_IDLE.set(partition, idleOffset == partition.nextOffset()); // No message came since.
@@ -184,7 +180,6 @@ public final class IdlePartitions implements Activity {
     fresh += Mark.FRESH.set(partition, true);
   }
 
-  /** Reclassifies a partition after a change of its cursors or messages. */
   @Override
   public void follow(Partition partition) {
     storeIfIdleWithBacklog(partition);
@@ -207,7 +202,7 @@ public final class IdlePartitions implements Activity {
     storeAllIdleWithBacklog();
   }
 
-  /** Stores that a backlog, as after a seek back, is no work; a load would count it as such. */
+  /** Stores that a backlog is no work, or the next load would count it against the plan's cap. */
   @Override
   public void storeIfIdleWithBacklog(Partition partition) {
     if (hasUnstoredIdleBacklog(partition)) {
@@ -259,7 +254,11 @@ public final class IdlePartitions implements Activity {
     }
   }
 
-  /** Whether, in a queue of many groups, one pops this partition by name and only few others. */
+  /**
+   * Whether a partition is resident: the queue has many groups, and one pops it by name and few
+   * others. Each page-in stores the totals of all groups that read paged-out partitions, so with a
+   * group for each device, every pop would otherwise pay for all devices.
+   */
   private boolean belongsToSmallGroup(Partition partition) {
     int few = all.sizes.kept(); // One threshold serves for both groups and partitions.
     if (queue.groups.size() <= few) {
@@ -289,8 +288,7 @@ public final class IdlePartitions implements Activity {
     return isWalked() && walks.stream().anyMatch(walk -> walk.holds(partition));
   }
 
-  /** Whether partitions wait in memory for their turn in a walk. */
-  boolean hasHeldBacklog() {
+  boolean hasHeldBacklog() { // Whether partitions wait in memory for their turn in a walk.
     return walks.stream().anyMatch(PartitionWalk::hasBacklog);
   }
 
@@ -318,7 +316,7 @@ public final class IdlePartitions implements Activity {
     return fresh > all.shortSizes.fresh() && fresh > sizes().fresh() && isPageable();
   }
 
-  /** When to {@link #shed}, which visits all: after a quarter more fresh ones, or some time. */
+  /** When to {@link #shed}. That scans the queue, so it waits for 25% more fresh ones, or 10 s. */
   long sheddingDueMicros() {
     if (!hasSurplus()) {
       return Long.MAX_VALUE;
@@ -366,13 +364,11 @@ public final class IdlePartitions implements Activity {
     return Math.min(count(), waiting) - sizes.waiting();
   }
 
-  /** Whether the partitions that wait for a page-out exceed their bound by more than the slack. */
   @Override
   public boolean isOverfull() {
     return excess() > sizes().slack();
   }
 
-  /** Whether the idle partitions, recurring ones included, exceed their bound plus the slack. */
   @Override
   public boolean isCrowded() {
     return count() > sizes().waiting() + sizes().slack();
@@ -382,7 +378,7 @@ public final class IdlePartitions implements Activity {
   @Override
   public boolean hasTooManyLeases(Group group) {
     long max = queue.options().partitionsMax() + (long) OVERFLOW_FACTOR * all.sizes.slack();
-    return queue.options().partitionsMax() > 0 // What the plan includes; 0 until that is outgrown.
+    return queue.options().partitionsMax() > 0 // It is 0 until the queue outgrows its plan.
         && queue.partitions.size() > max
         && !queue.charge.admitsExtraPartitions() // The tenant has no memory to spare.
         && leasedPartitions(_ -> true) > max

@@ -16,14 +16,14 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Visits those partitions of a queue that may have waiting jobs, in memory or paged out, and runs
- * an asynchronous action (a {@link Turn}) on a few at a time. The action gives a new group old
- * messages (a <em>backfill</em>), or saves those of a group that is deleted.
+ * Runs an asynchronous action (a {@link Turn}) on a queue's partitions, a few at a time, and pages
+ * them in as needed. {@code JobHandover} uses it for messages that survive only as copies in one
+ * group's rows: to give them to a group that subscribes or seeks in the past (a <em>backfill</em>),
+ * or to save them before their group is deleted. It is separate from the walks of {@code Walks}.
  *
- * <p>Partitions in memory come first, then, page by page, the paged-out ones with delayed messages.
- * The walk hears of every page-in, whichever request causes it, and keeps the partition in memory
- * until its turn is over. So none is missed. It also hears of seeks, so that a backfill leaves out
- * what the group has skipped meanwhile.
+ * <p>Partitions in memory come first, then, page by page, the paged-out ones with delayed or
+ * deferred messages. Pages omit what is in memory, so the walk hears of every page-in, whichever
+ * request causes it, and keeps the partition there until its turn is over. So none is missed.
  */
 public final class PartitionWalk {
   /** How many idle partitions the walk may add once the queue admits no further page-ins. */
@@ -37,8 +37,9 @@ public final class PartitionWalk {
 
   public interface Turn {
     /**
-     * Handles a partition in any number of steps, and then runs {@code done}. The group has sought
-     * forward there to {@code skippedUntilMicros} since the walk began; that is 0 without a seek.
+     * Handles a partition in any number of steps, and then runs {@code done}. If the group has
+     * sought forward since the walk began, {@code skippedUntilMicros} is that seek's time, so that
+     * a backfill can leave out what the group has skipped; otherwise it is 0.
      */
     void begin(Partition partition, long skippedUntilMicros, Runnable done);
   }
@@ -59,8 +60,7 @@ public final class PartitionWalk {
 
   private long currentWeight; // The estimated work of those turns.
 
-  /** Keeps a turn that ends at once from entering {@link #run} recursively. */
-  private boolean isBeginningTurns;
+  private boolean isBeginningTurns; // Keeps a turn that ends at once from recursing into run.
 
   /**
    * The {@code skippedUntilMicros} of all paged-out partitions. After a seek to the end it is
@@ -172,7 +172,7 @@ public final class PartitionWalk {
       idleMax++;
       idle.retryIn(RETRY_MICROS, then);
     } else {
-      // LAST_DUE lists only partitions with jobs. Reading cursors too (true) limits it to a page.
+      // The true asks for cursors too, and such a listing is cut to the queue's usual page size.
       PagedQueue.of(queue)
           .list(
               new PagedReads.Listing(PagedRows.Order.LAST_DUE, after, Integer.MAX_VALUE, true),
@@ -226,7 +226,7 @@ public final class PartitionWalk {
     if (moved != group || seek.back()) {
       return; // Only a seek forward of this group skips messages.
     }
-    if (partition == null) { // Null stands for all paged-out partitions.
+    if (partition == null) {
       pagedOutSkippedUntilMicros = Math.max(pagedOutSkippedUntilMicros, seek.sinceMicros());
     } else {
       waiting.computeIfPresent(partition, (_, micros) -> Math.max(micros, seek.sinceMicros()));

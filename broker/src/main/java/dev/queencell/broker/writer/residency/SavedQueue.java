@@ -17,14 +17,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Serializes and restores the state of a queue that changes too often to be written with each
- * commit, but whose loss clients could notice: the order in which partitions are served (each
- * group's <em>rotation</em>), the times of last use, and the holders of leases. It is saved when
- * the queue is unloaded and, up to a total size, when the broker stops. A crash loses it, so no
- * delivery guarantee may depend on it. It includes the open messages, so a load skips their rows.
+ * Saves and restores the state of a queue that changes too often to be written with each commit,
+ * but whose loss clients could notice: the order in which partitions are served (each group's
+ * <em>rotation</em>), the times of last use, and the holders of leases. It is saved as one row when
+ * the queue is unloaded and, up to a total size, when the broker stops; the next load deletes it. A
+ * crash saves nothing, so no delivery guarantee may depend on it. It also repeats the open
+ * messages, which have rows of their own, so that a load need not read those.
  *
- * <p>The bytes are: the format, {@code filledOrder}, entries up to {@code END}, and the cursors'
- * details. To restore: {@code open}, {@code restoreNext} until false, {@code restoreCursors}.
+ * <p>An instance is a reader of such a row. {@code TenantRows} calls {@code open}; {@code
+ * TenantLoader} calls {@code restoreNext} until false, and then {@code restoreCursors}. The bytes
+ * are: the format, {@code filledOrder}, entries up to {@code END}, and the cursors' details.
  *
  * @param filledOrder the ids of the partitions with messages, in the order of their first message
  */
@@ -32,19 +34,19 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
   private static final int FORMAT = 9;
 
-  /** The format of 0.7 to 0.9, read alike: its cursors only mark no redelivery as returned. */
+  /** Written by releases 0.7 to 0.9. Same layout, but no message is marked as back from a lease. */
   private static final int FORMAT_WITHOUT_RETURNED = 8;
 
-  /** The format of 0.6, which lacks only the rotation's place; read to keep lease holders. */
+  /** Written by release 0.6, without the rotation's position; read to keep lease holders. */
   private static final int FORMAT_WITHOUT_ROTATION = 7;
 
-  /** The record types of a saved state. None sets a wakeup, so a load restores them in steps. */
+  /** The kinds of entries. They set no wakeup, so they are safe to restore over many passes. */
   private enum Entry {
     PARTITION, // Its times, and whether retention waits for a group there.
-    GROUP, // Its own state, and its rotation's place.
+    GROUP, // Its own state, and its rotation's position.
     UNWRITTEN_CURSOR, // A cursor that has no row, with its position.
     READY_CURSOR, // A cursor that waits for a pop; these come in the order of their turns.
-    END // Has the queue's rank among those that share pops by namespace or task.
+    END // Also has when the queue last served a pop across queues, so that they take fair turns.
   }
 
   private static final List<Entry> ENTRIES = List.of(Entry.values());
@@ -61,7 +63,7 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
             .numbers(filled.stream().mapToLong(one -> one.id).toArray());
     var detailed = new ArrayList<GroupCursor>(); // Those with details for restoreCursors.
     for (var partition : queue.partitions.values()) {
-      queue.activity.storeIfIdleWithBacklog(partition); // Else a load would count it as busy.
+      queue.activity.storeIfIdleWithBacklog(partition); // Keeps it out of the plan's cap.
       if (partition.usedAtSeconds() != 0
           || Appointment.waitsForGroup(partition)
           || queue.options().delaysMessages()) {
@@ -85,8 +87,9 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
       group.rotation.save(out);
       for (var cursor : group.rotation.cursors()) {
         if (!cursor.gone()) { // Not deleted.
+          // Partitions without a cursor yet take turns too, so save its place among those.
           identify(begin(out, Entry.READY_CURSOR), cursor)
-              .number(FilledPartitions.countAhead(filled, cursor)) // Unread ones may go first.
+              .number(FilledPartitions.countAhead(filled, cursor))
               .flag(group.rotation.isChosen(cursor));
         }
       }

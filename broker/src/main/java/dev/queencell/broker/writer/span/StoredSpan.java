@@ -8,9 +8,13 @@ import dev.queencell.broker.writer.queue.StoredCursor;
 import dev.queencell.broker.writer.queue.Suspension;
 
 /**
- * Builds a {@link SpanCursor} from its rows, and saves what they lack when its tenant leaves
- * memory. A <em>detached</em> partition is a copy that is only looked at, and must have no wakeup
- * until it is attached.
+ * Rebuilds a {@link SpanCursor} for loaders, which know only {@code StoredCursor}. A {@code
+ * CursorRow} has the lease and the delivery counts; a {@code RetryRow}, if any, has the backoff and
+ * the search for a poison message. When a tenant leaves memory, {@code save} keeps what no row has,
+ * such as the leases' keys and recently ended leases, and {@code restore} adds it after the rows.
+ *
+ * <p>A <em>detached</em> partition is built from rows outside its queue, perhaps only to be listed.
+ * It must have no wakeup (timer) until it joins the queue, which calls {@code attach}.
  */
 record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor {
   @Override
@@ -22,7 +26,7 @@ record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor 
     if (state.leaseId() != null) {
       long deadlineNanos = leases.deadlineNanos(state.leaseUntilMicros());
       cursor.lease = new Lease(state.leaseId(), state.leaseEnd(), deadlineNanos);
-      leases.watch(cursor); // Schedules the expiry. The keys are read when they are needed.
+      leases.watch(cursor); // Schedules the lease's expiry.
     }
   }
 
@@ -65,7 +69,7 @@ record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor 
   }
 
   @Override
-  public void moveDetached(long passed) { // A seek or a purge that the row does not show yet.
+  public void moveDetached(long passed) { // Applies a seek or purge that the row has missed.
     cursor.singlyUpTo = -1; // Ends the search for a poison message.
     StoredCursor.super.moveDetached(passed);
   }
