@@ -11,13 +11,17 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** A command that runs any function on the writer thread, and returns its value once durable. */
+/**
+ * Runs a function on the writer thread, and returns its value once the commit is durable. This lets
+ * another thread use the writer's state, as to configure a queue, without a command class of its
+ * own. The function is a {@code Body}, or a {@code Steps} if it may have to wait for a read.
+ */
 public final class WriterTask<T> extends WriterCommand<T> {
   public interface Body<T> {
     T run(WriterParts writer) throws SQLException;
   }
 
-  /** A function on the writer thread that reruns after each read, until it finishes the command. */
+  /** A function that runs again after each read that it starts, until it finishes the command. */
   public interface Steps<T> {
     void run(WriterParts writer, WriterCommand<T> command) throws SQLException;
   }
@@ -52,7 +56,7 @@ public final class WriterTask<T> extends WriterCommand<T> {
     return this;
   }
 
-  /** Declares that the function commits by itself, so that it resumes in a pass of its own. */
+  /** Declares that the function commits by itself, and so must not run in a read's callback. */
   public WriterTask<T> flushing() {
     flushes = true;
     return this;
@@ -72,7 +76,7 @@ public final class WriterTask<T> extends WriterCommand<T> {
     steps.run(writer, this);
   }
 
-  /** Allows a retry in the next term, except of the broker's own tasks, such as a read's result. */
+  /** The broker's own tasks are not retried, as they may carry a read's result for an old term. */
   @Override
   public boolean again() {
     return super.again() && !tenant.equals(BROKER_ITSELF);

@@ -12,23 +12,25 @@ import java.util.Comparator;
 import java.util.UUID;
 
 /**
- * Builds immutable snapshots of a queue's counts. They are computed from offsets, so their cost
- * follows the number of partitions in memory; those that are only in the database (paged out) add
- * their totals. <em>Retained</em> messages are all stored ones, <em>processing</em> ones are
- * leased, and <em>ready</em> ones are pending, and neither leased nor waiting.
+ * Builds the snapshots of a queue's counts that the management API shows, since other threads must
+ * not read the queue itself. Partitions in memory are counted from their offsets, and those that
+ * are only in the database (paged out) add their totals. <em>Retained</em> messages are all stored
+ * ones, <em>processing</em> ones are leased, and <em>ready</em> ones are pending, and neither
+ * leased nor waiting.
  */
 public final class QueueViews {
   private QueueViews() {}
 
-  /** A queue for all its groups, without its partitions. */
   public static QueueView of(Queue queue, Timeline timeline) {
     return of(queue, null, false, timeline);
   }
 
   /**
-   * A queue for one group, or for null for the slowest. Beside other groups, the totals of a group
-   * that pops by name cover only the partitions that it reads. A queue's only group is meant to
-   * serve new partitions too, so it gets the backlog of all, as an unknown group does.
+   * Counts for one group, or for the slowest in each partition if {@code groupName} is null.
+   *
+   * <p>If a group pops only partition A by name, are the messages of B pending for it? Not if the
+   * queue has other groups, which may serve B. But they are if it is the only group, or has read no
+   * partition yet, or does not exist.
    */
   public static QueueView of(
       Queue queue, String groupName, boolean withPartitions, Timeline timeline) {
@@ -39,7 +41,7 @@ public final class QueueViews {
             && queue.groups.size() > 1
             && !group.subscribes()
             && new QueueTotals(queue).partitionsReadByName(group) > 0;
-    // The depth is the backlog, plus all messages of the partitions that the group does not read.
+    // depthOf also counts all messages of the partitions that the group does not read.
     var ofGroup = isByName ? pagedOut.backlogOf(group) : pagedOut.depthOf(group);
     var backlog = groupName == null ? pagedOut.backlog() : ofGroup;
     long retained = pagedOut.retained();
@@ -93,7 +95,7 @@ public final class QueueViews {
   public static PartitionView of(Partition partition, String groupName, Timeline timeline) {
     long retained = partition.retained();
     var group = groupName == null ? null : partition.queue.groups.get(groupName);
-    boolean hasReader = // So far only a subscriber without a cursor, for which all is pending.
+    boolean hasReader = // A subscriber without a cursor has all pending. The loop adds cursors.
         groupName == null
             ? partition.isUnread()
             : group != null && group.subscribes() && partition.cursor(group) == null;

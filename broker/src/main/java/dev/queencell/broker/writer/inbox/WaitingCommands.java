@@ -10,13 +10,16 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The commands that have left the inbox and are not decided yet: those that are held for a database
- * read or for free memory, and those to retry. Used by the writer thread.
+ * Tracks the commands that have left the inbox and are not decided yet, so that what they need
+ * stays in memory, and each gets a response even if the term ends. Used by the writer thread.
+ *
+ * <p>A <em>held</em> command waits for a database read or for free memory. A <em>repeated</em> one
+ * waits for a batch of its own. Either it was in a commit that PostgreSQL rejected, and is retried
+ * alone to find the faulty command; or it commits by itself, and its read has ended.
  */
 public final class WaitingCommands {
-  private final ArrayDeque<Command> repeated = new ArrayDeque<>(); // Each gets a commit alone.
+  private final ArrayDeque<Command> repeated = new ArrayDeque<>();
 
-  /** The commands that wait for a read or for memory; the end of the term refuses them. */
   private final Set<Command> held = new LinkedHashSet<>();
 
   public void hold(Command command) {
@@ -29,15 +32,12 @@ public final class WaitingCommands {
     }
   }
 
-  /**
-   * Queues a command that commits by itself, or that was in a commit that PostgreSQL rejected. The
-   * latter come from the last term, and are queued before the writer thread starts.
-   */
+  /** Also called before the writer thread starts, with the last term's rejected commands. */
   public void repeat(Command command) {
     repeated.add(command);
   }
 
-  /** The first command to retry whose tenant can be served now; null for none. */
+  /** The first repeated command whose tenant can be served now; null for none. */
   public Command nextRepeated(Predicate<UUID> isServed) {
     return repeated.isEmpty()
         ? null

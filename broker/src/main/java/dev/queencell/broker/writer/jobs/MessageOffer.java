@@ -22,27 +22,26 @@ import java.util.function.BiConsumer;
 import java.util.stream.LongStream;
 
 /**
- * Selects the messages that one pop can take from one partition of a queue with a lease for each
- * message. It takes, in this order:
+ * Selects the messages that one pop can take from one partition, without leasing them yet. A pop
+ * collects such offers from several partitions in its {@link Basket}. If one needs a message that
+ * is not in memory, it starts a read, and the pop drops all its offers and tries again afterwards.
+ * So only {@link #take} leases, and only it or an empty offer moves the cursor. Selecting changes
+ * only what holds for any pop, such as closing expired messages. An offer takes:
  *
  * <ol>
- *   <li>the open messages that are {@linkplain DueMessages#inOrder due in order}, loading those
- *       that are only in rows;
+ *   <li>the visible open messages that go by offset ({@linkplain DueMessages#inOrder in order}):
+ *       any of an {@code ordered} queue, and the due jobs of a {@code shared} one;
  *   <li>deferred messages that have fallen due;
  *   <li>new messages. One whose own delay is not over is <em>set aside</em>, in memory or deferred,
  *       so that those behind it can be delivered; where it can't be, the offer ends before it.
  * </ol>
  *
- * <p>While {@linkplain DueMessages#returned returned} messages are due, they get half of the offer.
- * The selection stays within the pop's batch, the partition's concurrency and rate, and the limit
- * of open messages ({@link OpenBudget}). If it needs a message that is not in memory, it starts a
- * read, and the pop makes a new offer afterwards.
- *
- * <p>The {@link Basket} collects the offers of all partitions that the pop tries, until it is full
- * or closed. It counts what they lease anew ({@code opening}) and again ({@code redelivering}), and
- * what the pop's reads will bring ({@code coming}). A pop that must wait for a read drops its
- * offers, so only {@link #take} leases, and only it or an empty offer moves the cursor over what
- * was selected. Selecting changes only what holds for any pop, such as closing expired messages.
+ * <p>{@linkplain DueMessages#returned Returned} messages get half of the offer while any are due,
+ * so that neither retries nor the others starve. An offer stays within the pop's batch, the
+ * partition's concurrency and rate, and the limits that the tenant's plan and the heap set on open
+ * messages ({@link OpenBudget}). For those, the basket counts the pop's new leases ({@code
+ * opening}), its repeated ones ({@code redelivering}), and what its reads will bring ({@code
+ * coming}).
  */
 final class MessageOffer implements Basket.Offer {
   /** A cold read fetches at least this many messages, because the next pops will want them. */
@@ -54,8 +53,7 @@ final class MessageOffer implements Basket.Offer {
   /** A redelivered message at this index of its segment or beyond gets a segment of its own. */
   private static final int WALK_FRAMES_MAX = 64;
 
-  /** Messages that are loaded for the next pops, while the tenant may open more than it holds. */
-  private static final int LOAD_AHEAD_MESSAGES = 32;
+  private static final int LOAD_AHEAD_MESSAGES = 32; // Extra rows loaded for the next pops.
 
   private final MessageCursor cursor;
   private final DueMessages due;
@@ -68,14 +66,11 @@ final class MessageOffer implements Basket.Offer {
 
   private final List<Piece> pieces = new ArrayList<>(1); // The offer.
 
-  /** New messages that are not due, and will wait in memory. */
-  private final List<OpenMessage> setAside = new ArrayList<>(0);
+  private final List<OpenMessage> setAside = new ArrayList<>(0); // Not due; to wait in memory.
 
-  /** New messages that are not due, and will wait in their rows. */
-  private final List<Piece> toDefer = new ArrayList<>(0);
+  private final List<Piece> toDefer = new ArrayList<>(0); // Not due; to wait in their rows.
 
-  /** Open messages that have outlived the queue's {@code ttl}, and are to be closed. */
-  private final List<OpenMessage> tooOld = new ArrayList<>(0);
+  private final List<OpenMessage> tooOld = new ArrayList<>(0); // Past the ttl; to be closed.
 
   /** The segments used so far, which must stay in memory during a further read. */
   private final List<Segment> seen = new ArrayList<>(1);
@@ -94,16 +89,14 @@ final class MessageOffer implements Basket.Offer {
 
   private long headDueMicros; // When a head that has ended the offer is tried again; else 0.
 
-  // The plan or the heap has ended the selection. The last test stands; pass() tells the cursor.
-  private boolean isAtOpenLimit;
+  private boolean isAtOpenLimit; // The budget had no room at the last try to open a message.
 
   private int inOrderCount; // The messages in the offer that were due in order.
 
-  // The number of returned messages in the offer, and the offset of the last one that was added.
   private int returnedCount;
-  private long lastReturned;
+  private long lastReturned; // The offset of the returned message that was added last.
 
-  private boolean cannotLoad; // The same for loading a returned or offloaded message.
+  private boolean cannotLoad; // The budget had no room to load a returned or offloaded message.
 
   /** One selected message with the segment that holds it; a new one is not open yet. */
   private record Piece(OpenMessage message, Segment segment, boolean isNew) {}
@@ -152,7 +145,7 @@ final class MessageOffer implements Basket.Offer {
         && !cursor.isAtOpenLimit()
         && wantsMore()
         && (autoAck || available() > 0)) {
-      cursor.deferred().loadIfOnlyDue(); // Spares a read, as memory has just the first due row.
+      cursor.deferred().loadIfOnlyDue(); // Needs no read: memory keeps the first due row.
     }
     finish(due.anyReturned() ? addInTurns() : addOthers());
   }
@@ -172,7 +165,7 @@ final class MessageOffer implements Basket.Offer {
     return end;
   }
 
-  /** Adds all but the returned messages. A further call goes on where this one stops. */
+  /** Adds all but the returned messages. Like {@code addReturned}, it goes on where it stopped. */
   private End addOthers() {
     var end = End.GO_ON;
     if (due.anyInOrder()) {
@@ -189,10 +182,9 @@ final class MessageOffer implements Basket.Offer {
     return end == End.GO_ON && mayTakeNew() ? addNew() : end;
   }
 
-  /** Adds returned messages. A further call goes on where this one stops. */
   private End addReturned() {
-    // Once untilLoad returned messages are served, deferred ones are loaded even if others could
-    // fill the pop. Otherwise they are loaded only below, for a pop that is still short.
+    // Retries in memory could fill every pop, and starve the deferred ones. So those are loaded
+    // first whenever the countdown untilLoad is at 0, and otherwise only for a pop that is short.
     if (returnedCount == 0 && cursor.turns.untilLoad() == 0 && loadsDeferredReturned()) {
       return End.READING;
     }
@@ -207,8 +199,8 @@ final class MessageOffer implements Basket.Offer {
 
   /** Hands the offer to the basket; an empty one still moves the cursor over what it set aside. */
   private void finish(End end) {
-    // A cursor that waits at the open limit gets no turn for its offloaded redeliveries. The plan's
-    // limit must not hold those back, so a cursor that has some waits only after an empty offer.
+    // Waiting at the open limit would also stop the cursor's offloaded redeliveries, to which the
+    // plan's limit does not apply. So a cursor that has some waits only after an empty offer.
     isAtOpenLimit =
         pieces.isEmpty()
             ? isAtOpenLimit || cannotLoad
@@ -247,7 +239,6 @@ final class MessageOffer implements Basket.Offer {
     return end;
   }
 
-  /** Adds an open message; {@code GO_ON} when the search may go on with the next one. */
   private End addAgain(OpenMessage message, Segment.Walk walk) {
     if (!wantsMore()) {
       return End.STOP;
@@ -338,7 +329,7 @@ final class MessageOffer implements Basket.Offer {
     return true;
   }
 
-  /** Loads due deferred messages, which the pop then finds among those in order. */
+  /** Loads due deferred messages; the pop's next offer finds them in memory. */
   private End loadDeferred() {
     int available = available();
     isAtOpenLimit = available <= 0 && !autoAck;
@@ -375,7 +366,7 @@ final class MessageOffer implements Basket.Offer {
 
   /** Keeps pops off the cursor while {@code rows} loads a number of messages and calls back. */
   private void load(BiConsumer<Integer, Runnable> rows, int available) {
-    // held() is the whole tenant's count of open messages in memory.
+    // Loads ahead only while the tenant may open more messages than it holds in memory.
     boolean isHalfFree = available - left > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES;
     int messages =
         Math.min(autoAck ? left : Math.min(left, available), READ_AHEAD_MESSAGES)
@@ -393,8 +384,9 @@ final class MessageOffer implements Basket.Offer {
   // New messages.
 
   /**
-   * Whether new messages may follow; offloaded or blocking ones go first. A pop by name comes here
-   * even if the cursor is not ready; two such would wake each other with futile reads for ever.
+   * Whether new messages may follow the open ones. A pop that names its partition gets here even if
+   * the cursor is not ready. Without these tests, two such pops would read messages that they can't
+   * take, and each read would wake the other pop, for ever.
    */
   private boolean mayTakeNew() {
     return cursor.admitsNew() && !cursor.isAtOpenLimit() && cursor.headDueMicros == 0;
@@ -476,7 +468,7 @@ final class MessageOffer implements Basket.Offer {
     reader.fetch(basket.pop::isOver, cursor, seen, next, Math.max(left, READ_AHEAD_MESSAGES));
     if (pieces.isEmpty()) {
       // Advances the cursor, so that the delayed messages that were set aside are not read again.
-      // The read holds the cursor by now, so it keeps its turn.
+      // This follows fetch(), so that the cursor is fetching and keeps its turn.
       pass();
     }
     return End.READING;

@@ -19,24 +19,23 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The round robin over partitions for a consumer group whose backlog is partly paged out. Otherwise
- * the inherited <em>ready list</em> ({@code ready}), its cursors with a message to deliver, decides
- * the turns; but that list can't hold paged-out partitions. So a <em>lap</em> goes through the
- * partitions by id, which neither a push nor paging changes, and serves each ready one once. The
- * next lap starts at the lowest id, while a paged-out partition needs a turn. {@link LapRefill}
- * advances the lap, and adds the paged-out partitions, with a reserve of one <em>step</em>. While
- * memory allows, it also gives unread partitions cursors, so that they take part.
+ * Gives each partition a fair turn in a consumer group's pops while part of the group's backlog is
+ * paged out. Pops take cursors from the inherited <em>ready list</em> ({@code ready}), which can
+ * hold only partitions in memory; by itself, it would let busy ones starve those on disk. So a
+ * <em>lap</em> goes through all partitions by id, and serves each ready one once. If 1 and 3 are in
+ * memory and 2 is paged out, 3 waits until 2 has been read. Laps repeat while a paged-out partition
+ * needs a turn. {@link LapRefill} advances the lap, and reads a <em>step</em> (a set number of
+ * partitions) ahead of the pops.
  *
  * <p>While laps are {@linkplain #isOn on}, a ready cursor in memory is in one of three places:
  *
  * <ul>
  *   <li>It <em>waits</em>, outside the ready list, until the lap reaches its partition.
  *   <li>It is in the <em>window</em> (is <em>chosen</em>): the lap has reached it, and no pop has
- *       served it yet. It is in the ready list, except while its segments are read ({@code
- *       fetching}), or while it is at the limit on open messages in memory (the <em>open
- *       limit</em>).
- *   <li>It has an <em>early turn</em>, as when it is <em>pushed</em> (has got messages since its
- *       last turn): it is in the ready list, but not chosen.
+ *       served it yet. It is in the ready list, unless its segments are being read ({@code
+ *       fetching}), or its group may open no more messages (the <em>open limit</em>).
+ *   <li>It has an <em>early turn</em>: it is in the ready list, but not chosen. A few cursors with
+ *       newly <em>pushed</em> messages get one, so that live traffic passes an old backlog.
  * </ul>
  */
 public final class Lap extends Rotation {
@@ -53,8 +52,7 @@ public final class Lap extends Rotation {
 
   private static final NavigableMap<Long, GroupCursor> NONE = Collections.emptyNavigableMap();
 
-  /** By partition id. An entry may have ceased to be ready. */
-  private NavigableMap<Long, GroupCursor> waiting = NONE;
+  private NavigableMap<Long, GroupCursor> waiting = NONE; // By partition id; may be stale.
 
   /** In the order of admission. Cursors that had nothing due stay until {@link #dropUnserved}. */
   private SequencedSet<GroupCursor> window = Collections.emptyNavigableSet();
@@ -65,10 +63,9 @@ public final class Lap extends Rotation {
   /** The lap ends here, so that a stream of new partitions can't prolong it for ever. */
   private long endId;
 
-  /** {@link #endId} was raised once in this lap, to cover partitions created meanwhile. */
-  private boolean isExtended;
+  private boolean isExtended; // endId was raised to cover partitions created during this lap.
 
-  /** The lap skipped ids or was reloaded, so its end can't narrow the bounds of the backlog. */
+  /** The lap may have skipped partitions, so its end does not prove that all have had a turn. */
   private boolean hasGap;
 
   final Samples samples = new Samples();
@@ -190,8 +187,8 @@ public final class Lap extends Rotation {
   }
 
   /**
-   * Begins a lap at the partition whose turn is next, when a backlog first leaves a long ready
-   * list. Otherwise those in memory would get two turns before the paged-out ones get one.
+   * Begins a lap when the first due backlog is paged out of a long ready list. It starts at the
+   * list's head, or else the partitions in memory would get two turns before the others get one.
    */
   void beforePageOut(Partition partition) {
     if (!isOn()
@@ -220,7 +217,7 @@ public final class Lap extends Rotation {
         return windowSize() < size;
       }
       if (!isExtended) {
-        isExtended = true; // Once, the lap goes on over the partitions created meanwhile.
+        isExtended = true;
         endId = lastId;
       } else {
         if (!hasGap) {
@@ -232,7 +229,7 @@ public final class Lap extends Rotation {
           lineUpEarly(_ -> true);
           return false;
         }
-        begin(lastId); // This lap stops at a paged-out partition, or its end empties the bounds.
+        begin(lastId); // The loop ends: this lap meets a paged-out backlog, or finds none left.
         own.beginLap();
       }
     }
@@ -406,7 +403,6 @@ public final class Lap extends Rotation {
         && !queue.charge.isMemoryShort();
   }
 
-  /** Takes a cursor out of the ready list whose partition is paged out. */
   void pagedOut(GroupCursor cursor) {
     if (isChosen(cursor) && isInLine(cursor)) { // In the ready list, or at the open limit.
       returnTo(cursor);
@@ -432,7 +428,7 @@ public final class Lap extends Rotation {
     atId = cursor.partition.id - 1;
   }
 
-  /** Takes cursors out of the ready list, and lets them wait for the lap. */
+  /** Lets cursors of the ready list wait for the lap again. */
   private void putBack(Stream<GroupCursor> cursors) {
     for (var cursor : ready.remove(cursors.filter(one -> !one.gone()))) {
       forgetPush(cursor);

@@ -8,35 +8,34 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Recomputes the totals of a queue's database-only partitions after a change, such as a seek to a
- * time, whose effect on them can't be calculated. Until it ends, the backlogs are upper bounds. It
- * scans in the order of last writes: PostgreSQL adds up the partitions whose backlog follows from
- * their own row, and the others are read with their groups' positions.
+ * Recomputes the backlogs that a queue reports for its paged-out partitions, after a change whose
+ * effect on them is unknown. After a seek to noon, for example, only the rows can tell how many
+ * messages are newer. Until the recount ends, the reported backlogs are upper bounds.
+ *
+ * <p>The pager calls {@code scan} until all rows are counted, in the order of their last writes.
+ * Building a partition is costly, so SQL adds up those whose backlog follows from their own row.
  */
 final class Recount {
-  /** What a recount covers; each scope includes the ones before it. */
+  /** What a recount corrects; each scope includes the ones before it. */
   enum Scope {
     BACKLOGS, // The groups' and the queue's backlogs, after a placement or a group's deletion.
-    /** The stored bytes, after new options, so the scan covers the finished partitions. */
-    BYTES,
-    /** What each group reads, after an upgrade from 0.7, so every partition is built. */
-    READERS
+    BYTES, // The stored bytes, which are estimated from the queue's options, after those change.
+    READERS // How much each group reads, which release 0.7 overcounted. Builds every partition.
   }
 
   final Scope scope;
 
   private final PagedQueue paged;
 
-  /** The sums of the partitions up to {@link #after}. */
-  final PagedSums counted = new PagedSums();
+  final PagedSums counted = new PagedSums(); // The sums of the partitions scanned so far.
 
-  /** How far the scan has come, in the order of last writes. */
-  private Position after;
+  private Position after; // How far the scan has come.
 
   Recount(PagedQueue paged, Scope scope) {
     this.paged = paged;
     this.scope = scope;
-    // If some group reads all partitions, no backlog lies before those of the lagging groups.
+    // A count of backlogs can start where the first group's backlog does. But a partition that no
+    // group reads is backlog too, and may lie anywhere, so some group must read them all.
     after =
         scope != Scope.BACKLOGS || !paged.sums.hasReaderOfAll()
             ? Position.START
@@ -47,9 +46,9 @@ final class Recount {
   }
 
   /**
-   * Starts the next scan. PostgreSQL adds up the partitions that the last seek of each lagging
-   * group has rewound to their beginning: all is backlog there for those groups, and none for the
-   * others.
+   * Starts the read of the next rows. SQL may add up a partition if every lagging group has made a
+   * seek since its page-out, to a time before its oldest message. All its messages are then backlog
+   * for those groups, and none are for the others. The remaining partitions are built.
    */
   void scan(PageIn pageIn) {
     var lagging = paged.laggingGroups(); // The groups that may have a paged-out backlog.
@@ -86,8 +85,8 @@ final class Recount {
 
   /** Accounts for a partition that is paged out (1) or in (-1) during the recount. */
   void follow(Partition partition, int sign) {
-    // The scan has yet to come to a later position. One that it skipped at its start had no
-    // backlog, and with BACKLOGS the other sums are not taken.
+    // The scan will find a later partition by itself. Subtracting one that the scan has skipped is
+    // harmless: it has no backlog, and only a recount of backlogs skips any.
     if (BuiltPartition.writePosition(partition).compareTo(after) <= 0) {
       counted.count(partition, sign);
     }

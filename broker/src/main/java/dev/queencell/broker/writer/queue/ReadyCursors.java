@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A consumer group's <em>ready list</em>: its cursors with messages to deliver, longest ready
- * first. A pop takes cursors from its head, and puts back in front those that it could not serve
- * yet, as when their segments had to be read.
+ * Keeps a consumer group's cursors that have messages to deliver, longest ready first, so that pops
+ * serve its partitions in turn. This <em>ready list</em> belongs to the group's {@code Rotation}. A
+ * pop takes cursors from its head, and puts back in front those that it could not serve yet, as
+ * when their segments had to be read.
  *
  * <p>Each cursor has a flag that says whether it is listed, so that adding it needs no search. A
- * cursor that had the flag and no entry would never be added again, and its partition would starve.
- * So the flag is private to this class, which changes both together: <b>a flagged cursor is listed
- * exactly once</b>.
+ * flagged cursor without an entry would never be added again, and would starve. So only this class
+ * changes the two: <b>a flagged cursor is listed exactly once</b>.
  *
  * <p>An entry may be stale, since its cursor may have been served by name, deleted or detached. A
  * pop skips such an entry. Only the entry of a detached cursor lacks the flag, until a
@@ -25,15 +25,18 @@ import java.util.stream.Stream;
 public final class ReadyCursors<C extends ReadyCursors.Entry> {
   private static final int SWEEP_PARTS = 16; // Sweep once a sixteenth may be detached.
 
-  /** The state that the list keeps in each cursor, where it needs no object of its own. */
+  /** The list's state in each cursor. Cursors extend it, which saves an object for each. */
   public abstract static class Entry {
     private boolean isListed;
 
     /**
-     * Places the cursor among the group's unread partitions, which wait for a turn without a
-     * cursor, and are numbered from 1 in the order in which they were filled. Those up to this
-     * number go first, so a rank of 0 or less precedes them all. A negative rank is a
-     * <em>ticket</em>: a pop has taken the cursor out, and the lower the ticket, the earlier.
+     * Decides whether the cursor or an unread partition goes first. Unread partitions have no
+     * cursor to list, and are numbered from 1 as they are filled. A cursor that is added after the
+     * 7th has the rank 7, and goes between the 7th and the 8th.
+     *
+     * <p>A pop that takes the cursor out gives it a <em>ticket</em>, a negative rank that rises
+     * with each one. If the cursor is put back, it thus precedes all unread partitions, and all
+     * cursors that were taken out after it.
      */
     private long rank;
 
@@ -111,7 +114,6 @@ public final class ReadyCursors<C extends ReadyCursors.Entry> {
     return cursor;
   }
 
-  /** Takes the first cursor out for a pop. */
   public C takeFirst() {
     var cursor = borrowFirst();
     Entry entry = cursor;
@@ -119,7 +121,7 @@ public final class ReadyCursors<C extends ReadyCursors.Entry> {
     return cursor;
   }
 
-  /** Removes those of some cursors that are listed, and returns them. */
+  /** Removes the given cursors, and returns those that were listed. */
   public List<C> remove(Stream<C> some) {
     var removed = some.filter(Entry::inReady).toList();
     removed.forEach(ReadyCursors::unflag);
