@@ -12,15 +12,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the cursors by which incidents, the overview and metrics judge the backlogs of groups. An
- * instance caches lists of partitions, so it must not outlive one step of the writer.
+ * Lists the cursors in which a group has a backlog, so that incidents, the overview and metrics can
+ * show how large and how old that is. An instance caches lists of partitions, so it must not
+ * outlive one step of the writer.
  *
- * <p>A subscriber lags in every unread partition that has messages (is <em>filled</em>). To look at
- * all of those would cost groups times partitions. So in a queue with many of both, the ones with
- * the oldest messages stand for the others, which only add to the totals.
+ * <p>A subscriber also lags in each unread partition that has messages (is <em>filled</em>), and
+ * gets a temporary cursor there. With 1,000 groups and 10,000 partitions that would be ten million
+ * cursors. So only those with the oldest messages get one, and the rest are just counted.
  */
 final class LaggingCursors {
-  /** The unread partitions that are looked at for all subscribers of a queue together. */
+  /** The most temporary cursors for one queue; its subscribers share them evenly. */
   private static final int UNREAD_MAX = 10_000;
 
   private static final int UNREAD_OF_GROUP_MIN = 2;
@@ -38,7 +39,7 @@ final class LaggingCursors {
     }
   }
 
-  /** Some cursors of a group, only to be looked at, and the lag in the partitions left out. */
+  /** The listed cursors, not to be changed, and the backlog of the unread partitions left out. */
   record Found(List<GroupCursor> cursors, long otherPartitions, long otherMessages) {}
 
   LaggingCursors(Cursors cursors) {
@@ -62,7 +63,7 @@ final class LaggingCursors {
   Found of(Group group) {
     var own = group.cursors();
     var lagging = new ArrayList<>(own.stream().filter(GroupCursor::hasPending).toList());
-    if (group.unread() == 0) { // The number of its unread partitions that are filled.
+    if (group.unread() == 0) { // It counts only the unread partitions that are filled.
       return new Found(lagging, 0, 0);
     }
     var all = filled.computeIfAbsent(group.queue, Filled::of);
@@ -73,7 +74,7 @@ final class LaggingCursors {
             .toList();
     unread.forEach(partition -> lagging.add(cursors.view(group, partition))); // Temporary cursors.
     long covered = unread.stream().mapToLong(LaggingCursors::stored).sum();
-    for (var cursor : own) { // All messages less the covered ones are those of omitted partitions.
+    for (var cursor : own) { // Sums up the partitions with a cursor; the rest were left out.
       covered += cursor.partition.isFilled() ? stored(cursor.partition) : 0;
     }
     return new Found(lagging, group.unread() - unread.size(), all.messages - covered);

@@ -44,7 +44,6 @@ public final class RetentionCalls {
     }
   }
 
-  /** The partitions with rows to delete, the number of expired segments, and the writer's time. */
   private record Decided(List<RetentionSchedule.Dead> dead, int segments, long nanos) {}
 
   public RetentionCalls(Term term) {

@@ -20,22 +20,23 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * Decides whether a message's transaction id is a duplicate within its partition's time window.
- * Keys that are not in memory are read from the database before the command may append: first the
- * partition's window, then single keys that the window may have evicted. A partition has one such
- * read at a time, for all waiting commands. The result is pinned until those commands are done,
- * whatever {@link DedupBudget} evicts meanwhile. Lack of memory may cost time, never a wrong
- * result.
+ * Tells a push whether its partition already has a message with its transaction id, as when a
+ * producer retries after a timeout. A command calls {@link #find}; if memory can't tell, {@link
+ * #load}, and then {@code find} again. It may {@link #add} its key, and ends with {@link #release}.
  *
- * <p>A command calls {@link #find}; if that can't tell, {@link #load}, and then {@code find} again.
- * It may then {@link #add} its key, and ends with {@link #release}. Minted ids are in no window.
- * They are recognizable and carry their time, so the messages of that time are searched instead.
+ * <p>A load reads the partition's window if that is not in memory, and otherwise searches the
+ * database for single keys. A partition has one such read at a time, for all waiting commands. The
+ * result is pinned until those are done, whatever {@link DedupBudget} evicts meanwhile. So lack of
+ * memory may cost time, but never causes a wrong result.
+ *
+ * <p>A minted id is unique, so no key is stored for it. A client may still push it again. Such an
+ * id is recognizable and contains its time, so the messages of that time are searched for it.
  */
 public final class DedupWindows {
-  /** A window's ranges are brought up to date whenever it has forgotten so many offsets. */
+  /** A survey starts whenever a window has forgotten the keys of so many more offsets. */
   private static final int SURVEY_OFFSETS = 65_536;
 
-  /** So many searches for UUIDv7 between two surveys count as clients' retries: no index grows. */
+  /** After each survey, so many searches for UUIDv7 ids go without extending the index. */
   private static final int RETRIES_MAX = 16;
 
   private final OpenCommit commit;
@@ -43,13 +44,12 @@ public final class DedupWindows {
   public final DedupBudget budget;
   private final DedupReadQueue wholeReads; // Bounds the heap of large windows being read.
   private final ReadBatch<DedupRead, DedupWindow> shortReads; // Reads many small windows at once.
-  private final Map<Partition, List<PendingLookup>> waiting = new HashMap<>(); // For a read.
+  private final Map<Partition, List<PendingLookup>> waiting = new HashMap<>(); // Await a read.
   private final Map<Command, Pins> pins = new HashMap<>();
   private final Map<PartitionKey, LookupResult> results = new HashMap<>();
 
   private record PendingLookup(Runnable then, List<TransactionKey> keys) {}
 
-  /** The deduplication windows and lookup results that stay in memory for one command. */
   private record Pins(Set<Partition> windows, Set<PartitionKey> results) {}
 
   private record PartitionKey(Partition partition, TransactionKey key) {}
@@ -153,7 +153,7 @@ public final class DedupWindows {
     if (keys.window != null && keys.window.covers(since(partition))) {
       search(partition);
     } else {
-      readWindow(partition); // It is missing, or the option was raised beyond what it covers.
+      readWindow(partition); // It is not in memory, or dedupWindowSeconds has been raised.
     }
   }
 
@@ -163,7 +163,8 @@ public final class DedupWindows {
     var read = new DedupRead(partition, since(partition));
     long keysMax = budget.readKeysMax();
     var keys = PartitionKeys.of(partition);
-    // Windows that drive each other out are not read whole again and again.
+    // A large window that was read before gets only its summary. Otherwise two windows that don't
+    // fit in memory together would evict each other, and be read whole again and again.
     read.planWindow(keys.wasRead ? Math.min(keysMax, DedupRead.FEW_KEYS) : keysMax);
     keys.wasRead = true;
     // First in one batch with other partitions; a window too long for that is read alone.
@@ -188,7 +189,7 @@ public final class DedupWindows {
           if (read.measuredKeys == 0) { // The window has been read.
             admit.run();
           } else {
-            read.planMeasured(); // It was only measured, and is read once there is room.
+            read.planMeasured(); // Only its size is known; it is read once the heap has room.
             wholeReads.enter(read.measuredKeys, () -> run(read, admit));
           }
         });
@@ -215,7 +216,7 @@ public final class DedupWindows {
           }
         });
     if (!forgotten.isEmpty()) {
-      boolean retry = // Rare UUIDv7 (keys with a time) are cheap to find by the ranges.
+      boolean retry = // A few UUIDv7 ids are just clients' retries; the ranges find those cheaply.
           forgotten.stream().allMatch(KeySummary::hasTime) && window.searches++ < RETRIES_MAX;
       read.planSearch(forgotten, window.forgottenBelow(), /* growsIndex= */ !retry);
     }
@@ -233,7 +234,7 @@ public final class DedupWindows {
     readNext(partition); // A resumed command may have asked for more.
   }
 
-  /** Starts a survey if an eviction from an offset on has crossed a multiple of SURVEY_OFFSETS. */
+  /** The budget calls this after evicting keys {@code from} an offset on; may start a survey. */
   private void forgot(Partition partition, long from) {
     var window = PartitionKeys.of(partition).window;
     if (from / SURVEY_OFFSETS != window.forgottenBelow() / SURVEY_OFFSETS) {
@@ -258,7 +259,6 @@ public final class DedupWindows {
         });
   }
 
-  /** Unpins the windows and lookup results that were kept for a command. */
   public void release(Command command) {
     var own = pins.isEmpty() ? null : pins.remove(command);
     if (own != null) {
@@ -274,7 +274,7 @@ public final class DedupWindows {
 
   private long since(Partition partition) {
     long windowMicros = partition.queue.options().dedupWindowSeconds() * 1_000_000L;
-    // The start of the window in stored times, corrected for outages that a wrong clock lengthened.
+    // The window's start. The timeline moves it back if an outage's length was overestimated.
     return commit.timeline().storedSince(commit.nowMicros() - windowMicros);
   }
 }

@@ -23,9 +23,9 @@ import java.util.function.Predicate;
  * TenantCommands} orders the commands of one tenant. Any thread may {@link #put}. The writer waits
  * in {@link #pause}, or during a commit in {@link #awaitEnough}, and then calls {@link #gather}.
  *
- * <p>A <i>round</i> of turns ends when it has about one large request body, and a batch usually has
- * one round ({@link #roundsAllowed}). The batch then takes the small commands of every tenant too,
- * so these wait for one commit, however many tenants send large bodies. The commands of an unloaded
+ * <p>A <i>round</i> of turns ends at about 1 MiB of request bodies, and a batch usually has one
+ * round ({@link #roundsAllowed}). The batch then takes the small commands of every tenant too, so
+ * these wait for one commit, however many tenants send large bodies. The commands of an unloaded
  * tenant are <i>held</i> here, in order, until the tenant is loaded.
  *
  * <p>This is not a {@code FairQueue}, because a turn takes many commands, a tenant's commands may
@@ -37,7 +37,7 @@ public final class Inbox {
 
   private static final long TURN_BYTES = 256 * 1024;
 
-  /** Further bodies would save little by sharing the commit, and lengthen everybody's wait. */
+  /** A larger round would save little by sharing the commit, and lengthen everybody's wait. */
   private static final long ROUND_BYTES = 1024 * 1024;
 
   private static final int ROUNDS_ALONE = 4;
@@ -48,15 +48,15 @@ public final class Inbox {
   /** What each tenant may add to a commit that is full of other bodies. */
   private static final long SMALL_BYTES = 16 * 1024;
 
-  /** With so much waiting, a commit's own cost is small beside that of its rows. */
+  /** So many waiting commands end a pause: a commit's fixed cost is small beside their rows. */
   private static final int ENOUGH_COMMANDS = 128;
 
   private static final long ENOUGH_BYTES = 512 * 1024;
 
-  /** The fewest commands to decide during a commit; any later command waits a commit longer. */
+  /** The fewest that end {@code awaitEnough}, as those that come later miss the next commit. */
   private static final int OVERLAP_COMMANDS_MIN = 16;
 
-  /** How long pops and acks end pauses after a consumer lags; a slower consumer gains little. */
+  /** How long {@code expedite} lasts. A consumer that takes longer to return would gain little. */
   private static final long EXPEDITE_NANOS = 20_000_000;
 
   private final Clock clock;
@@ -78,9 +78,7 @@ public final class Inbox {
   /** For each lagging tenant: until when its pops and acknowledgements end a pause early. */
   private final Map<UUID, Long> expedited = new HashMap<>();
 
-  /** The sender of the latest command; null before the first. */
-  private UUID lastTenant;
-
+  private UUID lastTenant; // the sender of the latest command; null before the first
   private long aloneFromNanos; // from when lastTenant counts as alone
   private int commands; // This and the bytes count what is in byTenant.
   private long bytes;
@@ -95,7 +93,6 @@ public final class Inbox {
   private boolean closed;
   private boolean woken; // set by wake, until the next batch
 
-  /** The number of open bursts, see {@link #beginBurst}. */
   private int openBursts;
 
   /** Releases the inbox's lock at the end of a {@code try} block. */
@@ -180,7 +177,7 @@ public final class Inbox {
     return urgent || commands >= ENOUGH_COMMANDS || bytes >= ENOUGH_BYTES || woken || closed;
   }
 
-  /** Lets the pops and acks of tenants whose consumers lag end the next pauses early. */
+  /** Helps lagging consumers catch up: for a while, their tenants' pops and acks end any pause. */
   public void expedite(Set<UUID> tenants, long nanoTime) {
     if (tenants.isEmpty()) {
       return;
@@ -191,7 +188,10 @@ public final class Inbox {
     }
   }
 
-  /** Waits as long as the pace requires; urgent or enough commands end the wait early. */
+  /**
+   * Lets commands accumulate for as long as the pace requires; urgent or enough commands end the
+   * wait early. Everything waits during its first part, and only acknowledgements during the rest.
+   */
   public void pause(CommitPace pace) throws InterruptedException {
     long start = clock.nanoTime();
     long waitNanos = pace.waitNanos(start); // for acknowledgements
@@ -204,9 +204,9 @@ public final class Inbox {
       awaitUntil(this::mustCommitNow, deliveryWaitNanos);
       awaitUntil(() -> needsDelivery() || mustCommitNow(), waitNanos - deliveryWaitNanos);
       long end = clock.nanoTime();
-      // A push or pop that did not have to wait has ended the pause in its first half.
+      // The pace stops pausing if pauses gather nothing. One that ended early is no evidence.
       boolean cutShort = deliveryWaitNanos == 0 && end - start < waitNanos / 2;
-      if (!mustCommitNow() && !cutShort) { // The pace judges only a wait that ran its course.
+      if (!mustCommitNow() && !cutShort) {
         pace.waited(start, end, commands, lastWriteNanos);
       }
     } finally {
@@ -215,8 +215,8 @@ public final class Inbox {
   }
 
   /**
-   * Whether a push waits, or a pop and no acknowledgement. Beside an acknowledgement, a pop would
-   * usually only park, and force that commit early.
+   * Whether a push waits, or a pop and no acknowledgement. A pop that comes with one is usually a
+   * consumer's next, which would find nothing and park, so it is not worth an early commit.
    */
   private boolean needsDelivery() {
     return hasPush || (commands > 0 && !hasAck);

@@ -40,17 +40,18 @@ import java.util.UUID;
  * that are offloaded, finds each ack's message and verdict ({@code DONE}, or why it does not
  * apply), and reads the messages that become dead letters. Only {@link #apply} changes messages.
  *
- * <p>The statuses are, from the weakest: completed, given back (never begun), postponed, retry,
- * failed, and dead letter at once. The last four are <em>unfinished</em>. Postponed waits as long
- * as it asks, and costs nothing. Failed backs off and uses up a retry, or without one gives the
- * message up. Retry backs off too, but counts as failed only if the queue {@code countsDeliveries}.
+ * <p>If several acks name one message, the strongest status decides. From the weakest, they are:
+ * completed, given back (never begun), postponed, retry, failed, and dead letter at once. The last
+ * four are <em>unfinished</em>. A postponed message waits as long as the ack asks, at no cost. A
+ * failed one backs off and uses up a retry, or is given up if it has none left. The status retry
+ * backs off too, but counts as a failure only if the queue {@code countsDeliveries}.
  *
- * <p>If a request fails all of a lease of several messages ({@code failedBatches}, {@code
- * leaseSize}), the faulty one is unknown, so that usually costs no retry. They then come alone, and
- * each further failure counts. Acks with {@code retriesPerMessage} are exempt from both rules.
+ * <p>Say a consumer pops ten messages, throws on one, and fails all ten. The faulty one is unknown,
+ * so a failure of a whole lease usually costs no retry. The ten then come alone, and each further
+ * failure counts. Acks with {@code retriesPerMessage} judge each message, and are exempt from both.
  */
 final class MessageAcks implements Acks {
-  /** Bounds the dead letters of one call and lease; acks that would add more are refused. */
+  /** Bounds the dead letters of one request and lease; acks that would add more are refused. */
   private static final long DEAD_LETTER_BYTES_MAX = 32L * 1024 * 1024;
 
   /** Once a commit has this many dead letters, further ones wait for the next commit. */
@@ -82,7 +83,7 @@ final class MessageAcks implements Acks {
   private long letterBytes;
   private boolean hasLookedUpRedrive;
 
-  /** In an ordered partition, the offset of the first message that this call fails or postpones. */
+  /** In an ordered partition, the offset of the first message that is failed or postponed here. */
   private long firstUnfinished;
 
   /** Some named message has no failure yet. If all have one, a failed batch counts against each. */
@@ -90,7 +91,7 @@ final class MessageAcks implements Acks {
 
   private TenantShares.Share share; // Counts the letters' heap; null before the first.
 
-  /** An ack's lease id (or null) and key. The n-th ack with a name takes the n-th such message. */
+  /** A key may match several messages. The n-th ack with this lease id and key takes the n-th. */
   private record Name(UUID leaseId, TransactionKey key) {}
 
   MessageAcks(
@@ -136,8 +137,7 @@ final class MessageAcks implements Acks {
         batch.missing.add(batch.keys[i]);
       }
       if (messages[i] != null && status(i) != AckStatus.COMPLETED && !cursor.mayHide(messages[i])) {
-        // While the heap is overdrawn, a visible (so unleased) message must stay visible: it can
-        // then be offloaded again, which a waiting one perhaps can't.
+        // Refused: memory is short, and the message may have to stay there if it begins to wait.
         messages[i] = null;
         verdicts[i] = AckVerdict.NOT_HELD;
       }
@@ -175,7 +175,7 @@ final class MessageAcks implements Acks {
     return Step.READY;
   }
 
-  /** Loads the offloaded messages that the call may name; true when the command waits. */
+  /** Loads the offloaded messages that the acks may name; true when the command waits. */
   private boolean loadsFromRows(WriterCommand<?> waiter, long now) {
     var offsets = new TreeSet<Long>();
     var byKey = new ArrayList<Integer>(0);
@@ -288,7 +288,7 @@ final class MessageAcks implements Acks {
     return found == AckRules.UNKNOWN ? AckVerdict.UNKNOWN : AckVerdict.BEYOND_LEASE;
   }
 
-  /** Decides on retry or giving up, by the rules for a leased range with only this message. */
+  /** Decides on retry or giving up. The rules are for ranges, so it passes a range of one. */
   private AckRules.Decision decide(OpenMessage message) {
     var options = cursor.options();
     var call = batch.items.get(deciding.get(message)).call(); // Null unless a target was called.
@@ -309,7 +309,7 @@ final class MessageAcks implements Acks {
     return AckRules.decide(before, new long[] {message.offset}, statuses);
   }
 
-  /** The deciding status. In order, a {@code retry} behind an unfinished message is given back. */
+  /** The deciding status, but an ordered queue gives back a retry behind an unfinished message. */
   private AckStatus fate(OpenMessage message) {
     var status = status(deciding.get(message));
     return status == AckStatus.RETRY && message.offset > firstUnfinished
@@ -318,8 +318,8 @@ final class MessageAcks implements Acks {
   }
 
   /**
-   * Whether a message's failure counts against no message, since the whole batch has failed. A
-   * queue without retries never runs a message again that was reported as failed.
+   * Whether a failure costs no retry, since the message's whole batch has failed. The exception is
+   * a queue without retries, which never runs a message again that was reported as failed.
    */
   private boolean failsWithItsBatch(OpenMessage message) {
     return hasUnblamed
@@ -340,7 +340,7 @@ final class MessageAcks implements Acks {
         && decide(message).deadLetter() >= 0; // Its offset, or -1 for none.
   }
 
-  /** Finds the SQS dead-letter queue's partition; only once, or a transaction might never end. */
+  /** Loads the SQS dead-letter queue's partition; only once, or a transaction might never end. */
   private boolean looksUpRedrive(WriterCommand<?> waiter) {
     if (letters.isEmpty() || hasLookedUpRedrive) {
       return false;
@@ -403,7 +403,7 @@ final class MessageAcks implements Acks {
     share.resize(letterBytes);
   }
 
-  /** Whether another letter fits. Beyond a small size, a tenant's calls share one heap budget. */
+  /** Whether another letter fits. Beyond a small size, a tenant's requests share a heap budget. */
   private boolean hasLetterCapacity() {
     return letterBytes < DEAD_LETTER_BYTES_MAX
         && letters.size() < Limits.BATCH_MAX
@@ -521,9 +521,9 @@ final class MessageAcks implements Acks {
   }
 
   /**
-   * Whether a failed message comes alone from now on, as its consumer may fail several for one of
-   * them. That is assumed if the request completes nothing, or fails the whole lease. If it fails
-   * several and completes none only in this partition, just the last try is alone.
+   * Whether a failed message comes alone from now on, as it may have failed only because of another
+   * in its batch. That is likely if the request completes nothing, or fails the whole lease. If it
+   * fails several and completes none only in this partition, just the last try is alone.
    */
   private boolean comesAlone(OpenMessage message, AckItem item, int failures) {
     if (item.retriesPerMessage() || !countsAsFailure(message) || !cursor.singlesOut()) {

@@ -15,19 +15,20 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Scans a queue's paged-out partitions with delayed messages, and pages one in for one of four
- * reasons:
+ * Pages in the partitions whose delayed messages need attention. A paged-out partition has no timer
+ * in memory, so without these walks a job that is due in an hour would be missed. {@code Pager}
+ * calls four methods in turn; each may start the read of one page, and returns whether it did:
  *
  * <ul>
- *   <li>a message falls due ({@link #due});
- *   <li>a group's next message is a delayed one, which its cursor must set aside in a row (defer)
- *       to get past it ({@link #pageInUndeferred});
- *   <li>a seek, a purge or new options have outdated such rows ({@link #pageInOutdated});
- *   <li>a group's status has to name its next due message ({@link #pageInNextDue}).
+ *   <li>{@link #due} pages in the partitions in which a message falls due.
+ *   <li>{@link #pageInUndeferred} finds jobs that a cursor has yet to defer, as after a
+ *       subscription or a seek back. Only a cursor in memory can defer a job, and so get past it.
+ *   <li>{@link #pageInOutdated} finds deferred messages that a seek, a purge or new options have
+ *       ended, or made expire sooner. Their rows take up storage until a page-in deletes them.
+ *   <li>{@link #pageInNextDue} finds a group's next due message, which its status shows.
  * </ul>
  *
- * <p>Each of those methods starts the read of one page if that is due, and returns whether it did.
- * {@code Order.DUE} sorts by a partition's first due time, and {@code LAST_DUE} by its last.
+ * <p>{@code Order.DUE} sorts by a partition's first due time, and {@code LAST_DUE} by its last.
  */
 public record DelayWalks(
     OpenCommit commit, ColdReader reader, Predicate<Queue> lacksStorageToDefer, PageIn pageIn) {
@@ -46,7 +47,7 @@ public record DelayWalks(
     return Math.min(paged.dueMicros(), commit.nowMicros() + pauseMicros);
   }
 
-  /** Reads ahead for a tenant that stays in memory, and in any case for a pop that waits. */
+  /** A tenant that is leaving memory (not {@code isLoaded}) gets a page only if a pop awaits it. */
   boolean due(Queue queue, boolean isLoaded) {
     var paged = PagedQueue.of(queue);
     boolean isDue =
@@ -83,7 +84,7 @@ public record DelayWalks(
     if (paged.laggingGroups().isEmpty()) {
       paged.undeferredAfter = Position.END; // No group has a backlog, so none has a job to defer.
     }
-    // Each partition of a page costs a read, which every round of a pop's reads would queue behind.
+    // The tenant's other reads go first: deferring costs a read per partition, which delays pops.
     if (paged.undeferredAfter.isEnd()
         || reader.isReadingFor(queue.key.tenant())
         || !hasCapacityForPage(queue)) {
@@ -108,12 +109,11 @@ public record DelayWalks(
         && !lacksStorageToDefer.test(queue); // The tenant's quota allows more rows.
   }
 
-  /** Pages in partitions whose deferred messages expire sooner, or have ended and hold storage. */
   boolean pageInOutdated(Queue queue) {
     var paged = PagedQueue.of(queue);
     if (!paged.hasOutdatedRows()
         || !IdlePartitions.of(queue).admitsPage() // Memory has no capacity for a page.
-        || IdlePartitions.of(queue).hasHeldBacklog()) { // A PartitionWalk holds partitions.
+        || IdlePartitions.of(queue).hasHeldBacklog()) { // Some wait in memory for a PartitionWalk.
       return false;
     }
     search(queue, paged.outdatedAfter, DelayWalks::isOutdated, next -> paged.outdatedAfter = next);
@@ -143,7 +143,8 @@ public record DelayWalks(
 
   /**
    * Searches a page for a group's {@link Samples#nextDue}. Pages are ordered by the first due time
-   * of any group, so the search goes on up to the due time of its best result.
+   * of any group, so a later page may hold an earlier message of this one. The search therefore
+   * goes on until the pages reach the due time of its best result.
    */
   boolean pageInNextDue(Queue queue) {
     var paged = PagedQueue.of(queue);

@@ -70,8 +70,7 @@ final class PartitionRead {
   private final boolean countsDeadLetters;
   private final Map<CursorId, CursorRow> cursorRows = new HashMap<>();
 
-  /** By partition id, the groups that have a row in {@link #cursorRows}. */
-  private final Map<Long, List<Group>> groupsByPartition = new HashMap<>();
+  private final Map<Long, List<Group>> groupsByPartition = new HashMap<>(); // With a cursor row.
 
   /** The recent deliveries of the cursors under a {@code partitionRate}, a limit on their rate. */
   private final Map<CursorId, RateRow> rates = new HashMap<>();
@@ -81,8 +80,7 @@ final class PartitionRead {
 
   private final Map<CursorId, List<OpenRow>> openRows = new HashMap<>();
 
-  /** By partition id, the number of its dead letters. */
-  private Map<Long, Long> deadLetters = Map.of();
+  private Map<Long, Long> deadLetters = Map.of(); // Their number, by partition id.
 
   /** By a placement's start time and a partition's id, the first offset written since. */
   private final Map<Long, Map<Long, Long>> offsetsByStartTime = new HashMap<>();
@@ -301,7 +299,6 @@ final class PartitionRead {
     return partition;
   }
 
-  /** The groups with a row in a partition, and those that a placement may give a cursor there. */
   private Collection<Group> groupsThatMayHaveCursors(Partition partition) {
     var groups = new LinkedHashSet<>(groupsWithPlacements);
     groups.addAll(groupsByPartition.getOrDefault(partition.id, List.of()));

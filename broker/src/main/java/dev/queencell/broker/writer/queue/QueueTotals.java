@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Sums over all partitions of a queue, without a read: those in memory are visited, and those that
- * are paged out add their {@link PagedOut.Totals}. Changes nothing.
+ * Computes a queue's sizes and backlogs, for the storage quota, status pages and metrics. It reads
+ * no rows: it visits the partitions in memory, and adds the {@link PagedOut.Totals} of all others.
  */
 public record QueueTotals(Queue queue) {
   /** What PostgreSQL takes for a partition with its indexes, and for each of its cursors. */
@@ -24,7 +24,7 @@ public record QueueTotals(Queue queue) {
         + queue.partitions.values().stream().mapToLong(Partition::storedBytes).sum();
   }
 
-  /** The part of {@link #retainedBytes} beside the segments of the partitions in memory. */
+  /** All of {@link #retainedBytes} but the segments of the partitions in memory. */
   public long bytesBesidePartitions() {
     return queue.copyBytes
         + paged().stored().bytes()
@@ -32,11 +32,11 @@ public record QueueTotals(Queue queue) {
         + partitionRowBytes();
   }
 
-  /** The rows of partitions beyond those that the plan includes; only the quota bounds them. */
+  /** Storage charged for partitions beyond the plan's, so that the quota bounds their number. */
   public long partitionRowBytes() {
     int free = queue.isFifo() ? FIFO_PARTITIONS_FREE : queue.options.partitionsMax();
     int count = queue.partitionCount();
-    if (free == 0 || count <= free) { // The option is 0 until the queue outgrows its plan.
+    if (free == 0 || count <= free) { // The plan's number is noted only once it is exceeded.
       return 0;
     }
     long cursors = 0;
@@ -53,7 +53,7 @@ public record QueueTotals(Queue queue) {
         + Math.max(0, paged().stored().bytes() - paged().backlog().bytes());
   }
 
-  /** A hash that changes with the queue's reported sizes; {@code mix} is an odd multiplier. */
+  /** A hash of the sizes, to tell proxies of a change cheaply; {@code mix} is an odd multiplier. */
   public long fingerprint(long mix) {
     long print = queue.id * mix + bytesBesidePartitions() - mix * paged().backlog().bytes();
     // The number of partitions with work changes at an append, before the bytes do.
@@ -66,12 +66,11 @@ public record QueueTotals(Queue queue) {
     return print;
   }
 
-  /** How many partitions a group without a subscription reads. */
   public long partitionsReadByName(Group group) {
     return group.cursorCount() + paged().readBy(group).partitions();
   }
 
-  /** A group's backlog, plus all messages of the partitions it does not read; null reads none. */
+  /** A group's backlog, plus all messages where it has no cursor; all messages for a null group. */
   public long depth(Group group) {
     long messages = paged().depthOf(group).messages();
     for (var partition : queue.partitions.values()) {
@@ -106,7 +105,8 @@ public record QueueTotals(Queue queue) {
       stored += here;
       newestMicros = Math.max(newestMicros, partition.newestAtMicros);
       for (var cursor : partition.cursors()) {
-        // A group with unread partitions is given all messages below, so subtract this partition's.
+        // The last loop adds all stored messages for a group with unread partitions. Where such a
+        // group has a cursor, only the pending ones count, so the stored ones are taken off here.
         long more = cursor.pending() - (cursor.group.unread > 0 ? here : 0);
         if (more != 0) {
           byGroup.merge(cursor.group, more, Long::sum);

@@ -109,8 +109,7 @@ public final class Residency {
   /** The unloaded tenants whose commands wait, and since when; oldest first. */
   private final Map<UUID, Long> wanted = new LinkedHashMap<>();
 
-  /** The unloaded tenants that are due for a background load. */
-  private final Set<UUID> due = new LinkedHashSet<>();
+  private final Set<UUID> due = new LinkedHashSet<>(); // These await a background load.
 
   /** The large tenants that are wanted or due; oldest first. */
   private final Set<UUID> large = new LinkedHashSet<>();
@@ -310,7 +309,6 @@ public final class Residency {
     return sharedLane.loader != null || largeLane.loader != null;
   }
 
-  /** Whether commands wait for their tenant to be loaded. */
   public boolean isAwaited() {
     return !wanted.isEmpty();
   }

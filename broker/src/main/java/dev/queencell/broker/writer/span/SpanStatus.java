@@ -7,9 +7,12 @@ import dev.queencell.broker.writer.queue.CursorStatus;
 import dev.queencell.broker.writer.queue.CursorTimes;
 
 /**
- * What a {@link SpanCursor} shows to lists and lookups, and when it next changes by itself, which
- * decides if it may leave memory. Only a lease's expiry is such a change. A suspension blocks new
- * and repeated messages alike, until a time that the caller must note if it awaits them.
+ * Answers read-only questions about a {@link SpanCursor}, so that callers need not know how a queue
+ * delivers. Group status and message lookups ask the {@code CursorStatus}. Code that moves a
+ * partition or a tenant out of memory asks the {@code CursorTimes}, to bring it back in time.
+ *
+ * <p>Only a lease's expiry needs the writer at a fixed time ({@code wakeMicros}). The end of a
+ * suspension just lets pops deliver again; {@code blockedUntilMicros} tells when that is.
  */
 record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus, CursorTimes {
 
@@ -23,8 +26,7 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
     int attempts = lease != null || cursor.attemptBase == offset ? cursor.attempts : 0;
     var suspension = cursor.suspension();
     long retryInNanos = suspension.awaitsRetry() ? Math.max(0, suspension.wakeup().at - now) : 0;
-    // Only a lease for each message knows the zeros: leasedAtMicros above, and here dueMicros,
-    // sinceMicros and postponedUntilMicros. The false says that no limit holds a span back.
+    // The zeros and the false fill fields that apply only to queues that lease single messages.
     return new Head(offset, 0, 0, hold, attempts, cursor.headFailures(), retryInNanos, 0, false);
   }
 
@@ -72,7 +74,7 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
 
   @Override
   public long delayedUntilMicros() {
-    return blockedUntilMicros();
+    return blockedUntilMicros(); // A suspension holds back new messages and retries alike.
   }
 
   @Override
@@ -82,7 +84,7 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
 
   @Override
   public boolean hasDue() {
-    return !isDelayed() && !cursor.isWaiting(); // Here: some are pending, leased or not.
+    return !isDelayed() && !cursor.isWaiting(); // A span isWaiting only if it has completed all.
   }
 
   @Override
@@ -92,6 +94,7 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
 
   @Override
   public boolean needsMemory() {
-    return cursor.lease != null || leases.endedNeedMemory(cursor); // For late transactions.
+    // An ended lease is kept a while, for transactions that have yet to acknowledge its messages.
+    return cursor.lease != null || leases.endedNeedMemory(cursor);
   }
 }
