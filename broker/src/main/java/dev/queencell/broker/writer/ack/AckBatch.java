@@ -16,13 +16,15 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * The acknowledgements of one request that name the same partition and consumer group. {@link
- * Acknowledgements} decides them together without changing anything; they are applied afterwards.
+ * The acknowledgements of one request that name the same partition and consumer group, and the
+ * state of their decision. An {@code AckCommand} has one batch, and a transaction one for each
+ * cursor. The command has {@link Acknowledgements} prepare a batch, which changes nothing, and then
+ * applies it.
  */
 public final class AckBatch {
   public static final String RETRIES_EXHAUSTED = "Retries exhausted";
 
-  /** The outcome of preparing a batch: ready to apply, refused, or in need of a database read. */
+  /** The outcome of preparing a batch. */
   public enum Step {
     READY,
     REFUSED,
@@ -33,23 +35,24 @@ public final class AckBatch {
   }
 
   /**
-   * The lease that acknowledgements must hold. Only a transaction sets the last two components.
+   * Says under which lease an acknowledgement is valid. One that names a lease needs that lease.
+   * One that names none needs none, unless its transaction names leases elsewhere.
    *
-   * @param id the lease that they name; null for none
-   * @param accepted for those that name none: the message's lease must be one of these; empty for
-   *     any. They are all that the transaction names, if it has {@code requiredLeases}
-   * @param holderCounts for those that name none: they reach no further than the cursor's live
-   *     lease, whoever holds it. Set if their transaction names any lease, required or not
+   * @param id the lease that the acknowledgement names; if it is null, the other two apply
+   * @param accepted if the transaction has {@code requiredLeases}: those and the leases that its
+   *     items name. The message must be under one of them. Otherwise empty, which accepts any
+   * @param holderCounts the transaction names some lease, required or not. So while anyone has an
+   *     unexpired lease on the cursor, messages beyond its range are refused
    */
   public record LeaseRule(UUID id, Set<UUID> accepted, boolean holderCounts) {
     static final LeaseRule NONE = new LeaseRule(null, Set.of(), false);
 
-    /** The rule of an acknowledgement by itself; an empty text is no lease. */
+    /** The rule for a lease id as a client has sent it; null or empty names no lease. */
     public static LeaseRule of(String text) {
       return text == null || text.isEmpty() ? NONE : new LeaseRule(leaseId(text), Set.of(), false);
     }
 
-    /** Whether the rule refuses the id of a span's unexpired lease; null stands for none. */
+    /** Whether a span's items are refused, given its unexpired lease's id (null if it has none). */
     public boolean refuses(UUID live) {
       if (id != null) {
         return live == null || !live.equals(id);
@@ -74,10 +77,7 @@ public final class AckBatch {
   /** Tells whether the request fails all messages of a pop, which then need not cost a retry. */
   public final FailedBatches failedBatches;
 
-  /**
-   * Part of an atomic request, which gets DONE for a message that a higher offset's acknowledgement
-   * has completed, or REPEATED if another such request has named it.
-   */
+  /** Whether the batch is part of a transaction; {@code LateAcks} tells why that matters. */
   public final boolean inTransaction;
 
   String refusal; // The error for all items of a batch that is Step.REFUSED.
@@ -94,7 +94,7 @@ public final class AckBatch {
   /** The group's cursor in the partition; null until {@link Acknowledgements} has found it. */
   GroupCursor cursor;
 
-  /** The keys that only a search can place, for {@link Step#SEARCH}. */
+  /** The keys whose offsets must be searched for in the segments, for {@link Step#SEARCH}. */
   public final List<TransactionKey> missing = new ArrayList<>(0);
 
   /** What a search in the segments has found; null before. */
@@ -133,9 +133,8 @@ public final class AckBatch {
   public static AckOutcome outcome(
       AckVerdict verdict, boolean leaseReleased, boolean deadLettered) {
     // The arguments are: success, error, leaseReleased, deadLettered, and "nothing has changed".
-    // DONE_BEFORE completes a message that is completed already, and TOO_LATE fails such a message.
-    // BEHIND_FAILURE and CONTRADICTED are overruled by another item, which fails an earlier or the
-    // same message, and so may release the lease.
+    // BEHIND_FAILURE and CONTRADICTED mean that another item fails an earlier or the same message.
+    // That item may have released the lease, so these two report it although they are errors.
     return switch (verdict) {
       case DONE -> new AckOutcome(true, null, leaseReleased, deadLettered, false);
       case DONE_BEFORE, REPEATED -> new AckOutcome(true, null, leaseReleased, false, true);
@@ -158,8 +157,6 @@ public final class AckBatch {
       return new UUID(0, 0);
     }
   }
-
-  // What other packages read.
 
   public String refusal() {
     return refusal;

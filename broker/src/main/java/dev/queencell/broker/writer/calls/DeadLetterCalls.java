@@ -19,10 +19,13 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Lets request threads delete and replay dead letters (messages that a group gave up on). The
- * caller reads the rows and runs the command under a per-tenant lock, its {@linkplain #inTurn
- * turn}, so the rows are still current when the writer decides. A call returns after its commit.
- * The lock and this object end with the term. Thread-safe; throws like {@link Engine}.
+ * Lets other threads delete and replay dead letters (messages that a group gave up on). A replay
+ * appends the message to a queue again. Thread-safe; throws like {@link Engine}.
+ *
+ * <p>The caller reads the letters' rows from the database, and the writer trusts that they still
+ * exist. Two requests that read the same row would replay it twice. So a caller holds its tenant's
+ * lock ({@link #inTurn}) from the read until its call here returns, which is after the commit. The
+ * locks belong to one term, and so does this object.
  */
 public record DeadLetterCalls(Term term) {
   private static final long TURN_MS_MAX = 15_000;
@@ -50,9 +53,9 @@ public record DeadLetterCalls(Term term) {
   }
 
   /**
-   * Appends a letter's message and removes its row: both or neither. The reason is {@code
-   * PARTICIPANT} when the row is gone with its queue. The storage quota does not apply, since the
-   * message takes the letter's place.
+   * Appends a letter's message and removes its row: both or neither. If the row is gone with its
+   * queue, the outcome is a refusal with the reason {@code PARTICIPANT}. The storage quota does not
+   * apply, since the message takes the letter's place.
    */
   public Transactions.Outcome replay(UUID tenant, Transactions.Push push, Row row, QueueCaps caps) {
     var request = new Transactions.Request(tenant, List.of(push), List.of(), caps.withoutStorage());
@@ -71,7 +74,7 @@ public record DeadLetterCalls(Term term) {
     return TransactionCalls.execute(request, removal, term);
   }
 
-  /** One step of a bulk replay (a job): moves its letters in order, until one meets an obstacle. */
+  /** Replays the next letters of a bulk replay (a job) in order, until one can't be replayed. */
   public Step step(ReplayJob job, List<Letter> letters) {
     return WriterCalls.joined(term.start(new ReplayCommand(job, letters, QueueCaps.NONE)));
   }
@@ -86,23 +89,23 @@ public record DeadLetterCalls(Term term) {
     return step(job, List.of()).job();
   }
 
-  /** Returns when every action that is now {@code inTurn} has ended, by taking each lock once. */
+  /** Waits for all present holders of a lock, so that a job that is being started has its row. */
   public void awaitTurns() {
     term.deadLetterTurns.holders().forEach(tenant -> inTurn(tenant, () -> true));
   }
 
-  /** Returns when the writer has done or refused all commands that a tenant has queued. */
+  /** Waits for a tenant's queued commands: a replay from the previous term holds no lock. */
   public void awaitQueuedCommand(UUID tenant) {
     try {
       term.call(tenant, _ -> true); // An empty task, which queues behind them.
     } catch (EngineUnavailableException e) {
-      if (!e.isForMove() && !e.isForLoad()) { // Those refusals hit the earlier commands too.
+      if (!e.isForMove() && !e.isForLoad()) { // Else the earlier commands were refused as well.
         throw e;
       }
     }
   }
 
-  /** Runs something while nobody else removes the tenant's dead letters. */
+  /** Runs an action under the tenant's lock (its {@code turn}, unrelated to the writer's turns). */
   public <T> T inTurn(UUID tenant, Supplier<T> action) {
     var granted = term.deadLetterTurns.await(tenant, TURN_MS_MAX);
     var turn =
@@ -113,7 +116,7 @@ public record DeadLetterCalls(Term term) {
       turn.end();
       return value;
     } catch (RuntimeException | Error e) {
-      // A command that timed out may still be queued, so an empty task behind it ends the turn.
+      // A command that timed out may still run, so the lock is held until a task behind it ends.
       var _ = term.ask(tenant, writer -> true).whenComplete((done, failure) -> turn.end());
       throw e;
     }

@@ -30,18 +30,15 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Submits transactions to the writer, each as one {@link TransactionCommand}, and decides which
- * lease an acknowledgement needs if it names none. A <em>participant</em> adds other changes, such
- * as of timers, and may refuse the whole. {@code RepeatedPushes} finds what an earlier attempt of a
- * request has pushed, so that the proxy's retry is not applied twice. Thread-safe.
+ * Submits transactions to the writer, each as one {@link TransactionCommand}. A transaction is a
+ * client's list of pushes and acknowledgements, which take effect together or not at all: a
+ * consumer can complete a message and push its result. A <em>participant</em> adds other changes,
+ * such as of timers, and may refuse the whole. Thread-safe.
  */
 public record TransactionCalls(WriterCalls calls) {
 
-  /**
-   * Groups a transaction's acknowledgements by cursor, however the partition's id is spelled (null:
-   * no UUID). Two batches on one cursor would both be decided before either is applied.
-   */
-  private record AckKey(PartitionId partitionId, String group) {}
+  /** Identifies a cursor, which must get one batch: two would be decided against the same state. */
+  private record AckKey(PartitionId partitionId, String group) {} // Parsed, as spellings differ.
 
   /**
    * Starts a transaction, which becomes durable or changes nothing. The future fails with {@link
@@ -55,20 +52,23 @@ public record TransactionCalls(WriterCalls calls) {
         .thenApply(outcome -> counted(request, outcome, calls.terms.counters));
   }
 
-  /** Runs a dead letter's replay in one term, and waits for it; tracks no retries. */
+  /** Runs a dead letter's replay in the given term, and waits for it. */
   static Outcome execute(Request request, TransactionParticipant participant, Term term) {
     var outcome = WriterCalls.joined(post(request, List.of(participant), term, null));
     return counted(request, outcome, term.counters);
   }
 
-  /** For the proxy's retry: the outcome of an earlier attempt, or null if none has committed. */
+  /**
+   * Finds out what became of a transaction that the proxy sends again because it has lost the
+   * response. Returns the outcome of the earlier attempt, or null if none has committed.
+   */
   public Outcome earlierOutcome(Request request) {
     return new TransactionCommand(request, List.of(), calls.terms.repeatedPushes)
         .earlierOutcome(
             pushes -> calls.terms.repeatedPushes.findStored(calls, request.tenant(), pushes));
   }
 
-  /** Returns the command's own future, which a timeout completes; {@code repeats} may be null. */
+  /** Queues the command; {@code repeats} is null for a request that the proxy never retries. */
   private static CompletableFuture<Outcome> post(
       Request request,
       List<TransactionParticipant> participants,
@@ -90,7 +90,7 @@ public record TransactionCalls(WriterCalls calls) {
                     command.future.completeExceptionally(WriterCalls.cause(failure));
                   } else if (refusal != null) {
                     command.future.complete(refusal);
-                  } else if (!command.future.isDone()) { // Else it has timed out meanwhile.
+                  } else if (!command.future.isDone()) { // Else the caller's deadline has passed.
                     term.post(command);
                   }
                 });
@@ -115,7 +115,7 @@ public record TransactionCalls(WriterCalls calls) {
     return WriterCalls.joined(start(tenant, participant, caps));
   }
 
-  /** Starts the same without blocking. */
+  /** Like {@code transact}, without blocking. */
   public CompletableFuture<Boolean> start(
       UUID tenant, TransactionParticipant participant, QueueCaps caps) {
     return calls
@@ -155,9 +155,8 @@ public record TransactionCalls(WriterCalls calls) {
         acks.computeIfAbsent(key, none -> new LinkedHashMap<>()).put(i, item);
       }
     }
-    // The rule for acknowledgements without a lease id (hence the null). If the request requires
-    // leases, their message must be under one that the request names anywhere (accepted). Else, if
-    // it names any, they can't go beyond the range that the cursor has leased now (holderCounts).
+    // An acknowledgement that names no lease is bound by the leases that the request names
+    // elsewhere: in requiredLeases, or in its other acknowledgements. LeaseRule says how.
     var named = new HashSet<>(request.requiredLeases());
     var all = acks.values().stream().flatMap(items -> items.values().stream()).toList();
     var leaseIds = all.stream().map(AckItem::leaseId);

@@ -4,22 +4,23 @@ import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.GroupCursor;
 
 /**
- * Skips the messages that have been due for longer than their queue's {@code ttl}, when a pop
- * reaches them. They count as completed for the group, durably, so that raising the option later
- * brings none of them back. The <em>head</em> is the next message that a pop would get as new; a
- * <em>visibility</em> tells which messages are due or expired at one moment.
+ * Enforces a queue's {@code ttl} option: messages that have been due for longer are not delivered.
+ * Before a pop gets new messages from a cursor, this moves the cursor past the expired ones. They
+ * count as completed for the group, durably, so raising the option later brings none of them back.
  */
 public record ExpiredMessages(GroupCursor cursor, Basket basket, ColdReader reader) {
 
   /**
-   * Completes the expired messages at a cursor's head; may start a read. A pop that redeliveries
-   * fill, or that still waits to read them, must not call this: the cache would decide the result.
+   * Completes the expired messages at the start of a cursor's new ones; may start a read. Call it
+   * only when the pop is about to take new messages. If a pop called it while it waits to read
+   * redeliveries that will fill it, what expires would depend on what happened to be cached.
    */
   public void skip() {
     if (cursor.options().ttl() <= 0) {
       return;
     }
-    // A conflating pop delivers no head, and must not chase one that expires during each read.
+    // A conflating pop judges expiry as of its first read. Otherwise more old messages could expire
+    // during each read, and it would go on reading them instead of delivering the newest.
     var visible =
         cursor.group.conflation()
             ? basket.visibilityBeforeReads(cursor)
@@ -38,10 +39,10 @@ public record ExpiredMessages(GroupCursor cursor, Basket basket, ColdReader read
         break;
       }
     }
-    // A segment that is not in memory is fetched by the offer, and checked by the next pass.
     if (offset > start) {
       cursor.completeBelow(offset);
-      // Only its segment records a message's own delay, so with delays each segment is read.
+      // A query skips the rest without reading it, but knows nothing of messages' own delays. With
+      // those, the pop's offer reads the next segment, and the pop's next try continues here.
       if (cold && !cursor.options().delaysMessages()) {
         skipByQuery(offset, visible.aliveFromMicros());
       }
@@ -51,7 +52,7 @@ public record ExpiredMessages(GroupCursor cursor, Basket basket, ColdReader read
   /** Asks the database for the first offset that is young enough, and completes all before. */
   private void skipByQuery(long from, long aliveFromMicros) {
     reader.drop(cursor); // Frees the segments that were read for it.
-    int moves = cursor.beginFetch(); // Holds off pops. A seek or a purge changes this count.
+    int moves = cursor.beginFetch(); // Pops wait until endFetch. A seek or purge changes moves.
     reader.startSince(
         cursor.partition,
         from,

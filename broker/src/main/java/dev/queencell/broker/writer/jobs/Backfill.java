@@ -16,17 +16,19 @@ import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Gives a group that starts or seeks in the past a partition's messages that survive only as copies
- * of other groups (the <em>sources</em>), in a {@code shared} queue. Each becomes a deferred
- * message of the group's cursor (the <em>target</em>), with no deliveries, throttled and bounded
- * like all {@link DeferredMessages}. A repeated run skips the rows that exist.
+ * Gives a group that subscribes or seeks in the past the messages of one partition that it can't
+ * get from the log. Say group A has deferred a job that is due next week, and retention has deleted
+ * its segment. A new group B that starts at the beginning would never see that job. So the backfill
+ * reads the copies of the other groups' cursors (the <em>sources</em>), and adds each to B's cursor
+ * (the <em>target</em>) as a deferred, undelivered message, within the limits that apply to all
+ * {@link DeferredMessages}.
  *
- * <p>A group {@code inherits} if it subscribes from the time of the last group's deletion, and
- * {@linkplain Group#isInheriting is inheriting} until its seeding ends. It skips all older
- * messages, so the backfill first scans their segments for the jobs that were not due by then.
+ * <p>It also serves a group that {@linkplain Group#isInheriting inherits} orphaned jobs. That group
+ * starts at the time of the last group's deletion, so its cursor skips all older messages. The
+ * backfill first <em>scans</em> their segments for the jobs that were not yet due at that time.
  *
- * <p>An instance runs as a chain of {@link #step}s, each of which starts one read or pause: first
- * the scan, then one source after another. {@link JobHandover} chooses the partitions.
+ * <p>{@link JobHandover} makes one for each such partition of a {@code shared} queue. It runs as a
+ * chain of {@link #step}s, each with one read or pause. A repeated run skips the rows that exist.
  */
 final class Backfill {
   private static final int SCAN_MESSAGES_MAX = 1_000;
@@ -49,12 +51,14 @@ final class Backfill {
 
   private CopyWalk walk; // Over the present source's copies; null before the first source.
 
-  /** The next offset at which the target's skipped segments are searched for scheduled messages. */
+  /** The offset at which the scan goes on; {@code Long.MAX_VALUE} if nothing is inherited. */
   private long scanFrom;
 
   /**
-   * @param sinceMicros the group's start; leaves out copies written, and scanned jobs due, before
-   * @param skippedUntilMicros messages due earlier are left out: a seek has skipped them meanwhile
+   * @param sinceMicros the time at which the group starts. Copies of older messages are left out,
+   *     and so are the scanned jobs that were due before it
+   * @param skippedUntilMicros the time of a seek forward that came while this partition waited for
+   *     its backfill, or 0. Messages due before it are left out
    * @param then runs at the end, also when the cursor is gone; gets false at a full quota or disk
    */
   Backfill(
@@ -141,7 +145,7 @@ final class Backfill {
         segments -> giveScheduled(segments, from, to));
   }
 
-  /** Gives the target the messages between two offsets whose delay ran at {@link #sinceMicros}. */
+  /** Gives the target the jobs in a range that were not yet due at {@link #sinceMicros}. */
   private void giveScheduled(List<Segment> segments, long from, long to) {
     // A read may stop short. The next scan begins where it has ended, and always makes progress.
     scanFrom = segments.isEmpty() ? to : Math.clamp(segments.getLast().end(), from + 1, to);
@@ -182,7 +186,7 @@ final class Backfill {
   }
 
   private boolean isCancelled() {
-    // Another partition's waitOrGiveUp() may have moved the subscription, which ends inherits().
+    // A group stops inheriting when the backfill of another partition gives up (waitOrGiveUp).
     return (isInheritance && !target.group.inherits())
         || target.gone()
         || target.moves() != targetMoves
@@ -214,9 +218,10 @@ final class Backfill {
   }
 
   /**
-   * At a full quota or disk, ends unless storage is about to be freed, since pops wait for a
-   * seeding. The subscription then covers only later messages. Otherwise a {@link Requeue} would
-   * conclude that this group got the missing ones and completed them, and would not save them.
+   * Handles a full quota or disk. It waits only if room may come soon, since a seeding group gets
+   * no messages meanwhile. Otherwise it gives up, and moves the subscription's start to now. With
+   * the old start, a later {@link Requeue} of a source would conclude that this group had got and
+   * completed the missing messages, and would not save them.
    */
   private void waitOrGiveUp() {
     if (awaitsCapacity()) {

@@ -20,10 +20,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Handles the timeouts of the open messages of all cursors. A cursor's wakeup calls {@link #begin},
- * which ends leases and waits, and then reads one batch of messages: spent ones to become dead
- * letters, else long-waiting ones to be deferred, else stragglers to be copied. A pop may also have
- * messages read for a redrive. They may be completed by the time they arrive.
+ * Does what falls due for open messages, in all cursors. A cursor's wakeup calls {@link #begin},
+ * which first handles the <em>deadlines</em> that have passed: leases expire, and waiting messages
+ * become visible. Then it reads the content of one batch of messages: spent ones to become dead
+ * letters, else long-waiting ones to be deferred, else stragglers to be copied.
  *
  * <p>A commit handles a bounded number of deadlines, so that a mass expiry delays no other tenant.
  * Cursors with more are <em>overdue</em>, and take turns in later commits without a wakeup.
@@ -65,7 +65,7 @@ public final class MessageTimeouts {
     return clock.at(clock.wakeupNanos(micros), cursor.partition.id, task);
   }
 
-  /** When a cursor has a dead letter to read (at once), a straggler to copy or a copy to expire. */
+  /** When a cursor next needs a wakeup for a dead letter (0: now), a straggler or an old copy. */
   static long due(MessageCursor cursor) {
     if (cursor.awaitsRead || cursor.open.size() == 0) {
       return Long.MAX_VALUE;
@@ -113,7 +113,7 @@ public final class MessageTimeouts {
     }
   }
 
-  /** Whether the open commit, known by its time, has room for one more passed deadline. */
+  /** Whether the open commit has room for another deadline; a new time means a new commit. */
   private boolean takesDeadline(long now) {
     if (now != deadlinesMicros) {
       deadlinesMicros = now;
@@ -151,14 +151,15 @@ public final class MessageTimeouts {
       message.unanswered = decision.unanswered(); // Its leases that have expired in a row.
       message.alone |= cursor.singlesOut() && message.unanswered > 0;
     }
-    cursor.place(message, state, message.leaseId, message.dueMicros); // For late SQS handles.
+    // The message keeps its lease's id, since an SQS client may still use its receipt handle.
+    cursor.place(message, state, message.leaseId, message.dueMicros);
   }
 
   /**
-   * Whether an expiry is this message's fault, since its lease holds no other. If the lease holds
-   * several, in any partitions, the first call marks them all to come alone, so that the last is
-   * not taken for the only one. Where expiries cost retries, the last message left of a larger pop
-   * is not blamed either, as it may never have run.
+   * Whether this message is to blame for an expired lease, because the lease holds no other. If it
+   * holds several, in any partitions, the first call marks them all to come alone: they expire one
+   * by one, and the last would seem to be the only one. In a queue where an expiry costs a retry,
+   * even the only message left of a larger pop is not blamed, as it may never have run.
    */
   private boolean singleOutLease(MessageCursor cursor, OpenMessage message) {
     message.alone |= message.leaseSize > 1 && cursor.options().countsDeliveries();
@@ -184,7 +185,6 @@ public final class MessageTimeouts {
     return held == 1;
   }
 
-  /** Ends the leases and waits that are due, and starts the read for dead letters or copies. */
   void begin(MessageCursor cursor) {
     long now = commit.nowMicros();
     passDeadlines(cursor, now);
@@ -287,8 +287,8 @@ public final class MessageTimeouts {
   }
 
   /**
-   * Begins to move those of a pop's next messages that have had all their deliveries; false without
-   * any, or without a redrive (an SQS dead-letter queue). The pop waits for the move.
+   * Called by a pop: begins to move those of its next messages that have had all their deliveries
+   * to the SQS dead-letter queue ({@code redrive}, or null). True if the pop must wait for that.
    */
   boolean redrives(MessageCursor cursor, Redrive redrive, int messagesMax) {
     if (redrive == null || cursor.open.visible.isEmpty()) {

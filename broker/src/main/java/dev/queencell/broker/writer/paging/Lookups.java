@@ -24,11 +24,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Pages in the partitions that commands name, by name or id, before those commands run. A
- * <em>lookup</em> is one command's request for one queue; after it, a partition that is not in
- * memory does not exist. The lookups of a queue share reads, and so do all queues with few names. A
- * queue with many names, or with deferred messages, gets reads of its own, which count as its
- * tenant's.
+ * Pages in the partitions that a command names, before it runs. A <em>lookup</em> is one command's
+ * request for one queue; after it, a partition that is not in memory does not exist. The lookups of
+ * a queue share reads, and so do all queues with few names. A queue with many names, or with
+ * deferred messages, gets reads of its own, which count as its tenant's.
  */
 public final class Lookups {
   // The bounds of a shared read, in partitions, their cursors and their searches by time.
@@ -44,7 +43,6 @@ public final class Lookups {
   /** Stands for this term (the writer's state until it is next loaded anew) in a command. */
   private final Object term = new Object(); // A command may outlive a term, and must not pin it.
 
-  /** The names and ids of some partitions of one queue. */
   record Named(Set<String> names, Set<Long> ids) {
     Named() {
       this(new LinkedHashSet<>(), new LinkedHashSet<>());

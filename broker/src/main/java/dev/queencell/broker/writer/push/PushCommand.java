@@ -66,7 +66,6 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     boolean isSuperseded(UUID tenant, PushItem item);
   }
 
-  /** A deduplication key that this request has used, with its partition: keys are per partition. */
   private record RequestKey(long partitionId, TransactionKey key) {}
 
   public PushCommand(UUID tenant, List<PushItem> items, QueueCaps caps, Attempts attempts) {
@@ -209,7 +208,6 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     return outcome;
   }
 
-  /** Why a queue refuses an item now; null when the queue accepts it. */
   private static Failure refusalOf(Appends appends, Queue queue, PushItem item) {
     var blocking = DeliveryOptions.delayRefusal(queue.options(), item);
     if (blocking != null) {

@@ -15,15 +15,15 @@ import java.util.UUID;
 
 /**
  * Checks whether a tenant's memory and plan allow a new queue, partition or group. Commands call
- * this before the {@link QueueDirectory} creates one; {@code CapCheck} checks the caps that come
- * with a request. {@code findPopped} also finds an <em>awaited</em> queue, which only pops have
- * named so far, and whose heap is charged already.
+ * this before the {@link QueueDirectory} creates one. The limits that a request brings along are
+ * checked by {@code CapCheck}.
  *
- * <p>A plan's cap on partitions counts those with work. The stock plans set it to {@code
- * BEYOND_STORAGE}, more than their storage holds, so it is only <em>nominal</em>.
+ * <p>A plan caps the partitions that have work in a queue. The predefined plans set that cap to
+ * {@code BEYOND_STORAGE}, a billion, so that the storage quota stops a tenant first. Such a cap is
+ * <em>nominal</em>. It is safe only because partitions can leave memory; see {@code partitionsMax}.
  */
 public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAccounting accounting) {
-  /** The heap that a new queue takes; 0 if the queue exists or is awaited. */
+  /** The heap that a new queue takes; 0 if it exists, or pops wait for it and have paid for it. */
   public long bytesToMake(UUID tenant, String queueName) {
     return directory.findPopped(tenant, queueName) == null ? QueueCharge.ofQueue(queueName) : 0;
   }
@@ -54,7 +54,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   /** The same for an item that was accepted earlier and spooled, and so may overdraw the memory. */
   public boolean admitsSpooled(UUID tenant, PushItem item) {
     long bytes = bytesToAppend(tenant, List.of(item));
-    // The potential is for cursors that groups may yet add. accounting.admits counts it by itself.
+    // The cursors that the tenant's groups may yet create must fit too, as in accounting.admits.
     return bytes == 0 || accounting.admitsOverdraft(bytes + accounting.potentialBytes(tenant));
   }
 
@@ -98,13 +98,12 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   }
 
   /**
-   * Whether a queue has the partition for a message that the broker copies there, as from or to a
-   * dead-letter queue, or may have one more. No request brings limits, so the stored ones apply.
+   * Whether the broker may move a message into a partition, as from or to a dead-letter queue. Such
+   * a message was accepted earlier, so it gets a multiple of the stored plan's cap.
    */
   public boolean admitsCopy(Queue queue, String partition) {
     var plan = tenants.limits(queue.key.tenant());
-    // A tenant at its limit may still have each message group in a dead-letter queue too.
-    // Other queues grant copies the same multiple of their cap as they do spooled messages.
+    // The FIFO cap is doubled, so that each message group can also be in a dead-letter queue.
     return queue.isFifo()
         ? admitsMessageGroup(queue, partition, 2L * plan.count(PlanLimit.MAX_MESSAGE_GROUPS))
         : queue.partitions.containsKey(partition)
@@ -113,7 +112,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
                     * partitionsMax(queue, plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE));
   }
 
-  /** Whether the cap lets a pop by name create a partition, which none does in an SQS queue. */
+  /** Whether the cap lets a pop by name create a partition; never asked for an SQS queue. */
   public boolean isBelowPartitionCap(Queue queue) {
     return queue.activity.withWork()
         < tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
@@ -125,17 +124,17 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
     return included == 0 || queue.partitionCount() < included; // 0: the plan is unknown.
   }
 
-  /** How many partitions a standard SQS queue, which has all in memory, lacks to its plan's cap. */
+  /** How many more partitions the plan's cap allows a standard (not FIFO) SQS queue. */
   public int partitionsLeft(Queue queue) {
-    // A nominal cap needs no lowering here: stock plans include more than such a queue can have.
+    // This skips partitionsMax: the predefined plans include more than such a queue can have.
     return tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
         - queue.partitions.size();
   }
 
   /**
-   * What a cap allows a queue, which may be null. A nominal cap counts on partitions leaving
-   * memory. Those of a standard SQS queue ({@code hasFewPartitions}) never do, so it gets only the
-   * included ones, unless the stored plan is unknown or unlimited.
+   * The cap on partitions that applies to a queue (null if it is new): usually the given one. But a
+   * standard SQS queue ({@code hasFewPartitions}) keeps all partitions in memory, so instead of a
+   * nominal cap it gets the number that its plan includes, unless that is unknown or unlimited.
    */
   public int partitionsMax(Queue queue, int cap) {
     if (queue == null || !queue.hasFewPartitions() || cap < QueueCaps.BEYOND_STORAGE) {

@@ -56,7 +56,6 @@ public record TenantUnloader(
     return isAtWork(tenant, directory.poppedOf(tenant));
   }
 
-  /** The same for the objects of some of its queues. */
   public boolean isAtWork(UUID tenant, List<Queue> queues) {
     return reader.isReadingFor(tenant)
         || isWaitedFor.test(tenant)
@@ -166,7 +165,6 @@ public record TenantUnloader(
     unload(tenants, queues);
   }
 
-  /** The same for some of their queues. */
   public void unload(Collection<UUID> tenants, Set<Queue> queues) {
     commit.checkpoint(queues); // Brings the rows that lag behind memory up to date.
     forget(queues);
