@@ -42,7 +42,7 @@ public final class AckBatch {
    * @param accepted if the transaction has {@code requiredLeases}: those and the leases that its
    *     items name. The message must be under one of them. Otherwise empty, which accepts any
    * @param holderCounts the transaction names some lease, required or not. So while anyone has an
-   *     unexpired lease on the cursor, messages beyond its range are refused
+   *     unexpired lease on a span cursor, messages beyond its range are refused
    */
   public record LeaseRule(UUID id, Set<UUID> accepted, boolean holderCounts) {
     static final LeaseRule NONE = new LeaseRule(null, Set.of(), false);

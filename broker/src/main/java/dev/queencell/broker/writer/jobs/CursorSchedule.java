@@ -16,7 +16,7 @@ import dev.queencell.broker.writer.queue.GroupCursor;
 record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   /** The time of the next wakeup. On the way, it frees empty sets and creates the look-ahead. */
   long planNext() {
-    // An overdue cursor has more passed deadlines than a commit takes; they need no wakeup.
+    // An overdue cursor's deadlines need no wakeup, since MessageTimeouts comes back to it.
     var nextDue = cursor.overdue ? null : cursor.open.nextDue();
     long at = // MessageTimeouts adds the times of dead letters and copies.
         Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, MessageTimeouts.due(cursor));
@@ -140,8 +140,8 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   /**
    * Whether a cursor with open messages may leave memory. Its rows must be able to rebuild it, and
    * no message may be soon due or expired. One that waits for retries leaves only if the queue has
-   * too many idle partitions in memory. Leaving defers all open messages, which takes storage
-   * quota, so a full quota keeps it unless all are deferred already.
+   * too many idle partitions in memory. Outside memory even undeferred messages count towards the
+   * storage quota, so a full quota keeps the cursor unless all are deferred.
    */
   private boolean fitsInRows() {
     return cursor.offloaded().isAllInRows()

@@ -376,7 +376,7 @@ final class DeferredMessages {
     readAt(wanted, rows -> load(rows, then));
   }
 
-  /** Loads messages for acknowledgements, which name them by the halves of their ids' hashes. */
+  /** For acknowledgements, loads the first message of each transaction key, given in halves. */
   void loadByKeys(List<Long> highs, List<Long> lows, Runnable then) {
     read(rows -> rows.byKeys(highs, lows), (read, rows) -> load(read.current(rows), then));
   }

@@ -47,8 +47,8 @@ import java.util.UUID;
  * backs off too, but counts as a failure only if the queue {@code countsDeliveries}.
  *
  * <p>Say a consumer pops ten messages, throws on one, and fails all ten. The faulty one is unknown,
- * so a failure of a whole lease usually costs no retry. The ten then come alone, and each further
- * failure counts. Acks with {@code retriesPerMessage} judge each message, and are exempt from both.
+ * so failing a whole lease of several usually costs no retry. The ten then come alone, and each
+ * further failure counts. Acks with {@code retriesPerMessage} are exempt from both rules.
  */
 final class MessageAcks implements Acks {
   /** Bounds the dead letters of one request and lease; acks that would add more are refused. */

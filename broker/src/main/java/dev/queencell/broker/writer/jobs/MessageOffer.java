@@ -24,7 +24,7 @@ import java.util.stream.LongStream;
 /**
  * Selects the messages that one pop can take from one partition, without leasing them yet. A pop
  * collects such offers from several partitions in its {@link Basket}. If one needs a message that
- * is not in memory, it starts a read, and the pop drops all its offers and tries again afterwards.
+ * is not in memory, it starts a read. A pop that waits for it drops all its offers and tries again.
  * So only {@link #take} leases, and only it or an empty offer moves the cursor. Selecting changes
  * only what holds for any pop, such as closing expired messages. An offer takes:
  *

@@ -70,7 +70,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
    * The open message with the lowest offset, such as a retry that later messages have overtaken.
    * Null if the status shows it as the head already, unless it awaits a retry in a shared queue:
    * the head then has the retry's due time, and hides its age. Of the deferred messages, only the
-   * first to fall due is considered.
+   * first to fall due is considered. Once a message was delivered, its age counts from creation.
    */
   @Override
   public Oldest oldestBeside(Head head) {

@@ -113,7 +113,7 @@ record OffloadedMessages(MessageCursor cursor) {
       cursor.redeliveries.add(message.toRow(cursor));
       cursor.release(message);
     }
-    // Offloading has freed some of the OpenBudget, so a cursor at the limit tries again.
+    // The plan's limit does not apply to offloaded redeliveries, so a cursor at it tries again.
     cursor.retryAtOpenLimit();
   }
 

@@ -81,7 +81,7 @@ public final class OpenBudget {
 
   private final Elsewhere elsewhere;
 
-  private final Budget<UUID> open; // The heap, in messages. One tenant gets at most half.
+  private final Budget<UUID> open; // Counts messages. No tenant may hold more than stays free.
   private final Map<UUID, Account> accounts = new HashMap<>();
 
   private static final class Account {

@@ -28,6 +28,7 @@ import java.util.UUID;
  * which the caller derives the lease id. This returns that lease's messages again, with a new
  * deadline and without counting a delivery. If one of them was deleted or got its own deadline, the
  * result is empty, and the caller pops as usual, under the same lease id only if that is unused.
+ * Only memory records such a change, so after a reload the rest of the lease is returned.
  *
  * <p>The messages are charged to their tenant's response memory before they are read. If that is
  * used up, nothing is repeated, and the receive waits for memory like any pop.

@@ -91,8 +91,8 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
   /**
    * Loads a detached cursor's open rows; none is leased, or the cursor would have stayed in memory.
    * A seek or a purge has closed the {@code ended} ones meanwhile, and {@link #attach} deletes
-   * them. Messages due before {@code waitingFromMicros} count as visible. That time is from when
-   * the cursor left, not the present, so that its counts match what the queue's totals hold for it.
+   * them. Messages due before {@code waitingFromMicros} count as visible. That is the first due
+   * time that lay ahead when the cursor left, so the same messages wait as in the queue's totals.
    */
   @Override
   public void loadDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {

@@ -21,8 +21,8 @@ import java.util.UUID;
  *
  * <p>The span at the head comes again until it is completed, so the cursor counts what became of
  * it. {@link #attempts} sets the backoff. {@link #retries} and {@link #unanswered} each have a
- * limit at which a message becomes a dead letter. They are separate because a worker that is killed
- * says little about its messages. {@code SpanAcks} and {@code SpanLeases} change these counts too.
+ * limit at which a message is given up. They are separate because a worker that is killed says
+ * little about its messages. {@code SpanAcks} and {@code SpanLeases} change these counts too.
  */
 public final class SpanCursor extends GroupCursor {
   Lease lease; // Null without one; past its deadline it stays until SpanLeases expires it.
