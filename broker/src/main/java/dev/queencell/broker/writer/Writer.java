@@ -8,11 +8,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 
 /**
- * The broker's single-threaded event loop. Each pass decides the waiting commands in memory, gives
- * ready partitions to waiting consumers, writes one commit, and then responds to its requests. So a
- * lone request commits at once, the next commit fills while one is in flight or the {@code
- * CommitPace} pauses, and a push with a waiting consumer is appended and leased by the same commit.
- * Memory runs ahead of the database, so all state is dropped and reloaded when a commit fails.
+ * The broker's single-threaded event loop, which owns the state of all queues. Each pass decides
+ * the waiting commands in memory, gives ready partitions to waiting consumers, writes one commit,
+ * and then responds to its requests. So a lone request commits at once, the next commit fills while
+ * one is in flight or the {@code CommitPace} pauses, and a push with a waiting consumer is appended
+ * and leased by the same commit. Memory runs ahead of the database, so all state is dropped and
+ * reloaded when a commit fails.
  *
  * <p>A commit is <em>pending</em> in {@code parts.stage} until the writer has taken its outcome. It
  * <em>overlaps</em> if another thread writes it: the writer then decides the next one once enough

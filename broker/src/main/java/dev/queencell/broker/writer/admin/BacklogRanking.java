@@ -39,7 +39,8 @@ import java.util.stream.Stream;
  * sum, after a day without a pop, an acknowledgement or a message.
  *
  * <p>Alerts must also outlast a tenant's unloading. So {@link #leave} caches snapshots
- * (<em>copies</em>) of its lagging groups, which are ranked like groups in memory.
+ * (<em>copies</em>) of its lagging groups, which are ranked like groups in memory. Without copies,
+ * a tenant only adds the backlog in its summary to the sums.
  */
 public final class BacklogRanking {
   private static final long DORMANT_MICROS = TimeUnit.DAYS.toMicros(1);

@@ -21,7 +21,7 @@ import java.util.Map;
  * cursors. So only those with the oldest messages get one, and the rest are just counted.
  */
 final class LaggingCursors {
-  /** The most temporary cursors for one queue; its subscribers share them evenly. */
+  /** A queue's subscribers share so many temporary cursors, but each may have the minimum below. */
   private static final int UNREAD_MAX = 10_000;
 
   private static final int UNREAD_OF_GROUP_MIN = 2;

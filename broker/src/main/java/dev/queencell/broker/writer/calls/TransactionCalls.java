@@ -94,7 +94,7 @@ public record TransactionCalls(WriterCalls calls) {
                     term.post(command);
                   }
                 });
-    return command.future;
+    return command.future; // It must be this very future, so that a timeout is seen above.
   }
 
   private static Outcome counted(Request request, Outcome outcome, EngineCounters counters) {
@@ -150,7 +150,7 @@ public record TransactionCalls(WriterCalls calls) {
     Map<AckKey, Map<Integer, AckItem>> acks = new LinkedHashMap<>(); // By operation index.
     for (int i = 0; i < request.operations().size(); i++) {
       if (request.operations().get(i) instanceof Ack(var group, var item)) {
-        var id = presentId.apply(PartitionId.parse(item.partitionId()));
+        var id = presentId.apply(PartitionId.parse(item.partitionId())); // Null if it is no UUID.
         var key = new AckKey(id, group);
         acks.computeIfAbsent(key, none -> new LinkedHashMap<>()).put(i, item);
       }

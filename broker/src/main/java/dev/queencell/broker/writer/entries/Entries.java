@@ -21,7 +21,8 @@ import java.util.stream.Stream;
 
 /**
  * The writer's store of keyed entries. A command first has its keys cached, by {@link #knows}, and
- * then reads and changes them. Used by the writer thread, unless a method says otherwise.
+ * then reads and changes them. A change goes to the cache and to the open commit at once. Used by
+ * the writer thread, unless a method says otherwise.
  *
  * <p>Each change takes the next <em>version</em> from one counter. The commit stores its last one,
  * so that after a lost connection the next writer can tell whether that commit became durable.

@@ -24,7 +24,7 @@ import java.util.UUID;
  *
  * <p>A set of names is read in pages when a command first asks for it. A new timer adds its name at
  * once. A removed timer's name stays, since another timer may share it; the set is then
- * <em>stale</em>. Before it refuses a command, the check has a stale set read again.
+ * <em>stale</em>. Before it refuses a command, the check rereads a stale set, at a limited rate.
  */
 public final class TimerDestinations {
   private static final int NAME_BYTES = 80;

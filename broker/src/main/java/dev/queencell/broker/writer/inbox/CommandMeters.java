@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.LongAdder;
  * Counts for each kind of command how long commands wait for the writer thread, and how many share
  * a commit. The metrics page shows this, and {@code CellLoad} detects overload by it. Thread-safe.
  *
- * <p>A batch usually has one round, but a tenant that is alone on the broker gets several. Its
+ * <p>A batch usually has one round, but a tenant that is alone on the broker may get more. Its
  * commands then wait in a larger commit instead of the inbox, which would hide an overload. So the
  * {@code saved} counters have the extra commits and wait that one commit per round would have cost.
  */

@@ -14,7 +14,7 @@ import java.util.List;
  * <p>There are two buckets of the same rate. Acknowledgements wait for the one that pays for all
  * commits. Pushes and pops (<em>delivery</em>) wait for the one that pays only for theirs. So under
  * moderate load only acknowledgements wait, and join the next push's commit. That about halves the
- * commits, and delays no message.
+ * commits, and delays no delivery to a waiting consumer.
  *
  * <p>A wait is <em>futile</em> if no requests accumulate, as when every client awaits a response
  * before it sends more. Several of those begin a <em>break</em> without waits.

@@ -17,7 +17,7 @@ import java.util.Map;
  *
  * <p>Responses take heap until they are sent, so each tenant has a share of a budget for them. What
  * is left of it is the basket's <em>allowance</em>; at 0 the pop must wait for <em>capacity</em>.
- * Segments that were fetched for the pop are paid for already, so it may take those anyway.
+ * Segments fetched for the pop are paid for already, so it may still take those, up to a ceiling.
  */
 final class PopClaims {
   /** A response ends with the message that exceeds this, or its tenant's allowance. */

@@ -66,7 +66,7 @@ public record PopMatch(
     }
   }
 
-  /** Serves one partition's pops, oldest first. Thousands may wait, so it stops at a failure. */
+  /** Serves one partition's pops, oldest first. Thousands may wait, so it stops if it runs dry. */
   private void serveByName(SequencedSet<PopCommand> waiting, GroupCursor cursor, long nanoTime) {
     boolean served = true;
     while (served && !waiting.isEmpty()) {
@@ -96,8 +96,8 @@ public record PopMatch(
     if (pops.parked.isEmpty()) {
       return;
     }
-    // This call also tops up the ready list from partitions in memory, or the loop might not start.
-    // It returns true if the pop must await a search, lest it take partitions out of turn.
+    // This call only tops up the ready list, or the loop might not start. The loop then asks for
+    // each pop whether it must await a search, so that it takes no partition out of turn.
     var _ = parked.waitsForRotation(pops.parked.getFirst(), group);
     boolean held = false;
     for (int tries = pops.parked.size(); tries > 0 && !held && group.rotation.size() > 0; tries--) {
