@@ -20,9 +20,9 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * Tells a push whether its partition already has a message with its transaction id, as when a
- * producer retries after a timeout. A command calls {@link #find}; if memory can't tell, {@link
- * #load}, and then {@code find} again. It may {@link #add} its key, and ends with {@link #release}.
+ * Tells a push whether its partition got a message with its transaction id within the time window,
+ * as when a producer retries. A command calls {@link #find}; if memory can't tell, {@link #load},
+ * and then {@code find} again. It may {@link #add} its key, and ends with {@link #release}.
  *
  * <p>A load reads the partition's window if that is not in memory, and otherwise searches the
  * database for single keys. A partition has one such read at a time, for all waiting commands. The

@@ -14,8 +14,8 @@ import java.util.function.Consumer;
  *
  * <p>A refill adds partitions from memory, up to the first id at which a paged-out one may have a
  * backlog. It then asks for pages, which {@code Walks} reads and hands to {@link #admit}. Pops wait
- * for those for a while, or the partitions in memory would always be served first. If memory has no
- * room for a page, these are <em>lined up early</em>: they join the ready list out of turn.
+ * for those for a while, or the partitions in memory would always be served first. Without room for
+ * a page, those in memory are <em>lined up early</em>: they join the ready list out of turn.
  */
 record LapRefill(Lap lap, Cursors cursors, Group group) {
 
@@ -36,7 +36,7 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     int neededFromPages = Math.min(needed, Lap.PAGED_WIDTH_MAX);
     int before = lap.windowSize();
     // fillFromMemory returns true if it has stopped at a paged-out partition. A page is worth its
-    // read only if the window was smaller than the number of those that one pop may take.
+    // read only if the window held less than a step, or less than this pop may take from pages.
     if (before < needed && lap.fillFromMemory(needed + step) && before < neededFromPages) {
       if (admitsPage()) {
         requestPages(neededFromPages + step);

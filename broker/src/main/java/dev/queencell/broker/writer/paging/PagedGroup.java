@@ -129,7 +129,7 @@ final class PagedGroup {
 
   /** Narrows the bounds after a lap that has passed every id. */
   void endLap() {
-    ready = ready.after.isEnd() ? ready : readySinceLap; // At the end, nothing at all is due.
+    ready = ready.after.isEnd() ? ready : readySinceLap; // Sampling may have ruled out those too.
   }
 
   boolean hasDelayedBacklog() {

@@ -204,7 +204,7 @@ final class PagedSums implements PagedOut.Totals {
 
   /** Takes the result of a recount, which may lack groups that have joined since. */
   void take(PagedSums counted, Recount.Scope scope) {
-    // A recount corrects only the bytes of what is stored: they are estimated from queue options.
+    // Of what is stored, only the bytes can be stale, since they are estimated from queue options.
     stored = scope == Recount.Scope.BACKLOGS ? stored : stored.withBytes(counted.stored.bytes());
     if (scope == Recount.Scope.READERS) { // An upgrade: release 0.7 overcounted readByGroup.
       // The scan leaves out the empty partitions, so their number stays.

@@ -22,8 +22,8 @@ import java.util.stream.LongStream;
  * their stored order.
  *
  * <p>The state can't be rebuilt, so every release's rows must stay readable. A value can be
- * appended under the same {@code FORMAT}, if it is read only when {@code hasMore()}; a new time
- * needs a new format. After the unfinished seedings, the values go on like this:
+ * appended under the same {@code FORMAT}, if {@code restore} first reads the end mark, and then
+ * checks {@code hasMore()}. After the unfinished seedings, the values go on like this:
  *
  * <ul>
  *   <li>Format 6: release 0.5 has nothing more, and 0.6 has {@code withWork} and {@code

@@ -162,8 +162,8 @@ public record Walks(
 
   /**
    * Pages in the next partitions for the retention rule that is due first; retention then expires
-   * them as usual. It pauses while a task that visits all partitions ({@link PartitionWalk}) has
-   * some waiting in memory, since each page-in could add to those.
+   * them as usual. It pauses while a backfill or requeue ({@link PartitionWalk}) has partitions
+   * waiting in memory, since each page-in could add to those.
    */
   boolean expire(Queue queue) {
     var paged = PagedQueue.of(queue);

@@ -20,11 +20,12 @@ public interface CursorStatus {
    *
    * @param offset the partition's end if the group has completed all messages
    * @param dueMicros when the message is due; 0 if that needs a read of its segment
-   * @param sinceMicros when it was written, or in a shared queue when it is due; 0 unless open
+   * @param sinceMicros when it was written, or in a shared queue its delay's end; 0 unless open
    * @param attempts its deliveries that count as attempts, like {@code Deliveries.count}
    * @param failures its failures that count towards {@code retryLimit}
    * @param retryInNanos the time left of the queue's {@code retryDelay} after a failure; else 0
-   * @param postponedUntilMicros when its postponement ends or ended, if it never failed; else 0
+   * @param postponedUntilMicros when its postponement ends or ended, if it never failed and has not
+   *     been delivered since; else 0
    * @param limited a limit of the partition, or the bound of open messages, holds messages back
    */
   record Head(

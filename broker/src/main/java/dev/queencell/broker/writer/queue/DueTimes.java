@@ -66,7 +66,7 @@ public record DueTimes(Partition partition) {
         && micros <= partition.lastDueMicros + timeline.ageFrom(oldest) - oldest;
   }
 
-  /** Adds a second as a margin, in case the message is stored with a slightly later time. */
+  /** Adds a second as a margin, in case the message's segment is sealed with a later time. */
   private void raise(long writtenMicros, int delaySeconds) {
     partition.lastDueMicros =
         Math.max(partition.lastDueMicros, writtenMicros + (delaySeconds + 1) * SECOND_MICROS);

@@ -98,8 +98,8 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   }
 
   /**
-   * Whether the broker may move a message into a partition, as from or to a dead-letter queue. Such
-   * a message was accepted earlier, so it gets a multiple of the stored plan's cap.
+   * Whether the broker may move a message into a partition, as from or to a dead-letter queue. It
+   * was accepted earlier, and no request brings limits, so a multiple of the stored cap applies.
    */
   public boolean admitsCopy(Queue queue, String partition) {
     var plan = tenants.limits(queue.key.tenant());

@@ -27,8 +27,8 @@ import java.util.function.Consumer;
  * turns the new messages of the {@link #opened} partitions into segments, adds the changed cursors,
  * calls {@link #closeContents}, sends the {@link #rows}, and empties the public collections.
  *
- * <p>Updating a row costs more than storing a message, so a push leaves its partition's row as it
- * is. Every few seconds, {@link #checkpoint(int)} updates such rows, some in each commit.
+ * <p>Updating a row costs more than storing a message, so most pushes leave their partition's row
+ * as it is. Every few seconds, {@link #checkpoint(int)} updates such rows, some in each commit.
  */
 public final class OpenCommit {
   /** About the most bytes of stored messages that one commit writes again, as for dead letters. */

@@ -60,7 +60,7 @@ public abstract class Rotation {
   /** When a partition outside the ready list next falls due; {@code Long.MAX_VALUE} for never. */
   public abstract long dueMicros();
 
-  /** Like {@link #dueMicros}, but never unless those partitions hold a deferred message. */
+  /** Like {@link #dueMicros}, but never unless the group has a deferred message there. */
   public abstract long deferredDueMicros();
 
   /** The length of the ready list. Some of its cursors may have nothing to deliver any more. */

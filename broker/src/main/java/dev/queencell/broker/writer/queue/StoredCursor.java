@@ -11,11 +11,10 @@ import java.util.List;
  * delivery. {@code StoredSpan} and {@code StoredMessageCursor} implement it; each overrides the
  * {@code load} methods for the kinds of rows that it writes.
  *
- * <p>A tenant's load calls {@code builtFrom}, {@code load} for each row, {@code restore} if its
- * unloading has saved a state, and {@code loaded}. A {@linkplain Partition#isDetached detached}
- * partition gets the first two, then {@code moveDetached} and {@code loadDetached} if they apply.
- * It may be built only to be looked at, so it sets no wakeup and is charged no memory before {@link
- * #attach}.
+ * <p>A tenant's load calls {@code builtFrom}, {@code load} for each row, {@code restore} if a state
+ * was saved, and {@code loaded}. A {@linkplain Partition#isDetached detached} partition gets the
+ * first two, then {@code loadDetached} and {@code moveDetached} if they apply. It may be built only
+ * to be looked at, so it sets no wakeup and is charged no memory before {@link #attach}.
  */
 public interface StoredCursor {
   GroupCursor cursor();
@@ -82,7 +81,7 @@ public interface StoredCursor {
   }
 
   /**
-   * Saves what no row has, when the queue is unloaded: {@code skipTo}, the end of a gap left by
+   * Saves what no row has, at an unloading or a stop: {@code skipTo}, the end of a gap left by
    * retention, and any pause in delivery (suspension). The order of the values is a stored format.
    */
   default void save(StateOutput out) {

@@ -30,11 +30,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * empty partition is removed. A queue has two periods: after {@code allSeconds} every segment goes,
  * and after {@code completedSeconds} one that all groups have completed; 0 means never.
  *
- * <p>All this runs on the writer thread. {@link #watch} gives a partition an {@code Appointment}.
- * Retention's thread has the writer {@link #take} the due ones, reads their heads, and passes them
- * to {@link #expire}. Once the new first offsets are durable, it deletes the rows and reports them
- * {@link #swept}. If old segments stay for a slow group, the partition <em>waits</em> until that
- * group completes a message. An empty one goes through {@link #unused} to {@link #removeUnused}.
+ * <p>Only the writer decides what goes. {@link #watch} gives a partition an {@code Appointment}.
+ * Retention's thread has the writer {@link #take} the due ones, reads their <em>heads</em> (oldest
+ * segments), and passes them to {@link #expire}. Once the new first offsets are durable, it deletes
+ * the rows and reports them {@link #swept}. If old segments stay for a slow group, the partition
+ * <em>waits</em> until that group completes a message. An empty one goes through {@link #unused} to
+ * {@link #removeUnused}.
  */
 public final class RetentionSchedule {
   private static final long MICROS = 1_000_000L;
