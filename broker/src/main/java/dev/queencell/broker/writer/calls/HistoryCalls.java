@@ -28,7 +28,7 @@ import java.util.function.BiFunction;
 /**
  * Lets request threads read queue statistics (counts by minute, backlogs, partition activity), and
  * store the trace events that clients record. A {@code Scope} selects queues, and with a null
- * tenant those of all tenants. Thread-safe; throws like {@link Engine}.
+ * tenant those of all tenants. Thread-safe; throws like {@code Engine}.
  */
 public record HistoryCalls(WriterCalls calls) {
 

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 /**
  * Moves a consumer group's cursors to a point in time, for {@link GroupCalls#seek}, so that a user
  * can replay the last hour or skip a backlog. A queue may have millions of partitions, so this
- * takes many commits of bounded size. Thread-safe; throws like {@link Engine}.
+ * takes many commits of bounded size. Thread-safe; throws like {@code Engine}.
  *
  * <p>A <em>survey</em> first finds each cursor's new start, and with it the direction. If any
  * cursor would go back, this is a <em>seek back</em>: the user wants work repeated, so no partition

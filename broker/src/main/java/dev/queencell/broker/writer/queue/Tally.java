@@ -1,7 +1,9 @@
 package dev.queencell.broker.writer.queue;
 
 /**
- * A count of some partitions and of messages in them: either all that they store, or a backlog.
+ * A running total over partitions that are not in memory, so that a queue's size and lag are known
+ * without reading them. It counts either all messages that they store, or a backlog: those that one
+ * group, or any group of the queue, has yet to complete.
  *
  * @param partitions the partitions counted; for a backlog, only those that have one
  * @param filled those of them that have at least one of the messages
@@ -29,8 +31,8 @@ public record Tally(
   }
 
   /**
-   * Adds (sign 1) or subtracts (-1) another tally. Each count stops at 0: a scan that rebuilds
-   * totals fills only those it needs, but subtracts a partition that enters memory from all.
+   * Adds (sign 1) or subtracts (-1) another tally. Each count stops at 0, because a recount of
+   * backlogs skips finished partitions, yet subtracts one that enters memory meanwhile.
    */
   public Tally plus(Tally more, int sign) {
     return new Tally(

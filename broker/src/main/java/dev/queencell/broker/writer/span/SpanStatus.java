@@ -2,7 +2,6 @@ package dev.queencell.broker.writer.span;
 
 import dev.queencell.broker.engine.JobState;
 import dev.queencell.broker.engine.ReadPosition;
-import dev.queencell.broker.engine.RetentionCommands.Head;
 import dev.queencell.broker.writer.queue.CursorStatus;
 import dev.queencell.broker.writer.queue.CursorTimes;
 
