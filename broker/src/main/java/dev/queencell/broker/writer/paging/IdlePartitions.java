@@ -25,8 +25,8 @@ import java.util.stream.Stream;
  * find it at once, until it is finished or the queue has too many fresh ones ({@link #shed}).
  * <em>Resident</em> ones stay too; see {@code belongsToSmallGroup}. All others are <em>idle</em>.
  * Beyond the few that are always {@code kept()}, an idle one leaves when several periodic
- * <em>reviews</em> have found it unused, or at once if more than {@code waiting()} wait. Paging
- * out takes time, so {@code slack()} more are tolerated. If far more pile up, laps and walks get no
+ * <em>reviews</em> have found it unused, or at once if more than {@code waiting()} wait. Paging out
+ * takes time, so {@code slack()} more are tolerated. If far more pile up, laps and walks get no
  * further page, but a request's lookup is always served.
  *
  * <p>The class also counts the partitions with <em>work</em>, which the tenant's plan caps. A push
