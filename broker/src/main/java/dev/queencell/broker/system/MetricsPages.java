@@ -364,7 +364,7 @@ public final class MetricsPages {
         "Times this broker took ownership of the database",
         EngineStats::takeovers);
     gauge("queencell.queues", "Queues known", EngineStats::queues);
-    gauge("queencell.partitions", "Partitions in memory", EngineStats::partitions);
+    gauge("queencell.partitions", "Partitions of all queues", EngineStats::partitions);
     gauge("queencell.tail.cache.bytes", "Segments in memory", EngineStats::tailCacheBytes);
     gauge("queencell.inbox.bytes", "Work not yet committed", EngineStats::inboxBytes);
     flag(
