@@ -55,6 +55,7 @@ final class WorkQueueClients {
         .put("delivery", delivery)
         .put("leaseTime", 1)
         .put("retryLimit", 1000)
+        .put("retryDelayMax", 1000) // A longer backoff could outlast the wait in drain().
         .put("partitionConcurrency", CONCURRENCY)
         .put("partitionRate", RATE);
     assertEquals(200, api.as(tenant).post("configure", configure).status());
