@@ -15,7 +15,7 @@
 
   <properties>
     <java.version>21</java.version>
-    <queencell.version>2.0.0</queencell.version>
+    <queencell.version>3.0.0</queencell.version>
   </properties>
 
   <repositories>
