@@ -6,14 +6,13 @@ import org.apache.hc.client5.http.UnsupportedSchemeException;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.config.RequestConfig;
-import org.apache.hc.client5.http.impl.DefaultHttpRequestRetryStrategy;
+import org.apache.hc.client5.http.impl.DefaultRequestRetryStrategy;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpResponse;
 import org.apache.hc.core5.http.io.entity.EntityUtils;
-import org.apache.hc.core5.http.protocol.HttpContext;
 import org.apache.hc.core5.io.CloseMode;
 import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
@@ -52,7 +51,7 @@ public final class HttpCalls implements AutoCloseable {
                           .setValidateAfterInactivity(TimeValue.ofSeconds(1))
                           .build())
                   .build())
-          .setRetryStrategy(new OnceMore())
+          .setRequestRetryStrategy(new OnceMore())
           .disableCookieManagement()
           .disableRedirectHandling()
           .disableAuthCaching()
@@ -95,13 +94,13 @@ public final class HttpCalls implements AutoCloseable {
    * A retry strategy that retries once after a broken connection, and never after a response. The
    * default would wait out the {@code Retry-After} of a 429 here, while the client waits too.
    */
-  private static final class OnceMore extends DefaultHttpRequestRetryStrategy {
+  private static final class OnceMore extends DefaultRequestRetryStrategy {
     OnceMore() {
       super(1, TimeValue.ZERO_MILLISECONDS);
     }
 
     @Override
-    public boolean retryRequest(HttpResponse response, int executions, HttpContext context) {
+    protected boolean isRecoverable(HttpResponse response) {
       return false;
     }
   }
