@@ -97,7 +97,7 @@ archived() {
   run tenant restore shop "$SHARE/backups" --until "$until"
   exits 0
   key=$(tenant key shop-restored | grep -om 1 'qk_[A-Za-z0-9_-]*')
-  [[ $(api shop-restored pop/queue/orders) == *'after the backup'* ]]
+  [[ $(api shop-restored 'pop/queue/orders?batch=200') == *'after the backup'* ]]
 }
 
 @test "the time that a refusal names accepts the loss, also from an archive that has moved" {

@@ -190,7 +190,7 @@ http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Application).handle_requ
 
   QUEEN_KEY='' start_dev --home kept
   [[ $(grep 'AWS_.*KEY' printed) == "$first" && $(status_with "$given" resources/queues) == 401 ]]
-  [[ $(status_with "$random" pop/queue/q) == 200 && $(<answer) == *kept* ]]
+  [[ $(status_with "$random" 'pop/queue/q?batch=200') == 200 && $(<answer) == *kept* ]]
   stop_dev
   nothing_runs "$FOLDER/kept"
 }

@@ -108,7 +108,7 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
 }
 
 @test "the customer still has its message, and the cell counts as live also while it is down" {
-  run as_customer 'pop/queue/orders?wait=true'
+  run as_customer 'pop/queue/orders?batch=200&wait=true'
   has paid
   kit down
   run why_live

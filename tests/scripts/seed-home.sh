@@ -20,7 +20,7 @@ QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=0 kit up --port-base "$(free_port_base)" --
 key=$(tenant create seed --plan bench | sed -n 's/^key   *//p')
 call configure -d '{"queue":"q","options":{"leaseTime":60}}'
 call push -d '{"items":[{"queue":"q","payload":1},{"queue":"q","payload":2}]}'
-call ack -d "$(call pop/queue/q | jq '.messages[0] | {transactionId, partitionId, status: "completed"}')"
+call ack -d "$(call 'pop/queue/q?batch=2' | jq '.messages[0] | {transactionId, partitionId, status: "completed"}')"
 call resources/queues
 tenant delete seed --yes
 kit down

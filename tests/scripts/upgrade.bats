@@ -59,7 +59,7 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
   exits 1
   has 'is newer than this release'
   end_sending
-  CELL_HOME=$OWN_HOME run at_broker /api/v1/pop/queue/q
+  CELL_HOME=$OWN_HOME run at_broker '/api/v1/pop/queue/q?batch=200'
   has 'from before'
   own down
   run own rollback

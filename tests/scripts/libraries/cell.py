@@ -69,7 +69,7 @@ class Tenant:
 
     def pop(self, wait_seconds=0):
         wait = f"&wait=true&timeout={wait_seconds * 1000}" if wait_seconds else ""
-        return self.call(f"pop/queue/jobs?consumerGroup=workers{wait}")["messages"]
+        return self.call(f"pop/queue/jobs?consumerGroup=workers&batch=200{wait}")["messages"]
 
     def stored(self, queue):
         [entry] = self.call("fetch", {"entries": [{"queue": queue, "offset": 0}]})["entries"]

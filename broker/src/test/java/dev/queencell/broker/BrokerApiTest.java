@@ -138,7 +138,7 @@ class BrokerApiTest {
             Tenancy.DEFAULT_TENANT,
             PopRequest.Source.of("q"),
             PopRequest.Subscriber.of("__QUEUE_MODE__"),
-            new PopRequest.Batch(200, 1, PopRequest.Width.DEFAULT),
+            new PopRequest.Batch(1, 1, PopRequest.Width.DEFAULT),
             new PopRequest.Lease(false, 0, null, plain.lease().holder()),
             0,
             PopRequest.Allowed.anyGroup(MessageLimits.ordinary(PlanHeaders.NO_LIMIT))),
@@ -157,6 +157,19 @@ class BrokerApiTest {
             0,
             PopRequest.Allowed.anyGroup(MessageLimits.ordinary(PlanHeaders.NO_LIMIT))),
         full);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "partitions=5, 1",
+    "autoAck=false&conflation=false&autopilot=false, 1",
+    "autoAck=true, 200",
+    "autopilot=true, 200",
+    "consumerGroup=g&conflation=true, 200"
+  })
+  void aPopWithoutABatchTakesOneMessageUnlessItReadsInBulk(String query, int batch)
+      throws Exception {
+    assertEquals(batch, popped("/api/v1/pop/queue/q?" + query).batch().messages());
   }
 
   @Test
@@ -182,7 +195,7 @@ class BrokerApiTest {
             .subscriber()
             .from());
     assertEquals(1, popped("/api/v1/pop/queue/q?batch=-5").batch().messages());
-    assertEquals(200, popped("/api/v1/pop/queue/q?batch=&wait=").batch().messages());
+    assertEquals(1, popped("/api/v1/pop/queue/q?batch=&wait=").batch().messages());
   }
 
   @Test

@@ -314,7 +314,7 @@ class BrokerConformanceIT extends SkippingBrokerCase {
     var detail = client.get("resources/queues/" + pushed).json();
     assertEquals(60, detail.get("options").get("leaseTime").intValue());
     assertEquals("implicit-lease", detail.get("namespace").stringValue());
-    var found = client.popPath("pop?namespace=implicit-lease");
+    var found = client.popPath("pop?namespace=implicit-lease&batch=200");
     assertTrue(texts(found).contains("1"), found.toString());
     var configured = client.configure(queue + "-configured", "{}").get("options");
     assertEquals(300, configured.get("leaseTime").intValue());

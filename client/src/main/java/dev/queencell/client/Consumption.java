@@ -141,7 +141,7 @@ public final class Consumption implements AutoCloseable {
     /**
      * The most messages that one pop takes. On a {@code span} queue their acks are sent together,
      * so a crash repeats up to this many. For a handler of single messages the default is 10, or
-     * one for each idle thread if those are more.
+     * one for each idle thread if those are more. For a handler of batches it is 200.
      */
     public Settings withBatch(int messages) {
       return new Settings(
@@ -212,10 +212,9 @@ public final class Consumption implements AutoCloseable {
     this.oneByOne = oneByOne;
     var request = settings.request().leaseSeconds(settings.leaseSeconds());
     splitsPops = oneByOne && !request.isAutoAck();
-    boolean isUnsized = oneByOne && !splitsPops;
+    int batch = oneByOne ? JobScheduler.BATCH : JobScheduler.BATCH_OF_BATCH_HANDLER;
     dispatcher =
-        new JobScheduler(
-            isUnsized ? request.withDefaultBatch(JobScheduler.BATCH) : request, splitsPops);
+        new JobScheduler(splitsPops ? request : request.withDefaultBatch(batch), splitsPops);
     acks = new AckRetries(client::ack, settings.leaseSeconds(), stopped, this::report);
     ackSender =
         new AckSender(group, acks, task -> new LoopThread(task, "queen-acks"), this::ackPauseMs);

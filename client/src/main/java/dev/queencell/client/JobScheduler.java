@@ -26,6 +26,8 @@ final class JobScheduler {
    */
   static final int BATCH = 10;
 
+  static final int BATCH_OF_BATCH_HANDLER = 200;
+
   /** The next step of a consume loop's thread: a pop or a job. */
   sealed interface Turn {}
 

@@ -48,7 +48,10 @@ public final class PopRequest {
     return new PopRequest(with("consumerGroup", name).target, queue, name, waitMs);
   }
 
-  /** At most this many messages over all partitions. */
+  /**
+   * At most this many messages over all partitions; by default 1, or 200 with auto-ack or
+   * conflation.
+   */
   public PopRequest batch(int messages) {
     return with("batch", Integer.toString(messages));
   }

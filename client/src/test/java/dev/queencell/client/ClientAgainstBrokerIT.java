@@ -59,7 +59,8 @@ class ClientAgainstBrokerIT {
       assertTrue(pushed.allAccepted());
       assertEquals("tx \"1\"", pushed.items().get(1).transactionId());
 
-      var all = PopRequest.fromPartition("orders", "p0").group("g").subscriptionMode("all");
+      var all =
+          PopRequest.fromPartition("orders", "p0").group("g").subscriptionMode("all").batch(9);
       var popped = client.pop(all);
       assertEquals(List.of("{\"a\": [1, \"é\"]}", "null"), texts(popped));
       assertEquals("tx \"1\"", popped.message(1).transactionId());

@@ -140,7 +140,7 @@ class ConsumerIT {
     own.complete(loop);
     loop.await();
     assertFalse(loop.isRunning());
-    assertEquals(5, queen.pop(PopRequest.fromQueue("q").partitions(4)).size());
+    assertEquals(5, queen.pop(PopRequest.fromQueue("q").partitions(4).batch(200)).size());
     assertEquals(List.of(), failures);
   }
 
@@ -336,7 +336,7 @@ class ConsumerIT {
             });
     own.complete(loop);
     loop.await();
-    assertEquals(6, queen.pop(PopRequest.fromQueue("q").partitions(4)).size());
+    assertEquals(6, queen.pop(PopRequest.fromQueue("q").partitions(4).batch(200)).size());
   }
 
   /**
@@ -427,7 +427,7 @@ class ConsumerIT {
     var inTransaction = NewMessage.of("next", "later").partition("p").delay(Duration.ofHours(1));
     assertTrue(queen.transaction(new TransactionBatch().push(inTransaction)).committed());
     assertEquals(0, queen.pop(PopRequest.fromQueue("next")).size());
-    var popped = queen.pop(PopRequest.fromQueue("q"));
+    var popped = queen.pop(PopRequest.fromQueue("q").batch(9));
     assertEquals(1, popped.size());
     assertEquals("say \"now\"", popped.message(0).decode(Codec.TEXT));
     queen.configure("q", QueueOptions.UNCHANGED.retentionSeconds(600));

@@ -211,7 +211,7 @@ class MisbehavingJobIT {
       Await.until("three are acked", () -> queen.depth("q", "").pending() == 2);
       never.release();
     }
-    var rest = queen.pop(POP);
+    var rest = queen.pop(POP.batch(200));
     assertEquals(List.of(1, 1), List.of(rest.size(), rest.message(0).deliveryAttempt()));
   }
 
@@ -301,7 +301,7 @@ class MisbehavingJobIT {
     var loop = queen.consume(settings, Codec.TEXT, handler);
     Await.until("the handler hangs", never::hasQueuedThreads);
     assertFalse(loop.close(Duration.ZERO));
-    var rest = queen.pop(POP).messages();
+    var rest = queen.pop(POP.batch(200)).messages();
     assertEquals(List.of(2L, 3L, 4L), rest.stream().map(PoppedMessage::offset).toList());
     assertEquals(1, rest.getFirst().deliveryAttempt());
   }

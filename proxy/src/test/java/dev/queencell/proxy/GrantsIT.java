@@ -489,7 +489,7 @@ class GrantsIT extends EdgeFixture {
 
     assertDenied(
         "scope_denied", api(lamp, "GET", pop.formatted("lamp", "g&conflation=true"), null));
-    assertEquals(2, admin("GET", pop.formatted("lock", "g"), null).get("messages").size());
+    assertEquals(2, admin("GET", pop.formatted("lock", "g&batch=9"), null).get("messages").size());
     var first = done(lamp, "GET", pop.formatted("lamp", "g&batch=1"), null).at("/messages/0");
     var withAck = "{'consumerGroup':'g','acknowledgments':[%s]}".formatted(ack(first, "completed"));
     var refused = api(lamp, "POST", pop.formatted("lamp", "g&conflation=true"), withAck);
@@ -626,7 +626,9 @@ class GrantsIT extends EdgeFixture {
 
     var replayed =
         Await.value(
-            "the replay", () -> api(key, "GET", "pop/queue/own", null), r -> r.status() == 200);
+            "the replay",
+            () -> api(key, "GET", "pop/queue/own?batch=9", null),
+            r -> r.status() == 200);
     assertEquals(1, replayed.json().get("messages").size());
     assertHiddenIsUntouched();
   }
@@ -663,7 +665,8 @@ class GrantsIT extends EdgeFixture {
     var acked = admin("POST", "ack", ack(held, "completed")).get(0);
     assertTrue(
         acked.get("success").asBoolean() && !acked.path("noop").asBoolean(false), acked::toString);
-    assertEquals(1, admin("GET", "pop/queue/hidden?consumerGroup=g", null).get("messages").size());
+    assertEquals(
+        1, admin("GET", "pop/queue/hidden?batch=9&consumerGroup=g", null).get("messages").size());
   }
 
   private void assertLooksMissing(String by, String ack) {

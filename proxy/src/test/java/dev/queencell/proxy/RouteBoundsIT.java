@@ -137,7 +137,8 @@ class RouteBoundsIT {
       atBroker.done("POST", "/api/v1/push", push);
     }
     var popped =
-        atBroker.done("GET", "/api/v1/pop/queue/q?consumerGroup=g&subscriptionMode=all", "");
+        atBroker.done(
+            "GET", "/api/v1/pop/queue/q?batch=3&consumerGroup=g&subscriptionMode=all", "");
     var partitionId = popped.at("/messages/0/partitionId").asString();
     var address = "'partitionId':'" + partitionId + "','transactionId':'t0'";
     atBroker.done("POST", "/api/v1/ack", "{" + address + ",'consumerGroup':'g','status':'dlq'}");

@@ -2,6 +2,7 @@ package dev.queencell.broker.message;
 
 import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.route.PopBatch;
 import dev.queencell.api.targets.TargetCall;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.MessageLimits;
@@ -25,8 +26,6 @@ import java.util.function.UnaryOperator;
  * @param timeoutMs clamped to the limit; applies only to a long poll
  */
 record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopResponse.Chosen chosen) {
-  private static final int BATCH_DEFAULT = 200;
-
   /** The engine ends a wait this long before the client's deadline. */
   private static final long ENGINE_MARGIN_MS = 25;
 
@@ -63,7 +62,8 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
       throw HttpProblem.badRequest("conflation needs a consumerGroup and no autoAck");
     }
     var from = query.text("subscriptionFrom");
-    int batch = Math.clamp(query.integer("batch", BATCH_DEFAULT), 1, Limits.BATCH_MAX);
+    int batch =
+        Math.clamp(query.integer("batch", PopBatch.byDefault(query::flag)), 1, Limits.BATCH_MAX);
     int partitions = query.integer("partitions", 1);
     boolean longPoll = query.flag("wait");
     long timeoutMs =

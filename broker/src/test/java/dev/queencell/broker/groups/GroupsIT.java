@@ -378,11 +378,11 @@ class GroupsIT extends BrokerCase {
     client.push(queue, "p", "2");
     var from = "subscriptionFrom=" + at + "&subscriptionMode=new";
     assertEquals(List.of("1", "2"), texts(client.pop(queue, "consumerGroup=a&" + from)));
-    var path = "/api/v1/pop/queue/%s/partition/p?consumerGroup=b&%s".formatted(queue, from);
+    var path = "/api/v1/pop/queue/%s/partition/p?batch=9&consumerGroup=b&%s".formatted(queue, from);
     assertEquals(List.of("1", "2"), texts(client.popPath(path)));
     var behind = from.replace("Z&", "1Z&");
     assertEquals(List.of("2"), texts(client.pop(queue, "consumerGroup=c&" + behind)));
-    path = "/api/v1/pop/queue/%s/partition/p?consumerGroup=d&%s".formatted(queue, behind);
+    path = "/api/v1/pop/queue/%s/partition/p?batch=9&consumerGroup=d&%s".formatted(queue, behind);
     assertEquals(List.of("2"), texts(client.popPath(path)));
   }
 

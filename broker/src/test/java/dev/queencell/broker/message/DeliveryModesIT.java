@@ -403,7 +403,7 @@ class DeliveryModesIT extends SkippingBrokerCase {
   }
 
   private List<Message> popWithin(int openMax) {
-    return client.with(PlanHeaders.OPEN_MESSAGES_MAX, openMax).popPath("pop/queue/q");
+    return client.with(PlanHeaders.OPEN_MESSAGES_MAX, openMax).pop("q", "");
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.queencell.broker.SkippingBrokerCase;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Message;
 import java.time.Duration;
@@ -43,7 +44,7 @@ abstract class PopsOverHttp extends SkippingBrokerCase {
   }
 
   JsonNode popResponse(String query) {
-    var response = client.get("pop/queue/" + queue + "?" + query);
+    var response = client.send(ApiRequest.pop(queue, query));
     return response.status() == 204 ? Json.object() : response.json();
   }
 

@@ -79,7 +79,7 @@ final class HeavyReaders {
 
   private static Runnable catchUp(Trial trial) {
     var api = withBacklog(trial, "free", 320, 8);
-    return trial.together(8, _ -> api.get(POP));
+    return trial.together(8, _ -> api.get(POP + "?batch=200"));
   }
 
   private static Runnable lateAcks(Trial trial) {

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.api.json.Members;
+import dev.queencell.api.route.PopBatch;
 import dev.queencell.platform.Numbers;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -24,8 +25,7 @@ public record PopQuery(boolean waits, long timeoutMs) {
 
   private static final Set<String> TRUE = Set.of("true", "1", "yes", "on");
 
-  // The broker's defaults and bound.
-  private static final long BATCH_DEFAULT = 200;
+  // The broker's default and bound.
   private static final long AUTOPILOT_BATCH_DEFAULT = 100;
   private static final long BATCH_MAX = 10_000;
 
@@ -83,7 +83,9 @@ public record PopQuery(boolean waits, long timeoutMs) {
     if (requested > 0 || isEphemeral) {
       return Math.clamp(requested, 1, BATCH_MAX);
     }
-    return isSet(query, "autopilot") ? AUTOPILOT_BATCH_DEFAULT : BATCH_DEFAULT;
+    return isSet(query, "autopilot")
+        ? AUTOPILOT_BATCH_DEFAULT
+        : PopBatch.byDefault(flag -> isSet(query, flag));
   }
 
   /** The same query with another batch. */

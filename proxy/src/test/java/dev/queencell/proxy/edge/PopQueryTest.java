@@ -34,6 +34,19 @@ class PopQueryTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    ", 1",
+    "wait=true&autoAck=false, 1",
+    "batch=7, 7",
+    "autoAck=true, 200",
+    "conflation=true, 200",
+    "autopilot=true, 100"
+  })
+  void itReservesAsManyMessagesAsTheBrokerMayDeliver(String query, long messages) {
+    assertEquals(messages, PopQuery.batch(query, /* isEphemeral= */ false));
+  }
+
+  @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {

@@ -44,8 +44,10 @@ public record ApiRequest(String method, String path, String body) {
     return post("push", body);
   }
 
+  /** Takes all that a test has pushed, unless the query sizes the pop itself. */
   public static ApiRequest pop(String queue, String query) {
-    return get("pop/queue/" + queue + "?" + query);
+    boolean isSized = query.contains("batch=") || query.contains("autopilot=");
+    return get("pop/queue/" + queue + "?" + (isSized ? "" : "batch=200&") + query);
   }
 
   /** Sets a queue's options, given as a JSON object. */
