@@ -94,8 +94,6 @@
     <!-- The version that HttpClient depends on. -->
     <httpcore5.version>5.5.1</httpcore5.version>
     <jackson.version>3.3.1</jackson.version>
-    <!-- For the client library alone, which has to run under Spring Boot 3. -->
-    <jackson2.version>2.23.1</jackson2.version>
     <javalin.version>7.3.0</javalin.version>
     <!-- The module http relies on Jetty's internals: see its package-info.java. -->
     <jetty.version>12.1.16</jetty.version>
@@ -114,10 +112,9 @@
     <postgresql.version>42.7.15</postgresql.version>
     <roaringbitmap.version>2.0.0</roaringbitmap.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <!-- The starter is compiled against the oldest Boot that it supports, and its Spring. -->
-    <spring.version>6.2.19</spring.version>
-    <spring-boot.version>3.5.16</spring-boot.version>
-    <spring-boot4.version>4.2.1</spring-boot4.version>
+    <!-- The version that Spring Boot manages. -->
+    <spring.version>7.1.1</spring.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
     <!-- For tests: the receivers are held to this library's signatures. -->
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <testcontainers.version>2.0.5</testcontainers.version>
@@ -240,16 +237,6 @@
         <version>${testcontainers.version}</version>
         <type>pom</type>
         <scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
-        <artifactId>jackson-databind</artifactId>
-        <version>${jackson2.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.fasterxml.jackson.datatype</groupId>
-        <artifactId>jackson-datatype-jsr310</artifactId>
-        <version>${jackson2.version}</version>
       </dependency>
       <dependency>
         <groupId>com.microsoft.playwright</groupId>

@@ -14,7 +14,7 @@
   <version>1</version>
 
   <properties>
-    <java.version>21</java.version>
+    <java.version>25</java.version>
     <queencell.version>3.0.0</queencell.version>
   </properties>
 

@@ -30,17 +30,19 @@ public record AckAndPopResult(
     for (var each : acknowledged.path("refused")) {
       refused.add(
           AckResult.Refused.of(
-              each.path("index").asInt(), each.path("code").asText(), each.path("error").asText()));
+              each.path("index").asInt(0),
+              each.path("code").asString(""),
+              each.path("error").asString("")));
     }
-    int succeeded = acknowledged.path("succeeded").asInt();
+    int succeeded = acknowledged.path("succeeded").asInt(0);
     if (succeeded + refused.size() != expected) {
       throw BadResponse.of(
           "pop", "%d outcomes for %d acks".formatted(succeeded + refused.size(), expected));
     }
     return new AckAndPopResult(
-        new AckResult(succeeded, acknowledged.path("deadLettered").asInt(), List.copyOf(refused)),
-        acknowledged.path("repeated").asBoolean(),
+        new AckResult(succeeded, acknowledged.path("deadLettered").asInt(0), List.copyOf(refused)),
+        acknowledged.path("repeated").asBoolean(false),
         new PopResult(rows, origin),
-        rows.field(POP_REFUSED).asText(""));
+        rows.field(POP_REFUSED).asString(""));
   }
 }

@@ -1,10 +1,11 @@
 package dev.queencell.client;
 
-import com.fasterxml.jackson.core.type.TypeReference;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.type.TypeReference;
 
 /**
  * Turns values into payloads and back. A payload is one JSON value in UTF-8. Codecs are shared by
@@ -52,14 +53,23 @@ public interface Codec<T extends @Nullable Object> {
     return new Codec<>() {
       @Override
       public byte[] encode(T value) throws IOException {
-        return encoder.apply(value);
+        return convert(encoder, value);
       }
 
       @Override
       public T decode(byte[] json) throws IOException {
-        return decoder.apply(json);
+        return convert(decoder, json);
       }
     };
+  }
+
+  private static <F extends @Nullable Object, R extends @Nullable Object> R convert(
+      Conversion<F, R> conversion, F from) throws IOException {
+    try {
+      return conversion.apply(from);
+    } catch (JacksonException e) {
+      throw new IOException(e.getMessage(), e);
+    }
   }
 
   /**
@@ -81,7 +91,7 @@ public interface Codec<T extends @Nullable Object> {
   }
 
   private static <T extends @Nullable Object> Codec<T> ofType(Type type) {
-    var reader = Json.PAYLOADS.readerFor(Json.PAYLOADS.constructType(type));
-    return of(Json.PAYLOADS::writeValueAsBytes, reader::readValue);
+    var reader = Payloads.MAPPER.readerFor(Payloads.MAPPER.constructType(type));
+    return of(Payloads.MAPPER::writeValueAsBytes, reader::readValue);
   }
 }

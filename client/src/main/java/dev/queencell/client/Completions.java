@@ -80,12 +80,12 @@ final class Completions implements PopOrigin.Completer {
   private static boolean isOwnCommit(
       byte[] response, List<NewMessage> followUps, boolean isInDoubt) {
     var rollback = Json.tree("transaction", response);
-    if (rollback.path("reason").asText().equals(Codes.DUPLICATE)) {
+    if (rollback.path("reason").asString("").equals(Codes.DUPLICATE)) {
       // Nobody else can have stored an id that was generated here. Operation 0 is the ack.
-      int index = rollback.path("failedIndex").asInt() - 1;
+      int index = rollback.path("failedIndex").asInt(0) - 1;
       return index >= 0 && index < followUps.size() && !followUps.get(index).hasId();
     }
-    var code = rollback.path("code").asText();
+    var code = rollback.path("code").asString("");
     return code.equals(Codes.ALREADY_COMMITTED)
         || (isInDoubt && code.equals(Codes.MAYBE_COMMITTED));
   }

@@ -1,18 +1,18 @@
 package dev.queencell.client;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
 
 /**
  * Makes API calls whose JSON bodies are mapped from and to maps and records. A {@code byte[]} in
@@ -61,7 +61,7 @@ final class Documents {
   static byte[] write(Object value) {
     try {
       return MAPPER.writeValueAsBytes(value);
-    } catch (IOException e) {
+    } catch (JacksonException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
   }
@@ -69,7 +69,7 @@ final class Documents {
   static <T> T read(String request, byte[] body, Class<T> type) {
     try {
       return MAPPER.readerFor(type).withAttribute(BODY, body).readValue(body);
-    } catch (IOException e) {
+    } catch (JacksonException e) {
       throw Json.badResponse(request, e);
     }
   }
@@ -81,18 +81,16 @@ final class Documents {
     return changed;
   }
 
-  private static final class RawOut extends JsonSerializer<byte[]> {
+  private static final class RawOut extends ValueSerializer<byte[]> {
     @Override
-    public void serialize(byte[] value, JsonGenerator out, SerializerProvider context)
-        throws IOException {
+    public void serialize(byte[] value, JsonGenerator out, SerializationContext context) {
       out.writeRawValue(new String(value, StandardCharsets.UTF_8));
     }
   }
 
-  private static final class RawIn extends JsonDeserializer<byte[]> {
+  private static final class RawIn extends ValueDeserializer<byte[]> {
     @Override
-    public byte[] deserialize(JsonParser parser, DeserializationContext context)
-        throws IOException {
+    public byte[] deserialize(JsonParser parser, DeserializationContext context) {
       int start = (int) parser.currentTokenLocation().getByteOffset();
       parser.skipChildren();
       parser.finishToken();

@@ -1,15 +1,5 @@
 package dev.queencell.client;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.DeserializationConfig;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.Module;
-import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
-import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import java.io.IOException;
 import java.io.Serial;
 import java.lang.invoke.MethodType;
 import java.math.BigDecimal;
@@ -17,12 +7,21 @@ import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.function.Function;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JacksonModule;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
+import tools.jackson.databind.module.SimpleModule;
 
 /**
  * Jackson deserializers that fail on a number which its type can't hold. By default Jackson reads
  * 19.99 as the {@code long} 19, and 200 as the {@code byte} -56; its own strict mode refuses 19.0.
  */
-final class ExactNumbers extends BeanDeserializerModifier {
+final class ExactNumbers extends ValueDeserializerModifier {
   @Serial private static final long serialVersionUID = 1;
 
   private static final Map<Class<?>, Function<BigDecimal, Number>> WHOLE =
@@ -35,7 +34,7 @@ final class ExactNumbers extends BeanDeserializerModifier {
 
   private ExactNumbers() {}
 
-  static Module module() {
+  static JacksonModule module() {
     return new SimpleModule("exact-numbers")
         .setDeserializerModifier(new ExactNumbers())
         .addDeserializer(
@@ -50,10 +49,10 @@ final class ExactNumbers extends BeanDeserializerModifier {
   }
 
   /** Jackson's deserializers of primitive arrays don't ask those of their elements. */
-  private static <B, A> JsonDeserializer<A> viaBoxes(Class<B[]> boxed, Function<B[], A> unbox) {
-    return new JsonDeserializer<>() {
+  private static <B, A> ValueDeserializer<A> viaBoxes(Class<B[]> boxed, Function<B[], A> unbox) {
+    return new ValueDeserializer<>() {
       @Override
-      public A deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+      public A deserialize(JsonParser parser, DeserializationContext context) {
         var boxes = context.readValue(parser, boxed);
         return Arrays.asList(boxes).contains(null)
             ? context.reportInputMismatch(boxed, "an array of numbers holds null")
@@ -63,8 +62,8 @@ final class ExactNumbers extends BeanDeserializerModifier {
   }
 
   @Override
-  public JsonDeserializer<?> modifyDeserializer(
-      DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> standard) {
+  public ValueDeserializer<?> modifyDeserializer(
+      DeserializationConfig config, BeanDescription.Supplier bean, ValueDeserializer<?> standard) {
     var type = MethodType.methodType(bean.getBeanClass()).wrap().returnType();
     boolean isChecked = WHOLE.containsKey(type) || type == Float.class || type == Double.class;
     return isChecked ? new Checked(standard, type) : standard;
@@ -72,23 +71,20 @@ final class ExactNumbers extends BeanDeserializerModifier {
 
   /** Checks a JSON number, and leaves any other token to the standard deserializer. */
   private static final class Checked extends DelegatingDeserializer {
-    @Serial private static final long serialVersionUID = 1;
-
     private final Class<?> type;
 
-    Checked(JsonDeserializer<?> standard, Class<?> type) {
+    Checked(ValueDeserializer<?> standard, Class<?> type) {
       super(standard);
       this.type = type;
     }
 
     @Override
-    protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> standard) {
+    protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> standard) {
       return new Checked(standard, type);
     }
 
     @Override
-    public Object deserialize(JsonParser parser, DeserializationContext context)
-        throws IOException {
+    public Object deserialize(JsonParser parser, DeserializationContext context) {
       if (!parser.currentToken().isNumeric()) {
         return super.deserialize(parser, context);
       }
@@ -105,9 +101,9 @@ final class ExactNumbers extends BeanDeserializerModifier {
       }
     }
 
-    private Object refuse(JsonParser parser, DeserializationContext context) throws IOException {
+    private Object refuse(JsonParser parser, DeserializationContext context) {
       return context.reportInputMismatch(
-          this, "%s does not fit the type %s", parser.getText(), handledType().getSimpleName());
+          this, "%s does not fit the type %s", parser.getString(), handledType().getSimpleName());
     }
   }
 }

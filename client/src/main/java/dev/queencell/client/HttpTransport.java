@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
+import tools.jackson.core.JacksonException;
 
 /**
  * Sends HTTP requests and reads their responses over a pool of keep-alive connections. Only this
@@ -219,12 +220,12 @@ final class HttpTransport implements AutoCloseable {
     var differingOptions = new ArrayList<String>();
     try {
       var node = Json.MAPPER.readTree(response.body());
-      code = node.path("code").asText("").toLowerCase(Locale.ROOT);
-      reason = node.path("reason").asText("");
-      node.path("differingOptions").forEach(name -> differingOptions.add(name.asText()));
+      code = node.path("code").asString("").toLowerCase(Locale.ROOT);
+      reason = node.path("reason").asString("");
+      node.path("differingOptions").forEach(name -> differingOptions.add(name.asString("")));
       // State and timers repeat the code under "error".
-      error = node.path(node.has("detail") ? "detail" : "error").asText("");
-    } catch (IOException e) {
+      error = node.path(node.has("detail") ? "detail" : "error").asString("");
+    } catch (JacksonException e) {
       error = new String(response.body(), StandardCharsets.UTF_8);
     }
     if (error.length() > ERROR_TEXT_MAX) {

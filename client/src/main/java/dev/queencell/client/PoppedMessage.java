@@ -84,7 +84,7 @@ public final class PoppedMessage {
     }
     var headers = new LinkedHashMap<String, String>();
     for (var header : rows.tree(row, HEADERS).properties()) {
-      headers.put(header.getKey(), header.getValue().asText());
+      headers.put(header.getKey(), header.getValue().asString(""));
     }
     return Collections.unmodifiableMap(headers);
   }

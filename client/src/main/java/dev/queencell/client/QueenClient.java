@@ -1,6 +1,5 @@
 package dev.queencell.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +12,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The client that sends and handles jobs for one caller. Start with {@link #fromEnvironment},
@@ -467,7 +467,7 @@ public final class QueenClient implements Sender, JobStates {
       return;
     }
     if (response.has("warning")) {
-      LOG.warn("queue {}: {}", queue, response.path("warning").asText());
+      LOG.warn("queue {}: {}", queue, response.path("warning").asString(""));
     }
     var ignored = response.path("ignoredOptions");
     if (!ignored.isEmpty()) {
@@ -528,7 +528,7 @@ public final class QueenClient implements Sender, JobStates {
         document("GET", group.isEmpty() ? path : path + "?group=" + PopRequest.encode(group), null);
     var byPartition = new HashMap<String, Long>();
     for (var row : node.path("partitions")) {
-      byPartition.put(row.path("partition").asText(""), row.path("pending").asLong(0));
+      byPartition.put(row.path("partition").asString(""), row.path("pending").asLong(0));
     }
     return new QueueDepth(
         node.path("pending").asLong(0), node.path("processing").asLong(0), byPartition);

@@ -1,8 +1,8 @@
 package dev.queencell.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A queue as the broker lists it.
@@ -29,9 +29,9 @@ public record QueueInfo(
       options.put(option.getKey(), Json.MAPPER.convertValue(option.getValue(), Object.class));
     }
     return new QueueInfo(
-        node.path("name").asText(""),
-        node.path("namespace").asText(""),
-        node.path("task").asText(""),
+        node.path("name").asString(""),
+        node.path("namespace").asString(""),
+        node.path("task").asString(""),
         partitions.isArray()
             ? node.path("partitionCount").asLong(partitions.size())
             : partitions.asLong(0),

@@ -99,7 +99,7 @@ public final class QueueOptions {
 
   /**
    * Any other option by its name on the wire. An {@code Optional} is sent as its content, an enum
-   * as its {@code toString}, and a tree of Jackson 2 or 3 as its JSON.
+   * as its {@code toString}, and a tree of Jackson as its JSON.
    */
   public QueueOptions with(String name, @Nullable Object value) {
     var changed = new LinkedHashMap<>(values);

@@ -1,9 +1,9 @@
 package dev.queencell.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /**
  * An index over a JSON response that has an object for each message: a table of slices of the
@@ -176,7 +176,7 @@ final class Rows {
       return "";
     }
     var plain = new String(bytes, start + 1, length - 2, StandardCharsets.UTF_8);
-    return plain.contains("\\") ? tree(row, column).asText() : plain;
+    return plain.contains("\\") ? tree(row, column).asString("") : plain;
   }
 
   /** A value as a tree, which is a missing node when the value is absent. */

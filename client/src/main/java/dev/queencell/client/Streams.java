@@ -1,9 +1,9 @@
 package dev.queencell.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The client for stream queries: named stream processors that read a source queue, and keep state
@@ -43,7 +43,7 @@ public final class Streams {
     if (sinkQueue != null) {
       request.put("sink_queue", sinkQueue);
     }
-    return documents.post(PATH + "queries", request, JsonNode.class).path("query_id").asText("");
+    return documents.post(PATH + "queries", request, JsonNode.class).path("query_id").asString("");
   }
 
   /** The state of a partition by key; an empty list of keys selects all. */

@@ -1,10 +1,10 @@
 package dev.queencell.client;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The client for targets: HTTP endpoints to which the cell POSTs a queue's messages, so that no

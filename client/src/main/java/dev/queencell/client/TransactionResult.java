@@ -15,8 +15,8 @@ public record TransactionResult(boolean committed, String reason, String error) 
       throw BadResponse.of("transaction", "expected a boolean under success");
     }
     return new TransactionResult(
-        node.path("success").asBoolean(),
-        node.path("reason").asText(""),
-        node.path("error").asText(""));
+        node.path("success").asBoolean(false),
+        node.path("reason").asString(""),
+        node.path("error").asString(""));
   }
 }

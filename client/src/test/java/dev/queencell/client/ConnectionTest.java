@@ -158,7 +158,7 @@ class ConnectionTest {
         var transport = new QueenTransport(server.url())) {
       transport.client(Caller.ANONYMOUS).send(NewMessage.of("q", "a"));
       var item = Json.tree("push", server.seen().getFirst().body().getBytes(UTF_8)).at("/items/0");
-      assertEquals(7, UUID.fromString(item.path("transactionId").asText()).version());
+      assertEquals(7, UUID.fromString(item.path("transactionId").asString()).version());
     }
   }
 

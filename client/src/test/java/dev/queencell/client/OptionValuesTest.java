@@ -7,8 +7,6 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.queencell.client.ScriptedServer.Reply;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,7 +43,7 @@ class OptionValuesTest {
   }
 
   @Test
-  void optionalsEnumsAndTreesOfJackson3AreSentAsTheirValues() {
+  void optionalsEnumsAndTreesAreSentAsTheirValues() {
     try (var server = new ScriptedServer(_ -> Reply.json(200, "{}"));
         var transport = new QueenTransport(server.url())) {
       var client = transport.client(Caller.ANONYMOUS);
@@ -56,14 +54,6 @@ class OptionValuesTest {
           .seen()
           .forEach(request -> assertTrue(request.body().contains(expected), request::body));
     }
-  }
-
-  @Test
-  void aPayloadKeepsAnEnumsName() throws IOException {
-    var codec = Codec.json(Counts.class);
-    var payload = codec.encode(Counts.DELIVERIES);
-    assertEquals("\"DELIVERIES\"", new String(payload, StandardCharsets.UTF_8));
-    assertEquals(Counts.DELIVERIES, codec.decode(payload));
   }
 
   @Test

@@ -75,7 +75,7 @@ class TraceContextTest {
         var sent = new TreeMap<String, String>();
         body.at("/items/0/headers")
             .properties()
-            .forEach(header -> sent.put(header.getKey(), header.getValue().asText()));
+            .forEach(header -> sent.put(header.getKey(), header.getValue().asString()));
         assertEquals(expected, sent);
       }
     }
@@ -103,9 +103,9 @@ class TraceContextTest {
                   TimerOperation.cancel("q", "old")));
       var body = server.seen().getFirst().body().getBytes(StandardCharsets.UTF_8);
       var sent = Json.tree("timers", body);
-      assertEquals(PARENT, sent.at("/operations/0/traceparent").asText());
-      assertEquals("a=1", sent.at("/operations/0/tracestate").asText());
-      assertEquals(List.of(PARENT), sent.findValuesAsText("traceparent"));
+      assertEquals(PARENT, sent.at("/operations/0/traceparent").asString());
+      assertEquals("a=1", sent.at("/operations/0/tracestate").asString());
+      assertEquals(List.of(PARENT), sent.findValuesAsString("traceparent"));
     }
   }
 

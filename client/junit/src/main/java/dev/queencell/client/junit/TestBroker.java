@@ -34,7 +34,6 @@ record TestBroker(Process process, URI url, QueenTransport transport) {
   private static final Logger LOG = LoggerFactory.getLogger(TestBroker.class);
   private static final String HOST_CLASS = "dev.queencell.client.junit.BrokerHost";
   private static final String READY = "ready on ";
-  private static final int JAVA_RELEASE = 25;
   private static final int START_MINUTES_MAX = 5;
   private static final int LAST_LINES = 30;
 
@@ -55,11 +54,10 @@ record TestBroker(Process process, URI url, QueenTransport transport) {
 
   private static TestBroker start() {
     try {
-      var java = java();
       var folder = Files.createTempDirectory("queen-test-");
       var command =
           new ProcessBuilder(
-              java,
+              Path.of(System.getProperty("java.home"), "bin", "java").toString(),
               "-XX:+UseSerialGC",
               "-XX:TieredStopAtLevel=1",
               "-Xmx512m",
@@ -107,39 +105,15 @@ record TestBroker(Process process, URI url, QueenTransport transport) {
     }
   }
 
-  /** The unpacked tarball that the environment names; null for none. */
-  private static Path unpackedPackage() {
-    var named = System.getenv("QUEENCELL_PACKAGE");
-    return named == null ? null : Path.of(named);
-  }
-
-  private static String java() {
-    var named = System.getenv("QUEENCELL_JDK");
-    if (named != null) {
-      return Path.of(named, "bin", "java").toString();
-    }
-    if (unpackedPackage() != null) {
-      return unpackedPackage().resolve("runtime/bin/java").toString();
-    }
-    if (Runtime.version().feature() < JAVA_RELEASE) {
-      throw new IllegalStateException(
-          "the broker needs Java %d, and the tests run on Java %d: name a JDK in QUEENCELL_JDK, or an unpacked tarball in QUEENCELL_PACKAGE"
-              .formatted(JAVA_RELEASE, Runtime.version().feature()));
-    }
-    return Path.of(System.getProperty("java.home"), "bin", "java").toString();
-  }
-
   private static String classPath(Path folder) throws IOException {
     if (TestBroker.class.getResource("/dev/queencell/broker/BrokerMain.class") != null) {
       return System.getProperty("java.class.path");
     }
     var entries = new ArrayList<String>();
+    var unpacked = System.getenv("QUEENCELL_PACKAGE");
     for (var jar : List.of("broker.jar", "cell.jar")) {
       entries.add(
-          (unpackedPackage() == null
-                  ? extracted(jar, folder)
-                  : unpackedPackage().resolve("lib").resolve(jar))
-              .toString());
+          (unpacked == null ? extracted(jar, folder) : Path.of(unpacked, "lib", jar)).toString());
     }
     try {
       entries.add(

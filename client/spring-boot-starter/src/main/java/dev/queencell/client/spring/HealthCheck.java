@@ -3,25 +3,23 @@ package dev.queencell.client.spring;
 import dev.queencell.client.QueenClient;
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueenStatusException;
-import java.util.Map;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
 
 /**
  * The health check for Spring Boot Actuator: whether the server is healthy and the {@link
- * QueenListener} methods can receive messages. Independent of the Boot version, since Boot 3 and
- * Boot 4 have different health types.
+ * QueenListener} methods can receive messages.
  */
-record HealthCheck(QueenClient client, QueenListeners listeners) {
-  record Result(boolean up, Map<String, Object> details) {}
-
-  Result run() {
-    var loops = listeners.loops();
+record HealthCheck(QueenClient client, QueenListeners listeners) implements HealthIndicator {
+  @Override
+  public Health health() {
     var problem =
         listeners.failures().filter(HealthCheck::isFault).findFirst().orElseGet(this::checkServer);
-    return problem == null
-        ? new Result(true, Map.of("listeners", loops.size()))
-        : new Result(
-            false,
-            Map.of("listeners", loops.size(), "error", String.valueOf(problem.getMessage())));
+    var health =
+        problem == null
+            ? Health.up()
+            : Health.down().withDetail("error", String.valueOf(problem.getMessage()));
+    return health.withDetail("listeners", listeners.loops().size()).build();
   }
 
   private RuntimeException checkServer() {

@@ -1,6 +1,5 @@
 package dev.queencell.client.spring;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.queencell.client.Codec;
 import dev.queencell.client.QueenClient;
 import dev.queencell.client.QueenObservations;
@@ -11,24 +10,20 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.util.List;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.LazyInitializationExcludeFilter;
-import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.http.HttpEntity;
-import org.springframework.util.ClassUtils;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -76,19 +71,11 @@ public class QueenAutoConfiguration {
     return registry == null ? client : QueenObservations.observe(client, registry);
   }
 
-  /** The application's mapper, of Jackson 3 under Boot 4 or of Jackson 2; else the library's. */
+  /** The application's mapper if it has one, and else the library's. */
   @Bean
   @ConditionalOnMissingBean
-  PayloadCodecs queenPayloadCodecs(ListableBeanFactory beans) {
-    boolean hasJackson3 =
-        ClassUtils.isPresent(
-            "tools.jackson.databind.json.JsonMapper",
-            QueenAutoConfiguration.class.getClassLoader());
-    var ofJackson3 = hasJackson3 ? Jackson3.codecs(beans) : null;
-    if (ofJackson3 != null) {
-      return ofJackson3;
-    }
-    var mapper = beans.getBeanProvider(ObjectMapper.class).getIfUnique();
+  PayloadCodecs queenPayloadCodecs(ObjectProvider<JsonMapper> mappers) {
+    var mapper = mappers.getIfUnique();
     return mapper == null
         ? Codec::json
         : type ->
@@ -134,24 +121,6 @@ public class QueenAutoConfiguration {
     return (name, definition, type) -> LazyListeners.hidesItsClass(definition, type);
   }
 
-  /**
-   * Creates payload codecs from a Jackson 3 mapper. A separate class, so that it is only loaded
-   * when Jackson 3 is on the class path.
-   */
-  private static final class Jackson3 {
-    private Jackson3() {}
-
-    static PayloadCodecs codecs(ListableBeanFactory beans) {
-      var mapper = beans.getBeanProvider(JsonMapper.class).getIfUnique();
-      return mapper == null
-          ? null
-          : type ->
-              Codec.of(
-                  mapper::writeValueAsBytes,
-                  json -> mapper.readValue(json, mapper.constructType(type)));
-    }
-  }
-
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(HttpEntity.class)
   @ConditionalOnProperty(TARGET_SECRET)
@@ -166,32 +135,11 @@ public class QueenAutoConfiguration {
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(HealthIndicator.class)
   @ConditionalOnProperty(name = HEALTH_ENABLED, matchIfMissing = true)
-  static class Boot4Health {
+  static class Monitoring {
     @Bean
     @ConditionalOnMissingBean(name = "queenHealthIndicator")
     HealthIndicator queenHealthIndicator(QueenClient client, QueenListeners listeners) {
-      return () -> {
-        var result = new HealthCheck(client, listeners).run();
-        return (result.up() ? Health.up() : Health.down()).withDetails(result.details()).build();
-      };
-    }
-  }
-
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(Status.class)
-  @ConditionalOnProperty(name = HEALTH_ENABLED, matchIfMissing = true)
-  static class Boot3Health {
-    @Bean
-    @ConditionalOnMissingBean(name = "queenHealthIndicator")
-    org.springframework.boot.actuate.health.HealthIndicator queenHealthIndicator(
-        QueenClient client, QueenListeners listeners) {
-      return () -> {
-        var result = new HealthCheck(client, listeners).run();
-        return org.springframework.boot.actuate.health.Health.status(
-                result.up() ? Status.UP : Status.DOWN)
-            .withDetails(result.details())
-            .build();
-      };
+      return new HealthCheck(client, listeners);
     }
   }
 }

@@ -43,7 +43,6 @@ public class QueenReceiver {
 
   private <T> ResponseEntity<String> serve(
       HttpEntity<byte[]> call, Type type, Message.Handler<T> handler) {
-    // In Spring 7 the headers are no Map.
     var headers = new HashMap<String, List<String>>();
     call.getHeaders().forEach(headers::put);
     @SuppressWarnings("unchecked") // the codec of a type returns values of that type

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextException;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -190,7 +190,8 @@ class StarterIT {
     try (var transport =
         new QueenTransport(application.getBean(QueenProperties.class).url().resolve("/nowhere"))) {
       var lost = transport.client(Caller.ANONYMOUS);
-      assertFalse(new HealthCheck(lost, application.getBean(QueenListeners.class)).run().up());
+      var down = new HealthCheck(lost, application.getBean(QueenListeners.class)).health();
+      assertEquals("DOWN", down.getStatus().getCode());
     }
   }
 
