@@ -3,13 +3,15 @@
 ARG BASE=debian:13-slim
 
 FROM $BASE AS build
-RUN apt-get update && apt-get install -y --no-install-recommends openjdk-25-jdk-headless maven xz-utils zip
+RUN apt-get update && apt-get install -y --no-install-recommends openjdk-25-jdk-headless ca-certificates curl xz-utils zip
 WORKDIR /src
 COPY . .
+# Debian's Maven is too old.
+RUN tests/install-toolchain.sh
 # Maven picks the PostgreSQL of this stage's processor.
 RUN --mount=type=cache,target=/var/cache/maven \
-    tools/lib/proxied-maven.sh mvn -B -T2 --no-transfer-progress -Dmaven.repo.local=/var/cache/maven \
-      -Dmaven.test.skip=true -Dmaven.compiler.fork=false -Pdist -pl packaging -am package \
+    tools/lib/proxied-maven.sh /var/cache/queencell/maven/bin/mvn -B -T2 --no-transfer-progress -Dmaven.repo.local=/var/cache/maven \
+      -Dmaven.test.skip=true -Pdist -pl packaging -am package \
  && mkdir /package && tar -xzf packaging/target/dist/*.tar.gz -C /package --strip-components=1
 
 FROM $BASE

@@ -31,7 +31,7 @@ install_quietly() {
 # need_tools: the Debian package of a tool has the tool's name unless said otherwise.
 need_tools() {
   local tool
-  local -A packages=([ss]=iproute2 [setpriv]=util-linux [flock]=util-linux [git]=git [jq]=jq [zip]=zip [xz]=xz-utils ['chromium-headless-shell']=chromium-headless-shell [npx]=npm [curl]=curl [wget]=wget [caddy]=caddy [nginx]=nginx-light [haproxy]=haproxy [promtool]=prometheus [openssl]=openssl [bats]=bats [shellcheck]=shellcheck [shfmt]=shfmt)
+  local -A packages=([ss]=iproute2 [setpriv]=util-linux [flock]=util-linux [git]=git [jq]=jq [zip]=zip [xz]=xz-utils ['chromium-headless-shell']=chromium-headless-shell [curl]=curl [wget]=wget [caddy]=caddy [nginx]=nginx-light [haproxy]=haproxy [promtool]=prometheus [openssl]=openssl [bats]=bats [shellcheck]=shellcheck [shfmt]=shfmt)
   local -a missing=()
   for tool in "${!packages[@]}"; do
     if ! PATH=$PATH:/usr/sbin command -v "$tool" >/dev/null; then missing+=("${packages[$tool]}"); fi
@@ -46,6 +46,16 @@ need_tools() {
   install_quietly "${missing[@]}"
 }
 
+# need_release TOOL RELEASE COMMAND…: for the languages, of which Debian has only older releases.
+need_release() {
+  local found
+  found=$("${@:3}" 2>/dev/null | grep -oE '[0-9]+(\.[0-9]+)+' | head -n 1) || true
+  if ! printf '%s\n' "$2" "$found" | sort -CV; then die "the tests need $1 $2 or newer on the PATH, and found ${found:-none}"; fi
+}
+
+need_release Python 3.15 python3 --version
+need_release Node.js 26 node --version
+need_release Go 1.27 go version
 need_tools
 if [[ -n ${POSTGRES_TO_INSTALL:-} ]]; then
   say "installing the programs of PostgreSQL $POSTGRES_TO_INSTALL"

@@ -15,7 +15,7 @@ CHECK_ITS='BrokerConformance|DeliveryModes|Transaction|PostgresStorage|Migration
 # Left to the gate: the repository's lint needs git's index, which a ZIP download lacks, and these simulations are long.
 NOT_IN_CHECK='/tidy/|/(Paged[A-Za-z]*|Paging|Unloading|BacklogRanking|ReplayOrder)Test'
 
-# use_jdk: makes Maven itself run on the JDK that builds, so that it compiles without starting another JVM.
+# use_jdk: makes `mvn` a Maven that is new enough, on a JDK that is new enough.
 use_jdk() {
   # shellcheck source=/dev/null # checked on its own
   source tools/lib/jdk.sh
@@ -33,7 +33,7 @@ build() {
   use_jdk
   printf 'Building, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOBS_MAX" "$JOB_LOGS"
   start_job build tools/lib/proxied-maven.sh mvn -B --fail-at-end -T2 "$1" dependency:build-classpath -Dmdep.outputFile="$CLASS_PATH_FILE" \
-    -DskipTests -Dmaven.compiler.fork=false -Djavac.checks=-proc:none -Dspotless.check.skip
+    -DskipTests -Djavac.checks=-proc:none -Dspotless.check.skip
   if [[ -n ${QUEENCELL_TEST_SETUP:-} ]]; then start_job setup "$QUEENCELL_TEST_SETUP"; fi
   # Without a terminal as its output the progress comes as whole lines, which mix with the jobs' lines.
   SAY_STEP=build STEP_BEGAN_MS=$(now_ms) tell_progress maven_progress "$JOB_LOGS/build.log" >/dev/null

@@ -31,19 +31,22 @@ jobs:
     timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 75 }}
     # .ci/run installs Debian's packages. Its tests make control groups, mounts and network namespaces.
     container:
-      image: buildpack-deps:bookworm
+      image: python:3.15-bookworm
       options: --init --privileged --cgroupns host
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
-          node-version: 22
-      - uses: mamba-org/setup-micromamba@v2
+          node-version: 26
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.27"
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
@@ -51,7 +54,7 @@ jobs:
       # The nightly run is the whole of tests/all.sh.
       - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
       - if: failure()
-        uses: actions/upload-artifact@v5
+        uses: actions/upload-artifact@v7
         with:
           name: test-logs
           path: target/test-logs
@@ -60,14 +63,15 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
           cache: maven
+      - run: tests/install-toolchain.sh && echo ~/.cache/queencell/maven/bin >>"$GITHUB_PATH"
       - name: Integration tests of the two services with a database, on PostgreSQL's official image
         run: >-
           mvn -B verify -pl broker,state-db -am -Dqueencell.pg=testcontainers
@@ -81,16 +85,17 @@ jobs:
       image: buildpack-deps:bookworm
       options: --init --privileged
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
-      - run: apt-get update && apt-get install -y --no-install-recommends maven mmdebstrap zip
+      - run: apt-get update && apt-get install -y --no-install-recommends mmdebstrap zip
+      - run: tests/install-toolchain.sh && echo /var/cache/queencell/maven/bin >>"$GITHUB_PATH"
       - run: mvn -B -Pdist -DskipTests package -Ddist='tar deb image'
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: packaging/target/dist
@@ -110,13 +115,13 @@ jobs:
     env:
       ARCH: ${{ matrix.arch }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: |
           docker build --label "$SOURCE_LABEL" -t "queen-cell-dev:$ARCH" .
           docker save -o "$RUNNER_TEMP/$ARCH.tar" "queen-cell-dev:$ARCH"
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: dev-image-${{ matrix.arch }}
           path: ${{ runner.temp }}/${{ matrix.arch }}.tar
@@ -133,16 +138,16 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Check that the tag names the version of the sources
         run: test "$(./vm-cell.sh --version)" = "Queen Cell ${GITHUB_REF_NAME#v}"
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: packages
           path: dist
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: dev-image-*
           merge-multiple: true

@@ -5,12 +5,12 @@
 load kit
 
 @test "missing programs are named together, with the command of this system" {
-  for system in 'ID=debian:apt-get install maven util-linux shellcheck' 'ID_LIKE="ubuntu debian":apt-get install maven' \
-    'ID=fedora:dnf install maven util-linux ShellCheck' 'ID=other:the package manager of this system'; do
+  for system in 'ID=debian:apt-get install gawk util-linux shellcheck' 'ID_LIKE="ubuntu debian":apt-get install gawk' \
+    'ID=fedora:dnf install gawk util-linux ShellCheck' 'ID=other:the package manager of this system'; do
     echo "${system%:*}" >"$BATS_TEST_TMPDIR/os"
-    run kit_shell "OS_RELEASE='$BATS_TEST_TMPDIR/os' PATH=/nonexistent; need_programs mvn flock setpriv shellcheck"
+    run kit_shell "OS_RELEASE='$BATS_TEST_TMPDIR/os' PATH=/nonexistent; need_programs awk flock setpriv shellcheck"
     exits 1
-    has 'missing: mvn flock setpriv shellcheck; install with: '
+    has 'missing: awk flock setpriv shellcheck; install with: '
     has "${system#*:}"
   done
   run kit_shell 'PATH=/nonexistent; awk 1'

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Installing a missing JDK and Maven. A server on loopback has the paths of Adoptium and Apache, with small archives.
+# Installing a missing JDK and Maven. A server on loopback has the paths of Adoptium and Maven Central, with small archives.
 # shellcheck disable=SC2016 # text for other shells: $ is meant literally
 
 load kit
@@ -17,16 +17,16 @@ archive() {
 setup() {
   cd "$BATS_TEST_TMPDIR" || return
   version=$(kit_shell 'echo "$MAVEN_VERSION"')
-  MAVEN=site/maven/maven-3/$version/binaries/apache-maven-$version-bin.tar.gz ASSET=site/v3/assets/latest/25/hotspot
+  MAVEN=site/org/apache/maven/apache-maven/$version/apache-maven-$version-bin.tar.gz ASSET=site/v3/assets/latest/25/hotspot
   archive site/jdk.tar.gz java javac
   archive "$MAVEN" mvn
   python3 -u -m http.server --bind 127.0.0.1 --directory site 0 >served 2>requests 3>&- &
   SERVER=$!
   eventually 20 grep -q port served
   PORT=$(awk '{print $6}' served)
-  export QUEENCELL_ADOPTIUM_URL=http://127.0.0.1:$PORT QUEENCELL_APACHE_URL=http://127.0.0.1:$PORT no_proxy=127.0.0.1
+  export QUEENCELL_ADOPTIUM_URL=http://127.0.0.1:$PORT QUEENCELL_CENTRAL_URL=http://127.0.0.1:$PORT no_proxy=127.0.0.1
   export QUEENCELL_CACHE="$PWD/my cache" QUEENCELL_INSTALL=download
-  sha512sum <"$MAVEN" | head -c 128 >"$MAVEN.sha512"
+  PINNED="MAVEN_SHA512=$(sha512sum <"$MAVEN" | head -c 128)"
   mkdir -p "${ASSET%/*}"
   jq -n --arg link "$QUEENCELL_ADOPTIUM_URL/jdk.tar.gz" --arg checksum "$(sha256sum <site/jdk.tar.gz | head -c 64)" \
     '[{binary: {package: {$checksum, checksum_link: ($link + ".sha256.txt"), $link}}, release_link: "http://127.0.0.1/"}]' >"$ASSET"
@@ -38,7 +38,7 @@ teardown() { kill "$SERVER"; }
 bare() {
   kit_shell 'jdk_places() { echo "$(tool_cache)/jdk-25"; }
     command() { [[ $2 != mvn && $2 != "'"${HIDDEN:-}"'" ]] && builtin command "$@"; }
-    '"$1"
+    '"$PINNED; $1"
 }
 
 @test "both tools are announced, installed and found, and a second call downloads nothing" {
@@ -47,18 +47,27 @@ bare() {
   [[ ${lines[0]} == 'Installing JDK 25 '*'Maven '*"$QUEENCELL_CACHE"*QUEENCELL_INSTALL=0* ]]
   run bare 'install_missing javac; find_jdk javac; echo "$QUEENCELL_JDK"; maven_path'
   [[ $output == "$QUEENCELL_CACHE/jdk-25"$'\n'"$QUEENCELL_CACHE/maven/bin/mvn" ]]
-  [[ $(grep -c GET requests) == 4 ]]
+  [[ $(grep -c GET requests) == 3 ]]
 }
 
 @test "a Maven that is too old is passed over" {
-  cache_only='jdk_places() { echo "$(tool_cache)/jdk-25"; }'
-  fake mvn <<<'echo "Apache Maven 3.6.3"'
+  cache_only=$PINNED'; jdk_places() { echo "$(tool_cache)/jdk-25"; }'
+  fake mvn <<<'echo "Apache Maven 3.9.16"'
   run kit_shell "$cache_only; install_missing javac; maven_path"
   [[ ${lines[-1]} == "$QUEENCELL_CACHE/maven/bin/mvn" ]]
-  for version in 3.8.1 3.10.0 4.0.0; do
+  for version in 3.10.0 3.11.2 4.0.0; do
     fake mvn <<<"echo 'Apache Maven $version'"
     [[ $(kit_shell "$cache_only; maven_path") == "$FAKES/mvn" ]]
   done
+}
+
+@test "an older Maven in the cache is replaced, and never by conda" {
+  bare 'install_missing javac'
+  printf '#!/bin/sh\necho Apache Maven 3.9.16\n' >"$QUEENCELL_CACHE/maven/bin/mvn"
+  fake micromamba <<<'exit 1'
+  QUEENCELL_INSTALL=1 run bare 'install_missing javac; maven_path'
+  lacks conda
+  cmp /bin/true "${lines[-1]}"
 }
 
 @test "Maven follows https_proxy and no_proxy, unless it has a proxy of its own" {
@@ -97,11 +106,11 @@ bare() {
   bare 'install_missing javac; "$(maven_path)"'
 }
 
-@test "a missing checksum and a processor without a JDK are named" {
-  rm "$MAVEN.sha512"
+@test "a missing archive and a processor without a JDK are named" {
+  rm "$MAVEN"
   run bare 'install_missing javac'
   exits 1
-  has "can't download $QUEENCELL_APACHE_URL/${MAVEN#site/}.sha512"
+  has "can't download $QUEENCELL_CENTRAL_URL/${MAVEN#site/}"
   rm -r "$QUEENCELL_CACHE"
   echo '[]' >"$ASSET"
   run bare 'install_missing javac'
@@ -113,7 +122,7 @@ bare() {
   bare 'install_missing javac; find_jdk javac' 3>&- &
   bare 'install_missing javac; find_jdk javac'
   wait $!
-  [[ $(grep -c GET requests) == 4 ]]
+  [[ $(grep -c GET requests) == 3 ]]
 }
 
 @test "QUEENCELL_INSTALL=0 installs nothing, and neither does a mistyped value" {

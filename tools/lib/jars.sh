@@ -149,12 +149,12 @@ build_jars() {
 }
 
 # run_maven JDK LOG [OPTION…]: maven.test.skip leaves out the tests, the checks of form and style, and
-# the dependencies of both. Maven runs on the JDK that builds, so all modules share one warm compiler.
+# the dependencies of both.
 run_maven() {
   local modules
   modules=$(IFS=, && printf '%s' "${JAR_MODULES[*]/#/:}")
   (cd -- "$QUEENCELL_ROOT" && as_caller env JAVA_HOME="$1" tools/lib/proxied-maven.sh "$MVN" -B -T2 \
-    -Dmaven.test.skip=true -Dmaven.compiler.fork=false "${@:3}" -pl "$modules" -am package) >"$2" 2>&1 </dev/null 8<&- 9>&-
+    -Dmaven.test.skip=true "${@:3}" -pl "$modules" -am package) >"$2" 2>&1 </dev/null 8<&- 9>&-
 }
 
 # build_without_postgres JDK LOG: builds again where Maven could not fetch the embedded PostgreSQL and

@@ -1,7 +1,7 @@
 # Finds the Java that builds and runs the cell, and Maven. toolchain.sh installs them.
 
 JDK_RELEASE_MIN=25
-MAVEN_VERSION_MIN=3.8
+MAVEN_VERSION_MIN=3.10
 
 # is_package: whether these scripts came with jars and a runtime instead of sources.
 is_package() { [[ -f ${QUEENCELL_ROOT:-.}/runtime/id ]]; }
@@ -18,10 +18,12 @@ tool_cache() {
 # can_write_cache: creates the cache if it is missing.
 can_write_cache() { mkdir -p -- "$(tool_cache)" 2>/dev/null && [[ -w $(tool_cache) ]]; }
 
-# maven_path: the mvn on the PATH unless it is too old, else the one in the cache; nothing when there is none.
+# maven_path: the mvn on the PATH, or else the one in the cache; nothing when each is missing or too old.
 maven_path() {
-  local mvn
-  if mvn=$(command -v mvn) && ! is_old_maven "$mvn"; then say "$mvn"; else command -v "$(tool_cache)/maven/bin/mvn" || true; fi
+  local name mvn
+  for name in mvn "$(tool_cache)/maven/bin/mvn"; do
+    if mvn=$(command -v "$name") && ! is_old_maven "$mvn"; then say "$mvn" && return 0; fi
+  done
 }
 
 # is_old_maven PROGRAM: false while there is no JDK to ask it with.
@@ -35,7 +37,7 @@ is_old_maven() {
 # find_maven: sets MVN, or says what to install.
 find_maven() {
   MVN=$(maven_path)
-  if [[ -z $MVN ]]; then die "Maven $MAVEN_VERSION_MIN or newer is missing; install it with: $(install_command mvn)"; fi
+  if [[ -z $MVN ]]; then die "Maven $MAVEN_VERSION_MIN or newer is missing; vm-cell.sh up installs it into $(tool_cache) without root, unless QUEENCELL_INSTALL is 0"; fi
 }
 
 # home_runtime: where the home keeps its copy of this package's runtime.
@@ -72,7 +74,7 @@ jdk_places() {
 # a cell a runtime is enough; who builds asks for javac.
 find_jdk() {
   local place release found='' program=${1:-java}
-  local -a places missing=(javac)
+  local -a places
   mapfile -t places < <(jdk_places)
   for place in "${places[@]}"; do
     release=$(jdk_release "$place")
@@ -84,8 +86,7 @@ find_jdk() {
     if ((release >= JDK_RELEASE_MIN)); then release="$place, a runtime without the compiler $program"; fi
     if [[ "$found," != *" $release,"* ]]; then found+="${found:+,} $release"; fi
   done
-  if ! command -v mvn >/dev/null; then missing+=(mvn); fi
   die "no JDK of release $JDK_RELEASE_MIN or newer${found:+ (found only$found)}; install one or set JAVA_HOME to it
   vm-cell.sh up installs one into $(tool_cache) without root, unless QUEENCELL_INSTALL is 0
-  or install with: $(install_command "${missing[@]}")"
+  or install with: $(install_command javac)"
 }

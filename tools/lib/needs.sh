@@ -5,7 +5,7 @@ OS_RELEASE=/etc/os-release
 
 # Packages that are not named like their program. INSTALLER/PROGRAM wins over PROGRAM.
 declare -gA PACKAGE_OF=(
-  [mvn]=maven [awk]=gawk [cmp]=diffutils [find]=findutils [flock]=util-linux [setpriv]=util-linux [setsid]=util-linux
+  [awk]=gawk [cmp]=diffutils [find]=findutils [flock]=util-linux [setpriv]=util-linux [setsid]=util-linux
   ['dpkg-deb']=dpkg [javac]=java-25-openjdk-devel ['apt-get/javac']=openjdk-25-jdk-headless ['dnf/shellcheck']=ShellCheck
   ['dnf/python3-venv']=python3 [npx]=npm [ip]=iproute ['apt-get/ip']=iproute2 [go]=golang [gofmt]=golang ['apt-get/xz']=xz-utils
 )

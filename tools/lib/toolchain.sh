@@ -1,12 +1,13 @@
-# Installs a missing JDK or Maven into the cache, without root: from conda-forge where a conda client exists,
-# otherwise from Adoptium and Apache.
+# Installs a missing JDK, and a missing or older Maven, into the cache, without root. The JDK comes from conda-forge where
+# a conda client exists, and otherwise from Adoptium. Maven comes from Maven Central, which the build needs anyway.
 #
 # A tool's files go to CACHE/toolchain/TOOL. The link CACHE/TOOL, by which jdk.sh finds the tool, is made
 # last, so an interrupted installation is never used.
 
-MAVEN_VERSION=3.9.16
+MAVEN_VERSION=3.10.3
+MAVEN_SHA512=7d3df2acfb4fd2a6e0e2bd19509e336484cc7c205e6c26bdba4cf5656a6513ee64d97e8de0350eb484b8e905c9b4b0058b9a14086293fed788599b593a3c16ff
 ADOPTIUM_URL=${QUEENCELL_ADOPTIUM_URL:-https://api.adoptium.net}
-APACHE_URL=${QUEENCELL_APACHE_URL:-https://archive.apache.org/dist}
+CENTRAL_URL=${QUEENCELL_CENTRAL_URL:-https://repo.maven.apache.org/maven2}
 DOWNLOAD_TIMEOUT_S=$((30 * PATIENCE))
 CA_BUNDLES=(/etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/ca-bundle.pem)
 
@@ -23,12 +24,12 @@ install_missing() {
   check_install_setting
   conda=$(conda_client)
   if ! (find_jdk "$1") 2>/dev/null; then jdk="JDK $JDK_RELEASE_MIN (a download of up to 180 MB)"; fi
-  if [[ $1 == javac && -z $(maven_path) ]]; then maven='Maven (10 MB)'; fi
+  if [[ $1 == javac && -z $(maven_path) ]]; then maven="Maven $MAVEN_VERSION (10 MB)"; fi
   if [[ -n $jdk$maven ]]; then
-    begin_installation "$jdk${jdk:+${maven:+ and }}$maven" "$conda"
+    begin_installation "$jdk${jdk:+${maven:+ and }}$maven" "${jdk:+$conda}"
     if [[ -n $jdk ]]; then step 'install the JDK' install_tool "jdk-$JDK_RELEASE_MIN" javac "$conda"; fi
     # Only with a JDK does an installed Maven tell its version.
-    if [[ $1 == javac && -z $(maven_path) ]]; then step 'install Maven' install_tool maven mvn "$conda"; fi
+    if [[ $1 == javac && -z $(maven_path) ]]; then step 'install Maven' install_tool maven mvn; fi
     end_installation
   fi
   sync_trust_store "$1"
@@ -64,17 +65,16 @@ install_tool() {
   cache=$(tool_cache)
   TOOL_FOLDER=$cache/toolchain/$1 TOOL_LOG=$cache/toolchain/$1.log DOWNLOADS=$cache/toolchain/downloads
   STEP_NOTE=$cache/$1
-  # Another command may have installed the tool while this one waited for the lock.
-  if [[ -x $cache/$1/bin/$2 ]]; then return 0; fi
+  # Another command may have installed the tool while this one waited for the lock. A Maven that is there is too old.
+  if [[ $1 != maven && -x $cache/$1/bin/$2 ]]; then return 0; fi
   rm -rf -- "${cache:?}/$1" "$TOOL_FOLDER" "$TOOL_LOG" "$DOWNLOADS"
   mkdir -- "$DOWNLOADS"
   tell_progress download_progress
   case $2:${3:+conda} in
     javac:conda) inside=/lib/jvm && conda_create "$3" "openjdk=$JDK_RELEASE_MIN" ;;
-    mvn:conda) conda_create "$3" --no-deps 'maven=3' ;;
     pg_dump:conda) conda_create "$3" "${1/-/=}" ;;
     javac:) download_jdk ;;
-    mvn:) download_maven ;;
+    mvn:) unpack_verified "$CENTRAL_URL/org/apache/maven/apache-maven/$MAVEN_VERSION/apache-maven-$MAVEN_VERSION-bin.tar.gz" sha512sum "$MAVEN_SHA512" ;;
   esac
   if [[ ! -x $TOOL_FOLDER$inside/bin/$2 ]]; then die "$TOOL_FOLDER$inside has no bin/$2 that can be run"; fi
   sync -f -- "$TOOL_FOLDER"
@@ -98,13 +98,6 @@ download_jdk() {
   if [[ $asset =~ \"checksum\"\ *:\ *\"([0-9a-f]{64})\" ]]; then checksum=${BASH_REMATCH[1]}; fi
   if [[ -z $url || -z $checksum ]]; then die "$(masked "$ADOPTIUM_URL") lists no JDK $JDK_RELEASE_MIN for Linux on $HOSTTYPE; install one, and set JAVA_HOME"; fi
   unpack_verified "$url" sha256sum "$checksum"
-}
-
-download_maven() {
-  local checksum url=$APACHE_URL/maven/maven-3/$MAVEN_VERSION/binaries/apache-maven-$MAVEN_VERSION-bin.tar.gz
-  download "$url.sha512" checksum
-  checksum=$(<"$DOWNLOADS/checksum")
-  unpack_verified "$url" sha512sum "${checksum%%[[:space:]]*}"
 }
 
 # unpack_verified URL CHECKSUM-PROGRAM CHECKSUM
