@@ -852,6 +852,9 @@
     <!-- The packages of docs/operators/installing.md; an ordinary build does not pay for them. -->
     <profile>
       <id>dist</id>
+      <properties>
+        <javac.checks>-proc:none</javac.checks>
+      </properties>
       <modules>
         <module>packaging</module>
       </modules>
