@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Turns values into payloads and back. A payload is one JSON value in UTF-8. Codecs are shared by
@@ -47,7 +48,7 @@ public interface Codec<T extends @Nullable Object> {
     R apply(F from) throws IOException;
   }
 
-  /** A codec of two functions, such as those of your own JSON mapper. */
+  /** A codec of two functions, such as those of another JSON library. */
   static <T extends @Nullable Object> Codec<T> of(
       Conversion<T, byte[]> encoder, Conversion<byte[], T> decoder) {
     return new Codec<>() {
@@ -74,7 +75,9 @@ public interface Codec<T extends @Nullable Object> {
 
   /**
    * Records and beans through Jackson. Times are ISO-8601, and keep their offsets and zones.
-   * Unknown fields are ignored, and a number that its field can't hold is an error.
+   * Unknown fields are ignored, and missing ones keep their defaults. A number that its field can't
+   * hold is an error. So is an object with only unknown fields, unless its type has {@code
+   * JsonIgnoreProperties(ignoreUnknown = true)}.
    */
   static <T> Codec<T> json(Class<T> type) {
     return ofType(type);
@@ -90,8 +93,14 @@ public interface Codec<T extends @Nullable Object> {
     return ofType(type);
   }
 
+  /** The same in the format of your own mapper. */
+  static Codec<Object> json(JsonMapper mapper, Type type) {
+    var resolved = mapper.constructType(type);
+    return of(mapper::writeValueAsBytes, json -> PayloadReader.read(mapper, resolved, json));
+  }
+
+  @SuppressWarnings("unchecked") // the mapper returns values of the type that it is asked for
   private static <T extends @Nullable Object> Codec<T> ofType(Type type) {
-    var reader = Payloads.MAPPER.readerFor(Payloads.MAPPER.constructType(type));
-    return of(Payloads.MAPPER::writeValueAsBytes, reader::readValue);
+    return (Codec<T>) json(Payloads.MAPPER, type);
   }
 }

@@ -1,7 +1,9 @@
 package dev.queencell.client;
 
+import java.lang.reflect.Type;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
@@ -16,11 +18,13 @@ final class Completions implements PopOrigin.Completer {
   private final UnaryOperator<byte[]> post;
 
   private final RatePace pace;
+  private final Function<Type, Codec<Object>> codecs;
   private final ReentrantLock turn = new ReentrantLock(true);
 
-  Completions(UnaryOperator<byte[]> post, RatePace pace) {
+  Completions(UnaryOperator<byte[]> post, RatePace pace, Function<Type, Codec<Object>> codecs) {
     this.post = post;
     this.pace = pace;
+    this.codecs = codecs;
   }
 
   @Override
@@ -29,7 +33,7 @@ final class Completions implements PopOrigin.Completer {
       throw new IllegalStateException("a job that was popped with auto-ack is completed already");
     }
     var batch = new TransactionBatch().ack(job, AckStatus.COMPLETED);
-    followUps.forEach(each -> batch.push(each.identified()));
+    followUps.forEach(each -> batch.push(each.encoded(codecs).identified()));
     var body = batch.send(state::addTo);
     try {
       awaitTurn(job);

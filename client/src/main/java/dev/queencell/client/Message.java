@@ -40,11 +40,11 @@ public record Message<T extends @Nullable Object>(T payload, PoppedMessage poppe
   /** The same for a message whose follow-ups go to this sender. */
   static <T extends @Nullable Object> Message<T> of(
       NewMessage sent, Codec<T> codec, int attempt, Sender followUps) {
-    var json = new JsonBytes(sent.payload.length).asciiText("{\"messages\":[{\"partition\":");
+    var json = new JsonBytes(0).asciiText("{\"messages\":[{\"partition\":");
     json.string(Lane.Key.of(sent.queue, sent.partition).partition());
     json.asciiText(",\"transactionId\":").string(sent.identified().transactionId);
     json.asciiText(",\"deliveryAttempt\":" + attempt).raw(sent.optionalFields());
-    json.asciiText(",\"data\":").raw(sent.payload).asciiText("}]}");
+    json.asciiText(",\"data\":").raw(sent.payload()).asciiText("}]}");
     var popped =
         PopResult.parse(json.toArray(), new PopOrigin(sent.queue, ""))
             .handledBy((job, next, state) -> followUps.sendAll(next), () -> false)

@@ -1,10 +1,12 @@
 package dev.queencell.client;
 
 import java.io.IOException;
+import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A message to send. Immutable: each method returns a changed copy. */
@@ -12,24 +14,26 @@ public final class NewMessage {
   private static final byte[] HEADERS = JsonBytes.ascii(",\"headers\":");
   private static final byte[] DELAY = JsonBytes.ascii(",\"delaySeconds\":");
   private static final Duration DELAY_MAX = Duration.ofDays(365);
-  private static final Codec<Object> ANY_VALUE = Codec.json(Object.class);
 
   final String queue;
-  final byte[] payload;
   final String partition;
   final String transactionId;
+
+  /** The JSON as a {@code byte[]}, or any other value until it is {@linkplain #encoded encoded}. */
+  private final Object content;
+
   private final long delaySeconds;
   private final Map<String, String> headers;
 
   private NewMessage(
       String queue,
-      byte[] payload,
+      Object content,
       String partition,
       String transactionId,
       long delaySeconds,
       Map<String, String> headers) {
     this.queue = Objects.requireNonNull(queue, "queue");
-    this.payload = payload;
+    this.content = content;
     this.partition = partition;
     this.transactionId = transactionId;
     this.delaySeconds = delaySeconds;
@@ -41,9 +45,14 @@ public final class NewMessage {
     return of(queue, Codec.TEXT, text);
   }
 
-  /** A message whose payload is a value, as {@link Codec#json(Class)} writes it. */
-  public static NewMessage of(String queue, Object value) {
-    return of(queue, ANY_VALUE, value);
+  /**
+   * A message whose payload is a value. It is encoded when it is sent, by its sender's {@linkplain
+   * QueenClient#withCodecs codecs}, so don't change the value until then.
+   */
+  public static NewMessage of(String queue, @Nullable Object value) {
+    return value == null || value instanceof String || value instanceof byte[]
+        ? of(queue, Codec.json(Object.class), value)
+        : new NewMessage(queue, value, null, null, 0, Map.of());
   }
 
   /**
@@ -52,6 +61,29 @@ public final class NewMessage {
    * @throws IllegalArgumentException when the codec fails, or does not return one JSON value
    */
   public static <T extends @Nullable Object> NewMessage of(String queue, Codec<T> codec, T value) {
+    return new NewMessage(queue, encode(codec, value), null, null, 0, Map.of());
+  }
+
+  /**
+   * The message with its value encoded by the codec of the value's class. A message that has its
+   * JSON already stays as it is.
+   *
+   * @throws IllegalArgumentException when the codec fails, or does not return one JSON value
+   */
+  public NewMessage encoded(Function<Type, Codec<Object>> codecs) {
+    if (content instanceof byte[]) {
+      return this;
+    }
+    var json = encode(codecs.apply(content.getClass()), content);
+    return new NewMessage(queue, json, partition, transactionId, delaySeconds, headers);
+  }
+
+  /** The JSON; if no sender has encoded the value, as {@link Codec#json(Class)} writes it. */
+  byte[] payload() {
+    return (byte[]) encoded(Codec::json).content;
+  }
+
+  private static <T extends @Nullable Object> byte[] encode(Codec<T> codec, T value) {
     byte[] payload;
     try {
       payload = codec.encode(value);
@@ -61,17 +93,17 @@ public final class NewMessage {
     if (!new JsonText("send", payload).isOneValue()) {
       throw new IllegalArgumentException("the payload is not one JSON value");
     }
-    return new NewMessage(queue, payload, null, null, 0, Map.of());
+    return payload;
   }
 
   /** Messages of one partition keep their order; without one it is {@code Default}. */
   public NewMessage partition(@Nullable String name) {
-    return new NewMessage(queue, payload, name, transactionId, delaySeconds, headers);
+    return new NewMessage(queue, content, name, transactionId, delaySeconds, headers);
   }
 
   /** The key by which the partition stores a repeated message once. */
   public NewMessage transactionId(@Nullable String id) {
-    return new NewMessage(queue, payload, partition, id, delaySeconds, headers);
+    return new NewMessage(queue, content, partition, id, delaySeconds, headers);
   }
 
   /**
@@ -86,7 +118,7 @@ public final class NewMessage {
       throw new IllegalArgumentException("the delay is " + delay + "; it takes 0 to 365 days");
     }
     long seconds = delay.plusSeconds(1).minusNanos(1).toSeconds();
-    return new NewMessage(queue, payload, partition, transactionId, seconds, headers);
+    return new NewMessage(queue, content, partition, transactionId, seconds, headers);
   }
 
   public NewMessage header(String name, String value) {
@@ -100,7 +132,7 @@ public final class NewMessage {
     }
     var all = new LinkedHashMap<>(headers);
     all.putAll(more);
-    return new NewMessage(queue, payload, partition, transactionId, delaySeconds, all);
+    return new NewMessage(queue, content, partition, transactionId, delaySeconds, all);
   }
 
   /** The message with a generated transaction id, unless it has one. */

@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import dev.queencell.client.Lane.Message;
+import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -10,6 +11,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +54,7 @@ public final class Producer implements AutoCloseable {
   private final Outbox outbox;
   private final BatchSender sender;
   private final Instrumentation instrumentation;
+  private final Function<Type, Codec<Object>> codecs;
 
   /**
    * Has a thread only while it has messages.
@@ -64,7 +67,9 @@ public final class Producer implements AutoCloseable {
       LongSupplier shortfallMs,
       ProducerOptions options,
       boolean hasDefaultTimeout,
-      Instrumentation instrumentation) {
+      Instrumentation instrumentation,
+      Function<Type, Codec<Object>> codecs) {
+    this.codecs = codecs;
     this.instrumentation = instrumentation;
     bufferBytes = options.bufferBytes();
     timeoutMs = options.deliveryTimeoutMs();
@@ -116,7 +121,7 @@ public final class Producer implements AutoCloseable {
           enqueue(
               Lane.Key.of(message.queue, message.partition),
               message.transactionId,
-              message.payload,
+              message.encoded(codecs).payload(),
               fields);
       var ignored = future.whenComplete((receipt, failure) -> watched.end(failure));
       return future;
@@ -133,7 +138,8 @@ public final class Producer implements AutoCloseable {
    */
   Receipt sendAndWait(NewMessage sent, long waitMs, boolean isDefaultWait) {
     var key = Lane.Key.of(sent.queue, sent.partition);
-    var message = new Message(key, sent.transactionId, sent.payload, sent.optionalFields(), waitMs);
+    var payload = sent.encoded(codecs).payload();
+    var message = new Message(key, sent.transactionId, payload, sent.optionalFields(), waitMs);
     message.isAwaited = true;
     message.progressNanos = isDefaultWait ? sender::storedNanos : null;
     try {
@@ -152,7 +158,7 @@ public final class Producer implements AutoCloseable {
 
   /** Sends these messages and no further ones; see {@link QueenClient#sendAll}. */
   List<Receipt> sendAllAndClose(List<NewMessage> messages) {
-    var identified = messages.stream().map(NewMessage::identified).toList();
+    var identified = messages.stream().map(each -> each.encoded(codecs).identified()).toList();
     var futures = new ArrayList<CompletableFuture<Receipt>>();
     SendException failure;
     try {

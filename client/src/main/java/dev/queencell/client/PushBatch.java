@@ -50,7 +50,8 @@ public final class PushBatch extends Batch {
   /** Adds a message that may have headers and a delay. */
   public PushBatch add(NewMessage message) {
     begin(message.queue, message.partition).raw(message.optionalFields());
-    endMessage(message.transactionId, message.payload, 0, message.payload.length);
+    var payload = message.payload();
+    endMessage(message.transactionId, payload, 0, payload.length);
     return this;
   }
 

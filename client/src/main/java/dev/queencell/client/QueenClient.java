@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import java.lang.reflect.Type;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,6 +62,7 @@ public final class QueenClient implements Sender, JobStates {
   private final RetryOn429 retry;
   private final HttpTransport.Headers headers;
   private final Instrumentation instrumentation;
+  private final Function<Type, Codec<Object>> codecs;
 
   /** Made by the first send. */
   private Producer timedSends;
@@ -70,7 +72,7 @@ public final class QueenClient implements Sender, JobStates {
   }
 
   QueenClient(HttpTransport http, long timeoutMs, Caller caller, RetryOn429 retry) {
-    this(http, timeoutMs, caller, retry, Instrumentation.NONE);
+    this(http, timeoutMs, caller, retry, Instrumentation.NONE, Codec::json);
   }
 
   private QueenClient(
@@ -78,12 +80,15 @@ public final class QueenClient implements Sender, JobStates {
       long timeoutMs,
       Caller caller,
       RetryOn429 retry,
-      Instrumentation instrumentation) {
+      Instrumentation instrumentation,
+      Function<Type, Codec<Object>> codecs) {
+    this.codecs = codecs;
     this.instrumentation = instrumentation;
     this.http = http;
     this.warnings = http.warnings;
     this.pace = new RatePace(warnings);
-    this.completions = new Completions(body -> sendWatched(TRANSACTION, body, body.length), pace);
+    this.completions =
+        new Completions(body -> sendWatched(TRANSACTION, body, body.length), pace, codecs);
     this.timeoutMs = timeoutMs;
     this.caller = caller;
     this.retry = retry;
@@ -127,11 +132,25 @@ public final class QueenClient implements Sender, JobStates {
 
   /** The same client with retries of 429. */
   public QueenClient retrying(RetryOn429 policy) {
-    return new QueenClient(http, timeoutMs, caller, policy, instrumentation);
+    return new QueenClient(http, timeoutMs, caller, policy, instrumentation, codecs);
+  }
+
+  /**
+   * The same client with another format of payloads than {@link Codec#json(Class)}, such as {@code
+   * type -> Codec.json(mapper, type)}. The codecs write the values of sends and follow-ups, and
+   * read the jobs of {@link #work} and {@link #drain}.
+   */
+  public QueenClient withCodecs(Function<Type, Codec<Object>> byType) {
+    return new QueenClient(http, timeoutMs, caller, retry, instrumentation, byType);
+  }
+
+  @SuppressWarnings("unchecked") // the codec of a type returns values of that type
+  private <T> Codec<T> codecOf(Class<T> type) {
+    return (Codec<T>) codecs.apply(type);
   }
 
   QueenClient instrumented(Instrumentation watcher) {
-    return new QueenClient(http, timeoutMs, caller, retry, watcher);
+    return new QueenClient(http, timeoutMs, caller, retry, watcher, codecs);
   }
 
   /**
@@ -221,7 +240,8 @@ public final class QueenClient implements Sender, JobStates {
   private synchronized Producer timedSends() {
     if (timedSends == null) {
       timedSends =
-          new Producer(this::pushOnce, pace::shortfallMs, TIMED_SENDS, false, Instrumentation.NONE);
+          new Producer(
+              this::pushOnce, pace::shortfallMs, TIMED_SENDS, false, Instrumentation.NONE, codecs);
     }
     return timedSends;
   }
@@ -296,12 +316,13 @@ public final class QueenClient implements Sender, JobStates {
    * Starts a producer, whose {@code send} gathers single messages. Close it before the transport.
    */
   public Producer producer(ProducerOptions options) {
-    return new Producer(this::pushOnce, () -> 0, options, false, instrumentation);
+    return new Producer(this::pushOnce, () -> 0, options, false, instrumentation, codecs);
   }
 
   /** The same with the default options, whose delivery timeout restarts at each stored message. */
   public Producer producer() {
-    return new Producer(this::pushOnce, () -> 0, ProducerOptions.DEFAULTS, true, instrumentation);
+    return new Producer(
+        this::pushOnce, () -> 0, ProducerOptions.DEFAULTS, true, instrumentation, codecs);
   }
 
   /** Pops messages; the result is empty if none is due. */
@@ -567,7 +588,7 @@ public final class QueenClient implements Sender, JobStates {
    * it.
    *
    * @param group the workers of one group share the jobs, and each group gets all of them
-   * @param type what {@link Codec#json(Class)} reads the payloads as
+   * @param type what the payloads are read as
    */
   public <T> Consumption work(
       String queue, String group, Class<T> type, Message.Handler<T> handler) {
@@ -577,7 +598,7 @@ public final class QueenClient implements Sender, JobStates {
   /** The same with settings, such as more threads or a time limit. */
   public <T> Consumption work(
       Consumption.Settings settings, Class<T> type, Message.Handler<T> handler) {
-    return consume(settings, Codec.json(type), handler);
+    return consume(settings, codecOf(type), handler);
   }
 
   /**
@@ -637,7 +658,7 @@ public final class QueenClient implements Sender, JobStates {
    * @throws QueenException when a request fails
    */
   public <T> void drain(String queue, String group, Class<T> type, Message.Handler<T> handler) {
-    drain(Consumption.Settings.of(queue, group), Codec.json(type), handler);
+    drain(Consumption.Settings.of(queue, group), codecOf(type), handler);
   }
 
   /** The same with settings and any codec. */

@@ -18,7 +18,7 @@ public final class RecordingSender implements Sender, JobStates {
 
   @Override
   public synchronized Receipt send(NewMessage message) {
-    var identified = message.identified();
+    var identified = message.encoded(Codec::json).identified();
     var id = new Id(Lane.Key.of(message.queue, message.partition), identified.transactionId);
     boolean isNew = sent.putIfAbsent(id, identified) == null;
     return new Receipt(identified.transactionId, isNew ? PushStatus.QUEUED : PushStatus.DUPLICATE);

@@ -69,7 +69,8 @@ public final class TransactionBatch extends Batch {
     if (message.partition != null) {
       json.raw(PARTITION).string(message.partition);
     }
-    endMessage(message.transactionId, message.payload, 0, message.payload.length);
+    var payload = message.payload();
+    endMessage(message.transactionId, payload, 0, payload.length);
     return this;
   }
 

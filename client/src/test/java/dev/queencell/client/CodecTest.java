@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Tests that the JSON codec returns the values that were sent, or fails. */
 class CodecTest {
@@ -87,6 +89,37 @@ class CodecTest {
         List.of(got.cents(), got.count(), got.big(), got.ratio(), got.series()[1], got.list()));
     assertEquals(Long.MAX_VALUE, read("9223372036854775807", Long.class));
     assertNull(read("{'count':null}", Numbers.class).count());
+  }
+
+  record Order(@JsonAlias("no") long number, Price price, Order previous) {}
+
+  static final class Ping {
+    public String getKind() {
+      return "ping";
+    }
+  }
+
+  @Test
+  void anObjectWithNoneOfItsTypesPropertiesIsRefused() {
+    var refund = "{'payment':7,'reason':{'number':1}}";
+    var refusal = assertThrows(IOException.class, () -> read(refund, Order.class));
+    assertEquals(
+        "the payload is no Order, since it has none of that type's properties",
+        refusal.getMessage());
+    assertThrows(IOException.class, () -> read(refund, Ping.class));
+    var own = Codec.json(JsonMapper.shared(), Order.class);
+    assertThrows(IOException.class, () -> own.decode("{\"payment\":7}".getBytes(UTF_8)));
+  }
+
+  @Test
+  void anObjectOfAnOlderOrNewerSenderIsRead() throws IOException {
+    var empty = new Order(0, null, null);
+    assertEquals(empty, read("{}", Order.class));
+    assertEquals(empty, read("{'added':1,'price':null}", Order.class));
+    assertEquals(7, read("{'added':1,'no':7}", Order.class).number());
+    assertEquals(empty, read("{'previous':{'added':1}}", Order.class).previous());
+    assertEquals(new Price(0), read("{'kind':'price','added':1}", Event.class));
+    assertEquals("ping", read("{'kind':'ping'}", Ping.class).getKind());
   }
 
   @Test

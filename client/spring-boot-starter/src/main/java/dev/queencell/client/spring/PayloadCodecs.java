@@ -4,8 +4,8 @@ import dev.queencell.client.Codec;
 import java.lang.reflect.Type;
 
 /**
- * Supplies the codecs with which the template and the listeners encode and decode payloads. The
- * starter uses the application's JSON mapper; a bean of this type replaces that.
+ * Supplies the codecs with which the template, the client and the listeners encode and decode
+ * payloads. The starter uses the application's JSON mapper; a bean of this type replaces that.
  */
 @FunctionalInterface
 public interface PayloadCodecs {

@@ -65,8 +65,9 @@ public class QueenAutoConfiguration {
   QueenClient queenClient(
       QueenTransport transport,
       QueenProperties properties,
+      PayloadCodecs codecs,
       ObjectProvider<ObservationRegistry> registries) {
-    var client = transport.client(properties.caller());
+    var client = transport.client(properties.caller()).withCodecs(codecs::ofObjects);
     var registry = registries.getIfUnique();
     return registry == null ? client : QueenObservations.observe(client, registry);
   }
@@ -76,12 +77,7 @@ public class QueenAutoConfiguration {
   @ConditionalOnMissingBean
   PayloadCodecs queenPayloadCodecs(ObjectProvider<JsonMapper> mappers) {
     var mapper = mappers.getIfUnique();
-    return mapper == null
-        ? Codec::json
-        : type ->
-            Codec.of(
-                mapper::writeValueAsBytes,
-                json -> mapper.readValue(json, mapper.constructType(type)));
+    return mapper == null ? Codec::json : type -> Codec.json(mapper, type);
   }
 
   @Bean

@@ -38,7 +38,8 @@ public final class QueenListeners implements SmartLifecycle {
       StopDeadline deadline,
       boolean enabled) {
     this.beans = beans;
-    this.client = client;
+    // The client may be the application's own, which would write follow-ups in another format.
+    this.client = client.withCodecs(codecs::ofObjects);
     this.codecs = codecs;
     this.declarations = declarations;
     this.deadline = deadline;

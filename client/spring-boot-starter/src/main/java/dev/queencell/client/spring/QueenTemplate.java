@@ -44,21 +44,23 @@ public class QueenTemplate {
   }
 
   public Receipt send(NewMessage message) {
+    var encoded = message.encoded(codecs::of);
     var left = gate.apply(PATIENCE);
-    return left.isPositive() ? client.send(message) : client.send(message, left);
+    return left.isPositive() ? client.send(encoded) : client.send(encoded, left);
   }
 
   /** Retries until a deadline, as {@link QueenClient#send(NewMessage, Duration)} does. */
   public Receipt send(NewMessage message, Duration timeout) {
-    return client.send(message, gate.apply(timeout));
+    return client.send(message.encoded(codecs::of), gate.apply(timeout));
   }
 
   /** Sends many messages in order, as {@link QueenClient#sendAll} does. */
   public List<Receipt> sendAll(List<NewMessage> messages) {
+    var encoded = messages.stream().map(message -> message.encoded(codecs::of)).toList();
     var left = gate.apply(PATIENCE);
     return left.isPositive()
-        ? client.sendAll(messages)
-        : messages.stream().map(message -> client.send(message, left)).toList();
+        ? client.sendAll(encoded)
+        : encoded.stream().map(message -> client.send(message, left)).toList();
   }
 
   /**

@@ -10,13 +10,16 @@ import dev.queencell.client.Codec;
 import dev.queencell.client.Cron;
 import dev.queencell.client.DeliveryMode;
 import dev.queencell.client.Message;
+import dev.queencell.client.NewMessage;
 import dev.queencell.client.PopRequest;
 import dev.queencell.client.QueenClient;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.client.QueueOptions;
 import dev.queencell.client.junit.QueenTest;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -32,7 +35,10 @@ import org.springframework.context.ApplicationContextException;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.DefaultLifecycleProcessor;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Tests a Spring Boot application that uses the starter, as the application's authors would. */
 @Timeout(120)
@@ -75,6 +81,29 @@ class StarterIT {
     }
   }
 
+  record Invoice(String orderId, Long totalCents) {}
+
+  static class Invoicing {
+    final BlockingQueue<Invoice> mailed = new LinkedBlockingQueue<>();
+
+    @Bean
+    static JsonMapper mapper() {
+      return JsonMapper.builder()
+          .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+          .build();
+    }
+
+    @QueenListener(queue = "drafts")
+    void bill(Message<Invoice> draft) {
+      draft.complete(NewMessage.of("invoices", draft.payload()));
+    }
+
+    @QueenListener(queue = "invoices")
+    void mail(Invoice invoice) {
+      mailed.add(invoice);
+    }
+  }
+
   static class Faulty {
     @QueenListener(queue = "q")
     void takesNothing() {}
@@ -94,6 +123,28 @@ class StarterIT {
     var orders = List.of(new Order(7));
     template.send(template.message("orders", orders).header("type", "paid"));
     assertEquals(List.of(orders, Map.of("type", "paid")), shop.seen.take());
+  }
+
+  @Test
+  void everySendAndFollowUpIsWrittenByTheApplicationsMapper() throws InterruptedException {
+    try (var own = new AnnotationConfigApplicationContext()) {
+      own.getEnvironment().merge((ConfigurableEnvironment) application.getEnvironment());
+      own.register(Invoicing.class, QueenAutoConfiguration.class);
+      own.refresh();
+      var invoice = new Invoice("A-1", 1999L);
+      var draft = NewMessage.of("drafts", invoice);
+      var queen = own.getBean(QueenClient.class);
+      own.getBean(QueenTemplate.class).send(draft);
+      own.getBean(QueenTemplate.class).sendAll(List.of(draft));
+      queen.send(draft);
+      queen.sendAll(List.of(draft));
+      for (int i = 0; i < 4; i++) {
+        assertEquals(invoice, own.getBean(Invoicing.class).mailed.take());
+      }
+      var copies = new ArrayList<Invoice>();
+      queen.drain("invoices", "copies", Invoice.class, job -> copies.add(job.payload()));
+      assertEquals(Collections.nCopies(4, invoice), copies);
+    }
   }
 
   @Test
