@@ -6,18 +6,20 @@ even while a handler blocks the application's event loop.
 
 import asyncio
 import os
+import re
 import selectors
+import sys
 import threading
 from collections.abc import Coroutine
-from concurrent.futures import Future
+from concurrent.futures import Future, InvalidStateError
+from contextlib import suppress
 from functools import cache
-from typing import Any, TypeVar
+from typing import Any
 
 from ._greenlets import private_loop
 
-T = TypeVar("T")
-
 _starting = threading.Lock()
+_unfinished: set[Future[Any]] = set()
 
 
 def _selector() -> selectors.BaseSelector:
@@ -38,13 +40,32 @@ def _selector() -> selectors.BaseSelector:
 def _loop() -> asyncio.AbstractEventLoop:
     # Not the application's kind of loop: uvloop would never yield to other greenlets.
     loop = asyncio.SelectorEventLoop(_selector())
-    threading.Thread(target=private_loop()(loop.run_forever), name="queencell-io", daemon=True).start()
+    loop.set_exception_handler(_fail_calls_if_stuck)
+    threading.Thread(target=_serve, args=[loop], name="queencell-io", daemon=True).start()
     return loop
+
+
+@private_loop()
+def _serve(loop: asyncio.AbstractEventLoop) -> None:
+    while True:
+        # The application's encoder or log handler may raise these. They end its call, and would also end the loop.
+        with suppress(SystemExit, KeyboardInterrupt):
+            loop.run_forever()
+
+
+def _fail_calls_if_stuck(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+    """asyncio only logs that it can't enter a task, and never tries again. Any call may depend on that task."""
+    loop.default_exception_handler(context)
+    if re.search("Cannot enter into task|is not the running loop", str(error := context.get("exception"))):
+        for future in _unfinished.copy():
+            with suppress(InvalidStateError):
+                future.set_exception(error)
 
 
 def _reset_in_child() -> None:
     """A forked process has not inherited the loop's thread, and starts its own."""
     _loop.cache_clear()
+    _unfinished.clear()
     _starting.release()
 
 
@@ -52,13 +73,19 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(before=_starting.acquire, after_in_parent=_starting.release, after_in_child=_reset_in_child)
 
 
-def submit(call: Coroutine[Any, Any, T]) -> Future[T]:
+def submit[T](call: Coroutine[Any, Any, T]) -> Future[T]:
     with _starting:
         loop = _loop()
-    return asyncio.run_coroutine_threadsafe(call, loop)
+    if sys.is_finalizing() or asyncio._get_running_loop() is loop:
+        call.close()
+        raise RuntimeError("a call can't run inside the library's own logging or encoding, or after Python has ended")
+    future = asyncio.run_coroutine_threadsafe(call, loop)
+    _unfinished.add(future)
+    future.add_done_callback(_unfinished.discard)
+    return future
 
 
-def run_blocking(call: Coroutine[Any, Any, T]) -> T:
+def run_blocking[T](call: Coroutine[Any, Any, T]) -> T:
     future = submit(call)
     try:
         return future.result()
@@ -66,5 +93,5 @@ def run_blocking(call: Coroutine[Any, Any, T]) -> T:
         future.cancel()  # Ends the call after a KeyboardInterrupt.
 
 
-async def run(call: Coroutine[Any, Any, T]) -> T:
+async def run[T](call: Coroutine[Any, Any, T]) -> T:
     return await asyncio.wrap_future(submit(call))

@@ -8,8 +8,10 @@ monkey.patch_all()
 import asyncio
 import os
 import threading
+import unittest
 
 import gevent
+import greenlet
 from queencell import Queen
 
 queen = Queen()
@@ -17,9 +19,9 @@ queen = Queen()
 
 async def beside_own_loop(*calls):
     """Other greenlets call the library while the application runs an event loop."""
-    loop, greenlets = asyncio.get_running_loop(), [gevent.spawn(call) for call in calls]
-    gevent.joinall(greenlets, raise_error=True)
-    assert asyncio.get_running_loop() is loop
+    loop, task = asyncio.get_running_loop(), asyncio.current_task()
+    gevent.joinall([gevent.spawn(call) for call in calls], raise_error=True)
+    assert (asyncio.get_running_loop(), asyncio.current_task()) == (loop, task)
 
 
 asyncio.run(beside_own_loop(*[lambda: queen.send("jobs", 1)] * 3))
@@ -35,3 +37,8 @@ assert os.waitpid(child, 0)[1] == 0
 loops = []
 queen.work("jobs", lambda _: loops.append(asyncio._get_running_loop()), until_empty=True)
 assert loops == [None] * 5, loops
+
+# A profiler may take the hook by which the library hides its loop. A call then fails, and does not wait for ever.
+greenlet.settrace(None)
+with unittest.TestCase().assertRaisesRegex(RuntimeError, "running loop"):
+    asyncio.run(beside_own_loop(lambda: queen.send("jobs", 1)))

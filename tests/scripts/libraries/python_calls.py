@@ -3,6 +3,7 @@
 import asyncio
 import os
 import signal
+import sys
 import threading
 import unittest
 from datetime import timedelta
@@ -325,7 +326,8 @@ class Calls(unittest.TestCase):
 
     def test_a_payload_that_python_refuses_fails_only_its_job(self):
         tricky = {"data": ['"data":', {"data": "\\"}], "},": "[ü"}
-        odd = (b"[" * 9000 + b"]" * 9000, b'{"data":%b}' % (b"7" * 5000))
+        digits = b"7" * 5000
+        odd = (b"[" * 9000 + digits + b"]" * 9000, b'{"data":%b}' % digits)
         self.queen.declare("jobs", delivery="shared", retry_limit=0)
         self.queen.send("jobs", tricky, headers={"data": "data"})
         self.tenant.push_json(*odd, b"null")
@@ -411,6 +413,15 @@ class Calls(unittest.TestCase):
         self.queen.send("jobs", 1)
         self.queen.work("jobs", handle, max_jobs=1)
         self.assertEqual(statuses, [0])
+
+    def test_an_encoder_that_exits_or_calls_the_library_ends_only_its_own_call(self):
+        for encoder, error in (
+            (lambda _: sys.exit(), SystemExit),
+            (lambda _: self.queen.send("jobs", 1), RuntimeError),
+        ):
+            with Queen(key=self.tenant.key, encoder=encoder) as queen:
+                self.assertRaises(error, queen.set_timer, "jobs", "k", Decimal(1), delay_seconds=1)
+                self.assertIsNone(queen.get_timer("jobs", "k"))
 
     def test_a_client_survives_a_fork(self):
         self.queen.send("jobs", "before")
