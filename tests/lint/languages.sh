@@ -7,10 +7,10 @@ cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 source tools/lib/say.sh
 
 # httpx is there for its types.
-PYTHON_TOOLS=(ruff==0.17.8 mypy==2.5.0 httpx==0.28.1)
+PYTHON_TOOLS=(ruff==0.17.9 mypy==2.5.0 httpx==0.29.0)
 PRETTIER=(npx --yes prettier@3.10.3 --config lib/console/.prettierrc --log-level warn)
-OXLINT=(npx --yes oxlint@1.99.0 --config tests/lint/oxlint.json --deny-warnings --format unix)
-TSC=(npx --yes --package typescript@5.9.3 --package @types/node@20.19.0 --call)
+OXLINT=(npx --yes oxlint@1.101.0 --config tests/lint/oxlint.json --deny-warnings --format unix)
+TSC=(npx --yes --package typescript@7.1.2 --package @types/node@26.6.13 --call)
 CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/queencell
 EXEMPT=tests/lint/exempt.txt
 # libraries.bats checks the types of the Express example, against the built package.
@@ -71,7 +71,7 @@ check_javascript() {
   done
   if ((${#others[@]} == 0)); then return 0; fi
   # shellcheck disable=SC2016 # npx puts the bin folder of its packages first on the PATH of the call
-  check tsc "${TSC[@]}" 'tsc --allowJs --checkJs --noEmit --strict --skipLibCheck --target es2024 --module preserve \
+  check tsc "${TSC[@]}" 'tsc --allowJs --checkJs --noEmit --strict --skipLibCheck --target esnext --module preserve \
     --types node --typeRoots "${PATH%%/.bin:*}/@types" '"$(quoted "${others[@]}")"
 }
 

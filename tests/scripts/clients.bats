@@ -8,6 +8,7 @@ load cells
 load quick-java
 load libraries
 
+# The cell promises to serve 1.3.0, so it stays beside the latest.
 CLIENT_VERSIONS=(1.3.0 2.6.0)
 # How long PostgreSQL is away: longer than the libraries' own tries.
 AWAY_S=20
@@ -20,7 +21,8 @@ setup_file() {
   export CELL_HOME=$FOLDER/home QUEENCELL_AOT=0
   local version environment
   for version in "${CLIENT_VERSIONS[@]}"; do
-    environment=$(installed with_pip "queen-mq==$version")
+    # The library imports typing_extensions, and does not require it.
+    environment=$(installed with_pip "queen-mq==$version" typing_extensions==4.16.0)
     echo "$environment/bin/python" >"$BATS_FILE_TMPDIR/python-$version"
   done
   copy_home "$CELL_HOME"

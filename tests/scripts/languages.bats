@@ -24,7 +24,7 @@ file() {
   file tools/unchecked.mjs '// @ts-nocheck' 'export const count = 1;'
   file tests/new.mjs 'export const same = (a) => a == 1;'
   if command -v go >/dev/null; then
-    file peer/go.mod 'module peer' 'go 1.19'
+    file peer/go.mod 'module peer' 'go 1.27'
     for name in old new; do file "peer/$name.go" 'package peer' '' "func ${name^}(n int) { n = n }"; done
   fi
   run tests/lint/languages.sh

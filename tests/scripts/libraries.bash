@@ -5,8 +5,8 @@
 # interpreter in PYTHON_TOOLS has httpx, and programs in APP also find the packages of NODE_TOOLS.
 install_libraries() {
   local libraries file
-  PYTHON_TOOLS=$(installed with_pip httpx==0.28.1 sniffio==1.3.1 gevent==26.9.0 flit_core==3.12.0 openapi-python-client==0.29.1 opentelemetry-api==1.46.2)/bin
-  NODE_TOOLS=$(installed with_npm typescript@5.9.3 @types/node@20.19.0 openapi-typescript@7.13.0 openapi-fetch@0.17.0 @opentelemetry/{api@1.9.0,context-async-hooks@2.12.2,core@2.12.2})/node_modules
+  PYTHON_TOOLS=$(installed with_pip httpx==0.29.0 sniffio==1.3.1 gevent==26.9.0 flit_core==4.2.0 opentelemetry-api==1.46.2)/bin
+  NODE_TOOLS=$(installed with_npm typescript@7.1.2 @types/node@26.6.13 openapi-fetch@0.17.0 @opentelemetry/{api@1.10.0,context-async-hooks@3.2.0,core@3.2.0})/node_modules
   export APP=$BATS_FILE_TMPDIR/app PYTHON_TOOLS NODE_TOOLS PIP_DISABLE_PIP_VERSION_CHECK=1
   mkdir -- "$APP"
   ln -s -- "$NODE_TOOLS" "$BATS_FILE_TMPDIR/node_modules"

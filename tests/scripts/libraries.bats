@@ -22,6 +22,11 @@ setup_file() {
   install_libraries --cacert "$FOLDER/cert.pem"
   install_examples
   install_receivers
+  # The generators accept neither the latest httpx nor the latest TypeScript, so each has a folder of its own.
+  PYTHON_GENERATOR=$(installed with_pip openapi-python-client==0.29.1)/bin
+  NODE_GENERATOR=$(installed with_npm openapi-typescript@7.13.0)/node_modules/.bin
+  JEST=$(installed with_npm jest@30.5.2)/node_modules/.bin/jest
+  export PYTHON_GENERATOR JEST
 
   export SSL_CERT_FILE=$FOLDER/cert.pem CURL_CA_BUNDLE=$FOLDER/cert.pem NODE_EXTRA_CA_CERTS=$FOLDER/cert.pem
   QUEEN_URL=$(setting QUEENCELL_PROXY_URL) STATE_URL=$(setting QUEENCELL_STATE_URL)
@@ -37,13 +42,13 @@ setup_file() {
 
   new_tenant
   api openapi.json -O
-  "$NODE_TOOLS/.bin/openapi-typescript" openapi.json -o openapi.d.ts
+  "$NODE_GENERATOR/openapi-typescript" openapi.json -o openapi.d.ts
   blocks python <"$ROOT/docs/developers/README.md" >tutorial.py
   blocks js <"$ROOT/docs/developers/README.md" >tutorial.mts
   blocks python <"$ROOT/docs/developers/libraries.md" >manual.py
   blocks ts <"$ROOT/docs/developers/libraries.md" >manual.mts
   blocks ts <"$ROOT/docs/developers/targets.md" >route.mts
-  "$NODE_TOOLS/.bin/tsc" --strict --skipLibCheck --module node16 --target es2022 --types node ./*.{mts,cts}
+  "$NODE_TOOLS/.bin/tsc" --strict --skipLibCheck --module nodenext --target esnext --types node ./*.{mts,cts}
 }
 
 teardown_file() { kit down --purge; }
@@ -70,7 +75,7 @@ api() { curl -fsS -H "Authorization: Bearer $QUEEN_KEY" "$QUEEN_URL/$1" "${@:2}"
   python -m zipfile -e "$APP/queencell-$version-py3-none-any.whl" served
   tar -xzf "queencell-$version.tgz" -C built
   tar -xzf "$APP/queencell-$version.tgz" -C served
-  sed -i '/WHEEL,/d' {built,served}/*/RECORD
+  sed -i '/WHEEL,/d; s/\r$//' {built,served}/*/RECORD
   diff -r -I '^Generator:' built served
   for file in served/{package,*.dist-info/licenses}/LICENSE; do cmp "$ROOT/LICENSE" "$file"; done
   for file in *.whl *.tgz; do grep -qF "/console/libraries/$file" "$ROOT/docs/developers/libraries.md"; done
@@ -150,8 +155,8 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 
 @test "generated clients of both languages configure, push and pop" {
   echo 'post_hooks: []' >generator.yml
-  "$PYTHON_TOOLS/openapi-python-client" generate --path openapi.json --meta none --config generator.yml --fail-on-warning
-  python generated.py
+  "$PYTHON_GENERATOR/openapi-python-client" generate --path openapi.json --meta none --config generator.yml --fail-on-warning
+  PYTHON_TOOLS=$PYTHON_GENERATOR python generated.py
   new_tenant
   node generated.mjs
 }
@@ -165,9 +170,11 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 @test "the calls of the Python library" { python python_calls.py; }
 @test "the patterns that keep state hold through a replay, in two queues, and with any id" { python patterns.py "$ROOT/docs/developers/patterns.md"; }
 @test "the Python library shows no event loop to other greenlets, and leaves theirs alone" { new_tenant && python greenlets.py; }
-@test "a CommonJS program tests its handler without a cell, also where require loads no ES module" {
+@test "a CommonJS program tests its handler without a cell, also in Jest, whose require loads no ES module" {
   env -u QUEEN_URL -u QUEEN_KEY node unit-test.cjs
-  if node --no-experimental-require-module -e ''; then node --no-experimental-require-module unit-test.cjs; fi
+  node --no-require-module unit-test.cjs
+  echo 'test("sends", () => new (require("queencell").RecordingQueen)().send("jobs", 1));' >jest.test.js
+  "$JEST" jest.test.js
 }
 @test "the TypeScript library loads as plain ES modules" { node --experimental-vm-modules es-modules.mjs; }
 @test "the calls of the TypeScript library" { new_tenant && timeout 900 node typescript-calls.mjs; }

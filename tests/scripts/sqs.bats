@@ -19,7 +19,7 @@ setup_file() {
   # No client may find an account, an endpoint or a metadata service of AWS.
   unset "${!AWS_@}"
   export AWS_EC2_METADATA_DISABLED=true AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null
-  CELERY=$(installed with_pip boto3==1.45.8 'celery[sqs]==5.7.0')
+  CELERY=$(installed with_pip boto3==1.45.15 'celery[sqs]==5.7.0')
   copy_home "$CELL_HOME"
   QUEENCELL_AOT=0 kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2 --enforce 1
   ADDRESS=127.0.0.1:$(setting QUEENCELL_PORT_PROXY)
@@ -94,7 +94,7 @@ start_tasks_and_kill_the_broker() {
 # bats test_tags=breadth
 @test "the AWS CLI works with the lines that tenant.sh prints, and with those of the page" {
   # The CLI and boto3 need different versions of botocore.
-  PATH=$(installed with_pip awscli==1.45.11)/bin:$PATH
+  PATH=$(installed with_pip awscli==1.46.3)/bin:$PATH
   become of-cli
   example bash >page.sh
   # Without this option the CLI would call AWS, whatever the environment says.
@@ -131,7 +131,7 @@ start_tasks_and_kill_the_broker() {
 
 # bats test_tags=breadth
 @test "the JavaScript SDK sends, and sqs-consumer handles every message, a failed one again" {
-  packages=$(installed with_npm @aws-sdk/client-sqs@3.1193.0 sqs-consumer@14.2.8)
+  packages=$(installed with_npm @aws-sdk/client-sqs@3.1197.0 sqs-consumer@15.0.5)
   become of-js
   ln -s "$packages/node_modules" .
   cp "$FILES/consumer.mjs" .
@@ -146,7 +146,7 @@ start_tasks_and_kill_the_broker() {
   become of-spring
   example properties >application.properties
   example java >Shop.java
-  "$jdk/bin/javac" -J-XX:TieredStopAtLevel=1 -parameters --release 21 -d classes -cp "$(<spring.classpath)" Shop.java
+  "$jdk/bin/javac" -J-XX:TieredStopAtLevel=1 -parameters -d classes -cp "$(<spring.classpath)" Shop.java
   start_client shop.log "$jdk/bin/java" -XX:TieredStopAtLevel=1 -cp "classes:$(<spring.classpath)" shop.Shop
   logs shop.log 'received Order\[number=7\]'
 }

@@ -2,16 +2,14 @@
 
 import asyncio
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 from ._errors import QueenError
-
-T = TypeVar("T")
 
 PAUSE_SECONDS = 1
 
 
-async def hedged(attempt: Callable[[bool], Coroutine[Any, Any, T]], silence_seconds: Callable[[], float]) -> T:
+async def hedged[T](attempt: Callable[[bool], Coroutine[Any, Any, T]], silence_seconds: Callable[[], float]) -> T:
     """Repeats an idempotent attempt after each silence, and keeps the earlier ones open. The first outcome counts.
 
     `attempt` is told whether it is a repeat. A repeat's temporary error is no outcome: the original may still succeed.

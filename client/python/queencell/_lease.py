@@ -6,16 +6,14 @@ import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from ._errors import QueenError
 from ._transport import Backoff, Transport, log
 
-T = TypeVar("T")
-
 
 @dataclass(eq=False)
-class Job(Generic[T]):
+class Job[T]:
     """A message that a handler works on."""
 
     data: T
@@ -29,7 +27,7 @@ class Job(Generic[T]):
     """Set when another worker may get this job, as after a time limit. The handler should then raise an exception."""
     stopping: threading.Event = field(default_factory=threading.Event, repr=False, kw_only=True)
     """Set when the worker stops, and waits for this job. To end early, raise `Postpone`; do not return."""
-    _delivery: "Delivery | None" = field(default=None, repr=False)
+    _delivery: Delivery | None = field(default=None, repr=False)
 
 
 class Delivery:

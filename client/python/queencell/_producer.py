@@ -1,7 +1,6 @@
 """Prepares a call's messages, and chooses their push queue."""
 
 import sys
-import time
 import uuid
 from collections.abc import Iterable
 from dataclasses import replace
@@ -51,4 +50,4 @@ class Producer:
 
 def uuid7() -> str:
     """The cell rules out old duplicates by the time in a UUIDv7, where any other id may cost an index lookup."""
-    return str(uuid.UUID(f"{time.time_ns() // 1_000_000:012x}7{uuid.uuid4().hex[13:]}"))
+    return str(uuid.uuid7())

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import nullcontext, suppress
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from . import _io_loop
 from ._calls import Calls
@@ -20,7 +20,6 @@ from ._worker import Worker
 # A `threading.Event` can't be awaited.
 STOP_CHECK_SECONDS = 0.1
 
-T = TypeVar("T")
 Handler = Callable[[Job[Any]], object]
 
 
@@ -103,7 +102,7 @@ class _HandlerCalls:
         return (await _outlast(ended, on_cancel=cancel))[0]
 
 
-async def _outlast(future: Future[T], on_cancel: Callable[[], None]) -> tuple[T, bool]:
+async def _outlast[T](future: Future[T], on_cancel: Callable[[], None]) -> tuple[T, bool]:
     """Waits for the result even after a cancellation. Also returns whether there was one."""
     result = asyncio.wrap_future(future)
     try:

@@ -202,7 +202,7 @@ def _read(response: httpx.Response, decode: Callable[[bytes], Any]) -> Any:
         body = decode(response.content) if response.content else None
         if response.is_success:
             return body
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         body = None
     if not isinstance(body, dict):
         body = {"error": f"unexpected response: {response.text[:200]}"}

@@ -159,7 +159,7 @@ class Worker:
             result = await self._transport.attempt(
                 method, path, acks, on_headers=self._between_responses.clear, decode=decode_pop
             )
-        except (QueenError, asyncio.CancelledError):
+        except QueenError, asyncio.CancelledError:
             if acks:
                 self._acks.send(acks, repeated=True)
             raise

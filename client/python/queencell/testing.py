@@ -21,7 +21,7 @@ __all__ = ["AsyncRecordingQueen", "RecordingQueen"]
 
 
 class _RecordedCalls(Calls):
-    def __init__(self, client: "_Recording") -> None:
+    def __init__(self, client: _Recording) -> None:
         self._client = client
 
     def __getattr__(self, name: str) -> Any:

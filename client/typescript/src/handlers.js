@@ -11,13 +11,6 @@ import { startTimer } from "./transport.js";
 const HANG_MS = 3000;
 const ALARM_INTERVAL_MS = 60_000;
 
-/** A handler's hold on its partition: `released` resolves when the next job may start. */
-class Hold {
-  /** @type {(value?: unknown) => void} */
-  release = () => {};
-  released = new Promise((resolve) => (this.release = resolve));
-}
-
 /** A timer that can be paused. */
 class Countdown {
   #action;
@@ -51,7 +44,7 @@ class Handlers {
   allHang = false;
   #transport;
   #options;
-  /** @type {Map<Delivery, Hold>} */
+  /** @type {Map<Delivery, PromiseWithResolvers<void>>} Each resolves when its partition may go on. */
   #holds = new Map();
   /** @type {Set<Delivery>} */
   #overdue = new Set();
@@ -82,7 +75,7 @@ class Handlers {
    * @param {Promise<T>} call settles when the handler has ended
    */
   track(delivery, call) {
-    this.#holds.set(delivery, new Hold());
+    this.#holds.set(delivery, Promise.withResolvers());
     return call.finally(() => {
       this.#releasePartition(delivery);
       if (!this.#overdue.delete(delivery)) return;
@@ -106,7 +99,7 @@ class Handlers {
     const lost = [...this.#holds].filter(
       ([each]) => each.mode !== "shared" && each.job.signal.aborted,
     );
-    return new Map(lost.map(([each, hold]) => [each.ids.partitionId, hold.released]));
+    return new Map(lost.map(([each, hold]) => [each.ids.partitionId, hold.promise]));
   }
 
   clearAlarm() {
@@ -116,7 +109,7 @@ class Handlers {
 
   /** @param {Delivery} delivery */
   #releasePartition(delivery) {
-    this.#holds.get(delivery)?.release();
+    this.#holds.get(delivery)?.resolve();
     this.#holds.delete(delivery);
   }
 

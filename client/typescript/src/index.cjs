@@ -1,9 +1,9 @@
-// Loads the library for a `require` that can't load ES modules: Jest's, and Node's before 20.19
-// and 22.12. The package has no build step, so this rewrites the three forms that the sources use:
+// Loads the library for Jest, whose `require` loads no ES module unless Node is given an option.
+// The package has no build step, so this rewrites the three forms that the sources use:
 // `import { … } from`, `export { … } from` and `export { … }`, without `as` and without cycles.
 "use strict";
 // A test may have mocked the `fs` that `require` returns.
-const { readFileSync } = process.getBuiltinModule?.("fs") ?? require("node:fs");
+const { readFileSync } = process.getBuiltinModule("fs");
 const { pathToFileURL } = require("node:url");
 
 /** @type {Record<string, object>} */

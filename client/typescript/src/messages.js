@@ -35,10 +35,4 @@ function pushItem(message) {
 /** @param {unknown} value */
 const encode = (value) => new TextEncoder().encode(JSON.stringify(value ?? null));
 
-/** @param {Uint8Array} bytes */
-const toBase64 = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
-
-/** @param {string} text */
-const fromBase64 = (text) => Uint8Array.from(atob(text), (char) => char.charCodeAt(0));
-
-export { checkNames, encode, fromBase64, pushItem, toBase64 };
+export { checkNames, encode, pushItem };

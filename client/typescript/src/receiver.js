@@ -3,7 +3,7 @@
 /** @import * as api from "./api.js" */
 import { describe, retryMs } from "./acks.js";
 import { PermanentFailure, Postpone, RetryLater } from "./errors.js";
-import { checkNames, fromBase64, toBase64 } from "./messages.js";
+import { checkNames } from "./messages.js";
 import { secretsOf } from "./targets.js";
 
 const CLOCK_TOLERANCE_SECONDS = 300;
@@ -88,9 +88,9 @@ async function refusalOf(headers, body, secrets) {
  * @param {Uint8Array<ArrayBuffer>} signed
  */
 async function signature(secret, signed) {
-  const bytes = fromBase64(secret.slice("whsec_".length));
+  const bytes = Uint8Array.fromBase64(secret.slice("whsec_".length));
   const key = await crypto.subtle.importKey("raw", bytes, HMAC, false, ["sign"]);
-  return `v1,${toBase64(new Uint8Array(await crypto.subtle.sign(HMAC, key, signed)))}`;
+  return `v1,${new Uint8Array(await crypto.subtle.sign(HMAC, key, signed)).toBase64()}`;
 }
 
 /**

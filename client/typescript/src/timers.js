@@ -1,6 +1,6 @@
 // Timers, which include schedules, and their JSON.
 /** @import { Timer, TimerOptions } from "./api.js" */
-import { checkNames, encode, fromBase64, toBase64 } from "./messages.js";
+import { checkNames, encode } from "./messages.js";
 
 /**
  * @param {string} queue
@@ -14,7 +14,7 @@ const timerPath = (queue, key) => `timers/${encodeURIComponent(queue)}/${encodeU
  * @param {unknown} data
  */
 function timerOperation(queue, timerKey, data) {
-  return { op: "schedule", queue, timerKey, payload: toBase64(encode(data)) };
+  return { op: "schedule", queue, timerKey, payload: encode(data).toBase64() };
 }
 
 /**
@@ -62,7 +62,7 @@ function timerOf({ deliverAt, payload, encrypted, partition, headers, cron, last
 /** @param {string} payload */
 function dataOf(payload) {
   try {
-    return JSON.parse(new TextDecoder().decode(fromBase64(payload)));
+    return JSON.parse(new TextDecoder().decode(Uint8Array.fromBase64(payload)));
   } catch {
     return null;
   }

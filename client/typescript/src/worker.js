@@ -260,14 +260,9 @@ class Worker {
    */
   #split(deliveries) {
     this.#keepsOrder = deliveries[0].mode !== "shared";
-    /** @type {Map<unknown, Delivery[]>} */
-    const lanes = new Map();
-    for (const each of deliveries) {
-      const key = this.#keepsOrder ? each.ids.partitionId : each;
-      const lane = lanes.get(key) ?? [];
-      lane.push(each);
-      lanes.set(key, lane);
-    }
+    const lanes = Map.groupBy(deliveries, (each) =>
+      this.#keepsOrder ? each.ids.partitionId : each,
+    );
     const isSerial = deliveries.every(
       ({ mode, job }) => mode === "span" && job.partition === "Default",
     );

@@ -5,7 +5,6 @@ SECRET_KEY = os.environ.get("SECRET_KEY") or secrets.token_urlsafe()
 ALLOWED_HOSTS = ["localhost", "127.0.0.1"]
 INSTALLED_APPS = ["shop"]
 ROOT_URLCONF = "shop.views"
-DEFAULT_AUTO_FIELD = "django.db.models.BigAutoField"
 DATABASES = {
     "default": {
         "ENGINE": "django.db.backends.postgresql",

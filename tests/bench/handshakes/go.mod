@@ -1,3 +1,3 @@
 module queencell/handshakes
 
-go 1.22
+go 1.27

@@ -102,9 +102,7 @@ func round() {
 	var next atomic.Int64
 	var running sync.WaitGroup
 	for range clients {
-		running.Add(1)
-		go func() {
-			defer running.Done()
+		running.Go(func() {
 			for n := int(next.Add(1)); n <= *count; n = int(next.Add(1)) {
 				step := never
 				if *abort && n%3 == 0 {
@@ -114,7 +112,7 @@ func round() {
 					log.Fatal(err)
 				}
 			}
-		}()
+		})
 	}
 	running.Wait()
 }

@@ -357,9 +357,7 @@ test("send and complete keep the digits of JSON.rawJSON", async () => {
     await queen.send("sent", data);
     await queen.work("sent", (job) => queen.complete(job, [{ queue: "results", data }], { kv }), { maxJobs: 1 });`;
   const key = String(execFileSync(`${process.env.PYTHON_TOOLS}/python`, ["cell.py"])).trim();
-  // Node 20 has the function only behind this flag.
-  const flags = "rawJSON" in JSON ? [] : ["--harmony-json-parse-with-source"];
-  execFileSync(process.execPath, [...flags, "--input-type=module", "--eval", program], {
+  execFileSync(process.execPath, ["--input-type=module", "--eval", program], {
     env: { ...process.env, QUEEN_KEY: key },
   });
   const reads = [

@@ -2,6 +2,7 @@
 // requests. WORKERD_MODULES has Miniflare, and the current folder has the library installed.
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
+import { globSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { after, test } from "node:test";
 
@@ -30,14 +31,20 @@ async function outboundService(request) {
   return fetch(request.url, { method: "POST", headers, body });
 }
 
+const modules = { "worker.js": { type: "esm", contents: script } };
+for (const path of globSync("node_modules/queencell/src/*.js")) {
+  modules[path] = { type: "esm", contents: readFileSync(path, "utf8") };
+}
+const manifest = { mainModule: "worker.js", modules };
 const worker = new Miniflare({
-  script,
-  scriptPath: "worker.js",
-  modules: true,
-  modulesRules: [{ type: "ESModule", include: ["**/*.js"] }],
-  compatibilityDate: "2025-06-01",
   cf: false,
-  outboundService,
+  telemetry: { enabled: false },
+  workers: [
+    {
+      config: { name: "shop", compatibilityDate: "2026-12-01", manifest },
+      dev: { outboundService: { type: "fetcher", handler: outboundService } },
+    },
+  ],
 });
 after(() => worker.dispose());
 

@@ -100,6 +100,7 @@ class SignedCalls(unittest.TestCase):
             '"later"': (500, "1", None, "RetryLater"),
             '"invalid"': (422, None, "abort-message", "PermanentFailure: no such user"),
             "{": (500, None, None, "UndecodablePayload|SyntaxError"),
+            "[" * 100_000: (500, None, None, "UndecodablePayload|SyntaxError"),
         }
         for url in ENDPOINTS:
             for body, (*expected, text) in outcomes.items():

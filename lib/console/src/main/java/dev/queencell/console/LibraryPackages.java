@@ -90,7 +90,7 @@ final class LibraryPackages {
 
   private static String metadata() {
     return """
-    Metadata-Version: 2.4
+    Metadata-Version: 2.5
     Name: %s
     Version: %s
     Summary: %s
@@ -98,6 +98,7 @@ final class LibraryPackages {
     License-Expression: %s
     License-File: LICENSE
     Requires-Dist: %s
+    Import-Name: %1$s
     """
         .formatted(
             project("name"),

@@ -25,7 +25,7 @@ public final class BrowserDriver {
     var node =
         onPath("node")
             .orElseThrow(
-                () -> new AssertionError("no node on the PATH; install Node.js 20 or newer"));
+                () -> new AssertionError("no node on the PATH; install Node.js 26 or newer"));
     return Map.of(
         "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1", "PLAYWRIGHT_NODEJS_PATH", node.toString());
   }
