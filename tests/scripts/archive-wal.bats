@@ -76,3 +76,16 @@ get() { bash "$FOLDER/lib/archive-wal.sh" get "$ARCHIVE" "$(name 9)" 4194304 "$F
   bash "$FOLDER/lib/archive-wal.sh" put "$ARCHIVE" pg "$nearly_full" 1 "pg_wal/$(name 17).00000028.backup"
   [[ $(<"$MARKS/given-up.ready") == "$(name 34)" && $(stat -c %Y "$MARKS/given-up.ready") == 1 && ! -e $FOLDER/run/pg.archived ]]
 }
+
+@test "a segment that can't be flushed is not archived" {
+  finish 1 1
+  fake sync <<<'exit 1'
+  run put 1
+  exits 1
+  [[ ! -e $ARCHIVE/$(name 1).gz ]]
+}
+
+@test "every sync has -d or -f, without which that of uutils flushes the whole machine and reports no failure" {
+  run git -C "$ROOT" grep -nE '(^ *|(&&|then|;) )sync( +(-- |")|$)' -- '*.sh' '*/src/main/*.java'
+  exits 1
+}

@@ -43,10 +43,10 @@ copy() {
   else
     "${pack[@]}" <"$file" >"$copy.part"
     touch -r "$file" -- "$copy.part" 2>/dev/null || true
-    sync -- "$copy.part"
+    sync -d -- "$copy.part"
     mv -T -- "$copy.part" "$copy"
   fi
-  sync -- "$1"
+  sync -d -- "$1"
 }
 
 # give_up SERVER NAME MARK…: the mark of NAME, which is being archived, is PostgreSQL's to rename. UnarchivedWal.java describes the record.
@@ -55,9 +55,9 @@ give_up() {
   if [[ -e $record ]]; then oldest=$record; fi
   basename -- "$newest" .ready >"$record.part"
   touch -r "$oldest" -- "$record.part"
-  sync -- "$record.part"
+  sync -d -- "$record.part"
   mv -f -- "$record.part" "$record"
-  sync -- "$MARKS"
+  sync -d -- "$MARKS"
   for mark in "${@:3}"; do if [[ $mark != */"$2".ready ]]; then mv -- "$mark" "${mark%.ready}.done"; fi; done
   printf 'the disk is nearly full, so the unarchived WAL up to %s is given up; recovery needs a new backup\n' "$(<"$record")" >&2
   # Only a checkpoint frees the files, and the next one may be half an hour away.

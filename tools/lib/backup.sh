@@ -63,7 +63,7 @@ open_backups() {
   flock -n 9 || die 'another backup of this cell is running; wait for that'
   if [[ ! -s $(home_mark_file) ]]; then
     random_secret | write_file "$(home_mark_file)" 0644
-    sync -- "$(home_mark_file)" "$QUEENCELL_HOME/conf"
+    sync -d -- "$(home_mark_file)" "$QUEENCELL_HOME/conf"
   fi
   # Without a birth time from the file system, the age of a secret serves; it is never greater than the home's.
   born=$(stat -c %W -- "$QUEENCELL_HOME/.lock" 2>/dev/null) || true

@@ -99,7 +99,7 @@ mark_unfinished_restore() {
   mkdir -p -- "$folder/conf"
   for name in "${RESTORE_OPTIONS[@]}"; do variable=OPT_$name && print_setting "$name" "${!variable:-}"; done | write_file "$folder/options" 0600
   if [[ $folder == *.draft ]]; then mv -- "$folder" "$(unfinished_restore)"; fi
-  sync -- "$(unfinished_restore)"{/options,} "$QUEENCELL_HOME"
+  sync -d -- "$(unfinished_restore)"{/options,} "$QUEENCELL_HOME"
 }
 
 # restore_files: secrets, settings and base backups, before the servers are prepared.

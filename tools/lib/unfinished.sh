@@ -26,14 +26,14 @@ mark_unfinished_up() {
   mkdir -m 0700 -- "$draft" "$draft/secrets"
   keep_settings "$draft"
   mv -- "$draft" "$(unfinished_up)"
-  sync -- "$(unfinished_up)" "$QUEENCELL_HOME"
+  sync -d -- "$(unfinished_up)" "$QUEENCELL_HOME"
 }
 
 # keep_settings FOLDER
 keep_settings() {
   local one
   for one in "${UP_SETTINGS[@]}"; do
-    if [[ -f $QUEENCELL_HOME/$one ]]; then cp -p -- "$QUEENCELL_HOME/$one" "$1/$one" && sync -- "$1/$one"; fi
+    if [[ -f $QUEENCELL_HOME/$one ]]; then cp -p -- "$QUEENCELL_HOME/$one" "$1/$one" && sync -d -- "$1/$one"; fi
   done
 }
 
@@ -42,7 +42,7 @@ remove_mark() {
   if [[ ! -d $1 ]]; then return 0; fi
   rm -rf -- "$1.draft"
   mv -- "$1" "$1.draft"
-  sync -- "$QUEENCELL_HOME"
+  sync -d -- "$QUEENCELL_HOME"
   rm -rf -- "$1.draft"
 }
 

@@ -364,7 +364,7 @@ write_cell_env() {
     variable=QUEENCELL_$key
     print_setting "$variable" "${!variable:-}"
   done | write_file "$QUEENCELL_HOME/cell.env" 0644
-  sync -- "$QUEENCELL_HOME/cell.env"
+  sync -d -- "$QUEENCELL_HOME/cell.env"
 }
 
 # make_operator: the account gets the password that its file holds now. Queues work without the account, so

@@ -84,7 +84,7 @@ cmd_rollback() {
 restore_way_back() {
   local one
   : >"$(way_back)/restoring"
-  sync -- "$(way_back)"
+  sync -d -- "$(way_back)"
   for one in "${WAY_BACK_FOLDERS[@]}"; do
     if [[ ! -d $(way_back)/$one ]]; then continue; fi
     rm -rf -- "${QUEENCELL_HOME:?}/$one"/*
@@ -93,13 +93,15 @@ restore_way_back() {
     if [[ -d $(way_back)/$one.wal ]]; then
       empty_folder "$QUEENCELL_HOME/$one/pg_wal"
       cp -a --reflink=auto -- "$(way_back)/$one.wal/." "$QUEENCELL_HOME/$one/pg_wal/"
+      sync -f -- "$QUEENCELL_HOME/$one/pg_wal/"
     fi
+    sync -f -- "$QUEENCELL_HOME/$one/"
   done
   rm -f -- "$QUEENCELL_HOME"/lib/*.{jar,aot}
   copy_jars "$(way_back)" "$QUEENCELL_HOME/lib"
   cp -p -- "$(way_back)/cell.env" "$QUEENCELL_HOME/"
   end_archive_by_rollback
   remove_mark "$(unfinished_up)"
-  sync
+  sync -f -- "$QUEENCELL_HOME"/{.,lib/}
   remove_mark "$(way_back)"
 }

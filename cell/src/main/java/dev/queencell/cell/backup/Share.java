@@ -85,7 +85,7 @@ public record Share(ServiceUser user, Duration deadline) {
 
   /** Durably. */
   void write(Path file, String text) {
-    run("umask 077 && cat >\"$1\" && sync -- \"$1\" \"${1%/*}\"", text, List.of(file));
+    run("umask 077 && cat >\"$1\" && sync -d -- \"$1\" \"${1%/*}\"", text, List.of(file));
   }
 
   /** With all that is in them. */
