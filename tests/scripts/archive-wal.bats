@@ -3,6 +3,8 @@
 
 load kit
 
+NEARLY_FULL=$((1 << 40))
+
 setup() {
   open_folder
   ARCHIVE=$FOLDER/archive MARKS=$FOLDER/pg/pg_wal/archive_status
@@ -57,23 +59,57 @@ get() { bash "$FOLDER/lib/archive-wal.sh" get "$ARCHIVE" "$(name 9)" 4194304 "$F
   [[ ! -e $ARCHIVE/$(name 2).gz ]]
 }
 
-@test "waiting WAL is given up only beyond 64 MiB on a disk that is nearly full, also if the share hangs" {
-  nearly_full=$((1 << 40))
-  mkfifo "$ARCHIVE/$(name 1).gz.part"
-  finish 1 16
-  run put 1 "$nearly_full" 1
-  exits 1
-  finish 17 17
-  run put 1 0 1
-  exits 1
-  [[ ! -e $MARKS/given-up.ready ]]
+# hold_share: a flush on the share lasts until the file `released` is there, and leaves its process id in `flushing`.
+hold_share() {
+  fake sync <<<"if [[ \$* == *.gz.part ]]; then echo \$\$ >'$FOLDER/flushing'; until [[ -e '$FOLDER/released' ]]; do sleep 0.1; done; fi"
+}
 
-  put 1 "$nearly_full"
+teardown() { touch "$FOLDER/released"; }
+
+@test "a slow copy goes on through the looks at the disk, and a full disk keeps 64 MiB of waiting WAL" {
+  finish 1 16
+  hold_share
+  fake basename <<<"exec $(command -v basename) \"\$@\""
+  put 1 "$NEARLY_FULL" 0.1 3>&- &
+  has_looked() { [[ -s $FOLDER/flushing ]] && (($(grep -c ready "$FAKES/basename.calls") > 3)); }
+  eventually 30 has_looked
+  touch "$FOLDER/released"
+  wait "$!"
+  get 1
+  cmp "$FOLDER/got" "pg_wal/$(name 1)"
+  [[ ! -e $MARKS/given-up.ready ]]
+}
+
+@test "a copy ends with its server, whether that is shut down or has crashed" {
+  finish 1 1
+  hold_share
+  env --default-signal=QUIT bash "$FOLDER/lib/archive-wal.sh" put "$ARCHIVE" pg 0 0.1 "pg_wal/$(name 1)" 3>&- &
+  eventually 30 test -s "$FOLDER/flushing"
+  kill -s QUIT "$!"
+  eventually 30 gone "$(<"$FOLDER/flushing")"
+
+  bash -c 'echo $$' >postmaster.pid
+  run put 1 0 0.1
+  exits 1
+  has 'the server is gone'
+}
+
+@test "waiting WAL is given up only on a disk that is nearly full, also while the share hangs" {
+  finish 1 17
+  put 17
+  rm "$FOLDER/run/pg.archived" "$MARKS/$(name 17).ready"
+  hold_share
+  put 1 "$NEARLY_FULL" 0.1 3>&- &
+  eventually 30 test -s "$FOLDER/flushing"
+  [[ ! -e $MARKS/given-up.ready ]]
+  finish 17 17
+  wait "$!"
+  eventually 30 gone "$(<"$FOLDER/flushing")"
   [[ $(cd "$MARKS" && echo *.ready) == "$(name 1).ready given-up.ready" && $(<"$MARKS/given-up.ready") == "$(name 17)" ]]
   rm "$MARKS/$(name 1).ready"
   finish 18 34
   # The note of a base backup at the head of the queue does not hold it up.
-  bash "$FOLDER/lib/archive-wal.sh" put "$ARCHIVE" pg "$nearly_full" 1 "pg_wal/$(name 17).00000028.backup"
+  bash "$FOLDER/lib/archive-wal.sh" put "$ARCHIVE" pg "$NEARLY_FULL" 1 "pg_wal/$(name 17).00000028.backup"
   [[ $(<"$MARKS/given-up.ready") == "$(name 34)" && $(stat -c %Y "$MARKS/given-up.ready") == 1 && ! -e $FOLDER/run/pg.archived ]]
 }
 

@@ -9,6 +9,8 @@ set -euo pipefail
 CELL_HOME=${0%/lib/*}
 MARKS=pg_wal/archive_status
 UNARCHIVED_MAX_MB=64
+# As in BackupCommand.java.
+COPY_DEADLINE_S=600
 
 is_segment() { [[ $1 =~ ^[0-9A-F]{24}$ ]]; }
 fail() { printf '%s\n' "$1" >&2 && exit 1; }
@@ -16,17 +18,33 @@ fail() { printf '%s\n' "$1" >&2 && exit 1; }
 # is_long_queue MARK…
 is_long_queue() { [[ -e $1 ]] && (($# * $(stat -c %s -- "pg_wal/$(basename -- "$1" .ready)") >> 20 > UNARCHIVED_MAX_MB)); }
 
-# put: gives up all waiting WAL before it takes the last KEPT-MIB of the disk. The share gets only SECONDS, so that this is
-# decided again even if it hangs. run/SERVER.archived gets the time of the last write to the newest archived segment.
+# put: gives up all waiting WAL before it takes the last KEPT-MIB of the disk, which it decides every SECONDS while the share is
+# slow or hangs. run/SERVER.archived gets the time of the last write to the newest archived segment.
 put() {
-  local stamp=$CELL_HOME/run/$2.archived file=$5
-  local -a waiting=("$MARKS"/????????????????????????.ready)
-  if is_long_queue "${waiting[@]}" && (($(stat -f -c '%a * %S' pg_wal) >> 20 < $3)); then
-    give_up "$2" "${file##*/}" "${waiting[@]}"
-    return
-  fi
-  timeout -s KILL "$4" "$BASH" "$0" copy "$1" "$file" || fail "the archive $1 has not taken ${file##*/}; is its share mounted, or full?"
+  local stamp=$CELL_HOME/run/$2.archived file=$5 postmaster copier
+  postmaster=$(head -n 1 postmaster.pid 2>/dev/null) || true
+  give_up_if_full "$2" "$3" "$file"
+  exec {copier}< <(exec timeout -s KILL "$COPY_DEADLINE_S" "$BASH" "$0" copy "$1" "$file")
+  # timeout has a process group of its own, which the server's signals miss.
+  # shellcheck disable=SC2064 # the id of that group
+  trap "kill -s KILL -- -$! 2>/dev/null || true" EXIT
+  trap 'exit 1' QUIT
+  until read -r -t "$4" -u "$copier"; do
+    (($? > 128)) || fail "the archive $1 has not taken ${file##*/}; is its share mounted, or full?"
+    # The archiver of a server that has crashed keeps the next one from starting.
+    [[ -d /proc/$postmaster ]] || fail 'the server is gone'
+    give_up_if_full "$2" "$3" "$file"
+  done
   if is_segment "${file##*/}" && [[ $file -nt $stamp ]]; then touch -r "$file" -- "$stamp" || true; fi
+}
+
+# give_up_if_full SERVER KEPT-MIB PATH: then ends the script.
+give_up_if_full() {
+  local -a waiting=("$MARKS"/????????????????????????.ready)
+  if is_long_queue "${waiting[@]}" && (($(stat -f -c '%a * %S' pg_wal) >> 20 < $2)); then
+    give_up "$1" "${3##*/}" "${waiting[@]}"
+    exit 0
+  fi
 }
 
 # copy FOLDER PATH: never creates FOLDER, which would then lie below the mount point of a missing share.
@@ -47,6 +65,7 @@ copy() {
     mv -T -- "$copy.part" "$copy"
   fi
   sync -d -- "$1"
+  echo archived
 }
 
 # give_up SERVER NAME MARK…: the mark of NAME, which is being archived, is PostgreSQL's to rename. UnarchivedWal.java describes the record.

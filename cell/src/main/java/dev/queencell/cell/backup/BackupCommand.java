@@ -4,6 +4,7 @@ import dev.queencell.cell.output.Decision;
 import dev.queencell.cell.output.Refusal;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -17,8 +18,8 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     subcommands = {BackupCommand.Prune.class, BackupCommand.Publish.class})
 public final class BackupCommand {
-  /** An archiver gets this many deadlines of the share, since it pauses after a failure. */
-  private static final int ARCHIVER_DEADLINES = 4;
+  /** The ten minutes that archive-wal.sh gives a copy, and the archiver's pause after a failure. */
+  private static final Duration ARCHIVER_IDLE_MAX = Duration.ofMinutes(11);
 
   abstract static class Step extends HomeStep {
     @Option(names = "--draft", required = true, description = "the home's, among its backups")
@@ -115,7 +116,7 @@ public final class BackupCommand {
       var made = new Draft(home(), share(), draft, Instant.ofEpochSecond(atSeconds), secretsDigest);
       try {
         if (withBase) {
-          made.claimWal(Instant.now(), share().deadline().multipliedBy(ARCHIVER_DEADLINES));
+          made.claimWal(Instant.now(), ARCHIVER_IDLE_MAX);
         }
       } catch (IllegalStateException e) {
         decision.note(e.getMessage());
