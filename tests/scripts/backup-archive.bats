@@ -56,8 +56,9 @@ archived() {
   has "is on the cell's own disk"
   has '*** recovery needs a new backup'
   push before
+  [[ ! -e $CELL_HOME/pg/pg_wal/archive_status/backed-up ]]
   follow 2 2>"$FOLDER/mail"
-  [[ ! -s $FOLDER/mail ]]
+  [[ ! -s $FOLDER/mail && -e $CELL_HOME/pg/pg_wal/archive_status/backed-up ]]
   run kit status
   has "kept since the backup $SHARE/backups/2"
   has 'the cell could be recovered up to 2'

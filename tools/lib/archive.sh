@@ -155,10 +155,7 @@ secrets_digest() {
 record_archiving() {
   local name timeout timeouts=''
   end_archive_folders 'up --archive switched it off, or to a new folder'
-  # The marks of a gap and of a base backup, which WalArchive.java reads, belong to the former folders.
-  if [[ ! -e $(archive_backup_record) ]] || ! is_archiving; then
-    rm -f -- "$QUEENCELL_HOME"/{pg,statepg}/pg_wal/{*.backup,archive_status/{given-up.ready,*.backup.*}}
-  fi
+  update_archive_marks
   if [[ -z ${QUEENCELL_ARCHIVE:-} ]]; then rm -f -- "$(archive_record)" && return; fi
   for name in $(own_servers); do
     if ! has_archive_folder "$name"; then continue; fi
@@ -166,6 +163,16 @@ record_archiving() {
     timeouts+="${timeouts:+,}\"$name\":$(number_or_zero "$timeout")"
   done
   write_file "$(archive_record)" 0644 <<<"{\"timeout_seconds\":{$timeouts},$(recovery_needs "$(secrets_digest)")}"
+}
+
+# update_archive_marks: for WalArchive.java, which can ask only a server. Without a base backup, a gap is of former folders.
+update_archive_marks() {
+  local name
+  if [[ -e $(archive_backup_record) ]] && is_archiving; then
+    for name in $(own_servers); do write_file "$QUEENCELL_HOME/$name/pg_wal/archive_status/backed-up" 0644 </dev/null; done
+  else
+    rm -f -- "$QUEENCELL_HOME"/{pg,statepg}/pg_wal/archive_status/{given-up.ready,backed-up}
+  fi
 }
 
 # end_archive_folders REASON: tells a later recovery that the cell has outlived the ENDED_FOLDERS.

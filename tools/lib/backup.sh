@@ -35,6 +35,7 @@ cmd_backup() {
   if is_archiving; then
     if [[ -z ${made[HAS_BASE]} ]]; then die "${made[FOLDER]} has only the dumps, and can't serve --until"; fi
     write_file "$(archive_backup_record)" 0644 <<<"{$(recovery_needs "$DRAFT_SECRETS")}"
+    update_archive_marks
   fi
   prune_backups --made "${made[FOLDER]}"
   say "backed up the cell $QUEENCELL_CELL_SLUG to ${made[FOLDER]} ($(size_text "${made[FOLDER]}"))"

@@ -24,6 +24,10 @@ class ArchivedMoveIT {
   private static final int PORT = Ports.free();
   private static final Duration DEADLINE = Duration.ofMinutes(3);
   private static final String GAP = "pg_wal/archive_status/given-up.ready";
+  private static final String BACKED_UP = "pg_wal/archive_status/backed-up";
+
+  /** The script's name makes it a cell's own archive. */
+  private static final String ARCHIVER = "test ! -e away && : archive-wal.sh";
 
   @TempDir static Path folder;
   private static CellProcesses cell;
@@ -35,8 +39,7 @@ class ArchivedMoveIT {
     cell = new CellProcesses(folder, CellProcesses.SHARED_HOST);
     server =
         PostgresServer.durable(
-            Map.of(
-                "wal_level", "replica", "archive_mode", "on", "archive_command", "test ! -e away"));
+            Map.of("wal_level", "replica", "archive_mode", "on", "archive_command", ARCHIVER));
     startSecond("postgres");
     cell.tenantCommand("cell second http://127.0.0.1:" + PORT);
   }
@@ -55,7 +58,7 @@ class ArchivedMoveIT {
   /** The archiver pauses after failures, until another file is finished. */
   @BeforeEach
   void mendTheArchive() throws SQLException {
-    inDataFolder("rm -f away " + GAP);
+    inDataFolder("rm -f away %s && touch %s".formatted(GAP, BACKED_UP));
     sql("SELECT pg_logical_emit_message(true, '', ''); SELECT pg_switch_wal()");
   }
 
@@ -109,6 +112,14 @@ class ArchivedMoveIT {
     cell.newTenant("early", "bench").push("orders", "p", "kept");
     inDataFolder("touch " + GAP);
     assertSays("move early second", 1, "stays on cell bench: cell second: its archive has a gap");
+  }
+
+  @Test
+  void noMoveBeginsToACellWhoseBaseBackupWasTakenButNotKept() throws Exception {
+    cell.newTenant("wary", "bench").push("orders", "p", "kept");
+    inDataFolder("rm " + BACKED_UP);
+    sql("SELECT pg_backup_start('damaged', true); SELECT pg_backup_stop()");
+    assertSays("move wary second", 1, "cell second: its archive has no base backup yet");
   }
 
   @Test

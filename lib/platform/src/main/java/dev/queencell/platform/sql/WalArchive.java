@@ -20,6 +20,12 @@ public final class WalArchive {
   /** Stands for WAL that was dropped to save the disk; see tools/lib/archive-wal.sh. */
   private static final String GAP_MARK = "given-up.ready";
 
+  /**
+   * Stands for a base backup that was verified and kept; see tools/lib/archive.sh. The server's own
+   * mark is also left by one that failed.
+   */
+  private static final String BASE_BACKUP_MARK = "backed-up";
+
   private final Tx tx;
   private final long deadlineNanos;
 
@@ -39,8 +45,7 @@ public final class WalArchive {
   }
 
   private Optional<String> flush() throws SQLException {
-    if (tx.holds("archive/is_of_cell")
-        && marks().stream().noneMatch(mark -> mark.contains(".backup."))) {
+    if (tx.holds("archive/is_of_cell") && !marks().contains(BASE_BACKUP_MARK)) {
       return Optional.of("its archive has no base backup yet; back the cell up");
     }
     // A file that is finished for an archiver that fails would only fill the disk.

@@ -8,7 +8,7 @@ SELECT current_setting('archive_mode') <> 'off' AND has_function_privilege('pg_s
 SELECT name FROM pg_ls_archive_statusdir()
 
 -- name: is_of_cell
--- Whether `up --archive` has set the archive up. Other tools may take their base backups from a standby, which leaves no mark.
+-- Whether `up --archive` has set the archive up. The base backups of other tools leave no mark.
 SELECT EXISTS (SELECT FROM pg_settings WHERE name = 'archive_command' AND setting LIKE '%archive-wal.sh%')
 
 -- name: finish_file
