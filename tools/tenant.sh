@@ -37,6 +37,8 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   grace | suspend | resume SLUG     set a tenant's status: grace refuses pushes, suspend refuses all
                                     requests, resume allows all requests
   reopen SLUG                       reopen a tenant within seven days after it was closed
+  postpone-deletions                after a restore: give closed tenants their seven days anew, and
+                                    count every tenant as active today
   block | unblock CLUSTER           block or unblock the pushes of one cluster
          [--reason TEXT]            with grace, suspend and block: the reason shown to the tenant,
                                     up to 200 characters; without it, the previous reason is cleared

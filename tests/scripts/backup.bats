@@ -108,6 +108,8 @@ is_restored() {
   run own up --take-over
   exits 0
   has 'kind   live'
+  run "$ROOT/tools/tenant.sh" --home "$OWN_HOME" postpone-deletions
+  has 'closed tenants with a new date of deletion: 0'
   for name in PROXY_URL BROKER_URL TARGETS; do [[ $(CELL_HOME=$OWN_HOME setting "QUEENCELL_$name") == "$(setting "QUEENCELL_$name")" ]]; done
   CELL_HOME=$OWN_HOME push replaced
   [[ $(CELL_HOME=$OWN_HOME take 10) == replaced ]]

@@ -55,6 +55,8 @@ take_over() {
   fi
   take_settings
   touch -- "$(restored_mark)"
+  # For Postponement.java. A shared tenant state has lost nothing.
+  if [[ $QUEENCELL_STATEPG_MODE != external ]]; then touch -- "$QUEENCELL_HOME/run/postpone-deletions"; fi
 }
 
 # skips_setting NAME: of the owner's.

@@ -9,6 +9,7 @@ import dev.queencell.platform.process.FatalErrorHandler;
 import dev.queencell.platform.process.LogBound;
 import dev.queencell.platform.process.ServerHeapPlan;
 import dev.queencell.state.control.KeyRotation;
+import dev.queencell.state.control.Postponement;
 import dev.queencell.state.control.Rehearsal;
 import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.edge.ChangeFeed;
@@ -67,6 +68,7 @@ public final class StateMain implements AutoCloseable {
     archiving = new PromptArchiving(database);
     var transactions = new TransactionRunner(database, this::committed);
     Rehearsal.enter(transactions, config.rehearsalBrokerUrl());
+    Postponement.ifMarked(transactions, config.home());
     var quotas = new MonthlyQuotas(transactions, config.usage().warnPercent());
     var sessions = new Sessions(transactions, config.sessions(), InstantSource.system());
     var history = new CellHistory(config.history(), transactions);
@@ -137,13 +139,16 @@ public final class StateMain implements AutoCloseable {
   }
 
   private void watchLeavingTenants(TransactionRunner transactions, StateConfig config) {
-    // The first round waits, so that after an outage tenants and spooled usage come back before it.
+    // The first round waits, so that after an outage tenants and spooled usage come back before it,
+    // and after a restore by hand the operator can postpone deletions.
     long roundMs = config.usage().rollUpMs();
     boolean mails = config.smtp().isPresent();
+    var sweeps = new Sweeps(transactions);
     var closed = new ClosedTenants(transactions, mails);
     housekeeping
         .every("look for dormant tenants", roundMs, roundMs, new Dormancy(transactions, mails)::run)
         .every("delete closed tenants", roundMs, roundMs, closed::deleteDue)
+        .every("delete accounts without a role", roundMs, roundMs, sweeps::deleteAccounts)
         .every("reopen used tenants", REOPEN_INTERVAL_MS, REOPEN_INTERVAL_MS, closed::reopenUsed);
   }
 

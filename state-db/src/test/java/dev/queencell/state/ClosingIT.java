@@ -78,6 +78,36 @@ class ClosingIT extends FrontFixture {
     assertEquals("deleting", state.client().get("/api/cp/tenants/other").text("status"));
   }
 
+  @Test
+  void aPostponementGivesAnOverdueTenantItsSevenDaysAndANewNotice() throws Exception {
+    close();
+    state.age(30);
+    assertEquals(1, postpone());
+    assertEquals(
+        List.of("tenant_closed", "tenant_closed"),
+        state.client().get("/api/cp/outbox").body().findValuesAsString("kind"));
+    assertEquals("suspended", statusAfter(6, false));
+    assertEquals("deleting", statusAfter(1, false));
+  }
+
+  @Test
+  void aPostponementStartsTheIdleTimeAnewWithOrWithoutAWarning() throws Exception {
+    state.client().put("/api/cp/plans/free", "{\"max_idle_days\": 30, \"max_dormant_days\": 7}");
+    assertEquals("active", statusAfter(30, false));
+    state.age(30);
+    assertEquals(0, postpone());
+    assertEquals("active", statusAfter(29, false));
+    postpone();
+    assertEquals("active", statusAfter(29, false));
+    assertEquals("active", statusAfter(7, false));
+    assertEquals("suspended", statusAfter(7, false));
+  }
+
+  private int postpone() {
+    var response = state.client().post("/api/cp/deletions/postpone", "{}");
+    return response.body().get("closed_tenants").intValue();
+  }
+
   private ApiResponse close() throws Exception {
     var body = Json.object().put("close_tenant", "acme").put("password", "password of ann");
     return front("POST", "/auth/leave", body.toString(), "Authorization", "Bearer " + ann);

@@ -9,12 +9,15 @@ import com.icegreen.greenmail.util.ServerSetup;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a rehearsal of the cell "bench", whose tenant state also knows the cell "second". */
 class RehearsalIT {
@@ -114,6 +117,28 @@ class RehearsalIT {
     state.restartWith("QUEENCELL_REHEARSAL", "0");
     Await.until(
         "both go on", () -> state.count(attempts.formatted(far)) * state.count(failedMoves) > 0);
+  }
+
+  @Test
+  void aTakeOverPostponesDeletionsOnceBeforeTheFirstRound(@TempDir Path home) throws Exception {
+    var makeOverdue =
+        """
+        UPDATE queen_proxy.tenants SET status = 'suspended', closed_at = now(), deletion_at = now()
+        WHERE slug = 'near'""";
+    var postponed =
+        "SELECT count(*) FROM queen_proxy.tenants WHERE deletion_at > now() + interval '6 days'";
+    state.execute(makeOverdue);
+    state.restartWith("QUEENCELL_REHEARSAL", "0");
+    assertEquals(1, state.count(postponed));
+
+    state.execute(makeOverdue);
+    Files.createFile(Files.createDirectory(home.resolve("run")).resolve("postpone-deletions"));
+    state.restartWith("QUEENCELL_HOME", home.toString());
+    assertEquals(1, state.count(postponed));
+
+    state.execute(makeOverdue);
+    state.restart();
+    assertEquals(0, state.count(postponed));
   }
 
   @Test

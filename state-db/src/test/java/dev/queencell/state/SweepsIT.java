@@ -83,6 +83,9 @@ class SweepsIT extends FrontFixture {
 
     pass(29);
     assertEquals(4, accounts().size());
+    client.post("/api/cp/deletions/postpone", "{}");
+    pass(29);
+    assertEquals(4, accounts().size());
     pass(2);
     assertEquals(List.of("ann@acme.test", "back@acme.test", "vic@acme.test"), accounts());
   }
@@ -157,5 +160,6 @@ class SweepsIT extends FrontFixture {
   private void pass(int days) throws Exception {
     state.age(days);
     state.withLedger(transactions -> new Sweeps(transactions).run());
+    state.withLedger(transactions -> new Sweeps(transactions).deleteAccounts());
   }
 }

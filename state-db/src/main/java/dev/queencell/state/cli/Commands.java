@@ -221,6 +221,15 @@ final class Commands {
     print(response, "%s %s; its status is %s".formatted(slug, done, text(response, "status")));
   }
 
+  @Command(name = "postpone-deletions")
+  void postponeDeletions() {
+    var response = plane.post("/deletions/postpone", Json.object());
+    print(
+        response,
+        "every tenant's idle time starts anew; closed tenants with a new date of deletion: "
+            + text(response, "closed_tenants"));
+  }
+
   private void setTenantStatus(String slug, String status, String reason) {
     var response =
         plane.put(

@@ -19,7 +19,8 @@ public final class Rehearsal {
   private Rehearsal() {}
 
   /**
-   * Begins or ends a rehearsal, before the service does anything else.
+   * Begins or ends a rehearsal, before the service does anything else. Its end is a take-over, so
+   * it brings a {@link Postponement}.
    *
    * @param brokerUrl of the rehearsal's own broker; null in production
    */
@@ -30,6 +31,9 @@ public final class Rehearsal {
           tx -> {
             tx.change("rehearsal/set_broker_url", brokerUrl);
             dropMail(tx);
+            if (brokerUrl == null) {
+              Postponement.ofAll(tx);
+            }
             tx.everythingChanged();
           });
     }

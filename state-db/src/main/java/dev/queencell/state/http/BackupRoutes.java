@@ -5,6 +5,7 @@ import static dev.queencell.state.http.JsonResponses.ok;
 
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
+import dev.queencell.state.control.Postponement;
 import dev.queencell.state.control.Restores;
 import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.watch.RecoveryPoint;
@@ -14,7 +15,8 @@ import java.time.Instant;
 
 /**
  * The routes under {@code /api/cp} that record a cell's backup, tell up to when the cell could be
- * recovered, and prepare the restore of one cluster (a tenant's set of queues).
+ * recovered, postpone deletions after a restore, and prepare the restore of one cluster (a tenant's
+ * set of queues).
  */
 record BackupRoutes(TransactionRunner transactions, ClusterSlugs slugs, RecoveryPoint recovery) {
   private static final long EPOCH_SECONDS_MAX = 99_999_999_999L;
@@ -30,6 +32,12 @@ record BackupRoutes(TransactionRunner transactions, ClusterSlugs slugs, Recovery
     routes.put("/api/cp/cells/{slug}/backup", json(this::noteBackup));
     routes.get("/api/cp/recovery", json(_ -> recovery.read()));
     routes.post("/api/cp/restores", json(this::prepareRestore));
+    routes.post("/api/cp/deletions/postpone", json(_ -> postponeDeletions()));
+  }
+
+  private Object postponeDeletions() {
+    int closed = transactions.write(Postponement::ofAll);
+    return ok().put("closed_tenants", closed);
   }
 
   private Object setRunning(Context ctx, int seconds) {

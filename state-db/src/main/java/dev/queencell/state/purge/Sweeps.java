@@ -48,7 +48,11 @@ public record Sweeps(TransactionRunner transactions) {
     for (var sweep : SWEEPS) {
       inSteps(tx -> tx.change(sweep.statement(), sweep.days(), STEP_ROWS));
     }
-    inSteps(Sweeps::deleteAccounts);
+  }
+
+  /** Deletes the accounts that have been without a role for too long. */
+  public void deleteAccounts() {
+    inSteps(Sweeps::deleteSomeAccounts);
   }
 
   private void inSteps(TransactionRunner.Work<Integer> step) {
@@ -57,7 +61,7 @@ public record Sweeps(TransactionRunner transactions) {
     }
   }
 
-  private static int deleteAccounts(Mutation tx) throws SQLException {
+  private static int deleteSomeAccounts(Mutation tx) throws SQLException {
     var accounts = tx.list("sweeps/accounts", Account.class, ACCOUNT_WITHOUT_ROLE_DAYS, STEP_ROWS);
     for (var account : accounts) {
       tx.change("accounts/delete", account.id());
