@@ -213,6 +213,24 @@ is_restored() {
   eventually 10 gone "$(<"$FOLDER/disk/begun")"
 }
 
+@test "a rehearsal is refused on a disk that is too small, and stopped and undone on one that it fills" {
+  need_programs
+  page 'Back up'
+  sed -i "s/^DATABASE_BYTES=.*/DATABASE_BYTES=$((1 << 50))/" "$BACKUP"/*/backup.env
+  run rehearse
+  exits 1
+  has 'MiB to a serving cell'
+
+  sed -i "s/^DATABASE_BYTES=.*/DATABASE_BYTES=1/" "$BACKUP"/*/backup.env
+  fake stat <<<"if [[ \$* == *'%a * %S'* && -s '$FOLDER/loading' ]]; then echo 1; else exec $(command -v stat) \"\$@\"; fi"
+  fake pg_restore <<<"if [[ \$1 == --version ]]; then exec $(command -v pg_restore) --version; fi; echo \$\$ >'$FOLDER/loading'; exec sleep 600"
+  run rehearse
+  exits 1
+  has 'restore the dumps: stopped, because the disk is nearly full'
+  eventually 10 gone "$(<"$FOLDER/loading")"
+  [[ -z $(ls -A "$OWN_HOME/pg") && ! -e $OWN_HOME/up ]]
+}
+
 # bats test_tags=breadth
 @test "a base backup is restored into a new cell" {
   back_up "$(by_hand_backup)" pg/global/pg_control

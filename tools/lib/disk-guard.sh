@@ -1,5 +1,5 @@
-# Keeps a backup or a scratch cell from filling the disk of the cell that serves: the work ends before the broker would
-# refuse a tenant. The work also ends with the script, even if that is killed.
+# Keeps a backup or a rehearsal from filling the disk of the cell that serves: the work ends before the broker would
+# refuse a tenant.
 
 # As in WaterMarks.java and Reserve.java.
 WATERMARK_DIVISOR=8
@@ -24,6 +24,7 @@ near_watermark_mb() {
 }
 
 # guard_disk FOLDER ADVICE COMMAND…: runs a command that writes to FOLDER, and returns its status. A function must end in `exec`.
+# The command also ends with the script, even if that is killed.
 guard_disk() {
   local kept watcher status=0
   kept=$(kept_free_mb "$1")
@@ -31,7 +32,7 @@ guard_disk() {
   set -m
   "${@:3}" </dev/null 9>&- &
   GUARDED_PID=$!
-  watch_disk "$1" "$kept" </dev/null >/dev/null 2>&1 9>&- &
+  watch_disk "$1" "$kept" "$GUARDED_PID" send_signal TERM "-$GUARDED_PID" </dev/null >/dev/null 2>&1 9>&- &
   watcher=$!
   set +m
   wait "$GUARDED_PID" 2>/dev/null || status=$?
@@ -40,15 +41,41 @@ guard_disk() {
   return "$status"
 }
 
-# watch_disk FOLDER KEPT-MIB: fails if it has ended the work.
+# watch_disk FOLDER KEPT-MIB PID COMMAND…: fails if it has ended the work of PID with that command.
 watch_disk() {
-  while is_alive "$GUARDED_PID"; do
+  while is_alive "$3"; do
     if ! is_alive $$ || (($(stat -f -c '%a * %S' -- "$1") / 1048576 < $2)); then
-      send_signal TERM "-$GUARDED_PID"
+      "${@:4}"
       return 1
     fi
     sleep "$GUARD_PAUSE_S"
   done
+}
+
+# guard_rehearsal: for the rest of this `up`, whose servers write too. Nothing tells which disks another cell uses, so all count.
+guard_rehearsal() {
+  local folder kept advice='choose a --home on another disk'
+  if [[ -n ${OPT_SOURCE_OF:-} ]]; then advice='choose another disk with --scratch'; fi
+  # shellcheck disable=SC2064 # the advice is local
+  trap "exec 2>&$UP_STDERR; die 'stopped, because the disk is nearly full, and a serving cell may need it; $advice'" USR1
+  for folder in "$QUEENCELL_HOME"{/pg/,,/statepg/}; do
+    if [[ ! -d $folder ]]; then continue; fi
+    kept=$(near_watermark_mb "$folder")
+    if ((${RESTORE[NEEDED_MB]:-0} + kept > $(free_space_mb "$folder"))); then
+      die "the restored cell needs about ${RESTORE[NEEDED_MB]:-0} MiB more in $folder, and must leave $kept MiB to a serving cell ($(free_space_text "$folder")); $advice"
+    fi
+    # The first disk gets the messages.
+    unset 'RESTORE[NEEDED_MB]'
+    (watch_disk "$folder" "$kept" $$ interrupt_up </dev/null >/dev/null 2>&1 3>&- 9>&- &)
+  done
+}
+
+# interrupt_up: a trap runs only once the command before it has ended.
+interrupt_up() {
+  local -a tree
+  mapfile -t tree < <(process_tree $$)
+  send_signal USR1 $$
+  send_signal TERM "${tree[@]:1}"
 }
 
 # end_guarded: for an EXIT trap.

@@ -3,8 +3,6 @@
 
 SOURCE_CPUS_DEFAULT=1
 SOURCE_MEM_DEFAULT=2
-# A dump that was made by hand tells nothing of its database's size, and has grown at least so much once it has indexes.
-RESTORED_SIZE_FACTOR=3
 
 # restore_cluster WORD…: for the cell in QUEENCELL_HOME. tenant.sh sets TENANT_COMMAND.
 restore_cluster() {
@@ -34,7 +32,6 @@ restore_cluster() {
   remove_source "$SOURCE_HOME"
   trap 'end_guarded; remove_source "$SOURCE_HOME"' EXIT
   trap 'exit 130' INT TERM HUP
-  check_scratch_room
   note "reading ${RESTORE[TEXT]} in a scratch cell"
   guard_scratch start_source "${WORDS[0],,}$(present_namespace "${WORDS[0],,}")" || exit
   guard_scratch "${command[@]}" --backup-broker "$(setting_of "$SOURCE_HOME" BROKER_URL)" \
@@ -81,15 +78,6 @@ note_left_scratch_cell() {
 }
 
 guard_scratch() { guard_disk "${SOURCE_HOME%/*}" 'choose another disk with --scratch' "$@"; }
-
-check_scratch_room() {
-  local free kept needed=${RESTORE[DATABASE_MB]} backup=${RESTORE[BACKUP]} folder=${SOURCE_HOME%/*}
-  : "${needed:=$(($(size_mb "$backup") + $(size_mb "$backup"/*.dump) * (RESTORED_SIZE_FACTOR - 1)))}"
-  free=$(free_space_mb "$folder") kept=$(kept_free_mb "$folder") needed=$((needed + DISK_FREE_MIN_MB))
-  if ((free - kept < needed)); then
-    die "the scratch cell needs about $needed MiB, and $free MiB are free in $folder, of which the serving cell needs $kept; choose another disk with --scratch"
-  fi
-}
 
 # start_source CLUSTER[:NAMESPACE]: with the caller's environment, which an installation of PostgreSQL's tools needs.
 start_source() {

@@ -97,6 +97,7 @@ start_cell() {
   else
     if has_folders_of_original; then forget_archive_folders; fi
     if takes_over; then take_over; else take_settings; fi
+    if is_rehearsal; then guard_rehearsal; fi
     if [[ -n ${OPT_RESTORE:-} ]]; then restore_cell; else bring_up; fi
   fi
   record_archiving
@@ -395,6 +396,7 @@ undo_failed_up() {
   # A signal may have come inside of a command that had its own IFS and its errors put away.
   exec 2>&"$UP_STDERR"
   trap - EXIT INT TERM
+  trap : USR1
   # After a hang-up nobody reads what is said here.
   trap '' HUP PIPE
   if ((status == 0)); then return 0; fi

@@ -187,7 +187,8 @@ record BrokerConfig(
       settings.problem(
           "QUEENCELL_DATABASE_DIR is '%s', which is not a directory".formatted(folder));
     }
-    return new DiskWatch.Extent(folder == null || bytes > 0 ? null : Path.of(folder), bytes);
+    return new DiskWatch.Extent(
+        folder == null || bytes > 0 ? null : Path.of(folder), bytes, settings.isRehearsal());
   }
 
   private static PaceConfig pace(Settings settings) {

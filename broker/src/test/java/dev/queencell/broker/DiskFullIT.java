@@ -85,11 +85,26 @@ class DiskFullIT {
 
   /** Watches a disk on which so many bytes are free beside the reserve, and looks once. */
   private DiskWatch leaveFree(long bytes) {
+    return leaveFree(bytes, false);
+  }
+
+  private DiskWatch leaveFree(long bytes, boolean isRehearsal) {
     long used = DATABASE.number("SELECT pg_database_size(current_database())");
     long size = used + Reserve.BYTES - engine.disk().reserve.heldBytes() + bytes;
-    var watch = new DiskWatch(engine, new DiskWatch.Extent(null, size));
+    var watch = new DiskWatch(engine, new DiskWatch.Extent(null, size, isRehearsal));
     watch.look();
     return watch;
+  }
+
+  @Test
+  void aRehearsalRefusesAllWhileProductionOnItsDiskRefusesNobody() {
+    long used = DATABASE.number("SELECT pg_database_size(current_database())") + Reserve.BYTES;
+    // A seventh of the disk: above the first watermark, by less than the second.
+    long freeBytes = used / 6;
+    leaveFree(freeBytes, true);
+    assertEquals(2, engine.disk().marksPassed());
+    leaveFree(freeBytes, false);
+    assertEquals(0, engine.disk().marksPassed());
   }
 
   private String noise(int chars) {
@@ -405,7 +420,7 @@ class DiskFullIT {
   /** PostgreSQL's own error, raised for as long as the reserve takes the disk's last blocks. */
   @Test
   void theDiskFullOfPostgresIsPaidFromTheReserveAndEndsNoTerm() {
-    var watch = new DiskWatch(engine, new DiskWatch.Extent(null, 0));
+    var watch = new DiskWatch(engine, new DiskWatch.Extent(null, 0, false));
     watch.look();
     long epoch = DATABASE.number(EPOCH);
     DATABASE.execute(

@@ -52,8 +52,10 @@ public final class DiskWatch implements AutoCloseable {
    *
    * @param folder on the file system of a PostgreSQL on this machine; or null
    * @param sizeBytes that the database may reach, if there is no folder; or 0
+   * @param isRehearsal whether production may share the disk, so that all tenants here must be
+   *     refused before any is there
    */
-  public record Extent(Path folder, long sizeBytes) {}
+  public record Extent(Path folder, long sizeBytes, boolean isRehearsal) {}
 
   public DiskWatch(OwnerEngine engine, Extent extent) {
     this.engine = engine;
@@ -105,9 +107,10 @@ public final class DiskWatch implements AutoCloseable {
       return;
     }
     long free = folder == null ? Math.max(0, size - disk.databaseBytes()) : folder.getUsableSpace();
-    // The space of a released reserve is not available for growth.
-    long available = free + disk.reserve.heldBytes() - Reserve.BYTES;
     var marks = WaterMarks.of(size);
+    long sparedBytes = extent.isRehearsal() ? marks.firstBytes() : 0;
+    // The space of a released reserve is not available for growth.
+    long available = free + disk.reserve.heldBytes() - Reserve.BYTES - sparedBytes;
     int passed = marks.passed(available, disk.level().marksPassed());
     disk.measured(
         new Level(

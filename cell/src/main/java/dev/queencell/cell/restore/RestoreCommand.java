@@ -53,7 +53,7 @@ public final class RestoreCommand extends DecidingCommand {
             .set("TEXT", backup.folder() + (until.replays() ? " until " + until : ""))
             .set("TARGET", until instanceof Until.Time ? until : null)
             .set("AT_SECONDS", plan.at().map(Instant::getEpochSecond).orElse(null))
-            .set("DATABASE_MB", backup.databaseBytes().map(bytes -> bytes >> 20).orElse(null))
+            .set("NEEDED_MB", plan.neededBytes(backup) >> 20)
             .set("LIMITS", String.join("\n", plan.limits()));
     plan.sources().forEach((server, source) -> describe(decision, backup, server + "_", source));
     choice.doubt().ifPresent(decision::note);

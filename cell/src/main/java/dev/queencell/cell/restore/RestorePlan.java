@@ -6,6 +6,7 @@ import dev.queencell.cell.backup.Server;
 import dev.queencell.cell.backup.Share;
 import dev.queencell.cell.output.Refusal;
 import java.io.IOException;
+import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -22,6 +23,12 @@ import java.util.Optional;
  * @param limits what the cell will lack, although every step succeeds
  */
 record RestorePlan(Map<Server, Source> sources, Optional<Instant> at, List<String> limits) {
+  /** A dump grows at least so much once it is unpacked and has indexes. */
+  private static final int DUMP_GROWTH_FACTOR = 3;
+
+  /** For two new servers, their first WAL, and the jars. */
+  private static final long EMPTY_CELL_BYTES = 512L << 20;
+
   sealed interface Source {}
 
   record Dump(Path file) implements Source {}
@@ -75,6 +82,29 @@ record RestorePlan(Map<Server, Source> sources, Optional<Instant> at, List<Strin
     }
     var at = until instanceof Until.Time(var time) && time.isBefore(end) ? time : end;
     return new RestorePlan(sources, Optional.of(at), limits);
+  }
+
+  /** The least disk space of the new cell. Of a backup that was made by hand, it is a guess. */
+  long neededBytes(Backup backup) throws IOException {
+    if (backup.databaseBytes().isPresent()) {
+      return EMPTY_CELL_BYTES + backup.databaseBytes().get();
+    }
+    long bytes = EMPTY_CELL_BYTES;
+    for (var source : sources.values()) {
+      bytes +=
+          switch (source) {
+            case Dump(var file) -> DUMP_GROWTH_FACTOR * Files.size(file);
+            case Copy(var folder, _) -> sizeBytes(folder);
+            case Archived(var base, _) -> sizeBytes(base.folder());
+          };
+    }
+    return bytes;
+  }
+
+  private static long sizeBytes(Path folder) throws IOException {
+    try (var files = Files.walk(folder, FileVisitOption.FOLLOW_LINKS)) {
+      return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
+    }
   }
 
   private static Source stored(Backup backup, Server server) throws IOException {

@@ -169,6 +169,26 @@ class RestorePlanTest {
   }
 
   @Test
+  void aRestoreNeedsTheSizeOfItsDatabasesWhichIsGuessedForABackupByHand() throws IOException {
+    long emptyBytes = neededBytes(dumps(1));
+    assertEquals(emptyBytes + 7_000, neededBytes(dumps(2, "DATABASE_BYTES", 7_000)));
+
+    var byHand = dumps(3);
+    Files.write(byHand.dump(Server.STATEPG), new byte[100]);
+    Files.delete(byHand.dump(Server.PG));
+    var plain = Files.createDirectory(byHand.folder().resolve("pg"));
+    Files.write(plain.resolve("backup_manifest"), new byte[40]);
+    Files.writeString(plain.resolve("PG_VERSION"), "18");
+    assertEquals(emptyBytes + 3 * 100 + 42, neededBytes(byHand));
+  }
+
+  private static long neededBytes(Backup backup) throws IOException {
+    var archives = new Archives(Folders.SHARE, null);
+    return RestorePlan.of(backup, Until.Word.UNSAID, List.of(Server.values()), archives)
+        .neededBytes(backup);
+  }
+
+  @Test
   void aHomeThatBeganWhileAnOlderOneStillArchivedMayBeARehearsal() throws IOException {
     base(10, "HOME_MARK", "first", "HOME_BORN_SECONDS", 5);
     base(20, "HOME_MARK", "second", "HOME_BORN_SECONDS", 15, "PG_ARCHIVE", "pg-" + "0".repeat(16));
