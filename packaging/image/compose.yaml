@@ -12,6 +12,8 @@
 # minute. With podman 4.3, every `up` recreates the containers.
 # With podman-compose 1.0.3, pull postgres:18 by its full name first, use `up -d` in place of `--wait`, and pass
 # `-t 60` to `stop` and `down`. Keep this directory's name, because the volumes are named after it.
+
+# COMPOSE_PROJECT_NAME in .env names a second cell, with volumes of its own. PROXY_PORT and REHEARSAL go there too.
 name: queen-cell
 
 x-service: &service
@@ -64,8 +66,9 @@ services:
       QUEENCELL_OPERATOR_PASSWORD: ${OPERATOR_PASSWORD:?see docs/operators/installing.md}
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
       # The start of invitation and reset links. Add QUEEN_PROXY_PUBLIC_URL before you turn on mail.
-      QUEENCELL_PROXY_URL: http://127.0.0.1:6711
+      QUEENCELL_PROXY_URL: http://127.0.0.1:${PROXY_PORT:-6711}
       QUEENCELL_STATE_CELL: main
+      QUEENCELL_REHEARSAL: ${REHEARSAL:-0}
       QUEENCELL_BROKER_URL: http://broker:6632
       QUEENCELL_BROKER_TOKEN: ${BROKER_TOKEN:?see docs/operators/installing.md}
     volumes: ["state:/var/lib/queencell"]
@@ -86,6 +89,7 @@ services:
       QUEENCELL_QUEUE_KEY: ${QUEUE_KEY}
       QUEEN_TENANCY_HEADER: "true"
       QUEEN_KV_TRUSTED_PROXY: "true"
+      QUEENCELL_REHEARSAL: ${REHEARSAL:-0}
     volumes: ["broker:/var/lib/queencell"]
     healthcheck:
       <<: *probe
@@ -104,7 +108,8 @@ services:
       QUEENCELL_EDGE_TOKEN: ${EDGE_TOKEN:?see docs/operators/installing.md}
       QUEEN_PROXY_OPERATOR_ENABLED: "true"
       QUEENCELL_PROXY_TARGETS: ${TARGETS:-off}
-    ports: ["127.0.0.1:6711:6711"]
+      QUEENCELL_REHEARSAL: ${REHEARSAL:-0}
+    ports: ["127.0.0.1:${PROXY_PORT:-6711}:6711"]
     # Metrics, for a Prometheus in this network. They name tenants: never publish this port.
     expose: ["6712"]
     volumes: ["proxy:/var/lib/queencell"]

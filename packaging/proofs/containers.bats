@@ -56,7 +56,7 @@ create_tenant() {
 }
 
 # queen PATH [CURL-OPTION…]: at the published port.
-queen() { in_network curl -sS --max-time 60 -H "Authorization: Bearer $KEY" -H "Host: $SLUG.localhost" "http://127.0.0.1:6711/api/v1/$1" "${@:2}"; }
+queen() { in_network curl -sS --max-time 60 -H "Authorization: Bearer $KEY" -H "Host: $SLUG.localhost" "http://127.0.0.1:${PROXY_PORT:-6711}/api/v1/$1" "${@:2}"; }
 
 # push QUEUE TEXT: prints the status. The text is the transaction id too: without one, a push whose commit is in doubt fails.
 push() { queen push -d "{\"items\":[{\"queue\":\"$1\",\"transactionId\":\"$2\",\"payload\":\"$2\"}]}" | jq -r '.[0]?.status // .'; }
@@ -178,23 +178,31 @@ encrypt() { [[ $(queen configure -d "{\"queue\":\"$1\",\"options\":{\"encryption
   eventually 60 delivers orders "$BATS_TEST_TMPDIR/accepted"
 }
 
-@test "backup: a dump and .env restore keys, acknowledgements and encrypted messages into new volumes" {
+# follow NUMBER: runs that block of the manual's "Backup and restore".
+follow() {
+  local block
+  block=$(awk -v n="$1" '/^##/ {on = $0 == "### Backup and restore"} on && /^```/ {fences++; next} on && fences == 2 * n - 1' "$ROOT/docs/operators/installing.md")
+  COMPOSE_PROGRESS=quiet NEW=$BATS_TEST_TMPDIR/restored in_network bash -euc "$block"
+}
+
+@test "backup: a dump and .env restore into a rehearsal beside the original, which takes over and leaves the old volumes" {
   shared_cell
   create_tenant saved
   encrypt orders
   prints queued push orders acknowledged
   prints acknowledged pop orders
   prints queued push orders waiting
-  compose exec -T postgres pg_dump -U queencell --format custom queencell >"$BATS_TEST_TMPDIR/cell.dump"
+  follow 1
   prints queued push orders 'after the backup'
-  compose down --volumes
-  [[ -z $(engine volume ls -q) ]]
-  up postgres
-  compose exec -T postgres pg_restore -U queencell --single-transaction --dbname queencell <"$BATS_TEST_TMPDIR/cell.dump"
-  up
-  prints waiting pop orders
+  follow 2
+  prints $'waiting\nafter the backup' pop orders
+  PROXY_PORT=16711 prints waiting pop orders
+  compose down
+  follow 3
   prints queued push orders 'after the restore'
   prints 'after the restore' pop orders
+  engine volume exists queen-cell_postgres
+  remove_containers
 }
 
 @test "upgrade: a new image takes over the volumes of the former one" {
