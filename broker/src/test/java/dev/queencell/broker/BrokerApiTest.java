@@ -151,7 +151,8 @@ class BrokerApiTest {
         new PopRequest(
             Tenancy.DEFAULT_TENANT,
             new PopRequest.Source("q", "p/1", null, null),
-            new PopRequest.Subscriber("g", false, Instant.parse("2026-01-02T03:04:05Z"), false),
+            new PopRequest.Subscriber(
+                "g", false, Instant.parse("2026-01-02T03:04:05Z"), false, false),
             new PopRequest.Batch(7, 0, PopRequest.Width.SENT),
             new PopRequest.Lease(true, 9, null, plain.lease().holder()),
             0,

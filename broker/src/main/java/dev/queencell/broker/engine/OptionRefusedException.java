@@ -9,8 +9,24 @@ import java.io.Serial;
 public final class OptionRefusedException extends IllegalArgumentException {
   @Serial private static final long serialVersionUID = 1;
 
+  private final boolean isQueueInUse;
+
   public OptionRefusedException(String message) {
+    this(message, false);
+  }
+
+  private OptionRefusedException(String message, boolean isQueueInUse) {
     super(message);
+    this.isQueueInUse = isQueueInUse;
+  }
+
+  /** Refuses valid options, which the queue can take once its groups have got further. */
+  public static OptionRefusedException queueInUse(String message) {
+    return new OptionRefusedException(message, true);
+  }
+
+  public boolean isQueueInUse() {
+    return isQueueInUse;
   }
 
   /** Refuses the options unless a rule holds; the rule's text begins with an option's name. */

@@ -44,11 +44,14 @@ public record PopRequest(
    * @param fromNew whether it starts after the stored messages
    * @param from the instant at which it starts, or null
    * @param conflation whether it takes only the newest message of a partition
+   * @param choosesJobs whether it makes the queue "jobs", and not "span", if it is the first
+   *     consumer and no mode is declared
    */
-  public record Subscriber(String group, boolean fromNew, Instant from, boolean conflation) {
+  public record Subscriber(
+      String group, boolean fromNew, Instant from, boolean conflation, boolean choosesJobs) {
     /** A group that reads all stored messages. */
     public static Subscriber of(String group) {
-      return new Subscriber(group, false, null, false);
+      return new Subscriber(group, false, null, false, false);
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Slice;
 import java.util.UUID;
 
@@ -29,7 +30,7 @@ public record PushItem(
     boolean sqs,
     PushTag tag) {
   /** The partition of an item that names none. */
-  public static final String DEFAULT_PARTITION = "Default";
+  public static final String DEFAULT_PARTITION = QueueOptions.DEFAULT_PARTITION;
 
   /** A native message without a tag. */
   public PushItem(

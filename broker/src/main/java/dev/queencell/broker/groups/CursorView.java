@@ -5,7 +5,6 @@ import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Caller;
-import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Place;
 import dev.queencell.broker.store.Timeline;
@@ -186,7 +185,7 @@ public final class CursorView {
     if (group.targetTrouble().isPresent() && (!isDelayed() || oldestIsTried)) {
       return Alarm.FAILING;
     }
-    if (isPostponed(delivery) && !QueueOptions.DELIVERY_SHARED.equals(group.options.delivery())) {
+    if (isPostponed(delivery) && group.options.keepsOrderIn(state.partition())) {
       // The messages behind it are meant to wait too.
       return null;
     }

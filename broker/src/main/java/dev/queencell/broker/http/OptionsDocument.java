@@ -14,6 +14,9 @@ public final class OptionsDocument {
     var values = o.inForce();
     // Either switch keeps dead letters, so one that is off alone has no effect.
     values.put("deadLetterQueue", o.deadLetters()).put("dlqAfterMaxRetries", o.deadLetters());
+    if (o.leasesSpans() && !o.declaresDelivery()) {
+      values.put("delivery", ""); // Queen MQ's clients get the options that they know.
+    }
     var document = Json.object();
     for (var option : OptionTable.ROWS) {
       var value = values.get(option.name());

@@ -16,6 +16,7 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Tenancy.Access;
 import dev.queencell.broker.http.Times;
+import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.platform.HttpProblem;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
@@ -91,7 +92,8 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
             access.tenant(),
             new PopRequest.Source(
                 queue, partition, queue == null ? namespace : null, queue == null ? task : null),
-            new PopRequest.Subscriber(groupName, fromNew, fromInstant, conflation),
+            new PopRequest.Subscriber(
+                groupName, fromNew, fromInstant, conflation, choosesJobs(query)),
             new PopRequest.Batch(
                 chosen.batch() > 0 ? chosen.batch() : batch,
                 partitions,
@@ -103,6 +105,15 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
                 PlanHeaders.limit(header, PlanHeaders.GROUPS_MAX),
                 terms(header)));
     return new PopQuery(request, longPoll, timeoutMs, chosen);
+  }
+
+  private static boolean choosesJobs(Query query) {
+    return switch (query.text("defaultDelivery")) {
+      case QueueOptions.DELIVERY_JOBS -> true;
+      case QueueOptions.DELIVERY_SPAN -> false;
+      case null -> false;
+      default -> throw HttpProblem.badRequest("defaultDelivery must be \"jobs\" or \"span\"");
+    };
   }
 
   private static MessageLimits terms(UnaryOperator<String> header) {

@@ -4,6 +4,7 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.platform.Json;
 
@@ -30,6 +31,7 @@ final class PopResponse {
   private static final byte[] CREATED_AT = JsonOut.ascii(",\"createdAt\":");
   private static final byte[] ATTEMPT = JsonOut.ascii(",\"deliveryAttempt\":");
   private static final byte[] DELIVERY = JsonOut.ascii(",\"delivery\":");
+  private static final byte[] UNORDERED = JsonOut.ascii(",\"unordered\":true");
   private static final byte[] SUSPECT = JsonOut.ascii(",\"suspect\":true");
   private static final byte[] UNDECRYPTABLE = JsonOut.ascii(",\"undecryptable\":true");
   private static final byte[] OFFSET = JsonOut.ascii(",\"offset\":");
@@ -134,7 +136,7 @@ final class PopResponse {
       lease(shared);
       shared.raw(GROUP).string(group);
       if (claim.delivery() != null) {
-        shared.raw(DELIVERY).string(claim.delivery());
+        delivery(claim, shared);
       }
       for (var run : claim.runs()) {
         run(run, shared);
@@ -149,6 +151,18 @@ final class PopResponse {
     }
     autopilot(chosen);
     return out.raw('}');
+  }
+
+  /**
+   * All of a "jobs" queue is "ordered" on the wire, and a second field exempts a partition: a
+   * consumer that misses that field, or judges a pop by its first message, then breaks no order.
+   */
+  private static void delivery(PopResult.Claim claim, JsonOut json) {
+    boolean isJobs = claim.delivery().equals(QueueOptions.DELIVERY_JOBS);
+    json.raw(DELIVERY).string(isJobs ? QueueOptions.DELIVERY_ORDERED : claim.delivery());
+    if (isJobs && claim.partition().equals(QueueOptions.DEFAULT_PARTITION)) {
+      json.raw(UNORDERED);
+    }
   }
 
   /** Writes the values that autopilot chose; it does not apply to a conflating group. */

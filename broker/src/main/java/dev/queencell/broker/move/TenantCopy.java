@@ -42,7 +42,7 @@ final class TenantCopy {
   static final int BUFFER_BYTES = 64 * 1024;
 
   /** The version of the stream and of what its rows mean; a move needs the same in both cells. */
-  static final int FORMAT = 5;
+  static final int FORMAT = 6;
 
   /**
    * The tenant waits for the part that pauses it, so that part is throttled only beyond these

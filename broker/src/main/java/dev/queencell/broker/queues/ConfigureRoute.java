@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.Declared;
 import dev.queencell.broker.engine.Declarer;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.ExpiringMessages;
+import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.engine.QueueSettings;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
@@ -75,7 +76,9 @@ public record ConfigureRoute(Engine engine) {
       var response = withWarning(new QueueDocuments(view).configured(), expiring);
       return IgnoredFields.addOptions(response, ignored.stream());
     } catch (IllegalArgumentException e) {
-      throw HttpProblem.badRequest(e.getMessage());
+      throw e instanceof OptionRefusedException refused && refused.isQueueInUse()
+          ? new HttpProblem(409, e.getMessage(), "queue_in_use")
+          : HttpProblem.badRequest(e.getMessage());
     }
   }
 

@@ -1,11 +1,15 @@
 package dev.queencell.broker.rule;
 
+import static dev.queencell.broker.rule.OptionsJson.choosing;
+
 import dev.queencell.broker.engine.Declarer;
 import dev.queencell.broker.store.OptionTable;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.platform.Json;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -61,6 +65,46 @@ public final class DeclareRules {
     var inForce = differing(one.inForce(), other.inForce());
     var causes = differingAsStored(one, other).stream().filter(inForce::contains).toList();
     return causes.isEmpty() ? inForce : causes;
+  }
+
+  /**
+   * The options that a declaration changes. A consumer's choice of the mode must not make it fail,
+   * so unless the queue is "span" for good, this takes the choice under which fewest differ.
+   */
+  public static List<String> changed(QueueOptions before, QueueOptions after) {
+    return isModeOpen(before)
+        ? underEachChoice(before, after).min(Comparator.comparingInt(List::size)).orElseThrow()
+        : differing(before, after);
+  }
+
+  /**
+   * Whether a declaration without a change sets the mode, or a value that depends on its choice.
+   */
+  public static boolean overridesChoice(QueueOptions before, QueueOptions after) {
+    return (after.declaresDelivery() && !before.declaresDelivery())
+        || (isModeOpen(before) && underEachChoice(before, after).anyMatch(one -> !one.isEmpty()));
+  }
+
+  private static Stream<List<String>> underEachChoice(QueueOptions before, QueueOptions after) {
+    return Stream.of(QueueOptions.DELIVERY_SPAN, QueueOptions.DELIVERY_JOBS)
+        .map(mode -> differing(choosing(before, mode), choosing(after, mode)));
+  }
+
+  /**
+   * Whether a caller may declare "shared" or "ordered", or end a mode that clients rely on.
+   *
+   * @param hasGroups whether consumers would notice
+   */
+  public static boolean mayChangeMode(Declarer declarer, QueueOptions before, boolean hasGroups) {
+    return hasGroups
+        ? declarer == Declarer.WORKER && isModeOpen(before)
+        : !before.declaresDelivery();
+  }
+
+  /** Neither a declaration nor a consumer that expects spans has settled the mode. */
+  private static boolean isModeOpen(QueueOptions options) {
+    return !options.declaresDelivery()
+        && !QueueOptions.DELIVERY_SPAN.equals(options.chosenDelivery());
   }
 
   private static List<String> differing(JsonNode these, JsonNode those) {

@@ -27,7 +27,7 @@ public final class DeliveryOptions {
         "retryDelayMax must be 0, or at least options.retryDelay (%d ms)"
             .formatted(options.retryDelay()));
     if (options.leasesSpans()) {
-      var why = "only \"shared\" and \"ordered\" lease single messages";
+      var why = "only \"jobs\", \"shared\" and \"ordered\" lease single messages";
       require(options.partitionConcurrency() <= 0, refusal("partitionConcurrency", options, why));
       require(options.partitionRate() <= 0, refusal("partitionRate", options, why));
     } else {
@@ -82,17 +82,15 @@ public final class DeliveryOptions {
   /**
    * Why a queue refuses an item whose delay would stop all messages that name no partition; null
    * when it takes the item.
-   *
-   * @param options null for a missing queue, which a push would create with delivery "span"
    */
   public static String delayRefusal(QueueOptions options, PushItem item) {
     boolean blocks =
         item.delaySeconds() > 0
             && item.partition().equals(PushItem.DEFAULT_PARTITION)
-            && (options == null || options.leasesSpans());
+            && options.leasesSpans();
     return blocks
         ? "a delayed message would block all later ones in the partition Default; declare the queue"
-            + " with delivery \"shared\", name a partition, set a timer, or delay all messages with"
+            + " with delivery \"jobs\", name a partition, set a timer, or delay all messages with"
             + " the option delayedProcessing"
         : null;
   }

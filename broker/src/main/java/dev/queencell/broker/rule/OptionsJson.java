@@ -17,13 +17,15 @@ import tools.jackson.databind.node.ObjectNode;
  * Converts queue options to and from their stored JSON, and applies the changes of a configure
  * call. A value sets an option, and {@code null} resets it to its default. An omitted option is
  * kept when the call merges, and reset when it replaces, except {@code delivery} and {@code
- * paused}.
+ * paused}. Nothing resets {@code delivery} once the queue has been popped.
  */
 public final class OptionsJson {
   private static final String PAUSED = "paused";
 
   /** Kept unless a call sends it, since clients that lack this option replace all the others. */
   private static final String DELIVERY = "delivery";
+
+  private static final String CHOSEN_DELIVERY = "chosenDelivery";
 
   /** Not an option: the configure route adds the caller to the changes under this name. */
   private static final String PAUSER = "pauser";
@@ -61,6 +63,9 @@ public final class OptionsJson {
         set(result, option, value);
       }
     }
+    if (result.hasNonNull(CHOSEN_DELIVERY) && result.get(DELIVERY).stringValue().isEmpty()) {
+      result.put(DELIVERY, current.ownDelivery());
+    }
     if (current != null && current.defaultRetentionSeconds() > 0) {
       resetToPlan(result, current, changes, replace);
     }
@@ -70,6 +75,9 @@ public final class OptionsJson {
     result.set(PAUSED, paused(current, changes.path(PAUSED)));
     result.set(PAUSER, pauser(current, result.get(PAUSED), changes.get(PAUSER)));
     var options = Json.mapper().treeToValue(result, QueueOptions.class);
+    if (options.needsSpans() && !options.declaresDelivery() && !options.leasesSpans()) {
+      options = choosing(options, QueueOptions.DELIVERY_SPAN); // As if the options had come first.
+    }
     require(
         options.sqs() == null || options.delivery().equals(current.delivery()),
         "delivery of an SQS queue can't be changed");
@@ -147,6 +155,11 @@ public final class OptionsJson {
   /** A copy that records that the queue has received a message with a delay of its own. */
   public static QueueOptions delaying(QueueOptions options) {
     return with(options, Map.of("delaysMessages", true));
+  }
+
+  /** A copy with another {@code chosenDelivery}. */
+  public static QueueOptions choosing(QueueOptions options, String delivery) {
+    return with(options, Collections.singletonMap(CHOSEN_DELIVERY, delivery));
   }
 
   /** A copy with another {@code orphanedAtMicros}. */

@@ -15,6 +15,8 @@ import tools.jackson.databind.node.ObjectNode;
  * its name gives the value in force. A component without {@link Option} is internal state that the
  * broker records about the queue.
  *
+ * @param chosenDelivery the mode that its first pop or its first delayed job has chosen, which
+ *     applies while none is declared; null before either
  * @param hasFormerRetries release 1.0 or an earlier one stored its options, and no call has reset
  *     its retries since
  * @param delaysMessages some message of the queue has had a delay of its own
@@ -64,10 +66,11 @@ public record QueueOptions(
             shownAtDefault = false)
         String leaseDurability,
     @Option(
-            byDefault = DELIVERY_SPAN,
-            oneOf = {DELIVERY_SPAN, DELIVERY_SHARED, DELIVERY_ORDERED},
+            byDefault = "",
+            oneOf = {DELIVERY_SPAN, DELIVERY_JOBS, DELIVERY_SHARED, DELIVERY_ORDERED},
             shownAtDefault = false)
-        String delivery,
+        @JsonProperty("delivery")
+        String ownDelivery,
     @Option(byDefault = "0", unit = "messages", min = 0, max = 120_000, shownAtDefault = false)
         int partitionConcurrency,
     @Option(byDefault = "0", unit = "deliveries", min = 0, max = 1_000_000, shownAtDefault = false)
@@ -79,6 +82,7 @@ public record QueueOptions(
     @Option(byDefault = "0", unit = "s", min = 0, max = 31_536_000, shownAtDefault = false)
         int emptyPartitionSeconds,
     @Option(byDefault = "{\"pops\":false,\"pushes\":false}", shownAtDefault = false) Paused paused,
+    String chosenDelivery,
     boolean hasFormerRetries,
     boolean delaysMessages,
     long orphanedAtMicros,
@@ -137,6 +141,12 @@ public record QueueOptions(
   /** Each message has its own lease, and overtakes no other. */
   public static final String DELIVERY_ORDERED = "ordered";
 
+  /** The partition {@link #DEFAULT_PARTITION} is as in "shared", and all others as in "ordered". */
+  public static final String DELIVERY_JOBS = "jobs";
+
+  /** The partition of the messages that name none. */
+  public static final String DEFAULT_PARTITION = "Default";
+
   /** The lease time of a queue that a push or pop created. */
   public static final int LEASE_TIME_IMPLICIT_SECONDS = 60;
 
@@ -186,6 +196,7 @@ public record QueueOptions(
   public ObjectNode inForce() {
     return Json.mapper()
         .<ObjectNode>valueToTree(this)
+        .put("delivery", delivery())
         .put("retryLimit", retryLimit())
         .put("retryLimitCounts", retryLimitCounts())
         .put("retryDelay", retryDelay())
@@ -199,7 +210,7 @@ public record QueueOptions(
     if (sqs != null || hasFormerRetries) {
       return Retries.AT_ONCE;
     }
-    return delivery.equals(DELIVERY_SHARED) ? Retries.SHARED : Retries.IN_ORDER;
+    return keepsOrderIn(DEFAULT_PARTITION) ? Retries.IN_ORDER : Retries.SHARED;
   }
 
   public int retryLimit() {
@@ -251,9 +262,40 @@ public record QueueOptions(
     return timeShift == null ? unshifted : unshifted + timeShift.totalMicros;
   }
 
+  /** The mode in force: the declared one, else the chosen one, else "span". */
+  public String delivery() {
+    if (declaresDelivery()) {
+      return ownDelivery;
+    }
+    return chosenDelivery == null ? DELIVERY_SPAN : chosenDelivery;
+  }
+
+  public boolean declaresDelivery() {
+    return !ownDelivery.isEmpty();
+  }
+
+  /** Whether the queue's next pop or delayed job may still make it "jobs". */
+  public boolean mayBecomeJobs() {
+    return chosenDelivery == null && !declaresDelivery() && !needsSpans();
+  }
+
+  /** Whether an option is set that only "span" has. */
+  public boolean needsSpans() {
+    return windowBuffer > 0 || relaxesLeases();
+  }
+
   /** Whether a lease covers a span of a partition, and not single messages. */
   public boolean leasesSpans() {
-    return delivery.equals(DELIVERY_SPAN);
+    return delivery().equals(DELIVERY_SPAN);
+  }
+
+  /** Whether no message of a partition overtakes another. */
+  public boolean keepsOrderIn(String partition) {
+    return switch (delivery()) {
+      case DELIVERY_SHARED -> false;
+      case DELIVERY_JOBS -> !partition.equals(DEFAULT_PARTITION);
+      default -> true;
+    };
   }
 
   /** Whether {@code retry} and expired leases count towards {@code retryLimit}. */

@@ -33,6 +33,7 @@ import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.Handover;
 import dev.queencell.broker.writer.delivery.Leases;
+import dev.queencell.broker.writer.delivery.ModeChanges;
 import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.entries.EntryCache;
@@ -230,17 +231,26 @@ public final class WriterParts {
   public final Handover handover =
       new JobHandover(commit, reader, budget, clock, cursors, appends, deadLetters);
   final Subscriptions subscriptions = new Subscriptions(commit, reader, cursors, handover);
+  private final ModeChanges modes = new ModeChanges(directory, cursors);
   final Acknowledgements acks = new Acknowledgements(directory, cursors, reader, history);
   final AckByCount streamAcks = new AckByCount(directory, spanLeases, history);
 
   // Pops arrive, park, are matched with ready partitions, and are served. Discovery spans queues.
-  final DiscoveryPops discovery = new DiscoveryPops(clock, directory, growth, subscriptions);
+  final DiscoveryPops discovery = new DiscoveryPops(clock, directory, growth, subscriptions, modes);
   public final ParkedPops parked =
       new ParkedPops(
           clock, commit, reader, directory, discovery, shares.responses, history, counters);
   private final PopArrival arrival =
       new PopArrival(
-          directory, growth, subscriptions, appends.quota(), disk, discovery, parked, dueTargets);
+          directory,
+          growth,
+          subscriptions,
+          modes,
+          appends.quota(),
+          disk,
+          discovery,
+          parked,
+          dueTargets);
   private final PopServer server =
       new PopServer(
           commit,
@@ -262,7 +272,7 @@ public final class WriterParts {
       new RetentionSchedule(
           commit, directory, history, dedup.budget, config.retention().partitionCleanupDays());
   public final QueueAdmin queueAdmin =
-      new QueueAdmin(commit, directory, growth, encryption, cursors, discovery, retention);
+      new QueueAdmin(commit, directory, growth, encryption, cursors, modes, discovery, retention);
   public final GroupAdmin groupAdmin =
       new GroupAdmin(
           directory,

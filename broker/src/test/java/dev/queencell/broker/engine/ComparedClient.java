@@ -43,7 +43,7 @@ final class ComparedClient {
   static final UUID TENANT = new UUID(1, 1);
   private static final List<String> QUEUES = List.of("app.a", "app.a", "app.a", "app.b");
   private static final List<String> SQS_QUEUES = List.of("standard", "orders.fifo");
-  private static final List<String> PARTITIONS = List.of("p", "p", "q", "r");
+  private static final List<String> PARTITIONS = List.of("p", "p", "q", "r", "Default", "Default");
   private static final List<String> GROUPS =
       List.of(PopRequest.QUEUE_MODE, PopRequest.QUEUE_MODE, PopRequest.QUEUE_MODE, "g", "h");
   private static final Caller CALLER = new Caller("127.0.0.1 worker", "test");
@@ -82,6 +82,7 @@ final class ComparedClient {
     for (var queue : new TreeSet<>(QUEUES)) {
       Stream.of("delivery", "leaseTime", "retryLimit", "retentionEnabled", "retryLimitCounts")
           .limit(3 + choices.below("moreMainOptions", 3))
+          .skip(choices.oneIn("leftToConsumer", 4) ? 1 : 0)
           .forEach(name -> configure(queue, DrawnOptions.draw(choices, name)));
       for (int i = choices.below("otherOptions", 12); i > 0; i--) {
         configure(queue, DrawnOptions.draw(choices));
@@ -130,6 +131,12 @@ final class ComparedClient {
   }
 
   private void configure(String queue, ObjectNode options) {
+    // A paged-out backlog may hold up a change of mode that a backlog in memory allows.
+    if (ignoresOrder
+        && options.has("delivery")
+        && engine().queue(TENANT, queue, null).map(QueueView::pending).orElse(0L) > 0) {
+      return;
+    }
     call(
         "configure " + queue + options,
         () -> engine().configure(TENANT, queue, "app", null, options, false).pending());
@@ -192,7 +199,11 @@ final class ComparedClient {
             TENANT,
             new PopRequest.Source(queue, partition, "app", null),
             new PopRequest.Subscriber(
-                group, fromNew, from, group.equals("h") && choices.either("conflates")),
+                group,
+                fromNew,
+                from,
+                group.equals("h") && choices.either("conflates"),
+                choices.either("choosesJobs")),
             new PopRequest.Batch(messages, partitions, width),
             new PopRequest.Lease(autoAck, 0, null, CALLER),
             waitMs,
@@ -218,7 +229,7 @@ final class ComparedClient {
         new PopRequest(
             TENANT,
             new PopRequest.Source(queue, null, "app", null),
-            new PopRequest.Subscriber(group, fromNew, from, false),
+            new PopRequest.Subscriber(group, fromNew, from, false, choices.either("choosesJobs")),
             new PopRequest.Batch(batch, 1, PopRequest.Width.SENT),
             new PopRequest.Lease(autoAck, 0, null, CALLER),
             0,

@@ -24,11 +24,10 @@ final class DeliveryModel {
   /**
    * A queue's guarantees beyond durability and exclusive leases; a limit of 0 is none.
    *
-   * @param inOrder no message is delivered before all earlier ones are completed
    * @param concurrency messages that may be leased at once
    * @param rate deliveries in any window of {@code rateMs}
    */
-  record Promises(boolean inOrder, int concurrency, int rate, long rateMs) {}
+  record Promises(int concurrency, int rate, long rateMs) {}
 
   private static final class Message {
     String text;
@@ -52,9 +51,13 @@ final class DeliveryModel {
     this.promises = promises;
   }
 
-  /** Records that a pop returned these messages of the partition, leased at an instant. */
-  void delivered(List<Got> batch, long atMs, long leaseMs) {
-    if (promises.inOrder()) {
+  /**
+   * Records that a pop returned these messages of the partition, leased at an instant.
+   *
+   * @param inOrder no message may be delivered before all earlier ones are completed
+   */
+  void delivered(List<Got> batch, boolean inOrder, long atMs, long leaseMs) {
+    if (inOrder) {
       checkOrder(batch);
     }
     for (var got : batch) {

@@ -34,7 +34,7 @@ final class DrawnOptions {
               Map.entry("backPressure", List.of(false, true)),
               Map.entry("retryLimitCounts", List.of("failures", "deliveries", "deliveries")),
               Map.entry("leaseDurability", List.of("strict", "relaxed")),
-              Map.entry("delivery", List.of("span", "shared", "ordered")),
+              Map.entry("delivery", List.of("span", "shared", "ordered", "jobs")),
               Map.entry("partitionConcurrency", List.of(1, 3)),
               Map.entry("partitionRate", List.of(2, 5)),
               Map.entry("partitionRateSeconds", List.of(3, 20)),

@@ -3,7 +3,7 @@ package dev.queencell.broker.engine;
 import dev.queencell.broker.writer.Simulation;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Compares the simulated engine with a reference model over many random histories; see {@link
@@ -29,11 +29,11 @@ class EngineModelTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"shared", "ordered"})
-  void aQueueWithALeaseForEachMessageDoesWhatItsModelSays(String delivery) {
+  @CsvSource({"shared, 200", "ordered, 200", "jobs, 60"})
+  void aQueueWithALeaseForEachMessageDoesWhatItsModelSays(String delivery, int histories) {
     Seeds.run(
         "model of " + delivery,
-        200,
+        histories,
         seed -> {
           long cacheBytes = seed % 2 == 0 ? 1 << 20 : 100;
           try (var cell =

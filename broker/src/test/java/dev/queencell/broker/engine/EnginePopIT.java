@@ -61,7 +61,7 @@ class EnginePopIT {
     return new PopRequest(
         TENANT,
         PopRequest.Source.of(queue),
-        new PopRequest.Subscriber("g", false, null, true),
+        new PopRequest.Subscriber("g", false, null, true, false),
         new PopRequest.Batch(64, 1, Width.DEFAULT),
         new PopRequest.Lease(false, 0, null, Caller.UNKNOWN),
         waitMs,

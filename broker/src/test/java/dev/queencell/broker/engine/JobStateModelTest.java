@@ -25,7 +25,8 @@ class JobStateModelTest {
   @ParameterizedTest
   @CsvSource({
     "shared,NONE", "shared,UNLOADING", "shared,PAGING", "shared,CRASHES", "shared,MOVES",
-    "ordered,NONE", "ordered,UNLOADING", "ordered,PAGING", "ordered,CRASHES", "ordered,MOVES"
+    "ordered,NONE", "ordered,UNLOADING", "ordered,PAGING", "ordered,CRASHES", "ordered,MOVES",
+    "jobs,UNLOADING", "jobs,PAGING", "jobs,CRASHES"
   })
   void eachJobOfAWorkQueueHasTheStateOfItsModel(String delivery, Trouble trouble) {
     Seeds.run(

@@ -55,7 +55,7 @@ final class MessageModel {
 
   final List<String> deadLetters = new ArrayList<>();
 
-  private final boolean ordered;
+  boolean ordered;
   private final List<Message> messages = new ArrayList<>();
 
   MessageModel(boolean ordered) {

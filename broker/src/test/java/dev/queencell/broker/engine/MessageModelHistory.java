@@ -15,17 +15,18 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /**
  * Applies random steps, one at a time, to a simulated {@code shared} or {@code ordered} queue and
- * its {@link MessageModel}; both must give the same result for each.
+ * its {@link MessageModel}; both must give the same result for each. A history of {@code jobs} uses
+ * either kind of partition, and also changes the mode.
  *
  * <p>Leases and delays are multiples of 100 ms, and each wait is 1 ms more than such a multiple. So
  * no step falls on a deadline, which the engine counts in microseconds.
  */
 final class MessageModelHistory {
   private static final String QUEUE = "jobs";
-  private static final String PARTITION = "p";
   private static final String GROUP = PopRequest.QUEUE_MODE;
   private static final int STEPS = 100;
   private static final List<AckStatus> STATUSES =
@@ -41,7 +42,9 @@ final class MessageModelHistory {
 
   private final EngineFixture cell;
   private final SplittableRandom random;
-  private final String delivery;
+  private final String partition;
+  private final boolean changesMode;
+  private String delivery;
   private final MessageModel model;
   private final FailingCommits commits;
   private final List<Got> delivered = new ArrayList<>();
@@ -54,8 +57,14 @@ final class MessageModelHistory {
     this.cell = cell;
     this.random = new SplittableRandom(seed);
     this.delivery = delivery;
-    this.model = new MessageModel(delivery.equals("ordered"));
+    this.changesMode = delivery.equals("jobs");
+    this.partition = changesMode && random.nextBoolean() ? "Default" : "p";
+    this.model = new MessageModel(keepsOrder());
     this.commits = new FailingCommits(cell.simulation, random, this::reloaded);
+  }
+
+  private boolean keepsOrder() {
+    return delivery.equals("jobs") ? !partition.equals("Default") : delivery.equals("ordered");
   }
 
   /** A reload takes time. Without any, the next term's clock would begin below stored deadlines. */
@@ -86,7 +95,7 @@ final class MessageModelHistory {
                   (id, state) ->
                       expect(
                           id + " " + state,
-                          id + " " + jobs.state(TENANT, QUEUE, PARTITION, id, null)));
+                          id + " " + jobs.state(TENANT, QUEUE, partition, id, null)));
           // Each commit takes a microsecond of broker time. Lookups that load the tenant make
           // hundreds, which would put a later deadline behind the model's.
           passAMillisecond();
@@ -94,11 +103,15 @@ final class MessageModelHistory {
   }
 
   private List<String> run(Runnable afterStep) {
-    cell.neighbour.push(QUEUE, PARTITION);
+    cell.neighbour.push(QUEUE, partition);
     configure();
     push();
     for (int i = 0; i < STEPS; i++) {
       step(random.nextInt(100));
+      if (changesMode && !delivered.isEmpty() && random.nextInt(10) == 0) {
+        commits.endStep();
+        changeMode();
+      }
       commits.endStep();
       var view = cell.engine.queue(TENANT, QUEUE, GROUP).orElseThrow();
       expect(List.of(model.pending(), model.leased()), List.of(view.pending(), view.processing()));
@@ -126,7 +139,7 @@ final class MessageModelHistory {
       configure();
     } else if (percent < 97) {
       steps.add("seek");
-      expect(1, cell.seek(GROUP, QUEUE, PARTITION, null));
+      expect(1, cell.seek(GROUP, QUEUE, partition, null));
       model.seekToEnd();
     } else if (percent < 99) {
       steps.add("restart");
@@ -166,6 +179,22 @@ final class MessageModelHistory {
     cell.engine.configure(TENANT, QUEUE, null, null, json, false);
   }
 
+  /** Once the group has read the queue, the mode changes if and only if that is drained. */
+  private void changeMode() {
+    var others = Stream.of("jobs", "shared", "ordered").filter(mode -> !mode.equals(delivery));
+    var wanted = others.toList().get(random.nextInt(2));
+    steps.add("change to " + wanted);
+    try {
+      var json = Json.object().put("delivery", wanted);
+      cell.engine.configure(TENANT, QUEUE, null, null, json, false);
+      delivery = wanted;
+      model.ordered = keepsOrder();
+    } catch (OptionRefusedException refusal) {
+      expect(true, refusal.isQueueInUse());
+    }
+    expect(model.pending() == 0, delivery.equals(wanted));
+  }
+
   private void push() {
     var items = new ArrayList<PushItem>();
     for (int i = random.nextInt(3); i >= 0; i--) {
@@ -175,7 +204,7 @@ final class MessageModelHistory {
       items.add(
           new PushItem(
               QUEUE,
-              PARTITION,
+              partition,
               Slice.utf8(text),
               null,
               Slice.utf8('"' + text + '"'),
@@ -193,11 +222,10 @@ final class MessageModelHistory {
     int batch = 1 + random.nextInt(4);
     int seconds = 1 + random.nextInt(4);
     boolean autoAck = random.nextInt(8) == 0;
-    var partition = random.nextBoolean() ? PARTITION : null;
+    var named = random.nextBoolean() ? partition : null;
     var request =
         PopRequests.plain(
-            TENANT, QUEUE, partition, null, null, GROUP, batch, 1, autoAck, 0, seconds, false,
-            null);
+            TENANT, QUEUE, named, null, null, GROUP, batch, 1, autoAck, 0, seconds, false, null);
     pop(PopRequests.withDrawnLeaseId(request, random));
   }
 

@@ -1,6 +1,7 @@
 package dev.queencell.broker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.rule.DeclareRules;
 import dev.queencell.broker.rule.OptionsJson;
@@ -129,6 +130,15 @@ class OptionsMigrationIT {
 
   private static List<Integer> retries(QueueOptions options) {
     return List.of(options.retryLimit(), options.retryDelay(), options.retryDelayMax());
+  }
+
+  @Test
+  void everyQueueKeepsItsModeWhoeverPopsIt() {
+    for (int id = 0; id < CASES.size(); id++) {
+      assertEquals(
+          CASES.get(id).stored().path("delivery").asString("span"), migrated(id).delivery());
+      assertFalse(migrated(id).mayBecomeJobs());
+    }
   }
 
   @Test

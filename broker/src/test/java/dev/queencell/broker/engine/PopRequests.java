@@ -28,11 +28,25 @@ public final class PopRequests {
     return new PopRequest(
         tenant,
         new PopRequest.Source(queue, partition, namespace, task),
-        new PopRequest.Subscriber(group, fromNew, from, false),
+        new PopRequest.Subscriber(group, fromNew, from, false, false),
         new PopRequest.Batch(batch, partitions, PopRequest.Width.SENT),
         new PopRequest.Lease(autoAck, leaseSeconds, null, Caller.UNKNOWN),
         waitMs,
         PopRequest.Allowed.anyGroup(MessageLimits.ordinary(PlanHeaders.NO_LIMIT)));
+  }
+
+  /** The same pop of a worker, which makes a queue "jobs" that nobody has declared or popped. */
+  public static PopRequest choosingJobs(PopRequest pop) {
+    var plain = pop.subscriber();
+    return new PopRequest(
+        pop.tenant(),
+        pop.source(),
+        new PopRequest.Subscriber(
+            plain.group(), plain.fromNew(), plain.from(), plain.conflation(), true),
+        pop.batch(),
+        pop.lease(),
+        pop.waitMs(),
+        pop.allowed());
   }
 
   /** The same pop of a tenant whose plan bounds its open messages. */

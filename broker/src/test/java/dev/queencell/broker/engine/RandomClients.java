@@ -26,7 +26,6 @@ import java.util.stream.Stream;
  */
 final class RandomClients {
   private static final String QUEUE = "jobs";
-  private static final List<String> PARTITIONS = List.of("p", "q");
   private static final List<String> GROUPS = List.of(PopRequest.QUEUE_MODE, "audit");
 
   /** Pops only its own partition, by name, and from before that exists. */
@@ -35,13 +34,25 @@ final class RandomClients {
   private static final int LEASE_SECONDS = 5;
   private static final long LEASE_MS = LEASE_SECONDS * 1_000L;
 
-  /** The messages of one partition that a consumer has leased. */
-  private record Batch(String group, DeliveryModel accounting, List<Got> messages) {}
+  /** In place of a mode: the first consumer chooses one, and later declarations change it. */
+  static final String CHANGING = "changing";
+
+  /**
+   * The messages of one partition that a consumer has leased.
+   *
+   * @param mode that of the partition: "span", "shared" or "ordered"
+   */
+  private record Batch(String group, DeliveryModel accounting, String mode, List<Got> messages) {
+    Batch with(List<Got> others) {
+      return new Batch(group, accounting, mode, others);
+    }
+  }
 
   private final RandomHistory history;
   private final RandomGenerator random;
   private final UUID tenant;
   private final String delivery;
+  private final List<String> partitions;
 
   /** The tenant's bound of open messages. */
   private final int openMax;
@@ -50,6 +61,11 @@ final class RandomClients {
   private final String devicePartition;
 
   private boolean hasRetention;
+
+  /** The mode that the queue must have by now. */
+  private String mode;
+
+  private boolean isChanging;
 
   private final Map<String, DeliveryModel> ledgers = new HashMap<>();
 
@@ -65,15 +81,18 @@ final class RandomClients {
     this.random = random;
     this.tenant = tenant;
     this.delivery = delivery;
+    boolean hasJobs = delivery.equals("jobs") || delivery.equals(CHANGING);
+    this.partitions = List.of(hasJobs ? "Default" : "p", "q");
     this.openMax = pick(List.of(PlanHeaders.NO_LIMIT, PlanHeaders.NO_LIMIT, 6));
+    mode = delivery.equals(CHANGING) ? pick(List.of("span", "jobs")) : delivery;
     var promises = configure();
-    for (var partition : PARTITIONS) {
+    for (var partition : partitions) {
       stored.put(partition, new LinkedHashSet<>());
       GROUPS.forEach(group -> ledgers.put(group + partition, new DeliveryModel(promises)));
     }
     // Retention keeps a message only for the groups that exist.
     GROUPS.forEach(group -> pop(group, null, 1, 0));
-    devicePartition = random.nextBoolean() ? pick(PARTITIONS) : null;
+    devicePartition = random.nextBoolean() ? pick(partitions) : null;
     if (devicePartition != null) {
       ledgers.put(DEVICE + devicePartition, new DeliveryModel(promises));
       pop(DEVICE, devicePartition, 1, 0);
@@ -92,15 +111,12 @@ final class RandomClients {
     if (hasRetention) {
       options.put("retentionEnabled", true).put("completedRetentionSeconds", 3);
     }
-    var promises = new DeliveryModel.Promises(true, 0, 0, 0);
-    if (!delivery.equals("span")) {
+    var promises = new DeliveryModel.Promises(0, 0, 0);
+    if (!delivery.equals("span") && !delivery.equals(CHANGING)) {
       int rateSeconds = 1 + random.nextInt(3);
       promises =
           new DeliveryModel.Promises(
-              delivery.equals("ordered"),
-              pick(List.of(0, 1, 3)),
-              pick(List.of(0, 2, 5)),
-              rateSeconds * 1_000L);
+              pick(List.of(0, 1, 3)), pick(List.of(0, 2, 5)), rateSeconds * 1_000L);
       options
           .put("delivery", delivery)
           .put("partitionConcurrency", promises.concurrency())
@@ -109,6 +125,25 @@ final class RandomClients {
     }
     history.engine().configure(tenant, QUEUE, null, null, options, false);
     return promises;
+  }
+
+  /** Asks for some mode, in half of the cases after the consumers have finished what they can. */
+  void changeMode() {
+    if (random.nextBoolean()) {
+      completeBatches();
+      drain();
+    }
+    var wanted = pick(List.of("span", "jobs", "shared", "ordered"));
+    var options = Json.object().put("delivery", wanted);
+    isChanging = true;
+    try {
+      history.engine().configure(tenant, QUEUE, null, null, options, false);
+      history.note("changed from " + mode + " to " + wanted);
+      mode = wanted;
+    } catch (OptionRefusedException refusal) {
+      assertTrue(refusal.isQueueInUse(), refusal.getMessage());
+    }
+    isChanging = false;
   }
 
   /** Pushes new messages, and now and then an earlier one again. */
@@ -125,7 +160,7 @@ final class RandomClients {
     var items = new ArrayList<PushItem>();
     for (int i = random.nextInt(3); i >= 0; i--) {
       if (pushed.isEmpty() || random.nextInt(8) > 0) {
-        var partition = pick(PARTITIONS);
+        var partition = pick(partitions);
         var text = prefix(partition) + pushed.size();
         int delaySeconds = random.nextInt(12) == 0 ? pick(List.of(2, 6)) : 0;
         var payload = Slice.utf8('"' + text + '"');
@@ -162,7 +197,7 @@ final class RandomClients {
   /** Pops from the queue or from one partition, with or without a wait. */
   void pop() {
     boolean isDevice = devicePartition != null && random.nextInt(5) == 0;
-    var partition = random.nextInt(3) == 0 ? pick(PARTITIONS) : null;
+    var partition = random.nextInt(3) == 0 ? pick(partitions) : null;
     pop(
         isDevice ? DEVICE : pick(GROUPS),
         isDevice ? devicePartition : partition,
@@ -176,7 +211,8 @@ final class RandomClients {
         PopRequests.plain(
             tenant, QUEUE, partition, null, null, group, batch, width, false, waitMs, 0, false,
             null);
-    var named = PopRequests.withDrawnLeaseId(request, random);
+    var chosen = mode.equals("jobs") ? PopRequests.choosingJobs(request) : request;
+    var named = PopRequests.withDrawnLeaseId(chosen, random);
     var ticket = history.engine().pop(PopRequests.withOpenMax(named, openMax));
     openPops.add(ticket);
     history.call(
@@ -201,16 +237,27 @@ final class RandomClients {
         (partition, got) -> {
           history.note(group + " " + got);
           var accounting = ledgers.get(group + partition);
-          accounting.delivered(got, history.lastCommitMs(), LEASE_MS);
+          var modeThere = modeIn(partition, result.claims().getFirst().delivery());
+          accounting.delivered(got, !modeThere.equals("shared"), history.lastCommitMs(), LEASE_MS);
           if (undelivered) {
             got.forEach(accounting::givenBack);
           } else {
-            batches.add(new Batch(group, accounting, got));
+            batches.add(new Batch(group, accounting, modeThere, got));
           }
         });
     if (undelivered) {
       ticket.cancel();
     }
+  }
+
+  /** A pop may be served in the very commit of a change, so there its response tells the mode. */
+  private String modeIn(String partition, String claimed) {
+    var ofQueue = claimed == null ? "span" : claimed;
+    assertTrue(ofQueue.equals(mode) || isChanging, "delivered as " + ofQueue + ", not " + mode);
+    if (ofQueue.equals("jobs")) {
+      return partition.equals("Default") ? "shared" : "ordered";
+    }
+    return ofQueue;
   }
 
   /** A consumer disconnects before its pop's response. */
@@ -227,7 +274,7 @@ final class RandomClients {
     if (!batches.isEmpty()) {
       var batch = batches.remove(random.nextInt(batches.size()));
       var messages = new ArrayList<>(batch.messages());
-      if (delivery.equals("shared")) {
+      if (batch.mode().equals("shared")) {
         Collections.shuffle(messages, random);
       }
       var others =
@@ -238,10 +285,7 @@ final class RandomClients {
               AckStatus.GIVE_BACK,
               AckStatus.POSTPONE);
       var last = random.nextInt(3) == 0 ? pick(others) : AckStatus.COMPLETED;
-      ack(
-          new Batch(batch.group(), batch.accounting(), messages),
-          1 + random.nextInt(messages.size()),
-          last);
+      ack(batch.with(messages), 1 + random.nextInt(messages.size()), last);
     }
   }
 
@@ -250,7 +294,7 @@ final class RandomClients {
     var sent = batch.messages().subList(0, count);
     var rest = batch.messages().subList(count, batch.messages().size());
     var accounting = batch.accounting();
-    boolean endsSpan = last != AckStatus.COMPLETED && delivery.equals("span");
+    boolean endsSpan = last != AckStatus.COMPLETED && batch.mode().equals("span");
     var ending =
         last == AckStatus.COMPLETED || last == AckStatus.DLQ ? sent : sent.subList(0, count - 1);
     var items = new ArrayList<AckItem>();
@@ -279,7 +323,7 @@ final class RandomClients {
             }
           }
           if (!rest.isEmpty() && !endsSpan && outcomes.stream().allMatch(AckOutcome::success)) {
-            batches.add(new Batch(batch.group(), accounting, rest));
+            batches.add(batch.with(rest));
           }
         });
   }
@@ -312,10 +356,14 @@ final class RandomClients {
 
   private void drain(String group, String partition) {
     for (pop(group, partition, 100, 0); !batches.isEmpty(); pop(group, partition, 100, 0)) {
-      while (!batches.isEmpty()) {
-        var batch = batches.removeLast();
-        ack(batch, batch.messages().size(), AckStatus.COMPLETED);
-      }
+      completeBatches();
+    }
+  }
+
+  private void completeBatches() {
+    while (!batches.isEmpty()) {
+      var batch = batches.removeLast();
+      ack(batch, batch.messages().size(), AckStatus.COMPLETED);
     }
   }
 

@@ -100,6 +100,10 @@ final class RandomHistory implements Simulation.Listener {
       for (int i = 0; i < EVENTS; i++) {
         simulation.hold();
         history.happen(Event.DRAWN.get(history.random.nextInt(Event.DRAWN.size())));
+        if (delivery.equals(RandomClients.CHANGING) && history.random.nextInt(15) == 0) {
+          history.endFaults();
+          history.tenants.getFirst().changeMode();
+        }
         history.rethrow();
       }
       history.drain();

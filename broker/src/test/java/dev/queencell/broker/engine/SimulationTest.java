@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.writer.PlantedFault;
+import java.util.concurrent.ConcurrentSkipListSet;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +26,27 @@ class SimulationTest {
   @ValueSource(strings = {"span", "shared", "ordered"})
   void everyPromiseHoldsThroughFaultsRestartsAndJumpsOfTime(String delivery) {
     Seeds.run(delivery, HISTORIES, seed -> RandomHistory.run(seed, delivery, PlantedFault.NONE));
+  }
+
+  @Test
+  void everyPromiseHoldsInEachPartitionOfAJobsQueue() {
+    Seeds.run("jobs", HISTORIES / 4, seed -> RandomHistory.run(seed, "jobs", PlantedFault.NONE));
+  }
+
+  @Test
+  void everyPromiseHoldsWhileTheFirstConsumerChoosesTheModeAndDeclarationsChangeIt() {
+    var changes = new ConcurrentSkipListSet<String>();
+    Seeds.run(
+        RandomClients.CHANGING,
+        HISTORIES / 2,
+        seed -> {
+          var responses = RandomHistory.run(seed, RandomClients.CHANGING, PlantedFault.NONE);
+          responses.stream()
+              .filter(response -> response.contains("changed from"))
+              .forEach(response -> changes.add(response.split(": ", 2)[1]));
+          return responses;
+        });
+    assertEquals(4 * 4, changes.size(), "each mode has followed each: " + changes);
   }
 
   @ParameterizedTest

@@ -38,12 +38,22 @@ class DelayedPushIT {
   }
 
   @Test
-  void aMissingQueueRefusesItAndIsNotCreated() {
-    assertEquals("bad_request", push(LATER).at("/0/code").asString());
+  void aMissingQueueTakesItAndBecomesAJobsQueue() {
+    assertTrue(transaction(LATER + "," + NOW).get("success").booleanValue());
+
+    assertEquals(
+        List.of("now"), client.get("pop/queue/q?batch=9").json().findValuesAsString("data"));
+    assertEquals(
+        "jobs", client.get("resources/queues/q").json().at("/options/delivery").asString());
+  }
+
+  @Test
+  void aQueueThatAPopHasMadeSpanRefusesItBeforeItExists() {
+    client.pop("q", "");
     var refusal = transaction(NOW + "," + LATER);
     assertEquals("bad_request", refusal.get("reason").asString());
     assertEquals(1, refusal.get("failedIndex").intValue());
-    for (var way : List.of("shared", "name a partition", "timer", "delayedProcessing")) {
+    for (var way : List.of("jobs", "name a partition", "timer", "delayedProcessing")) {
       assertTrue(refusal.get("error").asString().contains(way), way);
     }
     assertEquals(404, client.get("resources/queues/q").status());
@@ -51,6 +61,7 @@ class DelayedPushIT {
 
   @Test
   void aSpanQueueRefusesItAndDeliversTheMessagesAroundIt() {
+    client.configure("q", "{\"delivery\":\"span\"}");
     assertEquals(
         List.of("queued", "failed", "queued"),
         push(NOW + "," + LATER + "," + NOW).findValuesAsString("status"));

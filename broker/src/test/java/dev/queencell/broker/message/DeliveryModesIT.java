@@ -434,7 +434,6 @@ class DeliveryModesIT extends SkippingBrokerCase {
     assertRefused(configure("{\"windowBuffer\":1}"), "use minPopWaitTime");
     assertRefused(configure("{\"leaseDurability\":\"relaxed\"}"), "always durable");
     assertRefused(configure("{\"retryDelayMax\":10}"), "at least options.retryDelay");
-    assertRefused(configure("{\"delivery\":\"span\"}"), "delete its consumer groups");
     assertRefused(
         client.get("pop/queue/q?consumerGroup=g&conflation=true"),
         "conflation can't be combined with");
@@ -443,6 +442,22 @@ class DeliveryModesIT extends SkippingBrokerCase {
     replace.putObject("options");
     assertEquals(
         "shared", client.post("configure", replace).json().at("/options/delivery").asString());
+  }
+
+  @Test
+  void theFirstPopChoosesJobsByAParameterAndTheModeChangesOnlyWhenDrained() {
+    assertRefused(client.get("pop/queue/q?defaultDelivery=shared"), "defaultDelivery must be");
+    client.postOk(
+        "push", "{'items':[{'queue':'q','payload':1},{'queue':'q','partition':'p','payload':2}]}");
+
+    var popped = client.get("pop/queue/q?defaultDelivery=jobs&batch=2&partitions=2").json();
+    assertEquals(List.of("ordered", "ordered"), popped.findValuesAsString("delivery"));
+    for (var job : popped.get("messages")) {
+      assertEquals(job.get("partition").asString().equals("Default"), job.has("unordered"));
+    }
+    var refusal = configure("{\"delivery\":\"span\"}");
+    assertEquals(409, refusal.status());
+    assertEquals("queue_in_use", refusal.json().get("code").asString());
   }
 
   private ApiResponse configure(String options) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.engine.Declared;
 import dev.queencell.broker.engine.Declarer;
+import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.QueueSettings;
 import dev.queencell.broker.engine.TenantLimits;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what a caller that may not administer queues can change by declaring one. */
@@ -122,7 +124,49 @@ class DeclareTest {
   }
 
   @Test
-  void aPopFixesTheDeliveryButNotTheOtherOptions() {
+  void aWorkersChoiceIsNoDeclaration() {
+    work();
+    assertEquals(
+        List.of("delivery"), declare(Declarer.PARTNER, "shop.orders", "'delivery':'shared'"));
+    assertEquals(List.of(), declare(WORKER));
+    assertEquals("shared", queue.view().options().delivery());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {"'delivery':'span'|span|3", "'retryLimit':3|jobs|3", "'delivery':'jobs'|jobs|10"})
+  void whatHeldBeforeAWorkersChoiceCanStillBeDeclared(String options, String mode, int retries) {
+    queue.configure("'leaseTime':9");
+    work();
+
+    assertEquals(List.of(), declare(Declarer.PARTNER, "shop.orders", options));
+    assertEquals(mode, queue.view().options().delivery());
+    assertEquals(retries, queue.view().options().retryLimit());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "'leaseTime':9"})
+  void aDeclaredSpanIsStoredThoughItChangesNothing(String configured) {
+    queue.configure(configured);
+    assertEquals(List.of(), declare("'delivery':'span'"));
+    assertEquals(List.of("delivery"), declare("'delivery':'shared'"));
+
+    work();
+    assertEquals("span", queue.view().options().delivery());
+  }
+
+  /** A worker completes the queue's message. */
+  private void work() {
+    var pop =
+        PopRequests.plain(
+            queue.tenant(), queue.name(), null, null, null, "g", 1, 1, true, 0, 0, false, null);
+    simulation.engine().pop(PopRequests.choosingJobs(pop)).result().join();
+  }
+
+  @Test
+  void aPopForSpansFixesTheDeliveryButNotTheOtherOptions() {
     queue.pop(1);
     assertEquals(List.of("delivery"), declare("'delivery':'shared'"));
     assertEquals(List.of(), declare("'retryLimit':5"));

@@ -212,7 +212,7 @@ class EarlierFormatsTest extends PagingFixture {
     assertEquals(1, queue.view().retained());
     simulation.unload(TENANT);
     simulation.storage.changeGroups(EarlierFormatsTest::aMinuteYounger);
-    simulation.storage.changePaging(EarlierFormatsTest::withoutItsLastFlag);
+    simulation.storage.changePaging(EarlierFormatsTest::withoutItsEndMark);
 
     assertEquals(0, lag("billing"));
     runRetention();
@@ -233,8 +233,9 @@ class EarlierFormatsTest extends PagingFixture {
         row.createdAtMicros() + 60_000_000);
   }
 
-  private static PagingRow withoutItsLastFlag(PagingRow row) {
-    var state = Arrays.copyOf(row.state(), row.state().length - 1);
+  /** Cuts off the mark, and the epoch of 0 behind it. */
+  private static PagingRow withoutItsEndMark(PagingRow row) {
+    var state = Arrays.copyOf(row.state(), row.state().length - 2);
     return new PagingRow(row.queueId(), state, row.times());
   }
 

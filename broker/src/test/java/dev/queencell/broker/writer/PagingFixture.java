@@ -67,7 +67,7 @@ abstract class PagingFixture {
     return new PopRequest(
         TENANT,
         PopRequest.Source.of("orders"),
-        new PopRequest.Subscriber(group, fromNew, null, false),
+        new PopRequest.Subscriber(group, fromNew, null, false, false),
         new PopRequest.Batch(batch, width == PopRequest.Width.SENT ? batch : 1, width),
         new PopRequest.Lease(autoAck, 0, null, Caller.UNKNOWN),
         waitMs,

@@ -45,7 +45,7 @@ class UnloadedTenantTest {
         new PopRequest(
             queue.tenant(),
             new PopRequest.Source(name, null, "app", null),
-            new PopRequest.Subscriber("g", false, null, conflates),
+            new PopRequest.Subscriber("g", false, null, conflates, false),
             new PopRequest.Batch(1, 1, PopRequest.Width.SENT),
             new PopRequest.Lease(true, 0, null, Caller.UNKNOWN),
             waitMs,

@@ -10,6 +10,7 @@ import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.ModeChanges;
 import dev.queencell.broker.writer.pop.DiscoveryPops;
 import dev.queencell.broker.writer.queue.Encryption;
 import dev.queencell.broker.writer.queue.GrowthLimits;
@@ -30,6 +31,7 @@ public record QueueAdmin(
     GrowthLimits growth,
     Encryption encryption,
     Cursors cursors,
+    ModeChanges modes,
     DiscoveryPops discovery,
     RetentionSchedule retention) {
   private static final QueueOptions DEFAULTS = OptionsJson.read("{}");
@@ -37,7 +39,10 @@ public record QueueAdmin(
   /** Creates or changes a queue. Omitted settings stay, unless the request says to replace all. */
   public QueueView configure(UUID tenant, QueueSettings sent) {
     var queue = directory.find(tenant, sent.queue());
-    var before = queue == null ? directory.underPlan(tenant, DEFAULTS) : queue.options();
+    var before =
+        queue == null
+            ? directory.withChoice(tenant, sent.queue(), directory.underPlan(tenant, DEFAULTS))
+            : queue.options();
     var options = OptionsJson.apply(before, sent.options(), sent.replace());
     encryption.check(options); // Refuses encryption that this broker can't provide.
     checkDelivery(directory.findPopped(tenant, sent.queue()), options);
@@ -60,17 +65,21 @@ public record QueueAdmin(
    */
   public Declared declare(UUID tenant, QueueSettings sent, Declarer declarer) {
     var queue = directory.find(tenant, sent.queue());
-    var differing =
+    var before = queue == null ? directory.underPlan(tenant, DEFAULTS) : queue.options();
+    var after = OptionsJson.apply(before, sent.options(), sent.replace());
+    var differing = new ArrayList<>(DeclareRules.changed(before, after));
+    differing.addAll(
         queue == null
-            ? differing(directory.underPlan(tenant, DEFAULTS), "", "", sent)
-            : differing(queue.options(), queue.namespace(), queue.task(), sent);
+            ? differingLabels("", "", sent)
+            : differingLabels(queue.namespace(), queue.task(), sent));
     boolean mayConfigure =
         queue == null
             ? DeclareRules.mayCreateWith(declarer, differing)
             : QueueDirectory.hasImplicitOptions(queue)
                 && DeclareRules.mayChange(declarer, differing)
-                && (queue.groups.isEmpty() || !differing.contains("delivery"));
-    if (mayConfigure) {
+                && (!differing.contains("delivery")
+                    || DeclareRules.mayChangeMode(declarer, before, !queue.groups.isEmpty()));
+    if (mayConfigure || (differing.isEmpty() && DeclareRules.overridesChoice(before, after))) {
       return new Declared.Accepted(configure(tenant, sent));
     }
     return differing.isEmpty()
@@ -78,10 +87,8 @@ public record QueueAdmin(
         : new Declared.Refused(differing);
   }
 
-  private static List<String> differing(
-      QueueOptions before, String namespace, String task, QueueSettings sent) {
-    var options = OptionsJson.apply(before, sent.options(), sent.replace());
-    var names = new ArrayList<>(DeclareRules.differing(before, options));
+  private static List<String> differingLabels(String namespace, String task, QueueSettings sent) {
+    var names = new ArrayList<String>();
     if (!sentOr(sent.namespace(), sent.replace() ? "" : namespace).equals(namespace)) {
       names.add("namespace");
     }
@@ -113,8 +120,7 @@ public record QueueAdmin(
         && task.equals(queue.task())) {
       return;
     }
-    queue.change(namespace, task, options);
-    directory.write(queue); // Adds its row to the open commit.
+    modes.change(queue, namespace, task, options);
     // The new options may release messages that the old ones held back.
     for (var partition : queue.partitions.values()) {
       retention.watchAnew(partition); // Computes its next expiry again.
@@ -137,21 +143,19 @@ public record QueueAdmin(
     discovery.touch(queue.key.tenant());
   }
 
-  /** Refuses a change of {@code delivery} if cursors may exist, since they are all of one kind. */
-  private static void checkDelivery(Queue queue, QueueOptions options) {
+  /** Refuses a change of {@code delivery} that the queue's groups don't allow. */
+  private void checkDelivery(Queue queue, QueueOptions options) {
     if (queue == null || queue.options().delivery().equals(options.delivery())) {
       return;
     }
-    if (!queue.awaited() && !queue.groups.isEmpty()) {
-      throw new OptionRefusedException(
-          "options.delivery can't change from \"%s\" once the queue has been popped;"
-                  .formatted(queue.options().delivery())
-              + " use a new queue, and let the workers finish this one. If you delete its consumer"
-              + " groups instead, finished messages that are still stored are delivered again");
-    }
-    // An awaited queue has no cursor yet, but only the default delivery lets a group conflate.
     if (queue.groups.values().stream().anyMatch(group -> group.conflation())) {
       throw new OptionRefusedException(DeliveryOptions.conflationRefusal(options));
+    }
+    var obstacle = modes.obstacle(queue, options);
+    if (obstacle != null) {
+      throw OptionRefusedException.queueInUse(
+          "options.delivery can't change from \"%s\" to \"%s\" while %s"
+              .formatted(queue.options().delivery(), options.delivery(), obstacle));
     }
   }
 

@@ -22,7 +22,6 @@ import java.util.stream.Stream;
  */
 public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, DeliveryMode jobs)
     implements Acknowledgements.Source {
-  /** A queue's mode can't change while it has a cursor. */
   public DeliveryMode modeOf(GroupCursor cursor) {
     return modeOf(cursor.partition);
   }
@@ -40,6 +39,18 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
     var cursor = modeOf(partition).newCursor(group, partition, committed);
     group.rotation.added(cursor);
     return partition.addCursor(cursor);
+  }
+
+  /** Replaces a cursor without leases or open messages by one of its queue's new mode. */
+  void convert(GroupCursor cursor) {
+    var partition = cursor.partition;
+    var next = modeOf(partition).newCursor(cursor.group, partition, cursor.passed());
+    reader.drop(cursor);
+    cursor.endSuspension();
+    commit.replace(cursor, next);
+    cursor.discard();
+    partition.replaceCursor(cursor, next);
+    next.group.rotation.added(next);
   }
 
   @Override
@@ -76,18 +87,19 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
   }
 
   /**
-   * Whether a group needs its cursors before any pop: to set delayed jobs aside ahead of pops, or
-   * to sort them for the receives of an SQS FIFO queue.
+   * Whether a group needs a cursor before any pop: to set delayed jobs aside ahead of pops, or to
+   * sort them for the receives of an SQS FIFO queue.
    */
-  static boolean needsCursorsAtOnce(Group group) {
+  static boolean needsCursorAtOnce(Group group, Partition partition) {
     return group.queue.isFifo()
         ? group.isQueueMode()
-        : group.queue.defersJobs() && group.queue.charge.admitsSpareCursors();
+        : group.queue.defersJobsIn(partition.name) && group.queue.charge.admitsSpareCursors();
   }
 
-  /** Makes a cursor if {@code needsCursorsAtOnce}; called after a load or a subscription. */
+  /** Makes a cursor if {@code needsCursorAtOnce}; called after a load or a subscription. */
   public void addIfNeeded(Group group, Partition partition) {
-    if (partition.isFilled() && needsCursorsAtOnce(group)) { // Filled: it has stored messages.
+    if (partition.isFilled()
+        && needsCursorAtOnce(group, partition)) { // Filled: it has stored messages.
       var _ = need(partition, group.name); // Called only to make the cursor.
     }
   }
@@ -125,7 +137,7 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
         add(group, partition, partition.nextOffset() - 1).markDirty();
       } else if (!group.subscribes()) { // It reads by name, so only a stored cursor says so.
         add(group, partition, partition.firstOffset() - 1).markDirty();
-      } else if (needsCursorsAtOnce(group)) {
+      } else if (needsCursorAtOnce(group, partition)) {
         var _ = add(group, partition, partition.firstOffset() - 1); // The caller makes it ready.
       } else {
         group.consumers.touch(partition.name); // Wakes its pops, which will make the cursor.

@@ -262,7 +262,7 @@ public record Subscriptions(
         && cursor.group.isSeeding()
         && !(cursor.status().wasDelivered() || cursor.inReady() || cursor.fetching())
         && !cursor.suspension().isOn()
-        && !Cursors.needsCursorsAtOnce(cursor.group); // To set delayed jobs aside, or for SQS FIFO.
+        && !Cursors.needsCursorAtOnce(cursor.group, cursor.partition);
   }
 
   /**

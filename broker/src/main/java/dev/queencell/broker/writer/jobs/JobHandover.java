@@ -60,7 +60,8 @@ public record JobHandover(
           one ->
               !(isFirstTry && wasPlaced.test(one))
                   && (needsBackfillSince(group, one, sinceMicros)
-                      || new DueTimes(one).hasOrphanedJobs(commit.timeline())));
+                      || (queue.defersJobsIn(one.name)
+                          && new DueTimes(one).hasOrphanedJobs(commit.timeline()))));
     }
     return new Plan() { // The caller runs it once the cursors are placed, or closes it.
       @Override

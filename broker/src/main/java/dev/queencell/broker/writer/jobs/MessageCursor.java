@@ -4,7 +4,6 @@ import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.DeferredRows;
-import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.MessageState;
@@ -40,8 +39,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * #redeliveries}). The superclass holds the committed offset, and counts the {@code undelivered}
  * (new) and the {@code pending} (new or open) messages.
  *
- * <p>In a {@code shared} queue any number of consumers work on a partition at once. In an {@code
- * ordered} queue no message is delivered while an earlier one is leased or waits.
+ * <p>Any number of consumers work on a {@code shared} partition at once. In an {@code ordered} one
+ * no message is delivered while an earlier one is leased or waits.
  *
  * <p>{@link #add}, {@link #place} and {@link #close} change a message and its row; {@link #keep}
  * and {@link #release} only move it into and out of memory. Call {@link #settle} after the last
@@ -91,7 +90,8 @@ final class MessageCursor extends GroupCursor {
 
   private int chargedBytes; // The heldBytes() that the queue's heap account has been charged.
 
-  private final boolean ordered;
+  private boolean ordered; // The option is a text, and pops ask for each message.
+
   private final OpenCommit commit;
   private final ColdReader reader;
   private final OpenBudget budget;
@@ -108,7 +108,7 @@ final class MessageCursor extends GroupCursor {
       Leases leases,
       MessageTimeouts timeouts) {
     super(group, partition, committed);
-    this.ordered = QueueOptions.DELIVERY_ORDERED.equals(options().delivery());
+    this.ordered = options().keepsOrderIn(partition.name);
     this.commit = commit;
     this.reader = reader;
     this.budget = budget;
@@ -700,6 +700,7 @@ final class MessageCursor extends GroupCursor {
   /** After retention or new options: closes messages that have neither segment nor copy. */
   @Override
   public void reconsider() {
+    ordered = options().keepsOrderIn(partition.name); // Changes only while no message is open.
     var message = open.after(committed()); // Those up to there have copies.
     while (message != null && message.offset < partition.firstOffset()) {
       close(message);

@@ -1,7 +1,8 @@
 /**
  * The way of delivery of {@code shared} and {@code ordered} queues, in which each message has its
  * own lease and is completed by itself. Begin with {@code JobDelivery}. Only this package knows in
- * which form a message is kept.
+ * which form a message is kept. A {@code jobs} queue has partitions of both kinds, so each cursor
+ * asks about its own ({@code keepsOrder}).
  *
  * <p>A partition is a log of messages (<em>frames</em>), stored in batches (<em>segments</em>).
  * Retention has deleted those below its {@code firstOffset}. A {@code MessageCursor} is one

@@ -93,7 +93,7 @@ public record DelayWalks(
     search(
         queue,
         paged.undeferredAfter,
-        DelayWalks::hasUndelivered,
+        partition -> queue.defersJobsIn(partition.name) && hasUndelivered(partition),
         next -> paged.undeferredAfter = next);
     return true;
   }

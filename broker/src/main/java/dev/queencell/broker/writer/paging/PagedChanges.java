@@ -168,6 +168,7 @@ record PagedChanges(PagedQueue paged) {
       // These changes may end a delay, a backoff or a rate limit sooner than the rows say.
       if (Visibility.delayMicros(options) < Visibility.delayMicros(before)
           || (options.leasesSpans() && !options.equals(before))
+          || !options.delivery().equals(before.delivery())
           || options.partitionRate() != before.partitionRate()
           || options.partitionRateSeconds() < before.partitionRateSeconds()) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
@@ -175,6 +176,9 @@ record PagedChanges(PagedQueue paged) {
         paged.searchJobsToDefer();
         long epoch = paged.beginEpoch(); // A changed retry delay ends all earlier backoffs.
         paged.resumedEpoch = options.hasBackoffOf(before) ? paged.resumedEpoch : epoch;
+        if (options.leasesSpans() != before.leasesSpans()) {
+          paged.convertedEpoch = epoch;
+        }
       }
       if (paged.queue.retention().allSeconds() != RetentionPolicy.of(before).allSeconds()) {
         searchOutdatedRows();

@@ -93,6 +93,9 @@ public final class PagedQueue implements PagedOut {
   /** New options have ended the retry backoffs in the partitions of earlier epochs. */
   long resumedEpoch;
 
+  /** The cursors of earlier epochs were written under another way of delivery. */
+  long convertedEpoch;
+
   long newestMicros; // The time of the newest message that was ever paged out.
 
   /** Page-outs since {@link PagedRows#countLoaded} last ran, which keeps tenant loads fast. */
@@ -364,6 +367,11 @@ public final class PagedQueue implements PagedOut {
   }
 
   @Override
+  public boolean hasOpenRows() {
+    return hasDeferred() || hasOutdatedRows();
+  }
+
+  @Override
   public long purge() {
     return new PagedChanges(this).purge();
   }
@@ -509,7 +517,7 @@ public final class PagedQueue implements PagedOut {
     return peek(group).wantedSize > 0; // The group's pops have requested pages for its lap.
   }
 
-  /** Whether a group has paged-out partitions whose next message was not due. */
+  @Override
   public boolean hasDelayedBacklog(Group group) {
     return peek(group).hasDelayedBacklog();
   }

@@ -349,9 +349,14 @@ final class PartitionRead {
     var cursor = cursors.add(group, partition, committed);
     if (row != null) {
       cursor.stored().builtFrom(row); // Takes the row's revision, which the next write follows.
-      cursor.stored().load(row); // Takes its lease and counts.
     }
-    loadDeliveryState(cursor, isMoved, isEnded);
+    if (row != null && partition.row.epoch() < paged.convertedEpoch) {
+      cursor.stored().takeOverRow(); // Only its position means the same to both ways of delivery.
+      cursor.stored().outdate();
+    } else if (row != null) {
+      cursor.stored().load(row); // Takes its lease and counts.
+      loadDeliveryState(cursor, isMoved, isEnded);
+    }
     if (isMoved) {
       cursor.stored().moveDetached(next - 1); // Also marks it to be written at a page-in.
     }

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.writer.clock.WriterClock;
+import dev.queencell.broker.writer.delivery.ModeChanges;
 import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GrowthLimits;
@@ -39,6 +40,7 @@ public final class DiscoveryPops {
   private final QueueDirectory directory;
   private final GrowthLimits growth; // The tenant's limits on groups and heap.
   private final Subscriptions subscriptions;
+  private final ModeChanges modes;
 
   private final Map<UUID, Set<PopCommand>> waiting = new HashMap<>(); // By tenant.
 
@@ -107,10 +109,12 @@ public final class DiscoveryPops {
       WriterClock clock,
       QueueDirectory directory,
       GrowthLimits growth,
-      Subscriptions subscriptions) {
+      Subscriptions subscriptions,
+      ModeChanges modes) {
     this.directory = directory;
     this.growth = growth;
     this.subscriptions = subscriptions;
+    this.modes = modes;
     // Queues keep their numbers over a restart. The time in microseconds exceeds all of those.
     lastServingNumber = clock.now();
   }
@@ -243,6 +247,7 @@ public final class DiscoveryPops {
     var found = new Findings();
     for (var queue : List.copyOf(directory.queuesOf(pop.tenant))) {
       if (mayServe(queue, pop.request)) {
+        modes.choose(queue, pop.request.subscriber());
         var group = PopArrival.groupOf(directory, queue, pop.request);
         subscriptions.register(group, pop.request);
         group.popped(); // Notes the time of its last pop.

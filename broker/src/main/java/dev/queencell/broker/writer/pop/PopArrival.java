@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.NameShape;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.writer.delivery.ModeChanges;
 import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GrowthLimits;
@@ -26,6 +27,7 @@ public record PopArrival(
     QueueDirectory directory,
     GrowthLimits growth,
     Subscriptions subscriptions,
+    ModeChanges modes,
     StorageQuota quota,
     Disk disk,
     DiscoveryPops discovery,
@@ -68,6 +70,7 @@ public record PopArrival(
       pop.reject(HttpProblem.badRequest(refusal));
       return;
     }
+    modes.choose(queue, request.subscriber());
     var group = groupOf(directory, queue, request);
     if (request.subscribes()) {
       subscriptions.register(group, request); // For all pops but plain ones by name.

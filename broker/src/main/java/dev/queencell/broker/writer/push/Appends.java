@@ -86,7 +86,7 @@ public record Appends(
       Partition partition, UUID messageId, PushItem item, UUID traceId, TransactionKey key) {
     var queue = partition.queue;
     if (item.delaySeconds() > 0) {
-      directory.delaysMessages(queue); // Records that the queue has had a delayed message.
+      directory.delaysMessages(partition);
       new DueTimes(partition).add(item.delaySeconds(), commit); // Tracks when its last delay ends.
     }
     var segment = partition.openSegment(commit);

@@ -10,7 +10,6 @@ import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.ColdReader;
@@ -131,9 +130,8 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     int run = 0; // Consecutive items of the same queue.
     for (int i = 0; i < outcomes.length; i++) {
       var item = items.get(i);
-      var refusal = refusalToCreate(directory, growth, item);
-      if (refusal != null) {
-        outcomes[i] = PushOutcome.failed(item.transactionId(), refusal);
+      if (checksEachItem && !fits(growth, item)) {
+        outcomes[i] = PushOutcome.failed(item.transactionId(), PushOutcome.MEMORY_FULL);
         continue;
       }
       var partition = directory.partition(tenant, item, previous); // Creates it if need be.
@@ -152,16 +150,6 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       appends.count(previous.queue, run);
     }
     finish(Arrays.asList(outcomes));
-  }
-
-  /** Why an item's queue or partition is not created; null when it is, or exists. */
-  private Failure refusalToCreate(QueueDirectory directory, GrowthLimits growth, PushItem item) {
-    // A delay that would block a new queue (null options) is refused before that queue is made.
-    var blocking = item.wasSpooled() ? null : DeliveryOptions.delayRefusal(null, item);
-    if (blocking != null && directory.find(tenant, item.queue()) == null) {
-      return Failure.badRequest(blocking);
-    }
-    return checksEachItem && !fits(growth, item) ? PushOutcome.MEMORY_FULL : null;
   }
 
   private boolean fits(GrowthLimits growth, PushItem item) {
@@ -209,7 +197,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   }
 
   private static Failure refusalOf(Appends appends, Queue queue, PushItem item) {
-    var blocking = DeliveryOptions.delayRefusal(queue.options(), item);
+    var blocking = queue.delayRefusal(item);
     if (blocking != null) {
       return Failure.badRequest(blocking);
     }

@@ -88,11 +88,25 @@ public final class CursorWrites {
     }
   }
 
+  void replace(Commit rows, GroupCursor old, GroupCursor next) {
+    if (old.revision > 0 || old.dirty) {
+      next.revision = old.revision;
+      next.stored().takeOverRow();
+      markDirty(next);
+    }
+    if (old.dirty) {
+      old.dirty = false; // It stays in the list, where the commit skips it.
+      old.written(rows); // Deletes the rows of the messages that it has just completed.
+    }
+    lagging.remove(old);
+  }
+
   /**
    * Adds the changed cursors to a commit that closes, and reports the partition of each. {@code
    * logStamp} is a time that no other commit has, and the key of its log entry; 0 forbids logging.
    */
   public void close(Commit rows, long logStamp, Consumer<Partition> changed) {
+    dirty.removeIf(cursor -> !cursor.dirty);
     boolean logs = logStamp != 0 && dirty.size() >= loggedMin;
     for (var cursor : dirty) {
       check(cursor);
@@ -168,7 +182,7 @@ public final class CursorWrites {
   /** Writes the rows of the lagging and the changed cursors of some queues now, each once. */
   void checkpoint(Commit rows, Predicate<Queue> ofQueue) {
     for (var cursor : dirty) {
-      if (ofQueue.test(cursor.partition.queue)) {
+      if (cursor.dirty && ofQueue.test(cursor.partition.queue)) {
         cursor.dirty = false;
         lagging.add(cursor); // The loop below writes it.
       }

@@ -142,6 +142,11 @@ public final class OpenCommit {
     cursors.markDirty(cursor);
   }
 
+  /** Hands a cursor's row, if it has one, to a cursor of the other kind, which rewrites it. */
+  public void replace(GroupCursor old, GroupCursor next) {
+    cursors.replace(rows, old, next);
+  }
+
   /** Marks a partition as changed: this commit writes its row, without awaiting a checkpoint. */
   public void contentsChanged(Partition partition) {
     contentsChanged.add(partition);

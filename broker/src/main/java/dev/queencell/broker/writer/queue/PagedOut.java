@@ -38,6 +38,12 @@ public interface PagedOut {
     return totals().backlogOf(group).open().messages() > 0;
   }
 
+  /** Whether rows of open messages may be left, also of those that a seek or a purge has ended. */
+  boolean hasOpenRows();
+
+  /** Whether a group has partitions whose next message was not due at their page-out. */
+  boolean hasDelayedBacklog(Group group);
+
   /** The time of the newest message that was ever paged out. */
   long newestMicros();
 

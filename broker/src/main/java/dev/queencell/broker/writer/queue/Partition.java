@@ -397,6 +397,14 @@ public class Partition extends FilledPartitions.Entry {
     cursor.group.unlist(cursor);
   }
 
+  public void replaceCursor(GroupCursor old, GroupCursor next) {
+    old.gone = true;
+    cursors = cursors.clone(); // A caller may be going through the old array.
+    cursors[cursorsBefore(old.group)] = next;
+    old.group.unlist(old);
+    next.group.list(next);
+  }
+
   public GroupCursor[] cursors() {
     return cursors;
   }

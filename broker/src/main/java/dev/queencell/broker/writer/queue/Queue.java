@@ -1,8 +1,10 @@
 package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.engine.SqsCommands;
+import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.store.QueueCounts;
@@ -250,9 +252,26 @@ public final class Queue {
     return copyBytes > 0 || pagedOut.hasDeferred();
   }
 
-  /** Whether the queue has had delayed jobs, and keeps no order, so later ones overtake them. */
+  /** Whether the queue has had delayed jobs, and a partition lets later ones overtake them. */
+  public boolean defersJobsIn(String partition) {
+    return options.delaysMessages() && !options.keepsOrderIn(partition);
+  }
+
+  /** Whether that holds for some partition; if so, it does for the default one. */
   public boolean defersJobs() {
-    return options.delaysMessages() && QueueOptions.DELIVERY_SHARED.equals(options.delivery());
+    return defersJobsIn(QueueOptions.DEFAULT_PARTITION);
+  }
+
+  /** Whether a delayed job may make the queue "jobs"; a seek may have made cursors for spans. */
+  boolean delayChoosesJobs() {
+    return options.mayBecomeJobs() && groups.isEmpty();
+  }
+
+  /** Why the queue refuses an item whose delay would hold up others; null when it takes it. */
+  public String delayRefusal(PushItem item) {
+    return item.delaySeconds() == 0 || delayChoosesJobs()
+        ? null
+        : DeliveryOptions.delayRefusal(options, item);
   }
 
   /** Whether it is a standard SQS queue: the broker picks its partitions, and pages none out. */

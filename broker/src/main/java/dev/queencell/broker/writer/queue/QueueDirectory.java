@@ -192,8 +192,10 @@ public final class QueueDirectory {
   /** Whether a queue's options, namespace and task are those that a push would have given it. */
   public static boolean hasImplicitOptions(Queue queue) {
     var implicit = OptionsJson.retaining(IMPLICIT, queue.options.defaultRetentionSeconds());
+    var differing = DeclareRules.differingAsStored(queue.options, implicit);
     return queue.options.sqs() == null
-        && DeclareRules.differingAsStored(queue.options, implicit).isEmpty()
+        && (differing.isEmpty()
+            || (differing.equals(List.of("delivery")) && queue.options.leasesSpans()))
         && queue.namespace.equals(part(queue.key.name(), 0))
         && queue.task.equals(part(queue.key.name(), 1));
   }
@@ -201,6 +203,14 @@ public final class QueueDirectory {
   /** The options of a tenant's new queue: these, with its plan's default retention. */
   public QueueOptions underPlan(UUID tenant, QueueOptions options) {
     return OptionsJson.retaining(options, defaultRetentionSeconds(tenant));
+  }
+
+  /** The options of a new queue: these, with the mode that a pop has chosen while awaiting it. */
+  public QueueOptions withChoice(UUID tenant, String name, QueueOptions options) {
+    var early = awaited.find(tenant, name);
+    return early == null || options.chosenDelivery() != null
+        ? options
+        : OptionsJson.choosing(options, early.options.chosenDelivery());
   }
 
   /** The default retention of a tenant's plan; the open commit stores changed limits. */
@@ -247,6 +257,7 @@ public final class QueueDirectory {
   /** Creates a queue; an awaited queue of that name becomes it, and keeps its groups. */
   public Queue create(
       UUID tenant, String name, String namespace, String task, QueueOptions options) {
+    var chosen = withChoice(tenant, name, options);
     var queue = awaited.find(tenant, name);
     if (queue == null) {
       queue = newQueue(++queueId, tenant, name);
@@ -254,7 +265,7 @@ public final class QueueDirectory {
       awaited.remove(queue);
       queue.awaited = false;
     }
-    add(queue, namespace, task, options, commit.nowMicros());
+    add(queue, namespace, task, chosen, commit.nowMicros());
     write(queue);
     return queue;
   }
@@ -272,11 +283,20 @@ public final class QueueDirectory {
     }
   }
 
-  /** Records that a queue has had a message with a delay of its own. */
-  public void delaysMessages(Queue queue) {
+  /**
+   * Records that a partition gets a message with a delay of its own. In the default partition that
+   * chooses the mode "jobs" if it can, where the message holds up no other.
+   */
+  public void delaysMessages(Partition partition) {
+    var queue = partition.queue;
+    if (queue.delayChoosesJobs() && partition.name.equals(QueueOptions.DEFAULT_PARTITION)) {
+      var jobs = OptionsJson.choosing(queue.options, QueueOptions.DELIVERY_JOBS);
+      queue.change(queue.namespace, queue.task, jobs);
+      write(queue);
+    }
     if (!queue.options.delaysMessages()) {
       note(queue, OptionsJson.delaying(queue.options));
-      if (QueueOptions.DELIVERY_SHARED.equals(queue.options.delivery())) {
+      if (queue.defersJobs()) {
         // From now on, the cursors look ahead for their next message's due time.
         queue.groups.values().forEach(group -> group.cursors().forEach(GroupCursor::reconsider));
       }

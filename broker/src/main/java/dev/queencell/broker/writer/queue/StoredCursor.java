@@ -31,6 +31,9 @@ public interface StoredCursor {
   /** Restores the lease and the counts of the cursor's own row. */
   void load(CursorRow row);
 
+  /** In place of {@code load}, for a row that a cursor of the other way of delivery has written. */
+  default void takeOverRow() {}
+
   default void load(RetryRow row) {}
 
   /** Restores the recent deliveries, which count towards the option {@code partitionRate}. */

@@ -31,6 +31,11 @@ record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor 
   }
 
   @Override
+  public void takeOverRow() {
+    cursor.hasStoredRetry = true; // The row may still have the failures of an earlier time as span.
+  }
+
+  @Override
   public void load(RetryRow row) {
     cursor.unanswered = row.unanswered();
     cursor.singlyUpTo = row.singlyUpTo();

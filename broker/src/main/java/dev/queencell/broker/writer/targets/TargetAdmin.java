@@ -94,7 +94,7 @@ public record TargetAdmin(
     if (queue != null && queue.options().leasesSpans() && !queue.groups.isEmpty()) {
       throw unsupported(
           "a queue with delivery \"span\" can't have a target once it has been popped; "
-              + USE_A_NEW_QUEUE);
+              + "change its delivery to \"jobs\" or \"shared\" first");
     }
     if (popped != null && popped.groups.values().stream().anyMatch(group -> group.conflation())) {
       throw unsupported("a consumer group conflates this queue; " + USE_A_NEW_QUEUE);

@@ -146,6 +146,12 @@ public final class ParticipantContext {
     return queue != null && queue.options().encryptionEnabled();
   }
 
+  /** Why an item's queue refuses its delay; null when it does not, or is yet to be made. */
+  String delayRefusal(PushItem item) {
+    var queue = directory.findPopped(tenant, item.queue());
+    return queue == null ? null : queue.delayRefusal(item);
+  }
+
   /** Why no stream can read a queue that exists; null when one can. */
   public String cycleRefusal(String queueName) {
     return DeliveryOptions.cycleRefusal(queue(queueName).options());

@@ -19,7 +19,6 @@ import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.engine.Transactions.Result;
 import dev.queencell.broker.rule.AckRules.AckVerdict;
-import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Disk;
@@ -310,9 +309,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private Step checkDelays(ParticipantContext context) {
     for (int i = 0; i < items.length; i++) {
       if (items[i] != null && items[i].delaySeconds() > 0) {
-        var queue = context.queue(items[i].queue());
-        var problem =
-            DeliveryOptions.delayRefusal(queue == null ? null : queue.options(), items[i]);
+        var problem = context.delayRefusal(items[i]);
         if (problem != null) {
           return refused(new Outcome(Reason.BAD_REQUEST, problem, i, List.of(), null));
         }

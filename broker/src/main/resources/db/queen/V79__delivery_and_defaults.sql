@@ -1,0 +1,7 @@
+-- The option delivery has the new value "jobs", and is "" unless it was declared. chosenDelivery is the mode of an undeclared
+-- queue, and null until its first pop. No stored queue is left to that choice: a declared "span" was stored like the default.
+-- A row of paged_queues ends with the epoch of the last change of mode; see PagingState in the broker.
+UPDATE queues
+SET options = options || jsonb_build_object(
+  'delivery', coalesce(nullif(options ->> 'delivery', 'span'), ''),
+  'chosenDelivery', 'span');
