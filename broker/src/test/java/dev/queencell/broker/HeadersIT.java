@@ -1,6 +1,7 @@
 package dev.queencell.broker;
 
 import static dev.queencell.broker.StateFixture.schedule;
+import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,11 +11,14 @@ import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Message;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
@@ -153,27 +157,69 @@ class HeadersIT extends StateCase {
             .formatted(message.formatted(TRACE), message.formatted("x")));
     var messages = client.getOk("ephemeral/pop?queue=q&batch=2").get("messages");
     assertEquals(TRACE + " c=3", traceOf(messages.get(0)));
-    assertEquals("{\"queen-headers-dropped\":\"1\"}", messages.get(1).get("headers").toString());
+    assertFalse(messages.get(1).has("headers"));
   }
 
   @Test
-  void headersBeyondTheBoundsRefuseNothingAndBothEndsAreReported() {
-    var response =
-        push(",'headers':{'big':'" + "x".repeat(5_000) + "','n':1,'o':{'a':2},'no':null}");
-    assertEquals("queued", response.get("status").asString());
-    assertTrue(response.has("warning"));
-    assertEquals(
-        "{\"queen-headers-dropped\":\"1\",\"n\":\"1\",\"o\":\"{\\\"a\\\":2}\"}",
-        take().json().get("headers").toString());
-    assertTrue(push(",'headers':[1]").has("warning"));
-    assertFalse(push(SENT).has("warning"));
-    var many = new StringBuilder(",'headers':{");
-    for (int i = 0; i < 32; i++) {
-      many.append("'h").append(i).append("':'',");
-    }
-    assertTrue(push(many + "'traceparent':'t'}").has("warning"));
-    var newest = wire.get("messages?queue=q").json().at("/messages/0/headers");
-    assertEquals("t", newest.path("traceparent").asString());
-    assertEquals(33, newest.size());
+  void valuesThatAreNoStringsAreKeptAsText() {
+    push(",'headers':{'n':1,'o':{'a':2},'no':null}");
+    assertEquals("{\"n\":\"1\",\"o\":\"{\\\"a\\\":2}\"}", take().json().get("headers").toString());
+    assertEquals("queued", push(",'headers':[]").get("status").asString());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "push | {'items':[{'queue':'q','payload':1},{'queue':'q','payload':2,%s}]} | items[1]",
+        "transaction | {'operations':[{'type':'push','queue':'q',%s}]} | operations[0]",
+        "ephemeral/push | {'queue':'q','messages':[{'payload':1,%s}]} | messages[0]",
+        "timers | {'operations':[{'op':'schedule','queue':'q','timerKey':'k','txn':'t','delayMs':0,'payload':'MQ==',%s}]} | operations[0]"
+      })
+  void headersThatCannotBeStoredWholeRefuseTheRequest(String route, String body, String item) {
+    var problems =
+        Map.of(
+            filled(33, 0),
+            "holds more than 32",
+            filled(1, 4_097),
+            "is more than 4096 bytes",
+            filled(32, 4_097),
+            "is more than 4096 bytes",
+            "{'traceparent':'%s'}".formatted("x".repeat(5_000)),
+            "is more than 4096 bytes",
+            "{'cut':'\\ud83d'}",
+            "holds a lone surrogate",
+            "[1]",
+            "must be an object");
+    problems.forEach(
+        (headers, problem) -> {
+          var response =
+              wire.post(route, body.formatted("'headers':" + headers).replace('\'', '"'));
+          assertEquals(400, response.status(), response::body);
+          assertTrue(response.body().contains(item + ".headers " + problem), response::body);
+        });
+    assertEquals(List.of(), wire.pop("q", ""));
+  }
+
+  @Test
+  void aTraceContextComesOnTopOfFullHeadersAlsoWhenTheyArePassedOn() {
+    var items = "{'items':[{'queue':'q','payload':1,'headers':%s}]}";
+    sendTraced("push", items.formatted(filled(32, 4_096)), TRACE);
+    var traced = take();
+    var headers = traced.json().get("headers");
+    assertEquals(34, headers.size());
+    wire.ack(traced, "completed");
+
+    var passedOn = items.replace('\'', '"').formatted(headers);
+    assertEquals(201, wire.post("push", passedOn).status());
+    assertEquals(headers, take().json().get("headers"));
+  }
+
+  /** So many headers, padded to so many bytes of JSON. */
+  private static String filled(int count, int bytes) {
+    var rest = IntStream.range(1, count).mapToObj(",'h%d':''"::formatted).collect(joining());
+    var json = "{'h0':'%s'" + rest + "}";
+    return json.formatted("x".repeat(Math.max(0, bytes - json.formatted("").length())));
   }
 }

@@ -174,7 +174,11 @@ public final class Fields {
   /** The headers of the message that these fields describe, as they are stored; null for none. */
   public Slice headers() {
     return MessageHeaders.of(
-        raw("headers"), raw(TraceContext.PARENT), raw(TraceContext.STATE), null);
+        raw("headers"),
+        raw(TraceContext.PARENT),
+        raw(TraceContext.STATE),
+        null,
+        problem -> wrong("headers", problem));
   }
 
   /** A required, non-empty string. */

@@ -2,7 +2,6 @@ package dev.queencell.broker.message;
 
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
-import dev.queencell.broker.json.MessageHeaders;
 import dev.queencell.broker.share.PushHolds;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.store.Slice;
@@ -58,13 +57,9 @@ record HeldPush(List<PushItem> items, Pushes.Result result, CompletableFuture<Vo
     PushItem bare = null;
     for (int i = 0; i < items.size(); i++) {
       var item = items.get(i);
-      var headers = MessageHeaders.areIncomplete(item.headers()) ? copy(item.headers()) : null;
-      if (bare == null
-          || !bare.queue().equals(item.queue())
-          || headers != null
-          || bare.headers() != null) {
-        bare = new PushItem(item.queue(), null, null, null, null, null, 0, headers);
-        bytes += PART_BYTES + item.queue().length() + (headers == null ? 0 : headers.length());
+      if (bare == null || !bare.queue().equals(item.queue())) {
+        bare = new PushItem(item.queue(), null, null, null, null, null, 0, null);
+        bytes += PART_BYTES + item.queue().length();
       }
       bareItems.add(bare);
       var outcome = result.outcomes().get(i);

@@ -21,6 +21,7 @@ import dev.queencell.platform.Numbers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -72,6 +73,7 @@ final class ItemReader {
   final BodyScan scan;
   private final Slice producer;
   private final IgnoredFields ignored;
+  private final Function<String, HttpProblem> wrongHeaders = problem -> wrong("headers", problem);
 
   /** The list whose items have the field {@code type}, which the caller has read; or null. */
   private final String typedList;
@@ -228,7 +230,7 @@ final class ItemReader {
             payload,
             null,
             delaySeconds,
-            MessageHeaders.of(headers, traceparent, tracestate, nextRequestTrace())),
+            MessageHeaders.of(headers, traceparent, tracestate, nextRequestTrace(), wrongHeaders)),
         traceId);
   }
 

@@ -3,7 +3,6 @@ package dev.queencell.broker.message;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.json.JsonOut;
-import dev.queencell.broker.json.MessageHeaders;
 import java.util.List;
 
 /**
@@ -21,10 +20,6 @@ public final class PushResponse {
   private static final byte[] QUEUED = JsonOut.ascii(",\"status\":\"queued\"}");
   private static final byte[] DUPLICATE = JsonOut.ascii(",\"status\":\"duplicate\"}");
   private static final byte[] BUFFERED = JsonOut.ascii(",\"status\":\"buffered\"}");
-  private static final byte[] HEADERS_DROPPED =
-      JsonOut.ascii(
-          ",\"warning\":\"headers were dropped: a message takes an object of at most %d headers and %d bytes, and only a valid traceparent\""
-              .formatted(MessageHeaders.COUNT_MAX, MessageHeaders.BYTES_MAX));
   private static final int ITEM_BYTES = 320;
 
   private PushResponse() {}
@@ -56,9 +51,6 @@ public final class PushResponse {
         queue.raw(QUEUE).string(lastQueue);
       }
       out.raw(queue);
-      if (MessageHeaders.areIncomplete(item.headers())) {
-        out.raw(HEADERS_DROPPED);
-      }
       if (causes && outcome.failure() != null) {
         out.field("cause").string(outcome.failure().cause().name());
       }

@@ -62,7 +62,7 @@ class SchedulesTest {
 
   @Test
   void aRunIsWhatWasPromisedAndItsOwnHeadersComeFirst() {
-    var many = IntStream.range(0, 40).mapToObj("'h%d':'v'"::formatted).toList();
+    var many = IntStream.range(0, 31).mapToObj("'h%d':'v'"::formatted).toList();
     var headers = ",'headers':{'queen-scheduled-at':'mine'," + String.join(",", many) + "}";
     var promise = cell.set("s", MINUTELY + ",'txn':'t'" + headers);
     cell.pass(Duration.ofSeconds(49));
@@ -78,7 +78,7 @@ class SchedulesTest {
     assertNotEquals(runs.getFirst().id(), runs.getLast().id());
     assertEquals(Instant.parse("2030-01-01T00:04:00Z"), runs.getLast().planned());
     assertEquals(List.of(0, 2), runs.stream().map(Run::missed).toList());
-    assertEquals(10, runs.getLast().headers().get("queen-headers-dropped").asInt());
+    assertEquals(33, runs.getLast().headers().size(), "its own crowd out no other");
   }
 
   @Test
@@ -334,7 +334,7 @@ class SchedulesTest {
   @Test
   void headersThatLookLikeAnEnvelopeStayAsTheyWereSent() {
     var cipher = PayloadCipher.of(List.of("ab".repeat(32)), List.of());
-    var hidden = Slice.utf8("{\"queen-headers-dropped\":\"no number\"}");
+    var hidden = Slice.utf8("{\"hidden\":\"inside\"}");
     var envelope = Slice.of(cipher.seal(hidden.array(), 0, hidden.length())).text();
     cell.set("s", MINUTELY + ",'headers':" + envelope);
 

@@ -21,7 +21,7 @@ public record TraceContext(String parent, String state) {
   /** A request's state is stored with each item, so a small body could fill much memory. */
   public static final int ITEMS_WITH_STATE_MAX = 1_000;
 
-  private static final int STATE_CHARS_MAX = 512;
+  public static final int STATE_CHARS_MAX = 512;
   private static final int MEMBERS_MAX = 32;
 
   /** No id is all zeros, the version is not ff, and only a version above 00 may have more parts. */
