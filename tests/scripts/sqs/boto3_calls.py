@@ -99,6 +99,9 @@ def a_new_cell_encrypts_a_queue_that_asks() -> None:
     queue = sqs.create_queue(QueueName="sealed", Attributes={"SqsManagedSseEnabled": "true"})["QueueUrl"]
     sqs.send_message(QueueUrl=queue, MessageBody="secret")
     assert [message["Body"] for message in receive(queue)] == ["secret"]
+    plain = {"SqsManagedSseEnabled": "false"}
+    sqs.set_queue_attributes(QueueUrl=queue, Attributes=plain)
+    assert sqs.get_queue_attributes(QueueUrl=queue, AttributeNames=["SqsManagedSseEnabled"])["Attributes"] == plain
 
 
 a_new_cell_encrypts_a_queue_that_asks()

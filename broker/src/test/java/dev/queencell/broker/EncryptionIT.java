@@ -138,7 +138,7 @@ class EncryptionIT {
     push("q", "1");
     ann.configure("q", "{\"encryptionEnabled\":true}");
     push("q", "2");
-    ann.configure("q", "{\"encryptionEnabled\":false}");
+    ann.configure("q", "{\"encryptionEnabled\":null}");
     push("q", "3");
     var data = ann.pop("q", "batch=10").stream().map(m -> m.json().get("data").intValue()).toList();
     assertEquals(List.of(1, 2, 3), data);
@@ -161,7 +161,7 @@ class EncryptionIT {
     assertSealed(popped("q"));
     assertEquals("1", column(COUNT));
     // Switched off, it takes plain text again: by decision, not by accident.
-    ann.configure("q", "{\"encryptionEnabled\":false}");
+    ann.configure("q", "{\"encryptionEnabled\":null}");
     assertEquals("queued", push("q", "1").json().get(0).get("status").stringValue());
   }
 

@@ -178,7 +178,7 @@ class TimersIT {
         schedule("t", 0, "a", Zstd.compress(new byte[2 << 20]), ",'payloadZstd':true"),
         schedule("u", 0, "b", new byte[3], ",'payloadZstd':true,'headers':{'pin':'secret'}"),
         schedule("sound", 0, "sound"));
-    wire.configure("q", "{\"encryptionEnabled\":false}");
+    wire.configure("q", "{\"encryptionEnabled\":null}");
     assertEquals(List.of("sound"), Message.texts(take(1)));
     Await.until("no timer is pending", () -> client.getOk("timers/q").get("rows").isEmpty());
     var letters = client.getOk("dlq?queue=q").get("messages");

@@ -30,6 +30,9 @@ public final class OptionsJson {
   /** Not an option: the configure route adds the caller to the changes under this name. */
   private static final String PAUSER = "pauser";
 
+  /** Only {@code null} turns it off. */
+  private static final String ENCRYPTION = "encryptionEnabled";
+
   private static final String RETENTION_ENABLED = "retentionEnabled";
   private static final String COMPLETED_RETENTION = "completedRetentionSeconds";
   private static final String DEFAULT_RETENTION = "defaultRetentionSeconds";
@@ -65,6 +68,10 @@ public final class OptionsJson {
     }
     if (result.hasNonNull(CHOSEN_DELIVERY) && result.get(DELIVERY).stringValue().isEmpty()) {
       result.put(DELIVERY, current.ownDelivery());
+    }
+    // Queen MQ's client libraries send false for a program that has chosen nothing.
+    if (current != null && current.encryptionEnabled() && !changes.path(ENCRYPTION).isNull()) {
+      result.put(ENCRYPTION, true);
     }
     if (current != null && current.defaultRetentionSeconds() > 0) {
       resetToPlan(result, current, changes, replace);
@@ -203,7 +210,7 @@ public final class OptionsJson {
 
   /** A copy with {@code encryptionEnabled}. */
   public static QueueOptions encrypting(QueueOptions options) {
-    return with(options, Map.of("encryptionEnabled", true));
+    return with(options, Map.of(ENCRYPTION, true));
   }
 
   private static QueueOptions with(QueueOptions options, Map<String, ?> values) {

@@ -270,7 +270,8 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
     switch (attribute) {
       case VISIBILITY_TIMEOUT -> options.put("leaseTime", value);
       case RETENTION_PERIOD -> options.put("retentionSeconds", value).put("ttl", value);
-      case MANAGED_ENCRYPTION -> options.put("encryptionEnabled", Boolean.parseBoolean(value));
+      case MANAGED_ENCRYPTION ->
+          options.put("encryptionEnabled", value.equals("true") ? true : null);
       default -> {
         return false;
       }

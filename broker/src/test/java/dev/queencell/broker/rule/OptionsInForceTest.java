@@ -1,6 +1,7 @@
 package dev.queencell.broker.rule;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.http.OptionsDocument;
 import dev.queencell.broker.store.QueueOptions;
@@ -65,6 +66,20 @@ class OptionsInForceTest {
       assertEquals(expiries, options.unansweredMax());
       assertEquals(0, options.ttl());
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "`encryptionEnabled`:false, false, true",
+    "`encryptionEnabled`:false, true, true",
+    "'', true, true",
+    "`encryptionEnabled`:null, false, false",
+    "`encryptionEnabled`:null, true, false"
+  })
+  void onlyNullTurnsEncryptionOff(String sent, boolean replace, boolean isOn) {
+    var options = OptionsJson.apply(apply(null, "`encryptionEnabled`:true"), json(sent), replace);
+    assertEquals(isOn, OptionsDocument.of(options).get("encryptionEnabled").booleanValue());
+    assertFalse(OptionsJson.apply(queue("span"), json(sent), replace).encryptionEnabled());
   }
 
   @Test

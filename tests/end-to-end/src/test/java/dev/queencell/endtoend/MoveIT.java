@@ -746,7 +746,7 @@ class MoveIT {
     secretive.postOk("configure", encryption.formatted(true));
     assertStays("secretive bench", "lacks an encryption key");
     secretive.push("orders", "p", "sealed");
-    secretive.postOk("configure", encryption.formatted(false));
+    secretive.postOk("configure", encryption.formatted("null"));
     assertStays("secretive bench", "lacks an encryption key");
 
     secretive.postOk("configure", encryption.formatted(true));
