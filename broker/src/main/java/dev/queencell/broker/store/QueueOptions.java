@@ -217,9 +217,9 @@ public record QueueOptions(
     return ownRetryLimit == null ? defaultRetries().limit : ownRetryLimit;
   }
 
-  /** An SQS queue leaves expired leases to its redrive policy, unless it sets a retry limit. */
+  /** An SQS queue leaves expired leases to its redrive policy, unless it says otherwise. */
   public String retryLimitCounts() {
-    boolean followsSqs = sqs != null && ownRetryLimit == null && ownRetryLimitCounts.isEmpty();
+    boolean followsSqs = sqs != null && ownRetryLimitCounts.isEmpty();
     return followsSqs ? COUNTS_FAILURES : ownRetryLimitCounts;
   }
 

@@ -46,7 +46,7 @@ class OptionsInForceTest {
     "shared, '', 10, 1000, 2000, 60000, 22",
     "target, '', 12, 5000, 10000, 3600000, 26",
     "sqs, '', 3, 0, 0, 0, 0",
-    "sqs, `retryLimit`:3, 3, 0, 0, 0, 8",
+    "sqs, `retryLimit`:5, 5, 0, 0, 0, 0",
     "span, `retryDelay`:0, 3, 0, 0, 0, 8",
     "span, `retryDelay`:90000, 3, 90000, 90000, 90000, 8",
     "span, `retryDelayMax`:0, 3, 1000, 1000, 1000, 8",
