@@ -111,6 +111,22 @@ class RepeatedPushIT extends StateCase {
     assertEquals("in_doubt", keysAlone.json().path("code").asString());
   }
 
+  @Test
+  void aRepeatKnowsOfALeftOutDuplicateOnlyThroughAnotherMessage() {
+    push(FIRST, WITH_ID);
+    name = UUID.randomUUID();
+    var skipped = WITH_ID.replace("}", ",'skipDuplicate':true}");
+    var body = "{'operations':[%s]}".formatted(pushes(skipped, PLAIN));
+
+    var first = transaction("", body).json();
+    assertEquals(first.get("results"), transaction(Repeat.AGAIN, body).json().get("results"));
+    assertEquals(List.of("with id", "plain"), stored());
+
+    name = UUID.randomUUID();
+    var alone = transaction(Repeat.AGAIN, "{'operations':[%s]}".formatted(pushes(skipped)));
+    assertEquals("in_doubt", alone.json().path("code").asString());
+  }
+
   private static String pushes(String... items) {
     return "{'type':'push','items':" + List.of(items) + "}";
   }

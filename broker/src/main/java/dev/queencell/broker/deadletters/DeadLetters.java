@@ -250,7 +250,8 @@ public record DeadLetters(WriterCalls calls) {
     var payload = writer.opened(row.payload);
     var item =
         replayed(row.id, queue, partition, row.producer, payload, writer.opened(row.headers));
-    var push = new Push(item, row.traceId, !payload.equals(row.payload));
+    var push =
+        new Push(item, row.traceId, !payload.equals(row.payload), /* skipDuplicate= */ false);
     var removal =
         new Row(row.partitionId.queue(), row.partitionId.partition(), row.id, row.storedBytes);
     var outcome = writer.replay(tenant, push, removal, caps);

@@ -21,10 +21,16 @@ public interface Transactions {
    *
    * @param traceId stored with it; null for none
    * @param wasEncrypted the message was stored encrypted before, and stays so in any queue
+   * @param skipDuplicate if the message is stored already, it is left out; else that rolls back
    */
-  record Push(PushItem item, UUID traceId, boolean wasEncrypted) implements Operation {
+  record Push(PushItem item, UUID traceId, boolean wasEncrypted, boolean skipDuplicate)
+      implements Operation {
     public Push(PushItem item, UUID traceId) {
-      this(item, traceId, false);
+      this(item, traceId, false, false);
+    }
+
+    public Push withTag(PushTag tag) {
+      return new Push(item.withTag(tag), traceId, wasEncrypted, skipDuplicate);
     }
   }
 
@@ -73,8 +79,9 @@ public interface Transactions {
   /**
    * The result of one operation of a transaction.
    *
-   * @param messageId of a push: the stored message's, or that of the earlier one of the same key
-   * @param duplicate a push whose key an earlier one of the same transaction had
+   * @param messageId of a push: the stored message's, or that of the transaction's earlier one with
+   *     the same key; {@link PushOutcome#UNKNOWN_ID} if it was stored before the transaction
+   * @param duplicate a push that was left out, since an earlier message has its key
    * @param error of an acknowledgement that did nothing, else null
    * @param deadLettered the acknowledgement's message became a dead letter
    * @param offset of a push's message; -1 for an acknowledgement

@@ -47,6 +47,7 @@ final class ItemReader {
     "transactionId",
     "data",
     "traceId",
+    "skipDuplicate",
     "delaySeconds",
     "headers",
     "traceparent",
@@ -178,6 +179,7 @@ final class ItemReader {
     Slice payload = null;
     Slice data = inTransaction ? NO_PAYLOAD : null;
     UUID traceId = null;
+    boolean skipDuplicate = false;
     int delaySeconds = 0;
     Slice headers = null;
     Slice traceparent = null;
@@ -201,6 +203,7 @@ final class ItemReader {
         case "payload" -> payload = scan.raw();
         case "data" -> data = scan.raw();
         case "traceId" -> traceId = uuid(field);
+        case "skipDuplicate" -> skipDuplicate = flag(field);
         case "delaySeconds" -> delaySeconds = delaySeconds(field);
         case "headers" -> headers = scan.raw();
         case "traceparent" -> traceparent = scan.raw();
@@ -231,7 +234,9 @@ final class ItemReader {
             null,
             delaySeconds,
             MessageHeaders.of(headers, traceparent, tracestate, nextRequestTrace(), wrongHeaders)),
-        traceId);
+        traceId,
+        /* wasEncrypted= */ false,
+        skipDuplicate);
   }
 
   private TraceContext nextRequestTrace() {
@@ -456,6 +461,14 @@ final class ItemReader {
       throw wrong(field, "must be a UUID");
     }
     return uuid;
+  }
+
+  private boolean flag(String field) {
+    return switch (scan.raw().text()) {
+      case "true" -> true;
+      case "false", "null" -> false;
+      default -> throw wrong(field, "must be true or false");
+    };
   }
 
   private int delaySeconds(String field) {

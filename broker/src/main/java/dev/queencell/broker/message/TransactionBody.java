@@ -54,7 +54,7 @@ record TransactionBody(
     var tagged = new ArrayList<>(operations);
     for (int i = 0; first != null && i < tagged.size(); i++) {
       if (tagged.get(i) instanceof Push push) {
-        tagged.set(i, new Push(push.item().withTag(first.plus(i)), push.traceId()));
+        tagged.set(i, push.withTag(first.plus(i)));
       }
     }
     return tagged;

@@ -216,7 +216,7 @@ public record TransactionRoutes(
   private static void result(JsonOut out, int index, Operation operation, Result result) {
     out.comma().raw('{').field("index").number(index);
     switch (operation) {
-      case Push(var item, _, _) -> {
+      case Push(var item, _, _, _) -> {
         out.field("type").string("push").field("success").bool(result.success());
         if (item.transactionId() == null) {
           out.field("transactionId").uuid(result.messageId());

@@ -25,6 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -92,6 +94,30 @@ class TransactionIT {
         out.getFirst().json().get("id").stringValue());
     assertEquals(List.of(), client.pop(queue, "batch=5"));
     assertEquals(List.of("in"), texts(neighbour.pop(queue, "batch=5")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared"})
+  void aStoredFollowUpIsLeftOutOnRequestAndARepeatTakesNoEffect(String delivery) {
+    var in = queue + delivery;
+    var out = in + "-out";
+    client.configure(in, "{'delivery':'%s'}".formatted(delivery));
+    client.push(in, "p", "job");
+    execute(ops(push(out, "stored")));
+    var job = client.pop(in, "batch=1").getFirst();
+    var done = ack(job, "completed", job.leaseId());
+    var stored = push(out, "stored").put("skipDuplicate", true);
+    var fresh = push(out, "").put("payload", "fresh").put("skipDuplicate", true);
+
+    var guarded = execute(ops(done, stored, push(out, "stored")));
+    assertEquals("duplicate", guarded.path("reason").asString());
+    assertEquals(2, guarded.get("failedIndex").intValue());
+
+    var results = execute(ops(done, stored, fresh)).get("results");
+    assertTrue(results.at("/1/duplicate").asBoolean(false), results::toString);
+    assertFalse(results.get(2).has("duplicate"));
+    assertEquals("ack_rejected", execute(ops(done, stored, fresh)).path("reason").asString());
+    assertEquals(List.of("stored", "fresh"), texts(client.pop(out, "batch=5")));
   }
 
   @Test

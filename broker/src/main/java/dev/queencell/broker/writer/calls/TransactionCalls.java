@@ -9,6 +9,7 @@ import dev.queencell.broker.engine.Transactions.Ack;
 import dev.queencell.broker.engine.Transactions.Outcome;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Request;
+import dev.queencell.broker.engine.Transactions.Result;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.writer.RepeatedPushes;
 import dev.queencell.broker.writer.Term;
@@ -101,7 +102,8 @@ public record TransactionCalls(WriterCalls calls) {
     if (outcome.reason() == null) { // It has no reason for a refusal, so it was applied.
       long acks = ackCount(request);
       counters.ackMessages.add(acks);
-      counters.pushMessages.add(request.operations().size() - acks);
+      long duplicates = outcome.results().stream().filter(Result::duplicate).count();
+      counters.pushMessages.add(request.operations().size() - acks - duplicates);
     }
     return outcome;
   }

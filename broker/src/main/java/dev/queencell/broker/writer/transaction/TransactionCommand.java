@@ -84,6 +84,9 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   /** From a push's index to its <em>leader</em>: the earlier push here with the same key. */
   private final Map<Integer, Integer> leaders = new HashMap<>();
 
+  /** For each operation: the offset of the stored message with its key, or negative. */
+  private long[] originals;
+
   private final List<TransactionParticipant> participants;
   private final QueueCaps caps;
   private final List<Destination> destinations = new ArrayList<>(0); // For the check of the caps.
@@ -109,7 +112,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     this.keys = new TransactionKey[items.length];
     var firstOf = new HashMap<OwnKey, Integer>();
     for (int i = 0; i < items.length; i++) {
-      if (operations.get(i) instanceof Push(var item, _, _)) {
+      if (operations.get(i) instanceof Push(var item, _, _, _)) {
         items[i] = item;
         var key = Appends.key(item);
         var own = new OwnKey(item.queue(), item.partition(), key);
@@ -224,6 +227,15 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     quota.copied(tenant, bytes); // Counts them before the storage is next measured.
   }
 
+  private boolean skipsDuplicate(int index) {
+    return operations.get(index) instanceof Push push && push.skipDuplicate();
+  }
+
+  private static Result skipped(long originalOffset) {
+    return new Result(
+        true, PushOutcome.UNKNOWN_ID, /* duplicate= */ true, null, false, originalOffset);
+  }
+
   private Stream<PushItem> pushes() {
     return Arrays.stream(items).filter(Objects::nonNull);
   }
@@ -232,7 +244,8 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
    * Tells the proxy's retry of a request what an earlier attempt has done; null if none has
    * committed. {@code findStored} blocks, keeps earlier attempts from committing later, and gives
    * the ids of their stored messages by <em>tag</em>, a number that is the same in every attempt.
-   * Throws {@link HttpProblem} ("in doubt") without pushes, or if a result can't be rebuilt.
+   * Throws {@link HttpProblem} ("in doubt") if a commit may have stored no message, or if a result
+   * can't be rebuilt.
    */
   public Outcome earlierOutcome(Function<List<PushItem>, Map<Long, UUID>> findStored) {
     var pushes = pushes().toList();
@@ -241,12 +254,19 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     }
     var stored = findStored.apply(pushes);
     if (pushes.stream().noneMatch(item -> stored.containsKey(item.tag().value()))) {
+      if (IntStream.range(0, items.length).allMatch(i -> items[i] == null || skipsDuplicate(i))) {
+        throw PushTag.inDoubt();
+      }
       return null;
     }
     var results = new Result[items.length];
     for (int i = 0; i < results.length; i++) {
       var id =
           items[i] == null ? null : stored.get(items[leaders.getOrDefault(i, i)].tag().value());
+      if (id == null && skipsDuplicate(i)) {
+        results[i] = skipped(/* originalOffset= */ -1);
+        continue;
+      }
       // Only the first attempt's response said whether a failed message became a dead letter.
       if (operations.get(i) instanceof Ack(_, var ack) ? ack.status().isFailure() : id == null) {
         throw PushTag.inDoubt();
@@ -288,16 +308,17 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
         return refused(Outcome.refused(Reason.DB_ERROR, problem));
       }
     }
-    var originals = appends.originals(this, Arrays.asList(items), keys); // Offsets of duplicates.
+    originals = appends.originals(this, Arrays.asList(items), keys);
     if (originals == null) {
       return Step.READING;
     }
     for (int i = 0; i < items.length; i++) {
-      if (originals[i] >= 0) {
+      int first = leaders.getOrDefault(i, i);
+      if (originals[first] >= 0 && !skipsDuplicate(i)) {
         var error =
             "QDUP duplicate messages in queue \"%s\" partition \"%s\"; transaction rolled back"
                 .formatted(items[i].queue(), items[i].partition());
-        var result = new Result(false, PushOutcome.UNKNOWN_ID, true, null, false, originals[i]);
+        var result = new Result(false, PushOutcome.UNKNOWN_ID, true, null, false, originals[first]);
         return refused(new Outcome(Reason.DUPLICATE, error, i, List.of(result), null));
       }
     }
@@ -308,7 +329,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   /** Runs after the search for duplicates, so a repeated transaction learns that it is stored. */
   private Step checkDelays(ParticipantContext context) {
     for (int i = 0; i < items.length; i++) {
-      if (items[i] != null && items[i].delaySeconds() > 0) {
+      if (items[i] != null && items[i].delaySeconds() > 0 && originals[i] < 0) {
         var problem = context.delayRefusal(items[i]);
         if (problem != null) {
           return refused(new Outcome(Reason.BAD_REQUEST, problem, i, List.of(), null));
@@ -417,7 +438,9 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       if (leaders.containsKey(i)) { // Not stored; reported as a duplicate of its leader.
         var first = results[leaders.get(i)];
         results[i] = new Result(true, first.messageId(), true, null, false, first.offset());
-      } else if (operations.get(i) instanceof Push(var sent, var traceId, var wasEncrypted)) {
+      } else if (originals[i] >= 0) {
+        results[i] = skipped(originals[i]);
+      } else if (operations.get(i) instanceof Push(var sent, var traceId, var wasEncrypted, _)) {
         var item = wasEncrypted ? appends.keptEncrypted(tenant, sent) : sent;
         var partition = directory.partition(tenant, item, /* previous= */ null);
         long offset = partition.nextOffset();
