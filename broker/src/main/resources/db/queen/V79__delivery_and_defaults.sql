@@ -5,3 +5,6 @@ UPDATE queues
 SET options = options || jsonb_build_object(
   'delivery', coalesce(nullif(options ->> 'delivery', 'span'), ''),
   'chosenDelivery', 'span');
+
+-- singly_after_failure: a failed batch has set singly_up_to, and no expired lease. Null is false.
+ALTER TABLE cursors ADD COLUMN singly_after_failure boolean;

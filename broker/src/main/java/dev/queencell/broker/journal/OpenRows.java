@@ -68,6 +68,7 @@ public final class OpenRows {
               longs(retries, RetryRow::groupId),
               ints(retries, RetryRow::unanswered),
               longs(retries, RetryRow::singlyUpTo),
+              retries.stream().map(RetryRow::singlyAfterFailure).toArray(Boolean[]::new),
               longs(retries, RetryRow::retryAtMicros)));
     }
     if (!rates.isEmpty()) {

@@ -141,6 +141,7 @@ final class PostgresQueues implements StoredQueues {
                 cursor.groupId(),
                 unanswered,
                 row.getLong("singly_up_to"),
+                row.getBoolean("singly_after_failure"),
                 row.getLong("retry_at_micros")));
       }
       var log = row.getBytes("rate_log");

@@ -293,10 +293,11 @@ public final class Rows {
    *
    * @param unanswered consecutive leases that have expired
    * @param singlyUpTo up to this offset each lease covers one message; -1 for none
+   * @param singlyAfterFailure a failed batch is the cause of that, and no expired lease
    * @param retryAtMicros the end of a {@code retryDelay}; 0 for none
    */
   public record RetryRow(
-      long partitionId, long groupId, int unanswered, long singlyUpTo, long retryAtMicros) {}
+      long partitionId, long groupId, int unanswered, long singlyUpTo, boolean singlyAfterFailure, long retryAtMicros) {}
 
   /**
    * A copy of a message that a consumer group has long left uncompleted (a straggler), stored so

@@ -51,10 +51,12 @@ WHERE c.ctid = (
 
 -- name: retries
 -- Likewise, cursors without failures pay nothing for these columns.
-UPDATE queen.cursors c SET unanswered = n.unanswered, singly_up_to = n.singly_up_to, retry_at_micros = n.retry_at_micros
+UPDATE queen.cursors c SET unanswered = n.unanswered, singly_up_to = n.singly_up_to,
+  singly_after_failure = n.singly_after_failure, retry_at_micros = n.retry_at_micros
 FROM (
-  SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::integer[]), unnest(?::bigint[]), unnest(?::bigint[])
-) AS n (partition_id, group_id, unanswered, singly_up_to, retry_at_micros)
+  SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::integer[]), unnest(?::bigint[]), unnest(?::boolean[]),
+    unnest(?::bigint[])
+) AS n (partition_id, group_id, unanswered, singly_up_to, singly_after_failure, retry_at_micros)
 WHERE c.ctid = (
   SELECT ctid FROM queen.cursors WHERE partition_id = n.partition_id AND group_id = n.group_id
   ORDER BY generation DESC LIMIT 1)

@@ -29,7 +29,7 @@ WHERE queue_id = ANY (?::bigint[]) AND paged_epoch IS NULL;
 -- By primary key.
 SELECT partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
   coalesce(extract(epoch FROM lease_until) * 1000000, 0)::bigint AS lease_until_micros,
-  attempts, attempt_base, retries, rate_log, unanswered, singly_up_to, retry_at_micros
+  attempts, attempt_base, retries, rate_log, unanswered, singly_up_to, singly_after_failure, retry_at_micros
 FROM queen.cursors
 WHERE partition_id = ANY (?::bigint[]);
 

@@ -392,11 +392,12 @@ final class ModelHistory {
     if (items.isEmpty()) {
       return;
     }
+    var sent = random.nextInt(4) == 0 ? items.reversed() : items;
     var actual =
-        commits.response(() -> cell.engine.startAck(TENANT, group, items)).stream()
+        commits.response(() -> cell.engine.startAck(TENANT, group, sent)).stream()
             .map(o -> o.success() ? o.noop() ? "noop" : "ok" : o.error())
             .toList();
-    assertEquals(model.ack(group, partition, items), actual);
+    assertEquals(model.ack(group, partition, sent), actual);
     responses.add(actual);
   }
 

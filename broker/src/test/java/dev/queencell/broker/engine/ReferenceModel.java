@@ -218,12 +218,12 @@ final class ReferenceModel {
         ok = Math.max(ok, offset);
       }
     }
-    boolean completesFirst =
-        statuses.getFirst() == AckStatus.COMPLETED
-            && stored.offsets.getOrDefault(ids.getFirst(), -1) > cursor.committed;
-    if (signal != null && signal.retriesPerMessage() && completesFirst) {
+    boolean isHeadDone =
+        ok > cursor.committed || (!cursor.lease.isEmpty() && ok >= cursor.attemptBase);
+    if (signal != null && signal.retriesPerMessage() && isHeadDone) {
       cursor.retries = 0;
     }
+    splitIfFailed(stored, cursor, items);
     if (signal != null && signal.status() == AckStatus.GIVE_BACK) {
       giveBackRest(cursor, ok);
     } else if (signal != null && signal.status() == AckStatus.POSTPONE) {
@@ -234,6 +234,31 @@ final class ReferenceModel {
       settle(stored, cursor, signal, signalAt, ok);
     }
     return responses;
+  }
+
+  /** A batch that has failed as a whole comes again one by one, and its first has a try left. */
+  private void splitIfFailed(Partition stored, Cursor cursor, List<AckItem> items) {
+    int last = -1;
+    for (var item : items) {
+      int offset = stored.offsets.getOrDefault(item.transactionId().text(), -1);
+      if (offset <= cursor.committed || (!item.leaseId().isEmpty() && offset > cursor.leaseEnd)) {
+        continue;
+      }
+      if (item.status() == AckStatus.COMPLETED) {
+        return;
+      }
+      if (isCharged(item.status()) && !item.retriesPerMessage()) {
+        last = Math.max(last, Math.min(offset, cursor.leaseEnd));
+      }
+    }
+    if (!cursor.lease.isEmpty() && last > Math.max(cursor.committed + 1, stored.first)) {
+      cursor.singlyUpTo = last;
+      cursor.retries = Math.clamp(retryLimit - 1, 0, cursor.retries);
+    }
+  }
+
+  private boolean isCharged(AckStatus status) {
+    return status == AckStatus.FAILED || (status == AckStatus.RETRY && "deliveries".equals(counts));
   }
 
   private static String response(
@@ -275,7 +300,7 @@ final class ReferenceModel {
       return;
     }
     cursor.lease = "";
-    boolean charged = signal == AckStatus.FAILED || (signal == AckStatus.RETRY && all);
+    boolean charged = isCharged(signal);
     if (charged && cursor.retries < retryLimit) {
       cursor.retries++;
     } else if (charged || signal == AckStatus.DLQ) {

@@ -394,7 +394,7 @@ abstract class StorageContract extends StorageFixture {
 
   @Test
   void aCursorKeepsItsRetryStateThroughCommitsWithoutOne() throws SQLException {
-    var retry = new RetryRow(id, id, 2, 9, start);
+    var retry = new RetryRow(id, id, 2, 9, true, start);
     write(commit -> commit.cursor(cursor(1, -1, 0)), commit -> commit.open.retries.add(retry));
     write(commit -> commit.cursor(cursor(2, 0, 0)));
     var retries = new ArrayList<RetryRow>();

@@ -31,6 +31,10 @@ import java.util.Objects;
  * ({@code retries}) decide between those; {@code attempts}, the deliveries from the offset {@code
  * attemptBase}, set the backoff; {@code answered} resets the count of expired leases.
  *
+ * <p>Items that complete nothing, and fail leased messages beyond the first, make a <em>failed
+ * batch</em>. The faulty message is then unknown, so they come again one by one. Items with {@code
+ * retriesPerMessage} are exempt: their consumer has judged each message alone.
+ *
  * <p>Parallel transactions may come in any order. One whose message a higher offset has completed
  * <em>claims</em> it: the first to do so may commit its other changes, and a second is a duplicate.
  */
@@ -53,6 +57,7 @@ final class SpanAcks implements Acks {
   // Of the latest decision. A negative offset is a reason of AckRules, such as BELOW_CURSOR.
   private boolean isLimitedToLease; // Items beyond the leased range are refused.
   private final long[] offsets;
+  private long failedBatchEnd;
   private AckRules.Decision decision;
 
   /** Judges messages that are completed already; null unless a transaction may name one. */
@@ -126,19 +131,51 @@ final class SpanAcks implements Acks {
     return late != null && late.knows(key);
   }
 
+  /** The failures that count against the signal's message. */
+  private int failuresBefore() {
+    if (cursor.retries == 0 || countsAnew()) {
+      return 0;
+    }
+    // Any message of a failed batch may be at fault, so the first gets one more try, alone.
+    int spared = failedBatchEnd < 0 ? Integer.MAX_VALUE : cursor.options().retryLimit() - 1;
+    return Math.clamp(spared, 0, cursor.headFailures());
+  }
+
   /**
-   * Whether the retry count restarts: of items in offset order, the first completes the message
-   * that failed before, and the one failing now wants its own count ({@code retriesPerMessage}).
+   * Whether the retry count restarts: the message that failed before is completed, and the signal
+   * wants its own count ({@code retriesPerMessage}).
    */
   private boolean countsAnew() {
-    boolean completes = false;
-    for (int i = 0; cursor.retries > 0 && i < offsets.length; i++) {
-      if (statuses[i] != AckStatus.COMPLETED) {
-        return completes && batch.items.get(i).retriesPerMessage() && offsets[i] > offsets[0];
+    int signal = -1;
+    long firstCompleted = Long.MAX_VALUE;
+    for (int i = 0; i < offsets.length; i++) {
+      if (offsets[i] >= 0 && statuses[i] == AckStatus.COMPLETED) {
+        firstCompleted = Math.min(firstCompleted, offsets[i]);
+      } else if (offsets[i] >= 0 && (signal < 0 || offsets[i] < offsets[signal])) {
+        signal = i;
       }
-      completes |= i == 0 && offsets[i] > cursor.committed();
     }
-    return false;
+    boolean wasCompleted = cursor.lease != null && cursor.committed() >= cursor.attemptBase;
+    return signal >= 0
+        && batch.items.get(signal).retriesPerMessage()
+        && (wasCompleted || firstCompleted < offsets[signal]);
+  }
+
+  /** The last offset of a failed batch; -1 if the items don't make one. */
+  private long findFailedBatchEnd() {
+    long last = -1;
+    for (int i = 0; i < offsets.length; i++) {
+      if (offsets[i] >= 0 && statuses[i] == AckStatus.COMPLETED) {
+        return -1;
+      }
+      boolean fails =
+          statuses[i] == AckStatus.FAILED
+              || (statuses[i] == AckStatus.RETRY && cursor.options().countsDeliveries());
+      if (fails && !batch.items.get(i).retriesPerMessage()) {
+        last = Math.max(last, Math.min(offsets[i], cursor.leaseEnd()));
+      }
+    }
+    return last > cursor.nextWanted() && !cursor.group.conflation() ? last : -1;
   }
 
   /** Finds the offsets of the items, or notes their keys as missing. */
@@ -203,12 +240,13 @@ final class SpanAcks implements Acks {
 
   private Step decide(WriterCommand<?> waiter) {
     var options = cursor.options();
+    failedBatchEnd = findFailedBatchEnd();
     var before =
         new AckRules.Before(
             cursor.committed(),
             cursor.lease != null,
             cursor.leaseEnd(),
-            countsAnew() ? 0 : cursor.headFailures(),
+            failuresBefore(),
             options.retryLimit(),
             options.deadLetters(),
             options.countsDeliveries());
@@ -271,6 +309,9 @@ final class SpanAcks implements Acks {
     }
     if (released) {
       leases.release(cursor);
+    }
+    if (failedBatchEnd >= 0) {
+      cursor.deliverSingly(failedBatchEnd, /* afterFailure= */ true);
     }
     if (signal.isUnfinished() && !decision.batchCompleted()) { // Failed or postponed; comes again.
       backOff();

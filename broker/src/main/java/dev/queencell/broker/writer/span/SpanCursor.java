@@ -41,7 +41,12 @@ public final class SpanCursor extends GroupCursor {
   /** Up to this offset each lease covers one message, to find the poison one; else -1. */
   long singlyUpTo = -1;
 
-  /** Whether it has a {@link RetryRow}, which stores the two fields above and a backoff's end. */
+  /**
+   * A failed batch has set {@link #singlyUpTo}, so nothing says that its messages crash workers.
+   */
+  boolean singlyAfterFailure;
+
+  /** Whether it has a {@link RetryRow}, which stores the three fields above and a backoff's end. */
   boolean hasStoredRetry;
 
   private final SpanLeases leases;
@@ -101,6 +106,12 @@ public final class SpanCursor extends GroupCursor {
     completeUpTo(upTo);
     retries = failures;
     return changes;
+  }
+
+  /** Gives each message up to an offset a lease of its own, to find the poison one. */
+  void deliverSingly(long upTo, boolean afterFailure) {
+    singlyUpTo = upTo;
+    singlyAfterFailure = afterFailure;
   }
 
   void answered() {
@@ -227,7 +238,13 @@ public final class SpanCursor extends GroupCursor {
     boolean hasRetry = unanswered > 0 || singly >= 0 || retryAtMicros != 0;
     if (hasRetry || hasStoredRetry) { // An empty row clears the stored one.
       rows.open.retries.add(
-          new RetryRow(partition.id, group.id, unanswered, singly, retryAtMicros));
+          new RetryRow(
+              partition.id,
+              group.id,
+              unanswered,
+              singly,
+              singly >= 0 && singlyAfterFailure,
+              retryAtMicros));
     }
     hasStoredRetry = hasRetry;
   }

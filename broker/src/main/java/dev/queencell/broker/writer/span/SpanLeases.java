@@ -100,7 +100,7 @@ public record SpanLeases(
     release(cursor);
     cursor.unanswered = decision.unanswered();
     if (decision.oneByOne()) {
-      cursor.singlyUpTo = lease.end; // Each message now gets its own lease, to find the poison.
+      cursor.deliverSingly(lease.end, /* afterFailure= */ false);
     }
     cursor.retries = decision.retries();
     // Clears the lease in the row, or after a restart it would expire and be counted again.

@@ -244,12 +244,12 @@ final class SpanOffer implements Basket.Offer {
 
   /**
    * Whether the consumer is told that the span may crash it, so that it runs it alone. Only the
-   * first message keeps a count of expiries. For the others, coming singly stands for one expiry if
+   * first message keeps a count of expiries. For the others, coming singly after expiries stands for one expiry if
    * expiries count as failures ({@code countsDeliveries}), and otherwise for enough to be suspect.
    */
   private boolean isSuspect(long start) {
     var options = cursor.options();
-    boolean singly = start <= cursor.singlyUpTo;
+    boolean singly = start <= cursor.singlyUpTo && !cursor.singlyAfterFailure;
     int expiries = Math.max(cursor.unanswered, singly ? 1 : 0);
     return (singly && !options.countsDeliveries())
         || LeaseExpiry.isSuspect(options, cursor.retries, expiries);

@@ -38,7 +38,7 @@ record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor 
   @Override
   public void load(RetryRow row) {
     cursor.unanswered = row.unanswered();
-    cursor.singlyUpTo = row.singlyUpTo();
+    cursor.deliverSingly(row.singlyUpTo(), row.singlyAfterFailure());
     cursor.hasStoredRetry = true;
     if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) { // A backoff still runs.
       cursor.suspendUntil(Suspension.Why.RETRY, row.retryAtMicros());
