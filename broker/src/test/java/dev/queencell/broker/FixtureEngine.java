@@ -108,7 +108,7 @@ public final class FixtureEngine implements Engine {
                 UUID.randomUUID(), item.transactionId(), null, null, item.payload(), 0, null));
     var run =
         new PopResult.Run(
-            0, 1_767_323_045_123_456L, frames.toBytes(), 0, items.size(), 1, 0, false);
+            0, 1_767_323_045_123_456L, frames.toBytes(), 0, items.size(), 1, 0, false, false);
     var claim =
         new PopResult.Claim("q", items.getFirst().partition(), PARTITION, null, List.of(run));
     return new PopResult(request.autoAck() ? null : LEASE, List.of(claim));

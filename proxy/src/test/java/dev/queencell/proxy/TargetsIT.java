@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -228,7 +229,7 @@ class TargetsIT extends EdgeFixture {
                         422,
                         "no\n" + call.line() + " " + call.header("authorization"),
                         "webhook-delivery: abort-message")));
-    configure("q", "'retryDelay':3600000,'retryDelayMax':3600000");
+    configure("q", "'retryLimit':1,'retryDelay':3600000,'retryDelayMax':3600000");
     done(
         put(
             "q",
@@ -244,6 +245,8 @@ class TargetsIT extends EdgeFixture {
     var calls = endpoint.calls();
     assertEquals(List.of("1", "2"), calls.stream().map(c -> c.header("queen-attempt")).toList());
     assertEquals(calls.getFirst().header("webhook-id"), calls.getLast().header("webhook-id"));
+    assertNull(calls.getFirst().header("queen-last-attempt"));
+    assertEquals("true", calls.getLast().header("queen-last-attempt"));
   }
 
   @Test

@@ -78,6 +78,7 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
    * @param deliveries of each of the messages, with this one
    * @param firstDeliveredMicros when they were first delivered; 0 in a span
    * @param suspect whether they may have crashed a consumer
+   * @param lastAttempt whether a failure gives them up
    */
   public record Run(
       long firstOffset,
@@ -87,15 +88,23 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
       int count,
       int deliveries,
       long firstDeliveredMicros,
-      boolean suspect) {
+      boolean suspect,
+      boolean lastAttempt) {
     public static Run of(Segment segment, int skip, int count) {
       long first = segment.base() + skip;
-      return new Run(first, segment.createdAtMicros(), segment.frames(), skip, count, 1, 0, false);
+      return new Run(
+          first, segment.createdAtMicros(), segment.frames(), skip, count, 1, 0, false, false);
     }
 
-    public Run delivered(int times, long firstMicros, boolean isSuspect) {
+    public Run delivered(int times, long firstMicros, boolean isSuspect, boolean isLast) {
       return new Run(
-          firstOffset, createdAtMicros, frames, skip, count, times, firstMicros, isSuspect);
+          firstOffset, createdAtMicros, frames, skip, count, times, firstMicros, isSuspect, isLast);
+    }
+
+    /** The messages with the indices [from, to) of this run, as a first delivery. */
+    public Run part(int from, int to) {
+      return new Run(
+          firstOffset + from, createdAtMicros, frames, skip + from, to - from, 1, 0, false, false);
     }
   }
 }

@@ -33,6 +33,7 @@ final class PopResponse {
   private static final byte[] DELIVERY = JsonOut.ascii(",\"delivery\":");
   private static final byte[] UNORDERED = JsonOut.ascii(",\"unordered\":true");
   private static final byte[] SUSPECT = JsonOut.ascii(",\"suspect\":true");
+  private static final byte[] LAST_ATTEMPT = JsonOut.ascii(",\"lastAttempt\":true");
   private static final byte[] UNDECRYPTABLE = JsonOut.ascii(",\"undecryptable\":true");
   private static final byte[] OFFSET = JsonOut.ascii(",\"offset\":");
   private static final byte[] NO_LEASE = JsonOut.ascii("\"\"");
@@ -188,6 +189,9 @@ final class PopResponse {
     time.raw(CREATED_AT).time(timeline.wallMicros(run.createdAtMicros())).raw(shared);
     if (run.suspect()) {
       time.raw(SUSPECT);
+    }
+    if (run.lastAttempt()) {
+      time.raw(LAST_ATTEMPT);
     }
     time.raw(ATTEMPT).number(run.deliveries()).raw(OFFSET);
     var frames = new Frames.Reader(run.frames());

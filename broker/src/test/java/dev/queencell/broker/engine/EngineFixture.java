@@ -168,7 +168,8 @@ final class EngineFixture implements AutoCloseable {
       String partitionId,
       String leaseId,
       int attempt,
-      long offset) {}
+      long offset,
+      boolean lastAttempt) {}
 
   List<PushOutcome> push(String queue, String partition, String... texts) {
     var items = new ArrayList<PushItem>();
@@ -233,7 +234,8 @@ final class EngineFixture implements AutoCloseable {
                   claim.partitionId().toString(),
                   result.leaseId() == null ? "" : result.leaseId().toString(),
                   run.deliveries(),
-                  run.firstOffset() + i));
+                  run.firstOffset() + i,
+                  run.lastAttempt()));
         }
       }
     }

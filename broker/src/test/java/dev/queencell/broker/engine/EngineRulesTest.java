@@ -187,7 +187,7 @@ class EngineRulesTest {
     assertEquals(AckOutcome.ALREADY_COMMITTED, lateNack.error());
     var ghost =
         new EngineFixture.Got(
-            "", "ghost", got.getFirst().partitionId(), got.getFirst().leaseId(), 1, 0);
+            "", "ghost", got.getFirst().partitionId(), got.getFirst().leaseId(), 1, 0, false);
     assertEquals(AckOutcome.UNRESOLVABLE, cell.ack(ghost, AckStatus.COMPLETED).error());
     assertEquals(AckOutcome.UNRESOLVABLE, cell.ack(ghost, AckStatus.FAILED).error());
     assertTrue(cell.ack(got.get(2), AckStatus.COMPLETED).leaseReleased());

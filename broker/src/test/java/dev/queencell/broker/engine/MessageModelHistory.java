@@ -246,6 +246,9 @@ final class MessageModelHistory {
     expect(
         offer.stream().map(message -> message.text + " #" + (message.deliveries + 1)).toList(),
         got.stream().map(message -> message.text() + " #" + message.attempt()).toList());
+    expect(
+        offer.stream().map(one -> !autoAck && one.failures >= options.retryLimit()).toList(),
+        got.stream().map(Got::lastAttempt).toList());
     var lease = autoAck || got.isEmpty() ? null : got.getFirst().leaseId();
     model.deliver(offer, lease, nowMs + 1_000L * seconds);
     if (lease != null && random.nextInt(8) == 0) {

@@ -246,6 +246,9 @@ final class ModelHistory {
       int attempt = model.leased(group, partition, got.size(), got.getFirst().leaseId());
       model.renew(group, partition, seconds == 0 ? LEASE_SECONDS : seconds);
       assertEquals(attempt, got.getFirst().attempt());
+      for (int i = 0; i < got.size(); i++) {
+        assertEquals(model.isLastAttempt(group, partition, i), got.get(i).lastAttempt());
+      }
       held.put(group + partition, got);
     }
   }

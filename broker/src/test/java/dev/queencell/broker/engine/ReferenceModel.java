@@ -109,6 +109,11 @@ final class ReferenceModel {
     return cursor.attempts;
   }
 
+  /** Whether the failure of a leased message, by its index in the lease, would give it up. */
+  boolean isLastAttempt(String group, String partition, int index) {
+    return (index == 0 ? cursor(group, partition).retries : 0) >= retryLimit;
+  }
+
   /** Moves a group to the end or the beginning of what is kept; false without such a partition. */
   boolean seek(String group, String partition, boolean toEnd) {
     var stored = partitions.get(partition);

@@ -41,7 +41,7 @@ class PopResponseTest {
     for (int i = 0; i < messages; i++) {
       frames.add(ID, null, null, null, Slice.utf8("1"), 0, null);
     }
-    var run = new Run(0, 0, frames.toBytes(), 0, messages, 1, 0, false);
+    var run = new Run(0, 0, frames.toBytes(), 0, messages, 1, 0, false, false);
     var result = new PopResult(LEASE, List.of(claim("p", 1, run)));
     var response =
         PopResponse.write(
@@ -71,7 +71,7 @@ class PopResponseTest {
     frames.add(ID, Slice.utf8("tx3"), null, null, Slice.utf8("\"\\ud800\""), 0, null);
     long micros =
         ChronoUnit.MICROS.between(Instant.EPOCH, Instant.parse("2026-01-02T03:04:05.000456Z"));
-    var run = new Run(41, micros, frames.toBytes(), 0, 3, 1, 0, false);
+    var run = new Run(41, micros, frames.toBytes(), 0, 3, 1, 0, false, false);
     var json = read(new PopResult(LEASE, List.of(claim("p\"1", 2, run))), "q\"", "g\\");
 
     assertEquals(true, json.get("success").booleanValue());
@@ -115,9 +115,9 @@ class PopResponseTest {
                     claim(
                         "a",
                         1,
-                        new Run(7, 0, bytes, 7, 2, 1, 0, false),
-                        new Run(9, 0, bytes, 9, 1, 1, 0, false)),
-                    claim("b", 1, new Run(0, 0, bytes, 0, 1, 1, 0, false)))),
+                        new Run(7, 0, bytes, 7, 2, 1, 0, false, false),
+                        new Run(9, 0, bytes, 9, 1, 1, 0, false, false)),
+                    claim("b", 1, new Run(0, 0, bytes, 0, 1, 1, 0, false, false)))),
             "",
             "g");
     assertEquals("", json.get("leaseId").stringValue());
@@ -142,7 +142,8 @@ class PopResponseTest {
     frames.add(ID, Slice.utf8(transaction), null, null, Slice.utf8(payload), 0, null);
     var result =
         new PopResult(
-            LEASE, List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1, 1, 0, false))));
+            LEASE,
+            List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1, 1, 0, false, false))));
     var out =
         PopResponse.write(
             result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY, false);
@@ -175,7 +176,7 @@ class PopResponseTest {
   }
 
   private static Claim claim(String partition, int attempt, Run... runs) {
-    var delivered = Stream.of(runs).map(run -> run.delivered(attempt, 0, false)).toList();
+    var delivered = Stream.of(runs).map(run -> run.delivered(attempt, 0, false, false)).toList();
     return new Claim("q", partition, PARTITION, null, delivered);
   }
 

@@ -38,6 +38,9 @@ record SignedCall(DueTarget target, InstantSource clock) {
     headers.put("queen-partition", escapedValue(job.field("partition")));
     headers.put("queen-transaction-id", escapedValue(job.field("transactionId")));
     headers.put("queen-created-at", job.field("createdAt"));
+    if (job.field("lastAttempt").equals("true")) {
+      headers.put("queen-last-attempt", "true");
+    }
     job.headers()
         .forEach(
             (name, value) -> headers.put(HEADER_PREFIX + escapedName(name), escapedValue(value)));

@@ -576,7 +576,8 @@ final class MessageOffer implements Basket.Offer {
       boolean suspect = // It may crash its consumer, which is told to run nothing beside it.
           message.alone
               && LeaseExpiry.isSuspect(cursor.options(), message.failures, message.unanswered);
-      extend(runs, message, piece.segment(), suspect);
+      boolean isLast = !autoAck && message.failures >= cursor.options().retryLimit();
+      extend(runs, message, piece.segment(), suspect, isLast);
     }
     cursor.delivered(pieces.size(), now); // Counts towards partitionRate.
     due.served(returnedCount, pieces.size() - returnedCount, lastReturned);
@@ -617,7 +618,8 @@ final class MessageOffer implements Basket.Offer {
   }
 
   /** Adds a message to the response's runs: consecutive messages of a segment, delivered alike. */
-  static void extend(List<Run> runs, OpenMessage message, Segment segment, boolean suspect) {
+  static void extend(
+      List<Run> runs, OpenMessage message, Segment segment, boolean suspect, boolean isLast) {
     var last = runs.isEmpty() ? null : runs.getLast();
     int skip = (int) (message.offset - segment.base()); // The message's index in its segment.
     int before = // The length of the last run, if the message continues it.
@@ -625,11 +627,12 @@ final class MessageOffer implements Basket.Offer {
                 && last.firstOffset() + last.count() == message.offset
                 && last.skip() + last.count() == skip
                 && last.deliveries() == message.deliveries
+                && last.lastAttempt() == isLast
                 && last.firstDeliveredMicros() == message.firstDeliveredMicros
             ? runs.removeLast().count()
             : 0;
     runs.add(
         Run.of(segment, skip - before, before + 1)
-            .delivered(message.deliveries, message.firstDeliveredMicros, suspect));
+            .delivered(message.deliveries, message.firstDeliveredMicros, suspect, isLast));
   }
 }

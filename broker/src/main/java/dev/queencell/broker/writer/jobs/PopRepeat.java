@@ -120,7 +120,8 @@ public final class PopRepeat extends WriterCommand<Repeated> {
           var runs = new ArrayList<Run>();
           for (var message : messages) {
             cursor.place(message, OpenMessage.State.LEASED, leaseId, due);
-            MessageOffer.extend(runs, message, read.get(message), /* suspect= */ false);
+            MessageOffer.extend(
+                runs, message, read.get(message), /* suspect= */ false, /* isLast= */ false);
           }
           cursor.settle();
           claims.add(Basket.claimOf(cursor, runs));

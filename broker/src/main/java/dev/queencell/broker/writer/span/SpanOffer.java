@@ -235,17 +235,41 @@ final class SpanOffer implements Basket.Offer {
     }
     // After an auto-ack the partition may be ready again; a leased partition is not.
     cursor.markReady();
-    int attempt = autoAck ? 1 : cursor.attempts;
-    boolean suspect = isSuspect(start);
-    return attempt == 1 && !suspect
-        ? runs // Runs are first, unsuspected deliveries by default.
-        : runs.stream().map(run -> run.delivered(attempt, /* firstMicros= */ 0, suspect)).toList();
+    return autoAck ? runs : described(isSuspect(start));
+  }
+
+  /**
+   * The leased runs, with what their consumer is told of this delivery. The failures so far are
+   * those of the first message, so no other is at its last attempt, unless there are no retries.
+   */
+  private List<Run> described(boolean suspect) {
+    int retryLimit = cursor.options().retryLimit();
+    boolean isLast = cursor.retries >= retryLimit;
+    if (cursor.attempts == 1 && !suspect && !isLast) {
+      return runs;
+    }
+    var parts = new ArrayList<>(runs);
+    var first = parts.getFirst();
+    if (isLast && retryLimit > 0 && first.count() > 1) {
+      parts.set(0, first.part(0, 1));
+      parts.add(1, first.part(1, first.count()));
+    }
+    long head = first.firstOffset();
+    parts.replaceAll(
+        run ->
+            run.delivered(
+                cursor.attempts,
+                /* firstMicros= */ 0,
+                suspect,
+                retryLimit == 0 || (isLast && run.firstOffset() == head)));
+    return parts;
   }
 
   /**
    * Whether the consumer is told that the span may crash it, so that it runs it alone. Only the
-   * first message keeps a count of expiries. For the others, coming singly after expiries stands for one expiry if
-   * expiries count as failures ({@code countsDeliveries}), and otherwise for enough to be suspect.
+   * first message keeps a count of expiries. For the others, coming singly after expiries stands
+   * for one expiry if expiries count as failures ({@code countsDeliveries}), and otherwise for
+   * enough to be suspect.
    */
   private boolean isSuspect(long start) {
     var options = cursor.options();
