@@ -21,9 +21,12 @@ import java.util.UUID;
 record BrowsedMessage(PartitionState partition, Readers readers, long offset, boolean dead) {
   static final List<String> STATUSES = List.of("pending", "processing", "completed", "dead_letter");
 
-  /** The status for any reader. */
+  /** The status for the default group, or over all groups where that one does not read. */
   String status() {
-    return dead ? "dead_letter" : statusAmong(readers.positions());
+    var groups = readers.positions();
+    return dead || groups.stream().noneMatch(ReadPosition::isQueueMode)
+        ? overallStatus()
+        : statusAmong(groups);
   }
 
   /** The status over all groups: completed when every group that reads the partition is past it. */

@@ -162,6 +162,15 @@ class BrowseIT {
   }
 
   @Test
+  void withNamedGroupsAloneAMessageIsCompletedWhenAllOfThemAreDone() {
+    client.push("q", "p", "1", "2");
+    client.pop("q", "consumerGroup=fast&subscriptionMode=all&autoAck=true");
+    client.pop("q", "batch=1&consumerGroup=slow&subscriptionMode=all&autoAck=true");
+    assertEquals(List.of("1"), texts(client.get(MESSAGES + "?status=completed").json()));
+    assertEquals(List.of("2"), texts(client.get(MESSAGES + "?status=pending").json()));
+  }
+
+  @Test
   void aPageOfLargeMessagesIsClosedEarlyAndSaysSo() {
     var large = "x".repeat(900_000);
     for (int i = 0; i < 22; i++) {
