@@ -17,7 +17,8 @@ Usage: tools/queue.sh COMMAND … [--json]
   push QUEUE --payload JSON [--partition NAME] [--id TRANSACTION-ID]
                              store a message
   pop QUEUE [--group NAME] [--partition NAME] [--limit N] [--wait]
-                             lease messages (1); they are redelivered unless acknowledged
+                             lease messages (1); they are redelivered unless acknowledged.
+                             A queue with only named groups needs --group
   ack PARTITION-ID --id TRANSACTION-ID --lease ID [--group NAME]
          [--status completed|failed|dlq] [--error TEXT]
                              acknowledge a message by the ids that pop shows

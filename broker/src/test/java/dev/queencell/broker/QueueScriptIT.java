@@ -82,6 +82,18 @@ class QueueScriptIT {
   }
 
   @Test
+  void aPopLeavesNoDefaultGroupBesideNamedOnes() throws InterruptedException {
+    client.push("q", "p", "first", "second");
+    client.pop("q", "batch=1&consumerGroup=billing&subscriptionMode=all&autoAck=true");
+
+    var err = new StringWriter();
+    assertEquals(2, run(client, new StringWriter(), err, "pop", "q"));
+    assertHas("needs --group", err.toString());
+    assertEquals(1, client.getOk("consumer-groups").size());
+    assertHas("second", queue(client, "pop", "q", "--group", "billing"));
+  }
+
+  @Test
   void aCauseIsReplayedAsTheTableShowsItAndAJobCanBeStopped() throws InterruptedException {
     bury(client, "timeout 30\nat Worker\n");
     bury(client, "timeout 45\nat Worker\n");
@@ -117,12 +129,17 @@ class QueueScriptIT {
 
   /** The output of a successful command, with one blank between the cells of a row. */
   private String queue(ApiClient tenant, String... words) throws InterruptedException {
-    var server = List.of("--url=http://127.0.0.1:" + api.port(), "--tenant=" + tenant.tenant());
     var out = new StringWriter();
     var err = new StringWriter();
-    var args = Stream.concat(server.stream(), Stream.of(words)).toArray(String[]::new);
-    assertEquals(0, QueueMain.run(new PrintWriter(out), new PrintWriter(err), args), err::toString);
+    assertEquals(0, run(tenant, out, err, words), err::toString);
     return out.toString().replaceAll(" +", " ");
+  }
+
+  private int run(ApiClient tenant, StringWriter out, StringWriter err, String... words)
+      throws InterruptedException {
+    var server = List.of("--url=http://127.0.0.1:" + api.port(), "--tenant=" + tenant.tenant());
+    var args = Stream.concat(server.stream(), Stream.of(words)).toArray(String[]::new);
+    return QueueMain.run(new PrintWriter(out), new PrintWriter(err), args);
   }
 
   private static void assertHas(String part, String text) {

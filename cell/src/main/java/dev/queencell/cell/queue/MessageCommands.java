@@ -37,6 +37,9 @@ record MessageCommands(QueueCommands calls, QueueOptions options) {
 
   void pop() throws InterruptedException {
     calls.requireQueue();
+    if (options.group.isEmpty()) {
+      calls.requireNoNewDefaultGroup();
+    }
     var path =
         "/api/v1/pop/queue/"
             + encode(options.name)
