@@ -8,3 +8,5 @@ SET options = options || jsonb_build_object(
 
 -- singly_after_failure: a failed batch has set singly_up_to, and no expired lease. Null is false.
 ALTER TABLE cursors ADD COLUMN singly_after_failure boolean;
+
+-- A group's mode has the new value "sought": a seek has created the group, and it has never popped.

@@ -113,7 +113,8 @@ public final class Rows {
    * A consumer group's row for one queue.
    *
    * @param registered it has a subscription, because it has popped from the whole queue
-   * @param mode where it starts: {@code new}, {@code all} or {@code timestamp}
+   * @param mode where it starts: {@code new}, {@code all} or {@code timestamp}. It is {@code
+   *     sought} from a seek that has created the group until its first pop
    * @param subscribedFromMicros it receives the messages since then; 0 for all, or without a
    *     subscription
    * @param conflation it receives only the newest message of each partition
@@ -297,7 +298,12 @@ public final class Rows {
    * @param retryAtMicros the end of a {@code retryDelay}; 0 for none
    */
   public record RetryRow(
-      long partitionId, long groupId, int unanswered, long singlyUpTo, boolean singlyAfterFailure, long retryAtMicros) {}
+      long partitionId,
+      long groupId,
+      int unanswered,
+      long singlyUpTo,
+      boolean singlyAfterFailure,
+      long retryAtMicros) {}
 
   /**
    * A copy of a message that a consumer group has long left uncompleted (a straggler), stored so

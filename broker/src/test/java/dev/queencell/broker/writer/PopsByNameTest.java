@@ -69,6 +69,47 @@ class PopsByNameTest extends PagingFixture {
     assertEquals(List.of(0L, 0L), storedAndPending());
   }
 
+  @ParameterizedTest
+  @CsvSource({"span, false", "shared, false", "span, true", "shared, true", "ordered, true"})
+  void aSeekMovesOnlyThePartitionsThatItsGroupHasPopped(String delivery, boolean pages) {
+    simulation.restartPagingOutAtOnce(pages);
+    queue.configure("'delivery':'%s'".formatted(delivery));
+    for (var region : List.of("eu", "uk", "us")) {
+      var group = region.equals("us") ? "america" : "europe";
+      assertEquals(List.of(), popByName(group, region));
+      queue.pushTo(region, 0, region);
+      assertEquals(List.of(region), popByName(group, region));
+    }
+    simulation.pass(Duration.ofSeconds(5));
+    assertEquals(pages ? 3 : 0, simulation.pagedOutPartitions());
+
+    assertEquals(2, simulation.seek(all("europe"), /* sinceMicros= */ 1));
+    simulation.kill();
+    assertEquals(2, listedLag("europe"));
+    assertEquals(List.of("uk"), popByName("europe", "uk"));
+
+    simulation.pass(Duration.ofSeconds(5));
+    assertEquals(2, simulation.seek(all("europe"), Long.MAX_VALUE));
+    queue.pushTo("us", 0, "later");
+    assertEquals(0, listedLag("europe"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void eachSeekPlacesAGroupEverywhereUntilItHasPopped(boolean pages) {
+    simulation.restartPagingOutAtOnce(pages);
+    queue.pushTo("eu", 0, "old");
+    assertEquals(1, simulation.seek(all("new"), Long.MAX_VALUE));
+    queue.pushTo("us", 0, "old");
+    simulation.kill();
+    assertEquals(2, simulation.seek(all("new"), Long.MAX_VALUE));
+
+    assertEquals(List.of(), popByName("new", "us"));
+    queue.pushTo("asia", 0, "old");
+    simulation.kill();
+    assertEquals(2, simulation.seek(all("new"), Long.MAX_VALUE));
+  }
+
   @Test
   void devicesThatShareASubscribedGroupAreOwedTheirCommandsWithoutEverPolling() {
     queue.configure(SHORT_RETENTION);

@@ -165,7 +165,7 @@ public record GroupAdmin(
       return true;
     }
     growth.requireCapacity(key.tenant(), queue.charge.ofCursors(key.group(), 0));
-    var group = directory.group(queue, key.group()); // Creates it, if it is new.
+    var group = directory.soughtGroup(queue, key.group());
     if (seek.isByTime() && PagedQueue.of(queue).awaitsCleanup(group)) {
       return false;
     }
@@ -215,7 +215,7 @@ public record GroupAdmin(
       var start = starts.get(taken);
       var partition = queue == null ? null : queue.partitionsById.get(start.getKey());
       if (partition != null) {
-        var group = directory.group(queue, key.group());
+        var group = directory.soughtGroup(queue, key.group());
         var cursor = partition.cursor(group);
         long committed = start.getValue() - 1; // A cursor stands just before its next message.
         PartitionWalk.sought(group, partition, seek); // Tells running backfills.

@@ -5,6 +5,7 @@ import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.store.PagedRows;
+import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterParts;
@@ -34,6 +35,8 @@ import java.util.stream.Stream;
  * cursor would go back, this is a <em>seek back</em>: the user wants work repeated, so no partition
  * may drop an unfinished job. {@code Seek} has the rules for leased and waiting messages.
  *
+ * <p>A group that pops by name is moved only where it has a cursor, or it would read everywhere.
+ *
  * <p>Partitions that exist only in the database (<em>paged out</em>) get the seek as one record in
  * their queue. For the others, a <em>sweep</em> deletes the <em>deferred</em> messages (waiting in
  * rows of their own) that the seek ends, and the cursors move. Last, a <em>backfill</em> gives the
@@ -62,12 +65,33 @@ public record Seeks(WriterCalls calls) {
     }
     // Partitions may have entered or left memory, so they are surveyed again; the direction stays.
     var rest = movePagedOut(key, seek, groupsMax, wait);
-    int moved = move(key, rest.queueId, starts(rest.moves, offsets), seek, groupsMax);
+    var batches = rest.readsPart ? movesByPage(key, since) : Stream.of(rest.moves);
+    int moved =
+        batches
+            .mapToInt(
+                moves -> moveCursors(key, rest.queueId, starts(moves, offsets), seek, groupsMax))
+            .sum();
+    backfill(key, seek);
     wait.untilCounted(key.queue()); // The paged-out backlog may need a recount.
-    return rest.pagedOut + moved;
+    return moved + (rest.readsPart ? 0 : rest.pagedOut);
   }
 
-  /** Records the seek for the paged-out cursors, and surveys the others in the same task. */
+  /** The moves of all cursors of a group, in memory or not. Each page is read when it is needed. */
+  private Stream<List<Move>> movesByPage(CursorKey key, long since) {
+    return new PartitionLists(calls, key.tenant(), key.queue())
+        .pages(
+            Order.NAME,
+            Position.START,
+            (_, _, page) -> movesOf(readBy(key.group(), page.stream()), key.group(), since));
+  }
+
+  private static Stream<Partition> readBy(String group, Stream<Partition> partitions) {
+    return partitions.filter(one -> one.cursor(group) != null);
+  }
+
+  /**
+   * Records the seek for the paged-out cursors if it can, and surveys the others in the same task.
+   */
   private Survey movePagedOut(CursorKey key, Seek seek, int groupsMax, BackgroundWait wait) {
     WriterTask.Steps<Survey> steps =
         (writer, command) -> {
@@ -76,8 +100,9 @@ public record Seeks(WriterCalls calls) {
             command.abandon(); // Ends the task without a value, so that it can fail.
             command.future.completeExceptionally(GroupCommands.tooManyGroups(groupsMax));
           } else {
-            boolean isMoved = writer.groupAdmin.movePagedOut(key, seek);
-            command.finish(isMoved ? survey(writer, key, seek.sinceMicros()) : null);
+            boolean goesOn =
+                readsPart(queue, key.group()) || writer.groupAdmin.movePagedOut(key, seek);
+            command.finish(goesOn ? survey(writer, key, seek.sinceMicros()) : null);
           }
         };
     do {
@@ -130,6 +155,13 @@ public record Seeks(WriterCalls calls) {
 
   /** Sweeps, moves and backfills, given each partition's next offset; counts those that exist. */
   public int move(CursorKey key, long queueId, Map<Long, Long> starts, Seek seek, int groupsMax) {
+    int moved = moveCursors(key, queueId, starts, seek, groupsMax);
+    backfill(key, seek);
+    return moved;
+  }
+
+  private int moveCursors(
+      CursorKey key, long queueId, Map<Long, Long> starts, Seek seek, int groupsMax) {
     var tenant = key.tenant();
     Function<Partition, Long> committed = // The offset before the start; null if unaffected.
         found -> starts.containsKey(found.id) ? starts.get(found.id) - 1 : null;
@@ -167,7 +199,6 @@ public record Seeks(WriterCalls calls) {
       // so missed both. The arguments null and 0 limit this second sweep to such messages.
       toSweep = queue -> DeferredSweep.cursorsToSweep(queue, key.group(), committed, null);
       var _ = sweepDeferred(tenant, key.queue(), toSweep, seek, 0);
-      backfill(key, seek.sinceMicros());
     }
     return moved;
   }
@@ -183,10 +214,13 @@ public record Seeks(WriterCalls calls) {
         .map(id -> new SweptCursor(group, new PartitionId(queue.id, id), starts.get(id) - 1));
   }
 
-  private void backfill(CursorKey key, long sinceMicros) {
+  private void backfill(CursorKey key, Seek seek) {
+    if (!seek.isByTime()) {
+      return;
+    }
     WriterTask.Steps<Boolean> steps =
         (writer, command) ->
-            writer.groupAdmin.backfill(key, sinceMicros, () -> command.finish(true));
+            writer.groupAdmin.backfill(key, seek.sinceMicros(), () -> command.finish(true));
     var used = GroupCalls.partitionOf(key);
     var _ = calls.run(key.tenant(), () -> new WriterTask<>(key.tenant(), steps).using(used));
   }
@@ -225,15 +259,21 @@ public record Seeks(WriterCalls calls) {
   /**
    * The partitions that a seek affects: a move for each in memory, and a count of the others.
    *
+   * @param readsPart the group does not read every paged-out partition, so no record can move it
    * @param skipped the paged-out partitions that {@code goesBackInPagedOut} need not read, since an
    *     earlier seek shows that they can't go back; null if no such search is needed at all
    */
-  private record Survey(long queueId, List<Move> moves, int pagedOut, PagedRows.Summable skipped) {}
+  private record Survey(
+      long queueId,
+      List<Move> moves,
+      int pagedOut,
+      boolean readsPart,
+      PagedRows.Summable skipped) {}
 
   private static Survey survey(WriterParts writer, CursorKey key, long since) {
     var queue = writer.directory.find(key.tenant(), key.queue());
     if (queue == null) {
-      return new Survey(0, List.of(), 0, null);
+      return new Survey(0, List.of(), 0, false, null);
     }
     boolean isWholeQueue = key.partition() == null;
     var group = queue.groups.get(key.group());
@@ -242,11 +282,26 @@ public record Seeks(WriterCalls calls) {
         isWholeQueue
             && !queue.options().leasesSpans()
             && PagedQueue.of(queue).mayHavePassed(group, since);
+    var partitions = queue.partitionsNamed(key.partition());
+    boolean isByName = isWholeQueue && group != null && group.popsByName();
     return new Survey(
         queue.id,
-        movesOf(queue.partitionsNamed(key.partition()), key.group(), since),
-        isWholeQueue ? queue.partitionCount() - queue.partitions.size() : 0,
+        movesOf(isByName ? readBy(key.group(), partitions) : partitions, key.group(), since),
+        isWholeQueue ? pagedOutToMove(queue, key.group()) : 0,
+        readsPart(queue, key.group()),
         needsSearch ? PagedQueue.of(queue).notPassed(group, since) : null);
+  }
+
+  private static int pagedOutToMove(Queue queue, String groupName) {
+    var group = queue.groups.get(groupName);
+    return group != null && group.popsByName()
+        ? (int) queue.pagedOut().totals().readBy(group).partitions()
+        : queue.partitionCount() - queue.partitions.size();
+  }
+
+  private static boolean readsPart(Queue queue, String group) {
+    return queue != null
+        && pagedOutToMove(queue, group) < queue.partitionCount() - queue.partitions.size();
   }
 
   private static List<Move> movesOf(Stream<Partition> partitions, String group, long since) {

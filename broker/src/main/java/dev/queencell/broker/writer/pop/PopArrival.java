@@ -137,6 +137,7 @@ public record PopArrival(
     if (group.subscribes()) { // It reads all partitions anyway.
       return;
     }
+    group.poppedByName();
     var partition = group.queue.partitions.get(request.partition());
     if (partition == null && mayCreate(group, request.partition())) {
       partition = directory.partition(group.queue, request.partition());

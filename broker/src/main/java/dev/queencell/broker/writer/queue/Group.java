@@ -17,6 +17,9 @@ public final class Group {
   /** The {@link #mode} of a subscription to all stored messages. */
   public static final String MODE_ALL = "all";
 
+  /** The {@link #mode} of a group that a seek has created, until its first pop. */
+  static final String MODE_SOUGHT = "sought";
+
   /** A group counts as consuming for this long after a pop. */
   private static final long CONSUMING_MICROS = 10_000_000;
 
@@ -250,6 +253,18 @@ public final class Group {
   /** Whether the group has a subscription; unlike in {@link #subscribes}, it may be UNPLACED. */
   public boolean isRegistered() {
     return subscription != Subscription.NONE;
+  }
+
+  /** Whether the group has popped, but only partitions by name. It reads where it has a cursor. */
+  public boolean popsByName() {
+    return !isRegistered() && !mode.equals(MODE_SOUGHT);
+  }
+
+  public void poppedByName() {
+    if (mode.equals(MODE_SOUGHT)) {
+      mode = MODE_ALL;
+      commit.rows().groups.add(toRow());
+    }
   }
 
   public boolean isUnplaced() {

@@ -461,11 +461,20 @@ public final class QueueDirectory {
 
   /** A group, created without a subscription when it is new. */
   public Group group(Queue queue, String name) {
+    return group(queue, name, Group.MODE_ALL);
+  }
+
+  /** A seek's group, created if need be as one that has never popped. */
+  public Group soughtGroup(Queue queue, String name) {
+    return group(queue, name, Group.MODE_SOUGHT);
+  }
+
+  private Group group(Queue queue, String name, String modeIfNew) {
     var group = queue.groups.get(name);
     if (group == null) {
       long now = commit.nowMicros();
       // It is not registered, does not conflate, and counts as seeded: it has no cursors to place.
-      var row = new GroupRow(++groupId, queue.id, name, false, Group.MODE_ALL, 0, false, true, now);
+      var row = new GroupRow(++groupId, queue.id, name, false, modeIfNew, 0, false, true, now);
       group = add(queue, row);
       commit.rows().groups.add(row);
     }
