@@ -203,7 +203,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     }
     var tooLate = queue.retention().delayRefusal(item.delaySeconds()); // It would expire first.
     if (tooLate != null) {
-      return Failure.refused(tooLate);
+      return Failure.badRequest(tooLate);
     }
     if (queue.options().paused().pushes()) {
       return PushOutcome.QUEUE_PAUSED;
