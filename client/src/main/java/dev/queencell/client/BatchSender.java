@@ -192,7 +192,7 @@ final class BatchSender {
     } else if (status == 408 || status == 429 || status >= 500) {
       pause(batch, attempt, e.retryAfterSeconds());
     } else {
-      batch.forEach(message -> message.fail(Reason.REFUSED, "refused", e));
+      batch.forEach(message -> message.fail(Reason.of(e), "refused", e));
     }
     return true;
   }
@@ -225,7 +225,9 @@ final class BatchSender {
         message.setback = new IllegalStateException(errors.get(i).text());
         backingOff.add(message.lane);
       } else if (result.status(i) == PushStatus.FAILED) {
-        message.fail(Reason.REFUSED, "refused: " + errors.get(i).text(), null);
+        var reason =
+            errors.get(i).code().equals(Codes.BAD_REQUEST) ? Reason.INVALID : Reason.REFUSED;
+        message.fail(reason, "refused: " + errors.get(i).text(), null);
       } else {
         storedNanos = System.nanoTime();
         message.succeed(result.status(i));

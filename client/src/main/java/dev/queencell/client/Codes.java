@@ -2,6 +2,8 @@ package dev.queencell.client;
 
 /** The error codes by which the library distinguishes refusals. */
 final class Codes {
+  static final String BAD_REQUEST = "bad_request";
+  static final String INVALID_REQUEST = "invalid_request";
   static final String IN_DOUBT = "in_doubt";
   static final String NOT_COMMITTED = "not_committed";
   static final String RATE_LIMITED = "rate_limited";

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,6 +105,14 @@ public record Message<T extends @Nullable Object>(T payload, PoppedMessage poppe
    */
   public void complete(List<NewMessage> followUps, Riders state) {
     popped.complete(followUps, state);
+  }
+
+  /**
+   * The same job, whose {@code complete} calls this function instead. A framework ties the
+   * follow-ups to its own transactions with it.
+   */
+  public Message<T> completingWith(BiConsumer<List<NewMessage>, Riders> completion) {
+    return new Message<>(payload, popped.completingWith(completion));
   }
 
   /**

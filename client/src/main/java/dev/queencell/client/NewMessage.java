@@ -3,6 +3,7 @@ package dev.queencell.client;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -96,14 +97,26 @@ public final class NewMessage {
     return payload;
   }
 
+  public @Nullable String partition() {
+    return partition;
+  }
+
   /** Messages of one partition keep their order; without one it is {@code Default}. */
   public NewMessage partition(@Nullable String name) {
     return new NewMessage(queue, content, name, transactionId, delaySeconds, headers);
   }
 
+  public @Nullable String transactionId() {
+    return transactionId;
+  }
+
   /** The key by which the partition stores a repeated message once. */
   public NewMessage transactionId(@Nullable String id) {
     return new NewMessage(queue, content, partition, id, delaySeconds, headers);
+  }
+
+  public Duration delay() {
+    return Duration.ofSeconds(delaySeconds);
   }
 
   /**
@@ -125,6 +138,10 @@ public final class NewMessage {
     return headers(Map.of(name, value));
   }
 
+  public Map<String, String> headers() {
+    return Collections.unmodifiableMap(headers);
+  }
+
   /** Adds headers. The broker keeps up to 32, of 4,096 bytes together. */
   public NewMessage headers(Map<String, String> more) {
     if (more.isEmpty()) {
@@ -138,6 +155,29 @@ public final class NewMessage {
   /** The message with a generated transaction id, unless it has one. */
   public NewMessage identified() {
     return hasId() ? this : transactionId(new TransactionIds().next());
+  }
+
+  /**
+   * Checks what every cell would refuse, whatever its plan and the queue's options.
+   *
+   * @throws IllegalArgumentException which names the field at fault
+   */
+  public NewMessage checked() {
+    MessageLimits.checkName("the queue's name", queue);
+    MessageLimits.checkName("the partition's name", Lane.Key.of(queue, partition).partition());
+    MessageLimits.checkId(hasId() ? transactionId : "");
+    MessageLimits.checkHeaders(headers);
+    MessageLimits.checkPayload(payload());
+    return this;
+  }
+
+  public String queue() {
+    return queue;
+  }
+
+  /** The payload's JSON. */
+  public byte[] json() {
+    return payload().clone();
   }
 
   boolean hasId() {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** A view on one message of a {@link PopResult}; holds no bytes of its own. Immutable. */
@@ -49,7 +50,16 @@ public final class PoppedMessage {
   private final int row;
   private final PopOrigin origin;
 
+  /** Takes the place of the worker's {@link #complete}; null for none. */
+  private final BiConsumer<List<NewMessage>, Riders> completion;
+
   PoppedMessage(Rows rows, int row, PopOrigin origin) {
+    this(rows, row, origin, null);
+  }
+
+  private PoppedMessage(
+      Rows rows, int row, PopOrigin origin, BiConsumer<List<NewMessage>, Riders> completion) {
+    this.completion = completion;
     this.origin = origin;
     this.rows = rows;
     this.row = row;
@@ -129,7 +139,15 @@ public final class PoppedMessage {
     return origin.worker() != null && origin.worker().stopping().getAsBoolean();
   }
 
+  PoppedMessage completingWith(BiConsumer<List<NewMessage>, Riders> other) {
+    return new PoppedMessage(rows, row, origin, other);
+  }
+
   void complete(List<NewMessage> followUps, Riders state) {
+    if (completion != null) {
+      completion.accept(followUps, state);
+      return;
+    }
     if (origin.worker() == null) {
       throw new IllegalStateException(
           "only a worker's handler can complete its job; a target's job has no lease");

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 public final class Producer implements AutoCloseable {
   private static final byte[] NO_FIELDS = {};
   private static final long BACKOFF_NANOS = 500_000_000;
-  private static final long PACE_MS_MAX = 1_000;
+  static final long PACE_MS_MAX = 1_000;
 
   /** A push of more messages uses its request well, so the next one does not wait. */
   private static final int PACED_MESSAGES_MAX = 50;

@@ -9,7 +9,9 @@ public enum PushStatus {
   /** Written to the broker's spool on disk, and stored in the database later. */
   BUFFERED,
   /** Not accepted. */
-  FAILED;
+  FAILED,
+  /** Not sent yet: it is sent if the application's transaction commits. */
+  DEFERRED;
 
   static PushStatus of(String word) {
     return switch (word) {

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -193,6 +194,22 @@ public final class QueenClient implements Sender, JobStates {
     return sendAndWait(message, timeout, false);
   }
 
+  @Override
+  public NewMessage traced(NewMessage message) {
+    return watched(message.queue, message::headers);
+  }
+
+  /**
+   * Offers them in one push, or in more where that finds a refused one. A full queue fails at once.
+   */
+  @Override
+  public List<Future<Receipt>> offer(List<NewMessage> messages, Duration timeout) {
+    // Near the rate limit, this leaves requests to workers, and the outbox's next batch grows.
+    pause(Math.min(Producer.PACE_MS_MAX, pace.shortfallMs()));
+    var ready = messages.stream().map(each -> each.encoded(codecs).identified()).toList();
+    return Offer.push(this::pushOnce, ready, timeout);
+  }
+
   /**
    * A sender whose sends share pushes, and retry temporary errors. A send without a timeout gives
    * up when this client has stored no message for {@code patience}, or its own queue has held it
@@ -208,6 +225,16 @@ public final class QueenClient implements Sender, JobStates {
       @Override
       public List<Receipt> sendAll(List<NewMessage> messages) {
         return QueenClient.this.sendAll(messages);
+      }
+
+      @Override
+      public NewMessage traced(NewMessage message) {
+        return QueenClient.this.traced(message);
+      }
+
+      @Override
+      public List<Future<Receipt>> offer(List<NewMessage> messages, Duration timeout) {
+        return QueenClient.this.offer(messages, timeout);
       }
 
       @Override

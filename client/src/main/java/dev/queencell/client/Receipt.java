@@ -1,7 +1,7 @@
 package dev.queencell.client;
 
 /**
- * The confirmation that a sent message is durable.
+ * The confirmation that a sent message is durable, or {@linkplain PushStatus#DEFERRED deferred}.
  *
  * @param transactionId the message's deduplication key: the sender's own, or the one that the
  *     producer generated

@@ -33,6 +33,10 @@ public final class Riders {
     return this;
   }
 
+  public boolean isEmpty() {
+    return kv.isEmpty() && timers.isEmpty();
+  }
+
   /** The body of a transaction, with the riders before its closing brace. */
   byte[] addTo(JsonBytes body) {
     var own = Documents.write(Map.of("kv", kv, "timers", timers));

@@ -13,14 +13,32 @@ public final class SendException extends QueenClientException {
 
   /** The reasons why a producer gives up sending a message. */
   public enum Reason {
-    /** The server refused the message. */
+    /** The server refused the message for what it is, such as its size or a name in it. */
+    INVALID,
+    /** The server refused the message for the state of its queue, its key or its tenant. */
     REFUSED,
     /** The delivery timeout passed. */
     TIMED_OUT,
     /** Another message of the partition failed, and the partition has not been resumed. */
     PARTITION_HALTED,
     /** The client could not go on, for example because the transport was closed. */
-    ABORTED
+    ABORTED;
+
+    /** The reason of a failure that concerns a single message. */
+    static Reason of(Throwable failure) {
+      return switch (failure) {
+        case SendException e -> e.reason;
+        case QueenStatusException e -> blamesMessage(e) ? INVALID : REFUSED;
+        case QueenTransportException _ -> TIMED_OUT;
+        default -> ABORTED;
+      };
+    }
+
+    /** The proxy's {@code invalid_request} is about the HTTP request, such as a body cut short. */
+    private static boolean blamesMessage(QueenStatusException e) {
+      return (e.status() == 400 && !e.code().equals(Codes.INVALID_REQUEST))
+          || (e.status() == 413 && !e.reason().equals(Codes.TOO_MANY_MESSAGES));
+    }
   }
 
   private final Reason reason;
@@ -34,6 +52,23 @@ public final class SendException extends QueenClientException {
     this.reason = reason;
     this.transactionId = transactionId;
     this.outcomeUnknown = outcomeUnknown;
+  }
+
+  /** Wraps the failure of any sender. */
+  SendException(String text, RuntimeException cause, String transactionId) {
+    this(
+        Reason.of(cause),
+        text,
+        cause,
+        transactionId,
+        !(cause instanceof QueenClientException known) || known.outcomeUnknown());
+  }
+
+  /** The failure of sends that have waited for the commit of the application's transaction. */
+  public static SendException afterCommit(RuntimeException cause, List<NewMessage> unsent) {
+    var text =
+        "the transaction has committed, but " + unsent.size() + " of its messages are unsent";
+    return new SendException(text, cause, unsent.getFirst().transactionId).leaving(unsent);
   }
 
   public Reason reason() {
@@ -52,8 +87,9 @@ public final class SendException extends QueenClientException {
   }
 
   /**
-   * The messages of a {@link Sender#sendAll} that are not confirmed, in their order; empty for any
-   * other send. They have transaction ids, so sending them again stores none twice.
+   * The messages of a {@link Sender#sendAll} or of a committed transaction that are not confirmed,
+   * in their order; empty for any other send. They have transaction ids, so sending them again
+   * stores none twice.
    */
   public List<NewMessage> unsent() {
     return unsent == null ? List.of() : unsent;

@@ -17,6 +17,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -25,9 +26,11 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -177,6 +180,30 @@ class ProducerIT {
   }
 
   @Test
+  void aCheckedMessageFailsEarlyIfAndOnlyIfTheBrokerFindsItInvalid() {
+    var plain = NewMessage.of(queue, "job");
+    var names =
+        Stream.of("a\tb", "\177", "\205", ".", "a/..", "..\\a", "...", "a.b/c", "\ud800", "👑");
+    var messages =
+        Stream.concat(
+            Stream.concat(names, Stream.of("ä".repeat(128), "a".repeat(255))).map(plain::partition),
+            Stream.of(
+                NewMessage.of("", "job"),
+                plain.partition(""),
+                plain.transactionId("i".repeat(65_535)),
+                plain.transactionId("i".repeat(65_536))));
+    for (var message : messages.toList()) {
+      var result = client.offer(List.of(message), Duration.ofMinutes(1)).getFirst();
+      if (result.state() == Future.State.SUCCESS) {
+        assertEquals(message, message.checked());
+      } else {
+        assertEquals(Reason.INVALID, ((SendException) result.exceptionNow()).reason());
+        assertThrows(IllegalArgumentException.class, message::checked);
+      }
+    }
+  }
+
+  @Test
   void aBadMessageHaltsOnlyItsPartitionUntilThatIsResumed() throws Exception {
     try (var producer = client.producer(UNTIL_FLUSH)) {
       var before = send(producer, "a", 0);
@@ -186,7 +213,7 @@ class ProducerIT {
       producer.flush();
       assertEquals(PushStatus.QUEUED, before.resultNow().status());
       assertEquals(PushStatus.QUEUED, stranger.resultNow().status());
-      assertEquals(Reason.REFUSED, failure(bad).reason());
+      assertEquals(Reason.INVALID, failure(bad).reason());
       assertFalse(failure(bad).outcomeUnknown());
       assertEquals(failure(bad), failure(after).getCause());
       assertEquals(Reason.PARTITION_HALTED, failure(send(producer, "a", 3)).reason());

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.ScriptedServer.Reply;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.List;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the client classifies an error by its code, whatever its text. */
@@ -77,6 +79,34 @@ class RefusalCodesTest {
         var transport = new QueenTransport(server.url());
         var producer = transport.client(Caller.ANONYMOUS).producer(UNTIL_FLUSH)) {
       sendEight(producer);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          400 | {}                                         | INVALID
+          413 | {'code':'payload_too_large'}               | INVALID
+          201 | [{'status':'failed','code':'bad_request'}] | INVALID
+          400 | {'code':'invalid_request'}                 | REFUSED
+          401 | {'code':'unauthorized'}                    | REFUSED
+          403 | {'code':'storage_quota_exceeded'}          | REFUSED
+          201 | [{'status':'failed','code':'refused'}]     | REFUSED
+          429 | {'code':'queue_full'}                      | TIMED_OUT
+          201 | [{'status':'failed','code':'queue_full'}]  | TIMED_OUT
+          """)
+  void anOfferBlamesItsMessageOnlyForItsOwnFaultAndWaitsForNoQueue(
+      int status, String body, SendException.Reason reason) {
+    try (var server = new ScriptedServer(_ -> reply(status, body));
+        var transport = new QueenTransport(server.url())) {
+      var results =
+          transport
+              .client(Caller.ANONYMOUS)
+              .offer(List.of(NewMessage.of("q", "job")), Duration.ofHours(1));
+      assertEquals(reason, ((SendException) results.getFirst().exceptionNow()).reason());
     }
   }
 

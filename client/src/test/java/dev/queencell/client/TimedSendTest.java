@@ -69,7 +69,7 @@ class TimedSendTest {
   void waitingSendsShareAPushInOrderAndARefusedOneFailsAlone() throws Exception {
     var sends = List.of(begin("a"), begin("b"), begin("huge"), begin("c"));
     mayRespond.countDown();
-    assertEquals(Reason.REFUSED, sends.get(2).failure().reason());
+    assertEquals(Reason.INVALID, sends.get(2).failure().reason());
     assertEquals(PushStatus.QUEUED, sends.get(3).result.get().status());
     assertTrue(
         server.seen().stream().anyMatch(push -> push.body().matches(".*\"b\".*\"huge\".*\"c\".*")));
