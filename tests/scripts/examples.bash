@@ -108,8 +108,8 @@ spring_boot_example() {
   enter_example spring-boot
   version=$(sed -n 's:^  <version>\(.*\)</version>:\1:p' "$ROOT/pom.xml")
   grep -qF "<queencell.version>$version<" pom.xml
-  sed -n '/^### Outbox/,/^### /p' "$ROOT/docs/developers/java-client.md" | blocks java >shown
-  [[ -s shown && $(sed 's/^  //' src/main/java/shop/Outbox.java) == *"$(<shown)"* ]]
+  sed -n '/^### Test a transactional send/,/^### /p' "$ROOT/docs/developers/java-client.md" | blocks java >shown
+  [[ -s shown && $(sed 's/^  //' src/test/java/shop/ShopTest.java) == *"$(<shown)"* ]]
   use_new_database spring
   install -m 0644 -- "$jdk/lib/security/cacerts" trusted
   "$jdk/bin/keytool" -importcert -noprompt -file "$SSL_CERT_FILE" -keystore trusted -storepass changeit
@@ -124,21 +124,25 @@ audited() {
     jq -en --argjson id "$1" '[input.messages[].data.id] == [$id]'
 }
 
-# outbox_through_a_kill COMMAND…: the shop dies when one order is sent and not yet deleted, and another is not yet sent.
+# outbox_through_a_kill COMMAND…: the shop dies when one order is sent and not yet deleted, and two are not yet sent.
+# The first of those two is then made too large for the plan.
 outbox_through_a_kill() {
   local sent unsent
-  sql "$(<src/main/resources/orders.ddl)"
-  sql "CREATE FUNCTION hang() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(3600); RETURN NULL; END';
-    CREATE CONSTRAINT TRIGGER at_commit AFTER DELETE ON outbox INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION hang()"
   in_background "$@" --queen.listeners-enabled=false
+  eventually 60 curl -s -o /dev/null "http://127.0.0.1:$PORT/"
+  sql "CREATE FUNCTION hang() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(3600); RETURN NULL; END';
+    CREATE CONSTRAINT TRIGGER at_commit AFTER DELETE ON queen_outbox INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION hang()"
   sent=$(submit orders -d customer=ann)
   eventually 60 audited "$sent"
+  submit orders -d customer=ann
   unsent=$(submit orders -d customer=ann)
   kill -s KILL "${EXAMPLE_PROCESSES[-1]}"
   drop_sessions
-  sql "DROP FUNCTION hang CASCADE; DO 'BEGIN ASSERT (SELECT count(*) FROM outbox) = 2; END'"
+  sql "DROP FUNCTION hang CASCADE; DO 'BEGIN ASSERT (SELECT count(*) FROM queen_outbox) = 3; END';
+    UPDATE queen_outbox SET payload = to_json(repeat('x', 300000)) WHERE id = 2"
   in_background "$@"
   eventually 60 serves "orders/$unsent" .billed
   serves "orders/$sent" .billed
   audited "$unsent"
+  eventually 60 sql "DO 'BEGIN ASSERT (SELECT set_aside FROM queen_outbox WHERE id = 2); END'"
 }

@@ -1,8 +1,12 @@
 package shop;
 
+import dev.queencell.client.spring.QueenTemplate;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ProblemDetail;
 import org.springframework.http.ResponseEntity;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -11,16 +15,16 @@ import org.springframework.web.bind.annotation.RestController;
 
 /**
  * The shop's REST endpoints, which place an order and look one up. A new order reaches {@link
- * Billing} through the {@link Outbox}.
+ * Billing} if and only if its transaction commits.
  */
 @RestController
 class Orders {
   private final JdbcClient database;
-  private final Outbox outbox;
+  private final QueenTemplate queen;
 
-  Orders(JdbcClient database, Outbox outbox) {
+  Orders(JdbcClient database, QueenTemplate queen) {
     this.database = database;
-    this.outbox = outbox;
+    this.queen = queen;
   }
 
   @PostMapping("/orders")
@@ -32,7 +36,7 @@ class Orders {
             .param(customer)
             .query(Order.class)
             .single();
-    outbox.add("orders", customer, order);
+    queen.send("orders", customer, order);
     return order;
   }
 
@@ -40,5 +44,11 @@ class Orders {
   ResponseEntity<Order> find(@PathVariable long id) {
     return ResponseEntity.of(
         database.sql("SELECT * FROM orders WHERE id = ?").param(id).query(Order.class).optional());
+  }
+
+  /** A send refuses a customer whose name can't be a partition's, and so rolls the order back. */
+  @ExceptionHandler
+  ProblemDetail refuse(IllegalArgumentException e) {
+    return ProblemDetail.forStatusAndDetail(HttpStatus.BAD_REQUEST, e.getMessage());
   }
 }

@@ -6,11 +6,9 @@ import dev.queencell.client.spring.QueenQueue;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
-import org.springframework.scheduling.annotation.EnableScheduling;
 
 /** Takes orders by HTTP, and bills each customer's orders in the background, in order. */
 @SpringBootApplication
-@EnableScheduling
 public class Shop {
   public static void main(String[] arguments) {
     SpringApplication.run(Shop.class, arguments);

@@ -1,5 +1,6 @@
 package shop;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.client.Codec;
@@ -34,15 +35,14 @@ class ShopTest {
 
   @Test
   void onlyACommittedOrderGoesToItsCustomersPartition(
-      @Autowired Orders orders, @Autowired Outbox outbox, @Autowired TransactionTemplate database) {
+      @Autowired Orders orders, @Autowired TransactionTemplate database) {
     database.executeWithoutResult(
         transaction -> {
           orders.place("bob");
           transaction.setRollbackOnly();
         });
     var order = orders.place("ann");
-    outbox.relay();
-    var jobs = SENDER.sent("orders", Order.class);
+    var jobs = await().until(() -> SENDER.sent("orders", Order.class), sent -> !sent.isEmpty());
     assertEquals(List.of(order), jobs.stream().map(Message::payload).toList());
     assertEquals("ann", jobs.getFirst().partition());
   }

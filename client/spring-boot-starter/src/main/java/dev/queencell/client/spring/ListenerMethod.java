@@ -129,8 +129,8 @@ record ListenerMethod(
         : Object.class;
   }
 
-  Consumption start(QueenClient client) {
-    return client.consume(settings, codec, this::call);
+  Consumption start(QueenClient client, QueenTemplate followUps) {
+    return client.consume(settings, codec, job -> new ListenerCall(job, followUps).run(this::call));
   }
 
   private void call(Message<Object> message) throws Exception {

@@ -21,6 +21,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.http.HttpEntity;
@@ -32,8 +33,9 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @AutoConfiguration
 @EnableConfigurationProperties(QueenProperties.class)
+@Import(OutboxConfiguration.class)
 public class QueenAutoConfiguration {
-  private static final String HEALTH_ENABLED = "management.health.queen.enabled";
+  static final String HEALTH_ENABLED = "management.health.queen.enabled";
   private static final String TARGET_SECRET = "queen.target-secret";
 
   /** Lazy, so that an application with a client of its own needs no URL. */
@@ -107,9 +109,13 @@ public class QueenAutoConfiguration {
       PayloadCodecs codecs,
       Declarations declarations,
       StopDeadline deadline,
+      ObjectProvider<Outbox> outbox,
       QueenProperties properties) {
+    // Follow-ups go to their job's tenant, which may not be that of the application's template.
+    var followUps = new QueenTemplate(client, codecs);
+    followUps.use(outbox, "queenListeners");
     return new QueenListeners(
-        beans, client, codecs, declarations, deadline, properties.listenersEnabled());
+        beans, client, codecs, followUps, declarations, deadline, properties.listenersEnabled());
   }
 
   @Bean

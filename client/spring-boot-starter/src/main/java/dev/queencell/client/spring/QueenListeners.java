@@ -21,6 +21,7 @@ public final class QueenListeners implements SmartLifecycle {
   private final ConfigurableListableBeanFactory beans;
   private final QueenClient client;
   private final PayloadCodecs codecs;
+  private final QueenTemplate followUps;
   private final Declarations declarations;
   private final StopDeadline deadline;
   private final boolean enabled;
@@ -34,6 +35,7 @@ public final class QueenListeners implements SmartLifecycle {
       ConfigurableListableBeanFactory beans,
       QueenClient client,
       PayloadCodecs codecs,
+      QueenTemplate followUps,
       Declarations declarations,
       StopDeadline deadline,
       boolean enabled) {
@@ -41,6 +43,7 @@ public final class QueenListeners implements SmartLifecycle {
     // The client may be the application's own, which would write follow-ups in another format.
     this.client = client.withCodecs(codecs::ofObjects);
     this.codecs = codecs;
+    this.followUps = followUps;
     this.declarations = declarations;
     this.deadline = deadline;
     this.enabled = enabled;
@@ -70,7 +73,7 @@ public final class QueenListeners implements SmartLifecycle {
     if (nextStop.isDone()) {
       return List.of();
     }
-    loops = listeners.stream().map(listener -> listener.start(client)).toList();
+    loops = listeners.stream().map(listener -> listener.start(client, followUps)).toList();
     return loops;
   }
 

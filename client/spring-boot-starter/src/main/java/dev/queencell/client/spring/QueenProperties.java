@@ -20,6 +20,8 @@ import org.springframework.core.io.Resource;
  * @param connectTimeout for making a connection
  * @param responseTimeout time without data from the server after which a request fails
  * @param listenersEnabled whether listener methods consume
+ * @param outboxEnabled whether a transaction on PostgreSQL stores its sends in the table
+ *     queen_outbox; else they follow its commit
  */
 @ConfigurationProperties("queen")
 public record QueenProperties(
@@ -31,7 +33,8 @@ public record QueenProperties(
     @DefaultValue("256") int connectionsMax,
     @DefaultValue("5s") Duration connectTimeout,
     @DefaultValue("30s") Duration responseTimeout,
-    @DefaultValue("true") boolean listenersEnabled) {
+    @DefaultValue("true") boolean listenersEnabled,
+    @DefaultValue("true") boolean outboxEnabled) {
 
   Caller caller() {
     return new Caller(apiKey, tenant, host);

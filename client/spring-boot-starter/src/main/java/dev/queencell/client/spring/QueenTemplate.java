@@ -1,18 +1,29 @@
 package dev.queencell.client.spring;
 
 import dev.queencell.client.NewMessage;
+import dev.queencell.client.PushStatus;
 import dev.queencell.client.QueenClient;
 import dev.queencell.client.Receipt;
+import dev.queencell.client.SendException;
 import dev.queencell.client.Sender;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * The Spring bean that sends objects as messages. A send returns when the message is durable.
  * Concurrent sends share requests, and retry temporary errors until no message has been stored for
  * a minute; see {@link QueenClient#send(NewMessage)}. Thread-safe.
+ *
+ * <p>In a transaction that is not read-only, a message is sent if and only if that commits, and its
+ * receipt is {@link PushStatus#DEFERRED}. On PostgreSQL a template that is a bean stores it in the
+ * transaction, in an outbox. Otherwise the commit sends it, and throws a {@link SendException} with
+ * the unsent messages if that fails.
  */
 public class QueenTemplate {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -22,6 +33,9 @@ public class QueenTemplate {
 
   /** Waits at most the given time until a send may begin, and returns the remaining time. */
   private final UnaryOperator<Duration> gate;
+
+  private volatile Supplier<@Nullable Outbox> outbox = () -> null;
+  private volatile String name = "";
 
   /** Sends through any sender, such as a test's {@link dev.queencell.client.RecordingSender}. */
   public QueenTemplate(Sender client, PayloadCodecs codecs) {
@@ -44,23 +58,66 @@ public class QueenTemplate {
   }
 
   public Receipt send(NewMessage message) {
-    var encoded = message.encoded(codecs::of);
-    var left = gate.apply(PATIENCE);
-    return left.isPositive() ? client.send(encoded) : client.send(encoded, left);
+    return sendOrDefer(List.of(message), one -> List.of(sendNow(one.getFirst()))).getFirst();
   }
 
-  /** Retries until a deadline, as {@link QueenClient#send(NewMessage, Duration)} does. */
+  /**
+   * Retries until a timeout, as {@link QueenClient#send(NewMessage, Duration)} does. An outbox
+   * retries without one.
+   */
   public Receipt send(NewMessage message, Duration timeout) {
-    return client.send(message.encoded(codecs::of), gate.apply(timeout));
+    return sendOrDefer(
+            List.of(message), one -> List.of(client.send(one.getFirst(), gate.apply(timeout))))
+        .getFirst();
   }
 
   /** Sends many messages in order, as {@link QueenClient#sendAll} does. */
   public List<Receipt> sendAll(List<NewMessage> messages) {
-    var encoded = messages.stream().map(message -> message.encoded(codecs::of)).toList();
+    return sendOrDefer(messages, this::sendAllNow);
+  }
+
+  private Receipt sendNow(NewMessage message) {
+    var left = gate.apply(PATIENCE);
+    return left.isPositive() ? client.send(message) : client.send(message, left);
+  }
+
+  private List<Receipt> sendAllNow(List<NewMessage> messages) {
     var left = gate.apply(PATIENCE);
     return left.isPositive()
-        ? client.sendAll(encoded)
-        : encoded.stream().map(message -> client.send(message, left)).toList();
+        ? client.sendAll(messages)
+        : messages.stream().map(message -> client.send(message, left)).toList();
+  }
+
+  private List<Receipt> sendOrDefer(
+      List<NewMessage> messages, Function<List<NewMessage>, List<Receipt>> sendNow) {
+    var encoded = messages.stream().map(message -> message.encoded(codecs::of)).toList();
+    if (!Transactions.isWriting()) {
+      return sendNow.apply(encoded);
+    }
+    var checked = encoded.stream().map(message -> message.identified().checked()).toList();
+    var store = outbox.get();
+    if (store == null || !store.add(name, client, checked, () -> sendNow.apply(checked))) {
+      if (!AfterCommit.isAhead()) {
+        return sendNow.apply(checked);
+      }
+      AfterCommit.current().add(checked, sendNow::apply);
+    }
+    return checked.stream()
+        .map(message -> new Receipt(message.transactionId(), PushStatus.DEFERRED))
+        .toList();
+  }
+
+  /**
+   * Stores the sends of transactions in the application's outbox, if it has one. That is looked up
+   * late, since it waits for the migrations, which may need this bean.
+   */
+  void use(ObjectProvider<Outbox> provider, String beanName) {
+    name = beanName;
+    outbox = SingletonSupplier.ofNullable(provider::getIfAvailable);
+  }
+
+  Sender sender() {
+    return client;
   }
 
   /**

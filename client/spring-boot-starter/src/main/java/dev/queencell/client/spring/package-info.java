@@ -1,7 +1,8 @@
 /**
  * The Spring Boot starter: properties, a {@link dev.queencell.client.spring.QueenTemplate}, {@link
- * dev.queencell.client.spring.QueenListener} methods and health. It only wires up the client
- * library, which does all message handling.
+ * dev.queencell.client.spring.QueenListener} methods and health. It ties sends to the application's
+ * transactions, on PostgreSQL through an outbox, and leaves all other message handling to the
+ * client library.
  */
 @NullMarked
 package dev.queencell.client.spring;

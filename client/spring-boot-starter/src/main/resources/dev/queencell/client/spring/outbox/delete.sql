@@ -1,0 +1,1 @@
+DELETE FROM queen_outbox WHERE id = ANY (:ids)
