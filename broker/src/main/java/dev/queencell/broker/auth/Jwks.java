@@ -1,22 +1,25 @@
 package dev.queencell.broker.auth;
 
 import dev.queencell.platform.BlockingClient;
+import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
-import java.nio.charset.StandardCharsets;
 import java.security.PublicKey;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.jose4j.jwk.JsonWebKey;
-import org.jose4j.jwk.JsonWebKeySet;
 import org.jose4j.jwk.SimpleJwkFilter;
 import org.jose4j.jwk.Use;
 import org.jose4j.lang.JoseException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A cached JSON Web Key Set (RFC 7517). The set is fetched at its first use and again when it is
@@ -30,6 +33,11 @@ final class Jwks implements AutoCloseable {
   private static final long REFETCH_INTERVAL_NANOS = 5_000_000_000L;
   private static final int DOCUMENT_BYTES_MAX = 1024 * 1024;
   private static final int KEYS_MAX = 1_000;
+  private static final List<String> MEMBERS =
+      List.of("kty", "kid", "use", "alg", "n", "e", "crv", "x");
+
+  /** Valid kinds of keys, for algorithms that the broker does not accept from a key set. */
+  private static final Set<String> OTHER_KINDS = Set.of("EC", "oct");
 
   private final URI url;
   private final Duration timeout;
@@ -112,20 +120,38 @@ final class Jwks implements AutoCloseable {
       triedAtNanos = now;
       tried = true;
       fetched = new Fetched(read(), true, now);
-    } catch (IOException | JoseException | ClassCastException e) {
+    } catch (IOException | JacksonException e) {
       LOG.warn("can't read the JWKS at {}: {}", url, e.toString());
     } finally {
       fetching.unlock();
     }
   }
 
-  private List<JsonWebKey> read() throws IOException, JoseException {
+  private List<JsonWebKey> read() throws IOException {
     var response = client.fetch(HttpRequest.newBuilder(url).timeout(timeout), DOCUMENT_BYTES_MAX);
     if (response.statusCode() != 200) {
       throw new IOException("status " + response.statusCode());
     }
-    var set = new JsonWebKeySet(new String(response.body(), StandardCharsets.UTF_8));
-    return set.getJsonWebKeys().stream().limit(KEYS_MAX).toList();
+    var published = Json.mapper().readTree(response.body()).path("keys");
+    if (!published.isArray() || published.size() > KEYS_MAX) {
+      throw new IOException("it has no array \"keys\" of at most %d keys".formatted(KEYS_MAX));
+    }
+    return published.valueStream().flatMap(key -> parsed(key).stream()).toList();
+  }
+
+  /** Other members are not parsed, so they can't spoil a key. */
+  private Optional<JsonWebKey> parsed(JsonNode key) {
+    if (OTHER_KINDS.contains(key.path("kty").asString(""))) {
+      return Optional.empty();
+    }
+    var members = Json.object();
+    MEMBERS.stream().filter(key::hasNonNull).forEach(name -> members.set(name, key.get(name)));
+    try {
+      return Optional.of(JsonWebKey.Factory.newJwk(members.toString()));
+    } catch (JoseException | RuntimeException e) {
+      LOG.warn("ignoring the key {} of the JWKS at {}: {}", key.path("kid"), url, e.toString());
+      return Optional.empty();
+    }
   }
 
   @Override

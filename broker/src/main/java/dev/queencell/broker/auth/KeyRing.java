@@ -3,8 +3,8 @@ package dev.queencell.broker.auth;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.token.Pem;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.Key;
+import java.security.KeyException;
 import java.security.PublicKey;
 import java.security.interfaces.EdECPublicKey;
 import java.security.interfaces.RSAPublicKey;
@@ -31,7 +31,7 @@ final class KeyRing implements AutoCloseable {
             ? null
             : new SecretKeySpec(config.secret().getBytes(StandardCharsets.UTF_8), "Hmac");
     pem = config.publicKeyPem() != null;
-    var configured = pem ? publicKey(config.publicKeyPem()) : null;
+    var configured = pem ? publicKey(config) : null;
     rsa = configured instanceof RSAPublicKey ? configured : null;
     ed25519 = configured instanceof EdECPublicKey ? configured : null;
     requireUsable(config);
@@ -41,12 +41,13 @@ final class KeyRing implements AutoCloseable {
             : new Jwks(config.jwksUrl(), config.jwksTimeout(), config.jwksRefresh(), nanoTime);
   }
 
-  private static PublicKey publicKey(String pem) {
+  private static PublicKey publicKey(AuthConfig config) {
     try {
-      return new Pem(pem).publicKey();
-    } catch (GeneralSecurityException e) {
-      // The start is refused if the algorithm needs this key.
-      return null;
+      return Algorithms.isHmac(config.algorithm())
+          ? null
+          : new Pem(config.publicKeyPem()).publicKey();
+    } catch (KeyException e) {
+      throw new IllegalStateException("JWT_PUBLIC_KEY is no usable key: " + e.getMessage(), e);
     }
   }
 

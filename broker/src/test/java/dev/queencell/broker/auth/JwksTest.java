@@ -13,6 +13,7 @@ import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -23,6 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -144,6 +147,32 @@ class JwksTest {
     assertNull(jwks.find("s", "EdDSA"));
     assertNull(jwks.find("a", "RS256"));
     assertNotNull(jwks.find("a", "RS512"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"x5c", "x5t", "x5u", "key_ops", "alg", "use", "d"})
+  void aMemberThatIsNullCountsAsAbsent(String member) {
+    document(Tokens.jwk("r", RSA.getPublic()).putNull(member));
+    assertEquals(RSA.getPublic(), jwks.find("r", "RS256"));
+  }
+
+  @Test
+  void aDamagedPartSpoilsOnlyTheKeyThatNeedsIt() {
+    var withChain = Tokens.jwk("r", RSA.getPublic());
+    withChain.putArray("x5c").add("no certificate");
+    document(Tokens.jwk("damaged", RSA.getPublic()).put("n", 7), withChain);
+    assertEquals(RSA.getPublic(), jwks.find("r", "RS256"));
+    assertNull(jwks.find("damaged", "RS256"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{}", "{\"keys\":null}", "[]", "<html>"})
+  void aDocumentThatIsNoKeySetRevokesNoKey(String text) {
+    assertNotNull(jwks.find("r", "RS256"));
+    document = text.getBytes(StandardCharsets.UTF_8);
+    pass(Duration.ofHours(2));
+    assertNotNull(jwks.find("r", "RS256"));
+    assertEquals(2, fetches.get());
   }
 
   @Test

@@ -294,7 +294,11 @@ class TokenVerifierTest {
             IllegalStateException.class,
             () -> new AccessControl(Tokens.config(algorithm, null, "no pem", null)));
     assertTrue(problem.getMessage().contains("no usable key"), problem.getMessage());
-    if (!algorithm.equals("auto")) {
+    if (algorithm.equals("auto")) {
+      assertThrows(
+          IllegalStateException.class,
+          () -> new AccessControl(Tokens.config(algorithm, Tokens.SECRET, "no pem", null)));
+    } else {
       var other = algorithm.startsWith("HS") ? Tokens.pem(RSA.getPublic()) : null;
       assertThrows(
           IllegalStateException.class,

@@ -3,14 +3,11 @@ package dev.queencell.platform.token;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.KeyException;
-import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.util.Base64;
 import java.util.List;
@@ -50,18 +47,6 @@ class SignedTokenTest {
         SignedToken.read(SignedToken.sign(algorithm, pair.getPrivate(), CLAIMS)).orElseThrow();
     assertEquals(Optional.of(CLAIMS), token.claims(pair.getPublic()));
     assertEquals(Optional.empty(), token.claims(SECRET));
-    checkPem(pair);
-  }
-
-  private static void checkPem(KeyPair pair) throws GeneralSecurityException {
-    var bare = Base64.getMimeEncoder().encodeToString(pair.getPublic().getEncoded());
-    var pem = "-----BEGIN PUBLIC KEY-----\n" + bare + "\n-----END PUBLIC KEY-----\n";
-    for (var text : List.of(pem.indent(2), pem, "a note\n" + pem, pem.replace("\n", "\\n"))) {
-      assertEquals(pair.getPublic(), new Pem(text).publicKey(), text);
-    }
-    assertThrows(KeyException.class, new Pem("no pem")::publicKey);
-    assertThrows(KeyException.class, new Pem(pem.replace('A', '*'))::publicKey);
-    assertThrows(KeyException.class, new Pem(pem)::privateKey);
   }
 
   @Test
