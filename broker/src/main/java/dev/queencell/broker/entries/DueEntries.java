@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.EntryCalls;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.broker.writer.transaction.TransactionParticipant;
+import dev.queencell.platform.Housekeeping;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -59,7 +60,7 @@ public final class DueEntries implements AutoCloseable {
   private final EntryKey.Kind kind;
   private final BooleanSupplier paused;
   private final Function<List<Entry>, TransactionParticipant> participantOf;
-  private final Thread thread;
+  private final Housekeeping thread;
 
   /** For each tenant that a step has not finished, since when its oldest entry is due. */
   private final Map<UUID, Long> overdue = new ConcurrentHashMap<>();
@@ -67,6 +68,7 @@ public final class DueEntries implements AutoCloseable {
   /** The tenants that may have schedules from before the wall clock's last step. */
   private final Set<UUID> stale = new HashSet<>();
 
+  private long epoch;
   private long steppedAtMicros;
   private volatile boolean closed;
 
@@ -80,7 +82,8 @@ public final class DueEntries implements AutoCloseable {
     this.kind = kind;
     this.paused = paused;
     this.participantOf = participantOf;
-    thread = Thread.ofVirtual().name("due-" + kind.word()).start(this::run);
+    thread = new Housekeeping("due-" + kind.word());
+    thread.every("process due entries", 0, POLL_MICROS / 1_000, this::run);
   }
 
   /** Starts the thread that prunes expired keys. */
@@ -98,7 +101,6 @@ public final class DueEntries implements AutoCloseable {
   }
 
   private void run() {
-    long epoch = 0;
     try {
       while (!closed) {
         var term = calls.termNow();
@@ -152,7 +154,7 @@ public final class DueEntries implements AutoCloseable {
       tenants.forEach(overdue::remove);
       found.forEach(next -> reschedule(term, next, postponed.contains(next.tenant), eachNanos));
       return;
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       logFailure(e);
     }
     for (var tenant : tenants) {
@@ -243,7 +245,7 @@ public final class DueEntries implements AutoCloseable {
         .thenCompose(entries -> TransactionCalls.start(term, tenant, participantOf.apply(entries)));
   }
 
-  private void logFailure(RuntimeException failure) {
+  private void logFailure(Throwable failure) {
     if (failure instanceof EngineUnavailableException) {
       LOG.debug("due entries of the kind {} are delayed: {}", kind.word(), failure.getMessage());
     } else {
@@ -265,6 +267,6 @@ public final class DueEntries implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    thread.interrupt();
+    thread.close();
   }
 }

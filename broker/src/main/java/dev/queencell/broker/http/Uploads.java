@@ -1,6 +1,7 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.http.server.HttpServer;
+import dev.queencell.platform.Housekeeping;
 import io.javalin.http.Context;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -47,7 +48,7 @@ final class Uploads {
     try {
       do {
         Thread.sleep(CHECK_INTERVAL_MS);
-        underWay.forEach(Upload::checkProgress);
+        Housekeeping.runRound("check uploads", () -> underWay.forEach(Upload::checkProgress));
       } while (hasWaiters.getAsBoolean());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -8,14 +8,13 @@ import dev.queencell.broker.store.DiskUsage;
 import dev.queencell.broker.store.Reserve;
 import dev.queencell.broker.store.WaterMarks;
 import dev.queencell.broker.writer.calls.QueueCalls;
+import dev.queencell.platform.Housekeeping;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,7 +39,7 @@ public final class DiskWatch implements AutoCloseable {
   private final OwnerEngine engine;
   private final Extent extent;
   private final Disk disk;
-  private final CountDownLatch closing = new CountDownLatch(1);
+  private final Housekeeping thread = Housekeeping.onPlatformThread("disk");
   private int checksUntilFill;
   private int checksUntilFit;
   private int loggedMarks;
@@ -65,17 +64,7 @@ public final class DiskWatch implements AutoCloseable {
 
   /** Starts the thread that checks the disk until {@link #close}. */
   public void start() {
-    Thread.ofPlatform().name("disk").daemon().start(this::run);
-  }
-
-  private void run() {
-    try (var _ = disk) {
-      do {
-        look();
-      } while (!closing.await(INTERVAL_MS, TimeUnit.MILLISECONDS));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    thread.every("watch the database's disk", 0, INTERVAL_MS, this::look);
   }
 
   /** Measures once and acts on the result. A value that can't be measured now is left unchanged. */
@@ -166,6 +155,6 @@ public final class DiskWatch implements AutoCloseable {
 
   @Override
   public void close() {
-    closing.countDown();
+    thread.closeAfter(disk::close);
   }
 }

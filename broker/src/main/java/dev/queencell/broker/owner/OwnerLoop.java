@@ -267,7 +267,7 @@ final class OwnerLoop implements Runnable {
         roundTripEnded(true);
         database.primary().inspect(control);
       }
-    } catch (SQLException e) {
+    } catch (SQLException | RuntimeException e) {
       roundTripEnded(false);
       if (over.getCount() > 0) {
         LOG.warn("can't renew the ownership: {}", e.getMessage());

@@ -1,6 +1,5 @@
 package dev.queencell.broker.retention;
 
-import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.OwnershipLostException;
@@ -172,7 +171,9 @@ public final class Retention implements Runnable {
       }
       stage.run(connection);
       return true;
-    } catch (SQLException | EngineUnavailableException e) {
+    } catch (OwnershipLostException e) {
+      throw e;
+    } catch (SQLException | RuntimeException e) {
       if (e instanceof SQLException failure) {
         disk.notice(failure);
       }

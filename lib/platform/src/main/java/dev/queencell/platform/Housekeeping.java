@@ -1,5 +1,7 @@
 package dev.queencell.platform;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -9,17 +11,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs periodic or on-demand background tasks, one at a time, on its own virtual thread. A run (a
- * round) that fails is logged, and the task runs again at its next time. Thread-safe.
+ * Runs a service's periodic or on-demand background tasks, one at a time, on a thread of its own. A
+ * run (a round) that fails, even of an {@link Error}, is logged, and the task runs again at its
+ * next time. A round may be a loop that waits for its own events; it is then restarted after a
+ * failure. Thread-safe.
  */
 public final class Housekeeping implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
 
   private final ScheduledExecutorService executor;
 
+  /** With a virtual thread. */
   public Housekeeping(String threadName) {
-    var threads = Thread.ofVirtual().name(threadName).factory();
-    executor = Executors.newSingleThreadScheduledExecutor(threads);
+    this(Thread.ofVirtual().name(threadName));
+  }
+
+  private Housekeeping(Thread.Builder thread) {
+    executor = Executors.newSingleThreadScheduledExecutor(thread.factory());
+  }
+
+  /** For tasks that would hold up requests on a shared carrier, or must not wait behind them. */
+  public static Housekeeping onPlatformThread(String threadName) {
+    return new Housekeeping(Thread.ofPlatform().daemon().name(threadName));
   }
 
   /** Schedules rounds with a pause between them; a failure is logged as "can't WHAT now". */
@@ -67,6 +80,14 @@ public final class Housekeeping implements AutoCloseable {
     return onDemand(what, rounds);
   }
 
+  /** Begins no further round, and runs {@code last} after the running one. Does not wait. */
+  public synchronized void closeAfter(Runnable last) {
+    if (!executor.isShutdown()) {
+      executor.execute(() -> round("finish", last));
+      executor.shutdown();
+    }
+  }
+
   /** Gives a running round some time to end, then interrupts the round. */
   public void close(long waitMs) {
     executor.shutdown();
@@ -80,16 +101,29 @@ public final class Housekeeping implements AutoCloseable {
     executor.shutdownNow();
   }
 
-  private void round(String what, Runnable work) {
+  /** Runs one round on the calling thread, for a task that another timer or an event repeats. */
+  public static void runRound(String what, Runnable work) {
     try {
       work.run();
     } catch (Error e) {
-      // The executor would silently cancel these rounds for good.
       LOG.error("can't {} now", what, e);
     } catch (RuntimeException e) {
-      if (!executor.isShutdown()) {
-        LOG.warn("can't {} now: {}", what, e.getMessage());
-      }
+      LOG.warn("can't {} now: {}", what, requireNonNullElse(e.getMessage(), e));
+      LOG.debug("cause", e);
     }
+  }
+
+  private void round(String what, Runnable work) {
+    runRound(
+        what,
+        () -> {
+          try {
+            work.run();
+          } catch (RuntimeException e) {
+            if (!executor.isShutdown()) {
+              throw e;
+            }
+          }
+        });
   }
 }

@@ -28,14 +28,15 @@ public final class Waits implements AutoCloseable {
   }
 
   private final Queue<Wait> fresh = new ConcurrentLinkedQueue<>();
-  private final Thread checker;
+  private final Housekeeping checker;
 
   /** Confined to the checking thread. */
   private final List<Wait> waiting = new ArrayList<>();
 
   /** Starts a daemon thread. */
   public Waits(String threadName) {
-    checker = Thread.ofPlatform().daemon().name(threadName).start(this::checkAll);
+    checker = Housekeeping.onPlatformThread(threadName);
+    checker.every("check deadlines", CHECK_INTERVAL_MS, CHECK_INTERVAL_MS, this::checkAll);
   }
 
   public void add(Wait wait) {
@@ -43,20 +44,18 @@ public final class Waits implements AutoCloseable {
   }
 
   private void checkAll() {
-    while (Interrupts.sleep(CHECK_INTERVAL_MS)) {
-      for (var wait = fresh.poll(); wait != null; wait = fresh.poll()) {
-        waiting.add(wait);
-      }
-      long now = System.nanoTime();
-      waiting.removeIf(wait -> isOver(wait, now));
+    for (var wait = fresh.poll(); wait != null; wait = fresh.poll()) {
+      waiting.add(wait);
     }
+    long now = System.nanoTime();
+    waiting.removeIf(wait -> isOver(wait, now));
   }
 
   /** A check that throws is dropped, so that the other deadlines are still checked. */
   private static boolean isOver(Wait wait, long nanoTime) {
     try {
       return wait.check(nanoTime);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       LOG.error("the check of a deadline failed", e);
       return true;
     }
@@ -64,6 +63,6 @@ public final class Waits implements AutoCloseable {
 
   @Override
   public void close() {
-    checker.interrupt();
+    checker.close();
   }
 }

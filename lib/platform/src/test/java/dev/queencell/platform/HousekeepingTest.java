@@ -26,6 +26,41 @@ class HousekeepingTest {
   }
 
   @Test
+  void theLastTaskFollowsTheRunningRoundWithoutInterruptingIt() throws InterruptedException {
+    var events = new LinkedBlockingQueue<String>();
+    var mayEnd = new CountDownLatch(1);
+    Runnable work =
+        () -> {
+          events.add("begun");
+          events.add("ended " + Interrupts.await(() -> mayEnd.await(60, TimeUnit.SECONDS)));
+        };
+    try (var thread = Housekeeping.onPlatformThread("test").every("wait", 0, 1, work)) {
+      assertEquals("begun", events.poll(60, TimeUnit.SECONDS));
+      thread.closeAfter(() -> events.add("last"));
+      mayEnd.countDown();
+      assertEquals("ended true", events.poll(60, TimeUnit.SECONDS));
+      assertEquals("last", events.poll(60, TimeUnit.SECONDS));
+    }
+  }
+
+  @Test
+  void aDeadlineWhoseCheckDiesLeavesTheOthersChecked() throws InterruptedException {
+    var checks = new CountDownLatch(2);
+    try (var waits = new Waits("test")) {
+      waits.add(
+          _ -> {
+            throw new StackOverflowError();
+          });
+      waits.add(
+          _ -> {
+            checks.countDown();
+            return false;
+          });
+      assertTrue(checks.await(60, TimeUnit.SECONDS));
+    }
+  }
+
+  @Test
   void busyRoundsFollowEachOtherAndACallEndsTheIdlePause() throws InterruptedException {
     var rounds = new LinkedBlockingQueue<Integer>();
     var count = new AtomicInteger();

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.directory;
 
+import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.DatabaseAges;
@@ -77,7 +78,7 @@ public final class ChangeFollower implements AutoCloseable {
   private final StateClient service;
   private final Directory directory;
   private final Membership membership;
-  private final Thread thread = Thread.ofVirtual().name("change-feed").unstarted(this::follow);
+  private final Housekeeping thread = new Housekeeping("change-feed");
   private final Optional<StateClient.Feed> firstPage;
   private Listener listener;
   private Runnable applied;
@@ -144,7 +145,7 @@ public final class ChangeFollower implements AutoCloseable {
     directory.listen(changes);
     connected = firstPage.isPresent();
     firstPage.ifPresent(page -> guarded(() -> catchUp(page, clientsWait)));
-    thread.start();
+    thread.every("follow the tenant state", 0, RETRY_PAUSE_MS, this::follow);
   }
 
   /** True while the feed responds. */
@@ -181,7 +182,7 @@ public final class ChangeFollower implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    thread.interrupt();
+    thread.close();
     if (connected) {
       service.leaveFeed(membership.id);
     }
@@ -246,7 +247,7 @@ public final class ChangeFollower implements AutoCloseable {
     } catch (StateUnavailableException e) {
       noteUnavailable(e);
       Interrupts.sleep(RETRY_PAUSE_MS);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       LOG.error("a page of the change feed is unusable; reloading the tenant directory", e);
       directory.freshness.lost();
       directory.position = null;

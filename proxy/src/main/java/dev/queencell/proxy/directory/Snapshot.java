@@ -1,5 +1,6 @@
 package dev.queencell.proxy.directory;
 
+import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
 import java.io.IOException;
@@ -144,7 +145,7 @@ public final class Snapshot implements AutoCloseable {
     try (log) {
       while (awaitDue()) {
         synchronized (log) {
-          write();
+          Housekeeping.runRound("write the tenant directory's snapshot", this::write);
         }
         pause();
       }
@@ -202,7 +203,7 @@ public final class Snapshot implements AutoCloseable {
       if (anew || names.size() > 0) {
         log.force();
       }
-    } catch (IOException | GeneralSecurityException e) {
+    } catch (IOException | GeneralSecurityException | RuntimeException | Error e) {
       rewriteAtBytes = 0;
       isUnread = false;
       LOG.warn("can't write the tenant directory's snapshot: {}", e.toString());

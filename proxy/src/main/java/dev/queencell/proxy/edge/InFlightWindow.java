@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
 import dev.queencell.proxy.edge.WindowAccounts.Account;
@@ -431,6 +432,14 @@ final class InFlightWindow {
 
   /** Releases the places that have timed out, and repeats that while any request waits. */
   private synchronized void sweep() {
+    Housekeeping.runRound("admit waiting requests", this::expireAndAdmit);
+    sweeping = waiting > 0;
+    if (sweeping) {
+      afterInterval.execute(this::sweep);
+    }
+  }
+
+  private void expireAndAdmit() {
     long now = now();
     for (var place : holders.stream().filter(held -> now - held.untilNs >= 0).toList()) {
       hold(place, 0);
@@ -444,10 +453,6 @@ final class InFlightWindow {
         dequeue(place, now);
         late.run();
       }
-    }
-    sweeping = waiting > 0;
-    if (sweeping) {
-      afterInterval.execute(this::sweep);
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.egress;
 
 import dev.queencell.http.Status;
+import dev.queencell.platform.Housekeeping;
 import dev.queencell.proxy.egress.EgressProxyFailures.EgressProxyException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -128,7 +129,7 @@ public final class Endpoints implements AutoCloseable {
   private static final long CONNECTION_AGE_MS_MAX = 60_000;
 
   private static final int ADDRESSES_MAX = 8;
-  private static final long SWEEP_SECONDS = 5;
+  private static final long SWEEP_MS = 5_000;
 
   private final EgressPolicy policy;
   private final Predicate<InetAddress> isAllowed;
@@ -144,6 +145,7 @@ public final class Endpoints implements AutoCloseable {
   private final LongAdder opened = new LongAdder();
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("egress").factory());
+  private final Housekeeping sweeper = new Housekeeping("egress-sweep");
   private volatile boolean isStopping;
 
   /**
@@ -179,9 +181,7 @@ public final class Endpoints implements AutoCloseable {
     this.idle = new IdleConnections(idleMax);
     this.egress = new EgressProxyFailures(policy.proxy());
     timer.setRemoveOnCancelPolicy(true);
-    var _ =
-        timer.scheduleWithFixedDelay(
-            idle::closeExpired, SWEEP_SECONDS, SWEEP_SECONDS, TimeUnit.SECONDS);
+    sweeper.every("close idle connections to targets", SWEEP_MS, SWEEP_MS, idle::closeExpired);
   }
 
   /** Makes a call, and waits for its end. */
@@ -396,6 +396,7 @@ public final class Endpoints implements AutoCloseable {
   @Override
   public void close() {
     timer.shutdown();
+    sweeper.close();
     lookups.close();
     idle.close();
   }

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.meter;
 
+import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.process.BudgetUse;
 import java.nio.file.Path;
@@ -173,18 +174,19 @@ public final class Meter implements AutoCloseable {
   }
 
   private void run(long intervalMs) {
-    try {
-      // The batches of earlier processes are sent at once.
-      boolean last;
-      do {
-        sender.sendAll();
-        last = closing.await(intervalMs, TimeUnit.MILLISECONDS);
-        seal(last);
-      } while (!last);
-      sender.sendAll();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    // The batches of earlier processes are sent at once.
+    Housekeeping.runRound("send usage", sender::sendAll);
+    while (Interrupts.await(() -> !closing.await(intervalMs, TimeUnit.MILLISECONDS))) {
+      sealAndSend(false);
     }
+    if (!Thread.currentThread().isInterrupted()) {
+      sealAndSend(true);
+    }
+  }
+
+  private void sealAndSend(boolean last) {
+    Housekeeping.runRound("seal usage", () -> seal(last));
+    Housekeeping.runRound("send usage", sender::sendAll);
   }
 
   /**

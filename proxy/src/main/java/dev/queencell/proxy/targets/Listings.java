@@ -55,7 +55,7 @@ final class Listings implements AutoCloseable {
   private final Housekeeping housekeeping = new Housekeeping("target-cells");
 
   /** Guarded by the monitor. */
-  private final Map<Cell, Thread> polls = new HashMap<>();
+  private final Map<Cell, Housekeeping> polls = new HashMap<>();
 
   /** One listed target of each tenant that the cache lacks. Guarded by the monitor. */
   private final Map<UUID, DueTarget> evicted = new HashMap<>();
@@ -75,13 +75,17 @@ final class Listings implements AutoCloseable {
     var cells = tenants.cells();
     for (var cell : List.copyOf(polls.keySet())) {
       if (!cells.contains(cell)) {
-        polls.remove(cell).interrupt();
+        polls.remove(cell).close();
       }
     }
     for (var cell : cells) {
-      polls.computeIfAbsent(
-          cell, _ -> Thread.ofVirtual().name("target-listing").start(() -> follow(cell)));
+      polls.computeIfAbsent(cell, this::startFollowing);
     }
+  }
+
+  private Housekeeping startFollowing(Cell cell) {
+    return new Housekeeping("target-listing")
+        .every("list the due targets of " + cell, 0, RETRY_MS, () -> follow(cell));
   }
 
   private void follow(Cell cell) {
@@ -154,7 +158,7 @@ final class Listings implements AutoCloseable {
   public void close() {
     housekeeping.close();
     synchronized (this) {
-      polls.values().forEach(Thread::interrupt);
+      polls.values().forEach(Housekeeping::close);
     }
     calls.close();
   }

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.upstream;
 
+import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
@@ -218,15 +219,20 @@ public final class OutageQueue implements AutoCloseable {
   }
 
   private void watch(CellBrokers cell, FairQueue<String, Ticket> queue) {
-    long pauseMs = PROBE_MS_MIN;
-    while (Interrupts.await(() -> awaitWaiter(cell, queue)) && Interrupts.sleep(pauseMs)) {
-      var state = probe(cell);
-      boolean serves = state == Owners.State.SERVES;
-      boolean responds = serves || state == Owners.State.RESPONDS;
-      boolean released = responds && release(queue, serves);
-      pauseMs =
-          released ? Math.min(2 * pauseMs, PROBE_MS_MAX) : Math.max(PROBE_MS_MIN, pauseMs / 2);
+    var pauseMs = new AtomicLong(PROBE_MS_MIN);
+    while (Interrupts.await(() -> awaitWaiter(cell, queue)) && Interrupts.sleep(pauseMs.get())) {
+      Housekeeping.runRound(
+          "probe a broker", () -> pauseMs.set(probeAndRelease(cell, queue, pauseMs.get())));
     }
+  }
+
+  /** Returns the next pause. */
+  private long probeAndRelease(CellBrokers cell, FairQueue<String, Ticket> queue, long pauseMs) {
+    var state = probe(cell);
+    boolean serves = state == Owners.State.SERVES;
+    boolean responds = serves || state == Owners.State.RESPONDS;
+    boolean released = responds && release(queue, serves);
+    return released ? Math.min(2 * pauseMs, PROBE_MS_MAX) : Math.max(PROBE_MS_MIN, pauseMs / 2);
   }
 
   /** Waits until the queue has a request; false when none came and the queue is dropped. */
@@ -297,7 +303,9 @@ public final class OutageQueue implements AutoCloseable {
 
   private void expireWaiters(CellBrokers cell, FairQueue<String, Ticket> queue) {
     while (isWatched(cell, queue) && Interrupts.sleep(EXPIRY_CHECK_MS)) {
-      removeEnded(queue).forEach(ticket -> ticket.call(gaveUp, ticket.request.late));
+      for (var ticket : removeEnded(queue)) {
+        Housekeeping.runRound("end a wait", () -> ticket.call(gaveUp, ticket.request.late));
+      }
     }
   }
 }

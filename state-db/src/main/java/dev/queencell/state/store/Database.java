@@ -98,7 +98,7 @@ public final class Database implements AutoCloseable {
     try {
       migrate(primary);
       var database = new Database(primary, new HikariDataSource(config));
-      Thread.ofPlatform().daemon().name("primary-watch").start(database.watch);
+      database.watch.start();
       return database;
     } catch (RuntimeException e) {
       throw new IllegalStateException(

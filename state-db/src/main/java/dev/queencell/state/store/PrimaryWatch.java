@@ -1,5 +1,6 @@
 package dev.queencell.state.store;
 
+import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.sql.Commits;
 import dev.queencell.platform.sql.Primary;
@@ -7,8 +8,6 @@ import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * connections are closed at once; the pool would otherwise keep them until they expire. Runs on one
  * thread with its own connection.
  */
-final class PrimaryWatch implements Runnable {
+final class PrimaryWatch {
   private static final Logger LOG = LoggerFactory.getLogger(PrimaryWatch.class);
 
   private static final long INTERVAL_MS = 1_000;
@@ -27,7 +26,7 @@ final class PrimaryWatch implements Runnable {
   private final Primary primary;
   private final Statements statements;
   private final Runnable emptyPool;
-  private final CountDownLatch closing = new CountDownLatch(1);
+  private final Housekeeping thread = Housekeeping.onPlatformThread("primary-watch");
   private long switchesSeen;
 
   PrimaryWatch(Primary primary, Statements statements, Runnable emptyPool) {
@@ -36,15 +35,16 @@ final class PrimaryWatch implements Runnable {
     this.emptyPool = emptyPool;
   }
 
-  @Override
-  public void run() {
-    do {
-      try (var session = primary.open("state-watch", TIMEOUT_SECONDS)) {
-        watch(session);
-      } catch (SQLException e) {
-        LOG.warn("can't write the tenant state now: {}", e.getMessage());
-      }
-    } while (goesOn());
+  void start() {
+    thread.every("watch the primary", 0, INTERVAL_MS, this::watchOneSession);
+  }
+
+  private void watchOneSession() {
+    try (var session = primary.open("state-watch", TIMEOUT_SECONDS)) {
+      watch(session);
+    } catch (SQLException e) {
+      LOG.warn("can't write the tenant state now: {}", e.getMessage());
+    }
   }
 
   private void watch(Connection session) throws SQLException {
@@ -59,7 +59,7 @@ final class PrimaryWatch implements Runnable {
           new Tx(session, statements).change("edge/new_feed_epoch");
           switchesSeen = status.switches();
         }
-      } while (goesOn());
+      } while (Interrupts.sleep(INTERVAL_MS));
     } catch (SQLException e) {
       // A primary without its standby still serves reads.
       if (Primary.isLost(e) && !Commits.isUnconfirmed(e)) {
@@ -70,12 +70,8 @@ final class PrimaryWatch implements Runnable {
     }
   }
 
-  private boolean goesOn() {
-    return Interrupts.await(() -> !closing.await(INTERVAL_MS, TimeUnit.MILLISECONDS));
-  }
-
   /** The thread ends soon after. */
   void close() {
-    closing.countDown();
+    thread.close();
   }
 }

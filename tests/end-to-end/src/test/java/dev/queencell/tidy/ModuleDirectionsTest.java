@@ -1,5 +1,7 @@
 package dev.queencell.tidy;
 
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -12,6 +14,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import dev.queencell.platform.Housekeeping;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -52,6 +55,19 @@ class ModuleDirectionsTest {
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .importPackages("dev.queencell");
+
+  /** An executor silently cancels a periodic task that throws. */
+  @Test
+  void onlyHousekeepingSchedulesAServicesPeriodicTasks() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(ROOT + "client..", ROOT + "loader..", ROOT + "measure..")
+        .and()
+        .doNotBelongToAnyOf(Housekeeping.class)
+        .should()
+        .callMethodWhere(target(nameMatching("schedule(AtFixedRate|WithFixedDelay)")))
+        .check(CLASSES);
+  }
 
   @Test
   void everyModuleUsesOnlyThoseItMayKnow() {

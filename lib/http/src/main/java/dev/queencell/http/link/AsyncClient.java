@@ -3,6 +3,7 @@ package dev.queencell.http.link;
 import dev.queencell.http.selector.SelectorConnector;
 import dev.queencell.http.selector.SelectorThread;
 import dev.queencell.http.tls.Tls;
+import dev.queencell.platform.Housekeeping;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -125,22 +126,23 @@ public final class AsyncClient {
   }
 
   private void sweep() {
-    try {
-      for (var call = fresh.poll(); call != null; call = fresh.poll()) {
-        waiting.add(call);
-      }
-      long now = System.nanoTime();
-      waiting.removeIf(call -> call.checkDeadline(now));
-      selectorClients.values().forEach(selectorClient -> selectorClient.idle.closeExpired(now));
-      for (var gone = brokenOff.poll(); gone != null; gone = brokenOff.poll()) {
-        for (var call : waiting) {
-          if (call.address.equals(gone)) {
-            call.failSoon(ResponseReceiver.Failure.BROKEN);
-          }
+    Housekeeping.runRound("check the deadlines of calls", this::checkCalls);
+    server.getScheduler().schedule(this::sweep, SWEEP_INTERVAL_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private void checkCalls() {
+    for (var call = fresh.poll(); call != null; call = fresh.poll()) {
+      waiting.add(call);
+    }
+    long now = System.nanoTime();
+    waiting.removeIf(call -> call.checkDeadline(now));
+    selectorClients.values().forEach(selectorClient -> selectorClient.idle.closeExpired(now));
+    for (var gone = brokenOff.poll(); gone != null; gone = brokenOff.poll()) {
+      for (var call : waiting) {
+        if (call.address.equals(gone)) {
+          call.failSoon(ResponseReceiver.Failure.BROKEN);
         }
       }
-    } finally {
-      server.getScheduler().schedule(this::sweep, SWEEP_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.queencell.http.tls;
 
+import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.process.ServerHeapPlan;
 import dev.queencell.platform.token.Pem;
 import java.io.IOException;
@@ -11,9 +12,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.io.ByteBufferPool;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
@@ -37,6 +35,7 @@ import org.slf4j.LoggerFactory;
 public final class Tls implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
   private static final int FILE_BYTES_MAX = 64 * 1024;
+  private static final long POLL_MS = 1_000;
   private static final Duration WARNING_AHEAD_MAX = Duration.ofDays(14);
 
   /** Automatic renewal usually starts with a third of the lifetime left. */
@@ -49,8 +48,7 @@ public final class Tls implements AutoCloseable {
   private final Path key;
   private final boolean prefersNative;
   private final Handshakes handshakes = new Handshakes();
-  private final ScheduledExecutorService renewal =
-      Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("tls-renewal").factory());
+  private final Housekeeping renewal = new Housekeeping("tls-renewal");
   private List<Pem> inUse;
   private volatile Engines engines;
   private volatile Instant notBefore;
@@ -73,7 +71,7 @@ public final class Tls implements AutoCloseable {
       throw new IllegalStateException(problem(e), e);
     }
     handshakes.start();
-    var _ = renewal.scheduleWithFixedDelay(this::renew, 1, 1, TimeUnit.SECONDS);
+    renewal.every("renew the TLS certificate", POLL_MS, POLL_MS, this::renew);
   }
 
   /** The start of the current certificate's validity. */
@@ -190,7 +188,7 @@ public final class Tls implements AutoCloseable {
 
   @Override
   public void close() {
-    renewal.shutdown();
+    renewal.close();
     handshakes.close();
   }
 }

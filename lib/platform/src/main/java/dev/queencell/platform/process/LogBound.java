@@ -1,6 +1,6 @@
 package dev.queencell.platform.process;
 
-import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Settings;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -37,15 +37,8 @@ public record LogBound(List<Path> files, long bytesMax) {
             Arrays.stream(files.split(":")).filter(file -> !file.isBlank()).map(Path::of).toList(),
             settings.number("QUEENCELL_LOG_BYTES", BYTES_MAX, MIB, Long.MAX_VALUE));
     if (!bound.files.isEmpty()) {
-      // On a virtual thread a copy would hold up the requests that share its carrier.
-      Thread.ofPlatform().name("log-bound").daemon().start(bound::watch);
+      Housekeeping.onPlatformThread("log-bound").every("bound logs", 0, INTERVAL_MS, bound::apply);
     }
-  }
-
-  private void watch() {
-    do {
-      apply();
-    } while (Interrupts.sleep(INTERVAL_MS));
   }
 
   /** Looks at every file once. */
