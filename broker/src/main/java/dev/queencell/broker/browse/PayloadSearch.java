@@ -124,7 +124,7 @@ final class PayloadSearch {
     var frame = new Frames.Reader(segment.frames());
     for (int i = 0; frame.next(); i++) {
       boolean hasId = id == null || id.isOf(frame);
-      found.set(i, hasId && (text == null || text.isIn(cipher.opened(frame.payload()).text())));
+      found.set(i, hasId && (text == null || text.isIn(cipher.opened(frame.payload()))));
     }
     spentNanos += System.nanoTime() - startNanos;
     return new Searched(found, segment.frames().length);

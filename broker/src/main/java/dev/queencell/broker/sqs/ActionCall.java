@@ -36,7 +36,7 @@ final class ActionCall {
   private static final Logger LOG = LoggerFactory.getLogger(ActionCall.class);
   private static final String DEFAULT_REGION = "us-east-1";
   private static final Pattern SIGNED_REGION =
-      Pattern.compile("Credential=[^/]*/\\d{8}/([\\w-]{1,64})/");
+      Pattern.compile("Credential=[^/]{0,128}+/\\d{8}/([\\w-]{1,64})/");
   private static final int RESULT_BYTES = 512;
 
   final BrokerExchange exchange;

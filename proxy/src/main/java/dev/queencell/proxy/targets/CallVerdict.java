@@ -6,6 +6,7 @@ import dev.queencell.api.targets.TargetCall.Outcome;
 import dev.queencell.http.Status;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Numbers;
+import dev.queencell.platform.share.Yielder;
 import dev.queencell.proxy.egress.Endpoints;
 import java.net.URI;
 import java.net.URLDecoder;
@@ -185,7 +186,9 @@ record CallVerdict(Outcome outcome, Fate fate, int restSeconds, int retryDelayMs
         location == null
             ? response.text()
             : "redirects to " + USER_OR_QUERY.matcher(location).replaceAll("");
+    var yielder = new Yielder();
     for (var secret : secrets(target)) {
+      yielder.passed(text.length());
       text = text.replace(secret, "[hidden]");
     }
     text = BLANKS.matcher(text).replaceAll(" ").strip();
