@@ -13,6 +13,8 @@ import dev.queencell.platform.sql.NewerSchemaException;
 import dev.queencell.platform.sql.PrimaryStatus;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
@@ -31,6 +33,9 @@ public final class OwnerEngine extends EngineCalls {
   private final Thread loopThread;
   private final Terms terms;
   private final ReadSessions reads;
+
+  /** Health checks that overlap share one probe, since a probe takes a database connection. */
+  private final AtomicReference<CompletableFuture<Boolean>> runningProbe = new AtomicReference<>();
 
   private OwnerEngine(EngineConfig config, Terms terms, ReadSessions reads) {
     super(new WriterCalls(terms, reads));
@@ -80,6 +85,22 @@ public final class OwnerEngine extends EngineCalls {
       // The owner loop is searching for the primary; a probe need not wait for a silent host too.
       return false;
     }
+    var own = new CompletableFuture<Boolean>();
+    var running = runningProbe.compareAndExchange(null, own);
+    if (running != null) {
+      return running.join();
+    }
+    boolean responds = false;
+    try {
+      responds = probe();
+      return responds;
+    } finally {
+      runningProbe.set(null);
+      own.complete(responds);
+    }
+  }
+
+  private boolean probe() {
     var roundTrip = loop.nextRoundTrip();
     try (var connection = database.open("health", HEALTH_TIMEOUT_SECONDS);
         var statement = connection.createStatement()) {
