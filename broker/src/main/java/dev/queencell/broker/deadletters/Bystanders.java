@@ -2,15 +2,14 @@ package dev.queencell.broker.deadletters;
 
 import dev.queencell.broker.deadletters.DeadLetters.DeadLetter;
 import dev.queencell.broker.json.BodyScan;
-import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.ReplayJob.Mark;
-import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.store.ReplayJob.Order;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.platform.sql.Statements;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -19,8 +18,7 @@ import tools.jackson.databind.node.ObjectNode;
  * They would get it under a new id, which no idempotency marker recognises. A job is checked once,
  * before it starts. Thread-safe.
  */
-record Bystanders(WriterCalls calls) {
-  private static final Statements SQL = Statements.beside(Bystanders.class);
+record Bystanders(SearchBudget budget) {
   private static final int NAMED_MAX = 20;
 
   /** Whether a request asks for the replay although it has bystanders. */
@@ -32,20 +30,12 @@ record Bystanders(WriterCalls calls) {
   }
 
   /**
-   * @throws HttpProblem 409 if one of the job's dead letters has bystanders
+   * @param ids those that a search has found between the two positions; null for all
+   * @throws HttpProblem 409 if one of these dead letters of a job has bystanders
    */
-  void requireNone(ReplayJob job) {
-    var order = job.order();
+  void requireNone(long queueId, Order order, Mark first, Mark last, List<UUID> ids) {
     if (order.destination().equals(order.queue())) {
-      refuse(
-          find(
-              job.queueId(),
-              order.group(),
-              order.signature(),
-              order.errorContains(),
-              Mark.START,
-              job.extent().last(),
-              null));
+      refuse(find(queueId, order.group(), order.signature(), ids, first, last, null));
     }
   }
 
@@ -64,12 +54,11 @@ record Bystanders(WriterCalls calls) {
       long queueId,
       String group,
       String signature,
-      String errorContains,
+      List<UUID> ids,
       Mark first,
       Mark last,
       String partition) {
-    return calls.read(
-        SQL,
+    return budget.read(
         tx ->
             tx.list(
                 "replay_bystanders",
@@ -82,7 +71,7 @@ record Bystanders(WriterCalls calls) {
                 last.failedAt(),
                 last.id(),
                 partition,
-                errorContains));
+                ids));
   }
 
   private static void refuse(List<String> groups) {

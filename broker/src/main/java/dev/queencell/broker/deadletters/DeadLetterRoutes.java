@@ -57,17 +57,16 @@ public record DeadLetterRoutes(
     var page = Page.of(query, LIMIT_DEFAULT);
     var queue = query.storable("queue");
     var group = query.storable("consumerGroup");
-    var found =
-        deadLetters.find(
+    var list =
+        new DeadLetterList(
             tenant,
             queue,
             group,
             signature(query),
             DeadLetters.checkedSearch(query.text("errorContains")),
             micros(query, "from", Long.MIN_VALUE),
-            micros(query, "to", Long.MAX_VALUE),
-            page,
-            request.pageBytes());
+            micros(query, "to", Long.MAX_VALUE));
+    var found = list.page(deadLetters.calls(), page, request.pageBytes());
     return new StoredPage(
         "messages",
         new RowsById(

@@ -10,8 +10,6 @@ import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.Page;
-import dev.queencell.broker.http.RowsById;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.WriterCalls;
@@ -92,13 +90,6 @@ public record DeadLetters(WriterCalls calls) {
     return bytes == null ? null : Slice.of(bytes);
   }
 
-  /**
-   * The ids and sizes of the dead letters on one page of a list, before their rows are read.
-   *
-   * @param complete false when the page was cut short by its size limit
-   */
-  public record Letters(List<RowsById.Key> keys, boolean complete) {}
-
   /** The greatest length of the column {@code signature}. */
   private static final int SIGNATURE_CHARS_MAX = 300;
 
@@ -116,55 +107,6 @@ public record DeadLetters(WriterCalls calls) {
     Tx.Row<Newest> newest =
         row -> new Newest(row.getString("name"), row.getLong("failed_at_micros"));
     return calls.read(SQL, tx -> tx.list("newest_by_queue", newest, tenant, queuesMax));
-  }
-
-  /**
-   * Selects a page of a tenant's dead letters, newest first; it ends after the one whose payload
-   * exceeds {@code bytesMax}.
-   *
-   * @param queue null for all
-   * @param group null for all
-   * @param signature null for all
-   * @param errorContains a substring of the error, ignoring case; null for all
-   * @param fromMicros the earliest time of a failure
-   * @param toMicros the latest one
-   */
-  public Letters find(
-      UUID tenant,
-      String queue,
-      String group,
-      String signature,
-      String errorContains,
-      long fromMicros,
-      long toMicros,
-      Page page,
-      long bytesMax) {
-    record Found(RowsById.Key key, int all) {}
-    Tx.Row<Found> row =
-        found ->
-            new Found(
-                new RowsById.Key(found.getObject("id", UUID.class), found.getLong("bytes")),
-                found.getInt("found"));
-    var rows =
-        calls.read(
-            SQL,
-            tx ->
-                tx.list(
-                    "dead_letters_page",
-                    row,
-                    tenant,
-                    queue,
-                    group,
-                    signature,
-                    page.limit(),
-                    page.offset(),
-                    bytesMax,
-                    errorContains,
-                    fromMicros,
-                    toMicros));
-    return new Letters(
-        rows.stream().map(Found::key).toList(),
-        rows.isEmpty() || rows.getFirst().all == rows.size());
   }
 
   /** Reads the dead letters with the given ids that still exist, newest first. */
@@ -244,7 +186,7 @@ public record DeadLetters(WriterCalls calls) {
       return notMoved(row.id, "its partition is gone; name a destination");
     }
     if (!to.allGroups) {
-      new Bystanders(calls).requireNone(row, queue, partition);
+      new Bystanders(new SearchBudget(calls)).requireNone(row, queue, partition);
     }
 
     var payload = writer.opened(row.payload);

@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.ReplayJob.Extent;
+import dev.queencell.broker.store.ReplayJob.Mark;
 import dev.queencell.broker.store.ReplayJob.Order;
 import dev.queencell.broker.store.ReplayJob.State;
 import dev.queencell.broker.store.Slice;
@@ -17,14 +18,17 @@ import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
+import java.sql.Array;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Starts, advances and ends the jobs that replay dead letters in bulk. A job's state is stored only
@@ -39,40 +43,81 @@ record ReplayJobs(WriterCalls calls) {
   /** A step ends after the payload that exceeds this. */
   private static final long STEP_BYTES_MAX = 2L * 1024 * 1024;
 
+  /** The errors that a step searches at most, while the jobs of all tenants wait. */
+  private static final int STEP_WINDOW_LETTERS = 4 * SearchBudget.WINDOW_LETTERS;
+
   private static final Statements SQL = Statements.beside(ReplayJobs.class);
+
+  /** A job's candidates after one position, and up to another. */
+  private record Window(long queueId, Order order, Mark passed, Mark last) {
+    /** For a search of errors, the window of the first so many candidates; else this one. */
+    Window cut(Tx tx, int lettersMax) throws SQLException {
+      return order.errorContains() == null
+          ? this
+          : tx.one("replay_window_end", row -> Mark.of(row, ""), arguments(lettersMax))
+              .map(end -> new Window(queueId, order, passed, end))
+              .orElse(this);
+    }
+
+    /** The parameters with which each statement over a window begins, and then its own. */
+    Object[] arguments(Object... own) {
+      Object[] shared = {
+        queueId,
+        order.group(),
+        order.signature(),
+        passed.failedAt(),
+        passed.id(),
+        last.failedAt(),
+        last.id()
+      };
+      return Stream.concat(Arrays.stream(shared), Arrays.stream(own)).toArray();
+    }
+  }
 
   /**
    * Starts a job over the oldest dead letters that match now.
    *
    * @param allGroups the job may have {@link Bystanders}
-   * @throws HttpProblem 404 without the queue, 409 for bystanders, an overlapping job or too many
-   *     jobs
+   * @throws HttpProblem 400 for too broad a search, 404 without the queue, 409 for bystanders, an
+   *     overlapping job or too many jobs
    */
   ReplayJob start(UUID tenant, Order order, int limit, boolean allGroups, QueueCaps caps) {
     long queueId =
         new QueueCalls(calls)
             .idOf(tenant, order.queue())
             .orElseThrow(() -> Refusals.notFound("Queue"));
-    var extent =
-        calls.read(
-            SQL,
-            tx ->
-                tx.one(
-                    "replay_extent",
-                    Extent::of,
-                    queueId,
-                    order.group(),
-                    order.signature(),
-                    order.before(),
-                    limit,
-                    order.errorContains()));
-    var job = ReplayJob.begin(tenant, queueId, order, extent.orElse(Extent.NONE));
-    if (!allGroups && job.isRunning()) {
-      new Bystanders(calls).requireNone(job);
-    }
+    var job = ReplayJob.begin(tenant, queueId, order, extent(queueId, order, limit, allGroups));
     // A term that ended without a response may have written the job.
     return inTurn(
         tenant, writer -> find(tenant, job.id()).orElseGet(() -> admit(writer, job, caps)));
+  }
+
+  private Extent extent(long queueId, Order order, int limit, boolean allGroups) {
+    record Found(Extent extent, List<UUID> ids) {}
+    Tx.Row<Found> row = one -> new Found(Extent.of(one), ids(one.getArray("ids")));
+    var budget = new SearchBudget(calls);
+    var end = order.before() == null ? Mark.END : Mark.before(order.before());
+    var extent = Extent.NONE;
+    for (var passed = Mark.START; ; budget.requireMore()) {
+      var rest = new Window(queueId, order, passed, end);
+      var window = budget.read(tx -> rest.cut(tx, SearchBudget.WINDOW_LETTERS));
+      var arguments = window.arguments(limit - extent.total(), order.errorContains());
+      var found = budget.read(tx -> tx.one("replay_extent", row, arguments)).orElse(null);
+      if (found != null) {
+        extent = new Extent(extent.total() + found.extent.total(), found.extent.last());
+        if (!allGroups) {
+          new Bystanders(budget).requireNone(queueId, order, passed, extent.last(), found.ids);
+        }
+      }
+      if (window.last.equals(end) || extent.total() == limit) {
+        return extent;
+      }
+      passed = window.last;
+    }
+  }
+
+  private static List<UUID> ids(Array column) throws SQLException {
+    return column == null ? null : List.of((UUID[]) column.getArray());
   }
 
   private ReplayJob admit(DeadLetterCalls writer, ReplayJob job, QueueCaps caps) {
@@ -139,32 +184,26 @@ record ReplayJobs(WriterCalls calls) {
 
   private Step step(DeadLetterCalls writer, ReplayJob job, int lettersMax) {
     var order = job.order();
-    var passed = job.progress().passed();
-    var last = job.extent().last();
+    var rest = new Window(job.queueId(), order, job.progress().passed(), job.extent().last());
+    var end = calls.read(SQL, tx -> rest.cut(tx, STEP_WINDOW_LETTERS)).last;
+    var arguments =
+        rest.arguments(
+            Math.min(lettersMax, job.remaining()),
+            STEP_BYTES_MAX,
+            order.errorContains(),
+            end.failedAt(),
+            end.id());
     Tx.Row<Letter> letter = row -> letter(writer, order.destination(), row);
-    var letters =
-        calls.read(
-            SQL,
-            tx ->
-                tx.list(
-                    "replay_letters",
-                    letter,
-                    job.queueId(),
-                    order.group(),
-                    order.signature(),
-                    passed.failedAt(),
-                    passed.id(),
-                    last.failedAt(),
-                    last.id(),
-                    Math.min(lettersMax, job.remaining()),
-                    STEP_BYTES_MAX,
-                    order.errorContains()));
-    return writer.step(letters.isEmpty() ? job.ended(State.DONE, null) : job, letters);
+    var letters = calls.read(SQL, tx -> tx.list("replay_letters", letter, arguments));
+    if (!letters.isEmpty()) {
+      return writer.step(job, letters);
+    }
+    return writer.step(end.equals(rest.last) ? job.ended(State.DONE, null) : job.at(end), letters);
   }
 
   private static Letter letter(DeadLetterCalls writer, String queue, ResultSet row)
       throws SQLException {
-    var mark = ReplayJob.Mark.of(row, "");
+    var mark = Mark.of(row, "");
 
     var stored = Slice.of(row.getBytes("payload"));
     var payload = writer.opened(stored);

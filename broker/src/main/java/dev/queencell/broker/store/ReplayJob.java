@@ -63,6 +63,14 @@ public record ReplayJob(
     public static final Mark START =
         new Mark(Instant.EPOCH.atOffset(ZoneOffset.UTC), new UUID(0, 0));
 
+    /** After every dead letter. */
+    public static final Mark END = before(OffsetDateTime.parse("9999-12-31T23:59:59Z"));
+
+    /** Just before the dead letters that failed at this time. */
+    public static Mark before(OffsetDateTime time) {
+      return new Mark(time, START.id);
+    }
+
     /** Reads the two columns whose names begin with a prefix. */
     public static Mark of(ResultSet row, String prefix) throws SQLException {
       return new Mark(time(row, prefix + "failed_at"), row.getObject(prefix + "id", UUID.class));
@@ -160,6 +168,12 @@ public record ReplayJob(
                 null,
                 null));
     return next.remaining() == 0 ? next.ended(State.DONE, null) : next;
+  }
+
+  /** The job after a stretch of dead letters that it does not cover. */
+  public ReplayJob at(Mark passed) {
+    return with(
+        new Progress(State.RUNNING, progress.moved(), progress.skipped(), passed, null, null));
   }
 
   /** The job in a final state. A job that is done counts the dead letters not found as skipped. */

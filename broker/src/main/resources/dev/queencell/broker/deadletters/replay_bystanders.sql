@@ -1,6 +1,7 @@
 -- The groups that would get a replayed message without having a dead letter of it, for the dead letters between two
 -- positions (dead_letters_queue, dead_letters_message). A subscriber reads every partition, and any other group those
--- in which it has a cursor. The last parameter is the destination partition, or null for each letter's own.
+-- in which it has a cursor. The last two parameters are the destination partition, or null for each letter's own,
+-- and the ids that a search has found, or null.
 WITH copies AS (
   SELECT DISTINCT d.partition_id, ARRAY(
     SELECT s.group_name FROM queen.dead_letters s
@@ -8,7 +9,7 @@ WITH copies AS (
   ) AS failed
   FROM queen.dead_letters d
   WHERE d.queue_id = ?1 AND (?2::text IS NULL OR d.group_name = ?2) AND (?3::text IS NULL OR d.signature = ?3)
-    AND (?9::text IS NULL OR strpos(lower(d.error), lower(?9)) > 0)
+    AND (?9::uuid[] IS NULL OR d.id = ANY (?9))
     AND d.group_name <> '__timer__'
     AND (d.failed_at, d.id) >= (?4, ?5) AND (d.failed_at, d.id) <= (?6, ?7)
     -- Spares a queue with one group the search for siblings.

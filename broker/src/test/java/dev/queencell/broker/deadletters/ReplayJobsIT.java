@@ -363,6 +363,10 @@ class ReplayJobsIT extends BrokerCase {
     bury(client, "Shard 1 is gone", "c");
     assertEquals("done 2 0 0", progress(ended(start(order().put("errorContains", "SHARD 1")))));
     assertEquals(List.of("b"), letters(""));
+
+    client.pop("q", "consumerGroup=other&subscriptionMode=all");
+    var refusal = client.post(JOBS, order().put("errorContains", "shard 2"));
+    assertEquals("replay_reaches_others", refusal.json().get("code").stringValue());
   }
 
   @Test

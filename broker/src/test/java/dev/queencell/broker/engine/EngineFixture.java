@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.EngineSetup;
+import dev.queencell.broker.deadletters.DeadLetterList;
 import dev.queencell.broker.deadletters.DeadLetters;
 import dev.queencell.broker.groups.Groups;
 import dev.queencell.broker.http.Page;
@@ -139,9 +140,8 @@ final class EngineFixture implements AutoCloseable {
 
   /** The newest dead letters of a queue, of one cause or, with null, of all. */
   List<DeadLetters.DeadLetter> lettersOf(String queue, String signature) {
-    var found =
-        deadLetters()
-            .find(TENANT, queue, null, signature, null, 0, Long.MAX_VALUE, new Page(9, 0), 1 << 20);
+    var list = new DeadLetterList(TENANT, queue, null, signature, null, 0, Long.MAX_VALUE);
+    var found = list.page(deadLetters().calls(), new Page(9, 0), 1 << 20);
     return deadLetters().read(TENANT, found.keys().stream().map(RowsById.Key::id).toList());
   }
 

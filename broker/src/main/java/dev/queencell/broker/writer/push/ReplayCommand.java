@@ -23,7 +23,7 @@ import java.util.UUID;
  * nothing. The caller holds the tenant's dead-letter lock, which a reload of the writer ends, so
  * this command is never retried after a reload.
  *
- * <p>A step without letters only stores the job, and creates the destination of a running one.
+ * <p>A step without letters only stores the job, and creates the destination of a new one.
  */
 public final class ReplayCommand extends WriterCommand<Step> {
   private final List<Letter> letters;
@@ -52,7 +52,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
     if (source == null) {
       job = job.ended(ReplayJob.State.FAILED, "the queue was deleted");
     } else if (letters.isEmpty()) {
-      if (job.isRunning()) {
+      if (job.isRunning() && job.progress().passed().equals(ReplayJob.Mark.START)) {
         if (!capCheck.admit(this, caps, List.of(firstDestination(source, destination)))) {
           return; // It waits for a read.
         }
