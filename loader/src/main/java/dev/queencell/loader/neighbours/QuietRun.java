@@ -19,9 +19,10 @@ import tools.jackson.databind.JsonNode;
 /**
  * The load of one quiet tenant, whose latency is measured beside a noisy neighbour: ten messages a
  * second on a fixed schedule, and a consumer that acknowledges them. Of every twenty messages one
- * is large, one is a delayed message (timer) that is due at once, and one takes a new connection.
- * Latency counts from a message's scheduled instant to its delivery. All threads are platform
- * threads, so that the heavy tenant's virtual threads don't delay them.
+ * is large, one is a delayed message (timer) that is due at once, one takes a new connection, and
+ * the state of one is looked up. Latency counts from a message's scheduled instant to its delivery,
+ * or for the length of a lookup. All threads are platform threads, so that the heavy tenant's
+ * virtual threads don't delay them.
  */
 final class QuietRun implements Callable<QuietRun.Result> {
   private static final int PER_SECOND = 10;
@@ -73,6 +74,9 @@ final class QuietRun implements Callable<QuietRun.Result> {
     }
     ended = true;
     threads.shutdown();
+    if (!threads.awaitTermination(DRAIN_SECONDS, TimeUnit.SECONDS)) {
+      result.errors().put("not answered", 1);
+    }
     return new Result(
         result.latencies().copy(), result.newConnections().copy(), Map.copyOf(result.errors()));
   }
@@ -92,7 +96,16 @@ final class QuietRun implements Callable<QuietRun.Result> {
         };
     if (!succeeded("push", response) && settled.add(number)) {
       open.countDown();
+    } else if (number % 20 == 6 && response.isOk()) {
+      lookUp(response.json().at("/0/transaction_id").asString());
     }
+  }
+
+  private void lookUp(String transactionId) {
+    long began = System.nanoTime();
+    var state = api.get("/api/v1/jobs/%s/%s?partition=p0".formatted(queue, transactionId));
+    succeeded("job state", state);
+    result.latencies().recordValue((System.nanoTime() - began) / 1000);
   }
 
   private Endpoint.Response pushOnNewConnection(String push) {
