@@ -16,6 +16,10 @@ import dev.queencell.client.QueenClient;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.client.QueueOptions;
 import dev.queencell.client.junit.QueenTest;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -243,6 +247,25 @@ class StarterIT {
       var lost = transport.client(Caller.ANONYMOUS);
       var down = new HealthCheck(lost, application.getBean(QueenListeners.class)).health();
       assertEquals("DOWN", down.getStatus().getCode());
+    }
+  }
+
+  @Test
+  void healthIsDownBeforeTheClientsTimeoutWhileTheCellIsSilent() throws IOException {
+    var patient = new QueenTransport.Options(1, 600_000, 600_000);
+    try (var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        var transport =
+            new QueenTransport(
+                URI.create("http://127.0.0.1:" + silent.getLocalPort()), patient, List.of())) {
+      var listeners = application.getBean(QueenListeners.class);
+      var health = new HealthCheck(transport.client(Caller.ANONYMOUS), listeners).health();
+      assertEquals(
+          "DOWN the cell has not responded within 3 s",
+          health.getStatus() + " " + health.getDetails().get("error"));
+      try (var abandoned = silent.accept()) {
+        var request = abandoned.getInputStream().readAllBytes();
+        assertTrue(new String(request, StandardCharsets.UTF_8).startsWith("GET /health"));
+      }
     }
   }
 
