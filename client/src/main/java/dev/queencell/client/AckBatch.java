@@ -112,8 +112,8 @@ public final class AckBatch extends Batch {
   }
 
   /**
-   * Has a message delivered again after a delay of at least a second, which costs it no retry. In a
-   * {@code span} or {@code ordered} queue its partition waits too.
+   * Has a message delivered again after a delay of at least a second, which costs it no retry. A
+   * partition that keeps order waits too.
    */
   public AckBatch postpone(PoppedMessage message, Duration delay) {
     var json = next();

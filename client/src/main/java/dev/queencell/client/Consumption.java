@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
  * its length, so that a slow handler keeps its messages and a dead process loses them.
  *
  * <p>A handler of single messages gets the messages of a pop in parallel: the {@link JobScheduler}
- * spreads them over the threads. Where each message has its own lease ({@link DeliveryMode} {@code
- * shared} or {@code ordered}), each is acked as soon as it is done. Where a whole partition is
- * leased ({@code span}), a thread's acks are sent together, or at a stop.
+ * spreads them over the threads. Where each message has its own lease (any {@link DeliveryMode} but
+ * {@code span}), each is acked as soon as it is done. Where a whole partition is leased ({@code
+ * span}), a thread's acks are sent together, or at a stop.
  *
  * <p>A thread whose next step is a pop sends its acks in that pop's request, where they share the
  * pop's commit. They are resent alone if the request fails. Acks and pops are only delayed near the
@@ -197,10 +197,7 @@ public final class Consumption implements AutoCloseable {
   /** When the last pop ended. */
   private volatile long poppedNanos = System.nanoTime();
 
-  private volatile boolean hasPopped;
-
   Consumption(QueenClient client, Settings settings, Handler handler, boolean oneByOne) {
-
     this.client = client;
     this.settings = settings;
     this.group = settings.request().groupName();
@@ -210,7 +207,7 @@ public final class Consumption implements AutoCloseable {
             handler, settings.timeLimit(), maxOverdue, task -> new LoopThread(task, "queen-job"));
     overdue = this.handler.overdue;
     this.oneByOne = oneByOne;
-    var request = settings.request().leaseSeconds(settings.leaseSeconds());
+    var request = settings.request().ofWorker(settings.leaseSeconds());
     splitsPops = oneByOne && !request.isAutoAck();
     int batch = oneByOne ? JobScheduler.BATCH : JobScheduler.BATCH_OF_BATCH_HANDLER;
     dispatcher =
@@ -432,7 +429,6 @@ public final class Consumption implements AutoCloseable {
         backoff.reset();
         if (!popped.isEmpty()) {
           mode = splitsPops ? modeOf(popped) : DeliveryMode.SPAN;
-          warnOfIdleThreads(popped.message(0));
           jobs =
               jobsOf(
                   popped.handledBy(client.completions, Consumption.this::isStopped),
@@ -515,18 +511,6 @@ public final class Consumption implements AutoCloseable {
 
   private long withinLease(long pauseMs) {
     return Math.min(pauseMs, settings.leaseSeconds() * 1000L / 4);
-  }
-
-  private void warnOfIdleThreads(PoppedMessage first) {
-    if (!hasPopped
-        && settings.threads() > 1
-        && first.delivery() == DeliveryMode.SPAN
-        && first.partition().equals(Lane.Key.DEFAULT_PARTITION)) {
-      client.warnings.once(
-          "queue %s runs the jobs of a partition on one thread; configure it as shared, or name partitions"
-              .formatted(first.queue()));
-    }
-    hasPopped = true;
   }
 
   private List<JobScheduler.Job> jobsOf(PopResult popped, DeliveryMode mode, Renewal lease) {
@@ -643,10 +627,13 @@ public final class Consumption implements AutoCloseable {
     }
   }
 
-  /** A pop by namespace may mix modes, and is then handled as a whole. */
+  /** A pop may mix modes. With a span among them, a thread sends its acks together. */
   private static DeliveryMode modeOf(PopResult popped) {
     var modes = popped.messages().stream().map(PoppedMessage::delivery).distinct().toList();
-    return modes.size() == 1 ? modes.getFirst() : DeliveryMode.SPAN;
+    if (modes.contains(DeliveryMode.SPAN)) {
+      return DeliveryMode.SPAN;
+    }
+    return modes.contains(DeliveryMode.SHARED) ? DeliveryMode.SHARED : DeliveryMode.ORDERED;
   }
 
   /** Handles whole partitions of a pop; returns the pop that carries their acks, or null. */

@@ -9,6 +9,11 @@ import java.util.Locale;
 public enum DeliveryMode {
   /** One consumer holds a partition, and an ack completes all messages before it too. */
   SPAN,
+  /**
+   * Order only where a partition is named: {@code Default} is {@link #SHARED}, and any other is
+   * {@link #ORDERED}. A worker gives this mode to a queue that nobody has declared or popped.
+   */
+  JOBS,
   /** Many consumers work on a partition; each message has its own lease, retries and delay. */
   SHARED,
   /** A partition's messages come in order, and each has its own lease and ack. */

@@ -15,7 +15,7 @@ final class Drain {
         settings
             .request()
             .withDefaultBatch(JobScheduler.BATCH)
-            .leaseSeconds(settings.leaseSeconds())
+            .ofWorker(settings.leaseSeconds())
             .waitUpTo(WAIT_MS);
     var assertions = new ArrayList<AssertionError>();
     Consumer<RuntimeException> onFailure =

@@ -75,8 +75,8 @@ final class JobScheduler {
   }
 
   /**
-   * The parts of a work queue's pop that may run in parallel: each message of a {@code shared}
-   * queue, each partition of an {@code ordered} one.
+   * The parts of a work queue's pop that may run in parallel: each {@code shared} message, and each
+   * partition of {@code ordered} ones.
    */
   static Collection<List<PoppedMessage>> independentParts(List<PoppedMessage> messages) {
     var parts = new LinkedHashMap<Object, List<PoppedMessage>>();
@@ -237,7 +237,9 @@ final class JobScheduler {
     lock.lock();
     try {
       poppingForAllIdle &= !pop.forAllIdle();
-      mode = seen == null ? mode : seen;
+      // A queue with both kinds could fill the batch of an ordered pop with jobs for other workers.
+      boolean hasBothKinds = mode == DeliveryMode.SHARED && seen == DeliveryMode.ORDERED;
+      mode = seen == null || hasBothKinds ? mode : seen;
       jobs.addAll(brought);
       openJobs += brought.size();
     } finally {

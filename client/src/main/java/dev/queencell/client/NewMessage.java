@@ -120,9 +120,8 @@ public final class NewMessage {
   }
 
   /**
-   * Holds the message back, and unless the queue is shared, the later messages of its partition. In
-   * a queue that is not declared as shared or ordered, the cell refuses a delayed message without a
-   * partition.
+   * Holds the message back, and where its partition keeps order, the later messages too. A {@code
+   * span} queue refuses a delayed message without a partition.
    *
    * @param delay up to 365 days; rounded up to whole seconds
    */

@@ -107,6 +107,11 @@ public final class PopRequest {
     return "true".equals(value("autoAck"));
   }
 
+  /** A worker's pop, which makes the queue {@code jobs} if nobody has chosen its mode. */
+  PopRequest ofWorker(int leaseSeconds) {
+    return leaseSeconds(leaseSeconds).with("defaultDelivery", DeliveryMode.JOBS.word());
+  }
+
   /** The same pop with this batch size, unless it has its own. */
   PopRequest withDefaultBatch(int messages) {
     return value("batch") == null ? batch(messages) : this;

@@ -27,7 +27,8 @@ public final class PoppedMessage {
           "headers",
           "queue",
           "delivery",
-          "suspect");
+          "suspect",
+          "unordered");
   static final int TRANSACTION_ID = 0;
   static final int PARTITION_ID = 1;
   static final int PARTITION = 2;
@@ -41,6 +42,7 @@ public final class PoppedMessage {
   private static final int QUEUE = 10;
   private static final int DELIVERY = 11;
   private static final int SUSPECT = 12;
+  private static final int UNORDERED = 13;
   private static final byte[] TRUE = JsonBytes.ascii("true");
   private static final byte[] SHARED = JsonBytes.ascii("\"shared\"");
   private static final byte[] ORDERED = JsonBytes.ascii("\"ordered\"");
@@ -116,9 +118,12 @@ public final class PoppedMessage {
     return rows.string(row, CREATED_AT);
   }
 
-  /** The mode of its queue, which determines whether its ack concerns other messages too. */
+  /**
+   * The mode of its partition, which determines whether its ack concerns other messages too. In a
+   * {@link DeliveryMode#JOBS} queue it is {@code SHARED} or {@code ORDERED}.
+   */
   public DeliveryMode delivery() {
-    if (rows.is(row, DELIVERY, SHARED)) {
+    if (rows.is(row, DELIVERY, SHARED) || rows.is(row, UNORDERED, TRUE)) {
       return DeliveryMode.SHARED;
     }
     return rows.is(row, DELIVERY, ORDERED) ? DeliveryMode.ORDERED : DeliveryMode.SPAN;

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Thrown by a handler to get its message again after a delay, without using up a retry. The message
- * returns with the same attempt number. In a {@code span} or {@code ordered} queue its partition
- * waits too. A handler of batches postpones its whole batch.
+ * returns with the same attempt number. A partition that keeps order waits too. A handler of
+ * batches postpones its whole batch.
  *
  * <p>A message that was popped with auto-ack can't return, so there this is an ordinary failure.
  */

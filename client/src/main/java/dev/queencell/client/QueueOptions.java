@@ -33,7 +33,7 @@ public final class QueueOptions {
     return with("retryLimit", retries);
   }
 
-  /** How the queue leases its messages. The mode is fixed once the queue has a group. */
+  /** How the queue leases its messages. A queue in use may refuse a change until it is drained. */
   public QueueOptions delivery(DeliveryMode mode) {
     return with("delivery", mode.word());
   }

@@ -143,7 +143,8 @@ class ClientAgainstBrokerIT {
     try (var way = new CountingRelay(url);
         var transport = new QueenTransport(way.url())) {
       var queen = transport.client(Caller.withTenant(UUID.randomUUID().toString()));
-      queen.configure("spans", QueueOptions.UNCHANGED.dedupWindowSeconds(0));
+      queen.configure(
+          "spans", QueueOptions.UNCHANGED.delivery(DeliveryMode.SPAN).dedupWindowSeconds(0));
       var batch = new PushBatch();
       for (int i = 0; i < 150; i++) {
         batch.add(NewMessage.of("spans", "unique").partition("p" + i % 2));

@@ -405,19 +405,13 @@ class MisbehavingJobIT {
   }
 
   @Test
-  void settingsThatCannotWorkAreLoggedOnce() {
+  void aScheduleThatCannotWorkIsLoggedOnce() {
     var hourly =
         TimerOperation.schedule("reports", "k", Cron.of("*/120 * * * *"), JsonBytes.ascii("1"));
-    try (var log = new LibraryLog();
-        var _ = queen.consume(settings.withThreads(2), Codec.TEXT, _ -> {})) {
-      for (int i = 0; i < 2; i++) {
-        queen.timers().setSchedule(hourly);
-        queen.send(NewMessage.of("q", "a"));
-        errorsAtTheEnd();
-      }
-      for (var text : List.of("on one thread", "120")) {
-        assertEquals(1, log.count(text), text);
-      }
+    try (var log = new LibraryLog()) {
+      queen.timers().setSchedule(hourly);
+      queen.timers().setSchedule(hourly);
+      assertEquals(1, log.count("120"));
     }
   }
 }

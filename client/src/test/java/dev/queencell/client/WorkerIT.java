@@ -38,8 +38,8 @@ class WorkerIT {
   @RegisterExtension static final SharedService<JavaProcess> BROKER = SharedBroker.OF_JVM;
 
   private final QueenTransport transport = new QueenTransport(BROKER.get().awaitReady());
-  private final QueenClient queen =
-      transport.client(Caller.withTenant(UUID.randomUUID().toString()));
+  private final Caller tenant = Caller.withTenant(UUID.randomUUID().toString());
+  private final QueenClient queen = transport.client(tenant);
   private final List<RuntimeException> failures = new CopyOnWriteArrayList<>();
   private final List<Integer> ran = new CopyOnWriteArrayList<>();
   private final Consumption.Settings settings =
@@ -113,6 +113,54 @@ class WorkerIT {
     assertEquals(List.of(0, 1, 2), ran);
     assertEquals(List.of(0, 1, 2), drained("invoices"));
     assertTrue(failures.getFirst().getMessage().endsWith("is completed already"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anUndeclaredQueueKeepsOrderOnlyWhereAPartitionIsNamed(boolean isWorkerFirst) {
+    int slow = 7;
+    var together = new CountDownLatch(slow);
+    var annIsDone = new CountDownLatch(1);
+    Message.Handler<Order> handler =
+        job -> {
+          int number = job.payload().number();
+          if (number == -1) {
+            throw new RetryLaterException(Duration.ofHours(1), "no card");
+          } else if (number == -2) {
+            throw new PostponeException(Duration.ofHours(1));
+          } else if (number < slow) {
+            together.countDown();
+            annIsDone.await();
+          } else {
+            together.await();
+            ran.add(number);
+            if (number == 19) {
+              annIsDone.countDown();
+            }
+          }
+        };
+    var jobs =
+        IntStream.range(-2, 20)
+            .mapToObj(n -> NewMessage.of("orders", new Order(n)).partition(n < slow ? null : "ann"))
+            .toList();
+    if (!isWorkerFirst) {
+      queen.sendAll(jobs);
+    }
+    try (var way = new CountingRelay(BROKER.get().awaitReady());
+        var counted = new QueenTransport(way.url());
+        var _ = counted.client(tenant).work(settings.withThreads(slow + 1), Order.class, handler)) {
+      if (isWorkerFirst) {
+        Await.until("the worker has popped", () -> way.count("GET /api/v1/pop/") > 0);
+        queen.sendAll(jobs);
+      }
+      queen.send(NewMessage.of("orders", new Order(99)).delay(Duration.ofHours(1)));
+      Await.value(
+          "only the failed, the postponed and the delayed job are left",
+          () -> queen.depth("orders", "billing").pending(),
+          left -> left == 3);
+    }
+    assertEquals(IntStream.range(slow, 20).boxed().toList(), ran);
+    assertEquals("jobs", queen.queue("orders").options().get("delivery"));
   }
 
   @Test

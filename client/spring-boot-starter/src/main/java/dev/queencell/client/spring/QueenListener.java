@@ -30,8 +30,7 @@ public @interface QueenListener {
   String subscriptionMode() default "all";
 
   /**
-   * Calls of the method that run at the same time: on messages of any partitions where the queue's
-   * {@code delivery} is {@code shared}, and else on different partitions.
+   * Calls of the method that run at the same time. A partition that keeps order runs one at a time.
    */
   String threads() default "1";
 
