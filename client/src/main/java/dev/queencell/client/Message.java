@@ -35,16 +35,23 @@ public record Message<T extends @Nullable Object>(T payload, PoppedMessage poppe
    */
   public static <T extends @Nullable Object> Message<T> of(
       NewMessage sent, Codec<T> codec, int attempt) {
-    return of(sent, codec, attempt, new RecordingSender());
+    return of(sent, codec, attempt, false);
+  }
+
+  /** The same for a message that may be on its {@linkplain #lastAttempt last attempt}. */
+  public static <T extends @Nullable Object> Message<T> of(
+      NewMessage sent, Codec<T> codec, int attempt, boolean lastAttempt) {
+    return of(sent, codec, attempt, lastAttempt, new RecordingSender());
   }
 
   /** The same for a message whose follow-ups go to this sender. */
   static <T extends @Nullable Object> Message<T> of(
-      NewMessage sent, Codec<T> codec, int attempt, Sender followUps) {
+      NewMessage sent, Codec<T> codec, int attempt, boolean lastAttempt, Sender followUps) {
     var json = new JsonBytes(0).asciiText("{\"messages\":[{\"partition\":");
     json.string(Lane.Key.of(sent.queue, sent.partition).partition());
     json.asciiText(",\"transactionId\":").string(sent.identified().transactionId);
     json.asciiText(",\"deliveryAttempt\":" + attempt).raw(sent.optionalFields());
+    json.asciiText(",\"lastAttempt\":" + lastAttempt);
     json.asciiText(",\"data\":").raw(sent.payload()).asciiText("}]}");
     var popped =
         PopResult.parse(json.toArray(), new PopOrigin(sent.queue, ""))
@@ -77,6 +84,14 @@ public record Message<T extends @Nullable Object>(T payload, PoppedMessage poppe
   /** 1 on its first delivery. A {@code span} queue counts the deliveries of the whole batch. */
   public int attempt() {
     return popped.deliveryAttempt();
+  }
+
+  /**
+   * Whether a failure of this run makes the job a dead letter. {@link #attempt} can't tell, since
+   * it also counts expired leases. A job that keeps crashing its worker dies without such a run.
+   */
+  public boolean lastAttempt() {
+    return popped.lastAttempt();
   }
 
   /** Completes the job and sends these follow-ups, as {@link #complete(List, Riders)} does. */

@@ -28,7 +28,8 @@ public final class PoppedMessage {
           "queue",
           "delivery",
           "suspect",
-          "unordered");
+          "unordered",
+          "lastAttempt");
   static final int TRANSACTION_ID = 0;
   static final int PARTITION_ID = 1;
   static final int PARTITION = 2;
@@ -43,6 +44,7 @@ public final class PoppedMessage {
   private static final int DELIVERY = 11;
   private static final int SUSPECT = 12;
   private static final int UNORDERED = 13;
+  private static final int LAST_ATTEMPT = 14;
   private static final byte[] TRUE = JsonBytes.ascii("true");
   private static final byte[] SHARED = JsonBytes.ascii("\"shared\"");
   private static final byte[] ORDERED = JsonBytes.ascii("\"ordered\"");
@@ -137,6 +139,11 @@ public final class PoppedMessage {
   /** 1 on its first delivery. A {@code span} queue counts the deliveries of the whole batch. */
   public int deliveryAttempt() {
     return (int) rows.number(row, ATTEMPT);
+  }
+
+  /** Whether a failure would give it up; see {@link Message#lastAttempt}. */
+  public boolean lastAttempt() {
+    return rows.is(row, LAST_ATTEMPT, TRUE);
   }
 
   /** Whether the consume loop that popped it has begun to stop; false without such a loop. */

@@ -49,7 +49,7 @@ public final class RecordingSender implements Sender, JobStates {
       String queue, Codec<T> codec) {
     return sent.values().stream()
         .filter(message -> message.queue.equals(queue))
-        .map(message -> Message.of(message, codec, 1, this))
+        .map(message -> Message.of(message, codec, 1, false, this))
         .toList();
   }
 }

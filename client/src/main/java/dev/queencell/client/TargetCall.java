@@ -82,6 +82,7 @@ final class TargetCall {
     json.asciiText(",\"createdAt\":").string(header("queen-created-at"));
     var attempt = header("queen-attempt");
     json.asciiText(",\"deliveryAttempt\":" + (attempt.matches("[0-9]{1,9}") ? attempt : "1"));
+    json.asciiText(",\"lastAttempt\":" + header("queen-last-attempt").equals("true"));
     json.asciiText(",\"headers\":").raw(Json.bytes(own));
     json.asciiText(",\"data\":").raw(body).asciiText("}]}");
     return PopResult.parse(json.toArray(), new PopOrigin(decoded(header("queen-queue")), ""))

@@ -68,6 +68,7 @@ class TargetReceiverTest {
             "queen-partition", "caf%C3%A9%20%2B%22",
             "queen-transaction-id", "order-7",
             "queen-attempt", "3",
+            "queen-last-attempt", "true",
             "Queen-Header-Reply--54o", "100%25",
             "queen-header-a--2d-b", "")
         .forEach((name, value) -> headers.put(name, List.of(value)));
@@ -83,6 +84,8 @@ class TargetReceiverTest {
             job.popped().id(),
             job.popped().deliveryAttempt()));
     assertEquals(Map.of("replyTo", "100%", "a--b", ""), job.headers());
+    receive(signed(PAYLOAD, 0, NEW), PAYLOAD);
+    assertEquals(List.of(true, false), handled.stream().map(Message::lastAttempt).toList());
   }
 
   @Test

@@ -30,6 +30,7 @@ class WithoutBrokerTest {
         List.of(new Order(7), "Default", Map.of("type", "paid"), receipt.transactionId()),
         List.of(got.payload(), got.partition(), got.headers(), got.transactionId()));
     assertEquals(3, Message.of(order, orders, 3).popped().deliveryAttempt());
+    assertTrue(Message.of(order, orders, 3, true).lastAttempt());
   }
 
   @Test

@@ -163,6 +163,20 @@ class WorkerIT {
     assertEquals("jobs", queen.queue("orders").options().get("delivery"));
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void aHandlerKnowsItsLastAttempt(DeliveryMode mode) {
+    orders(mode, 1);
+    var flags = new CopyOnWriteArrayList<Boolean>();
+    workOff(
+        queen,
+        job -> {
+          flags.add(job.lastAttempt());
+          throw new IllegalStateException("no card");
+        });
+    assertEquals(List.of(false, true), flags);
+  }
+
   @Test
   void aRefusedCompleteThrowsAndItsFailureNamesTheJob() {
     var refused = orders(DeliveryMode.SPAN, 2).getLast().transactionId();
