@@ -33,11 +33,11 @@ final class Completions implements PopOrigin.Completer {
       throw new IllegalStateException("a job that was popped with auto-ack is completed already");
     }
     var batch = new TransactionBatch().ack(job, AckStatus.COMPLETED);
-    followUps.forEach(each -> batch.push(each.encoded(codecs).identified()));
+    followUps.forEach(each -> batch.push(each.encoded(codecs).identified(), each.hasId()));
     var body = batch.send(state::addTo);
     try {
       awaitTurn(job);
-      commit(body, followUps);
+      commit(body);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new QueenTransportException("complete", QueenTransportException.Failure.INTERRUPTED, e);
@@ -53,14 +53,14 @@ final class Completions implements PopOrigin.Completer {
     }
   }
 
-  private void commit(byte[] body, List<NewMessage> followUps) throws InterruptedException {
+  private void commit(byte[] body) throws InterruptedException {
     long deadline = System.nanoTime() + Backoff.PATIENCE.toNanos();
     QueenException doubt = null;
     for (int attempt = 1; ; attempt++) {
       try {
         var response = post.apply(body);
         var result = TransactionResult.parse(response);
-        if (!result.committed() && !isOwnCommit(response, followUps, doubt != null)) {
+        if (!result.committed() && !isOwnCommit(response, doubt != null)) {
           throw new RolledBackException(result, doubt != null);
         }
         return;
@@ -81,13 +81,11 @@ final class Completions implements PopOrigin.Completer {
    * Whether a repeat was rolled back only because an earlier attempt, ours or the proxy's, has
    * committed.
    */
-  private static boolean isOwnCommit(
-      byte[] response, List<NewMessage> followUps, boolean isInDoubt) {
+  private static boolean isOwnCommit(byte[] response, boolean isInDoubt) {
     var rollback = Json.tree("transaction", response);
     if (rollback.path("reason").asString("").equals(Codes.DUPLICATE)) {
-      // Nobody else can have stored an id that was generated here. Operation 0 is the ack.
-      int index = rollback.path("failedIndex").asInt(0) - 1;
-      return index >= 0 && index < followUps.size() && !followUps.get(index).hasId();
+      // Only an id that was generated here rolls back, and nobody else can have stored that.
+      return true;
     }
     var code = rollback.path("code").asString("");
     return code.equals(Codes.ALREADY_COMMITTED)

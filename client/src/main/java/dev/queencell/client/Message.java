@@ -108,8 +108,9 @@ public record Message<T extends @Nullable Object>(T payload, PoppedMessage poppe
 
   /**
    * Completes the job, sends its follow-ups and changes state, all in one transaction. So they take
-   * effect once, however often the job runs. Temporary errors are retried for a minute. After this
-   * call has returned, the job stays completed whatever its handler does.
+   * effect once, however often the job runs. A follow-up whose transaction id is stored already is
+   * left out. Temporary errors are retried for a minute. After this call has returned, the job
+   * stays completed whatever its handler does.
    *
    * <p>Let an exception propagate: then either the transaction has committed, or the job fails as
    * usual. A handler that catches it and returns completes the job without the follow-ups.

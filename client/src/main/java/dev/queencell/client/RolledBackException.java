@@ -23,8 +23,7 @@ public final class RolledBackException extends QueenClientException {
 
   /**
    * The code of the rollback, such as {@code kv_precondition} for a required operation that did not
-   * apply, {@code duplicate} for a follow-up whose transaction id is stored, or {@code
-   * ack_rejected} for a lease that has ended.
+   * apply, or {@code ack_rejected} for a lease that has ended.
    */
   public String reason() {
     return reason;

@@ -65,7 +65,15 @@ public final class TransactionBatch extends Batch {
 
   /** Adds a push that may have headers and a delay. */
   public TransactionBatch push(NewMessage message) {
+    return push(message, false);
+  }
+
+  /** The same; with {@code skipsDuplicate}, a stored transaction id undoes nothing else. */
+  TransactionBatch push(NewMessage message, boolean skipsDuplicate) {
     var json = next().raw(PUSH).string(message.queue).raw(message.optionalFields());
+    if (skipsDuplicate) {
+      json.asciiText(",\"skipDuplicate\":true");
+    }
     if (message.partition != null) {
       json.raw(PARTITION).string(message.partition);
     }

@@ -178,6 +178,20 @@ class WorkerIT {
   }
 
   @Test
+  void aFollowUpThatIsStoredAlreadyIsLeftOut() {
+    orders(DeliveryMode.JOBS, 2);
+    workOff(
+        queen,
+        job ->
+            job.complete(
+                NewMessage.of("statements", job.payload()).transactionId("january"),
+                NewMessage.of("invoices", job.payload())));
+    assertEquals(List.of(), failures);
+    assertEquals(List.of(0), drained("statements"));
+    assertEquals(List.of(0, 1), drained("invoices"));
+  }
+
+  @Test
   void aRefusedCompleteThrowsAndItsFailureNamesTheJob() {
     var refused = orders(DeliveryMode.SPAN, 2).getLast().transactionId();
     var marker = KvOperation.putIfAbsent("billed", "ann", new byte[] {'1'}).forever().required();
