@@ -103,7 +103,9 @@ public final class QueueOptions {
    */
   public QueueOptions with(String name, @Nullable Object value) {
     var changed = new LinkedHashMap<>(values);
-    changed.put(name, value);
+    // The cell takes only null for "off", since Queen MQ's clients send false without being asked.
+    boolean endsEncryption = name.equals("encryptionEnabled") && Boolean.FALSE.equals(value);
+    changed.put(name, endsEncryption ? null : value);
     return new QueueOptions(changed);
   }
 

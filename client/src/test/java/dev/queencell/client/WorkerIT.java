@@ -206,6 +206,14 @@ class WorkerIT {
   }
 
   @Test
+  void encryptionIsTurnedOffByAnExplicitFalse() {
+    for (boolean on : new boolean[] {true, false}) {
+      queen.configure("orders", QueueOptions.UNCHANGED.with("encryptionEnabled", on));
+      assertEquals(on, queen.queue("orders").options().get("encryptionEnabled"));
+    }
+  }
+
+  @Test
   void aPoppedMessageKnowsItsGroup() {
     orders(DeliveryMode.SHARED, 2);
     var popped = queen.pop(settings.request().batch(2));
