@@ -143,13 +143,6 @@ as_new_tenant() {
   export QUEEN_URL QUEEN_KEY
 }
 
-@test "the tutorial's commands print what the page says, with nothing but a URL and a key" {
-  local page=$ROOT/docs/developers/README.md
-  PATTERN_LANGUAGE=bash as_new_tenant tutorial '{}'
-  blocks bash <"$page" >"$BATS_TEST_TMPDIR/tutorial"
-  timeout 300 bash -e "$BATS_TEST_TMPDIR/tutorial" | diff <(blocks text <"$page") -
-}
-
 api() { curl -fsS -H "Authorization: Bearer $QUEEN_KEY" "$QUEEN_URL/api/v1/$1" "${@:2}"; }
 pause_pushes() { api configure -d "{\"queue\":\"$1\",\"options\":{\"paused\":{\"pushes\":true}}}" >/dev/null; }
 ephemeral_enabled() { at_broker /api/v1/system/ephemeral -d "{\"enabled\":$1}" >/dev/null; }
@@ -229,15 +222,58 @@ patterns_at_a_low_rate() {
   in_every_language patterns_at_a_low_rate
 }
 
+# follow PAGE [HEADING]: runs the page's commands, up to the heading where they begin to need ids of the reader's.
+follow() { sed "/^## ${2:-no such heading}/,\$d" "$ROOT/docs/developers/$1" | blocks bash; }
+
+# follow_java_page: its programs as one, with the queue that its Spring section declares.
+follow_java_page() {
+  local page=$ROOT/docs/developers/java-client.md
+  {
+    sed '/^## Test your code/,$d' "$page" | blocks java | sed 's/^void main()/& throws Exception/; 0,/^}$/{/^}$/d}'
+    sed -n 's/^ *return new QueenQueue(/queen.configure(/p' "$page"
+    echo 'IO.println("declared"); }'
+  } >Page.java
+  printf '%s\n' 'billing Order[number='{42,7,8,9}']' declared 'importing '{contacts,stock}.csv >expected
+  timeout 240 "$(setting QUEENCELL_JDK)/bin/java" -XX:TieredStopAtLevel=1 -cp "$ROOT/loader/target/loader.jar" Page.java >printed &
+  local worker=$! status=0
+  eventually 60 prints_expected || status=1
+  kill -s TERM "$worker"
+  wait "$worker" || true
+  sort printed | diff expected - && return "$status"
+}
+
+prints_expected() { sort printed | cmp -s expected -; }
+
+manual_in_its_order() {
+  local pages=$ROOT/docs/developers
+  if [[ $PATTERN_LANGUAGE != @(python|java) ]]; then return 0; fi
+  as_new_tenant reader '{}'
+  { follow README.md && echo '{' && follow jobs.md 'Ask what became' && follow timers.md && echo '} >responses'; } >start.sh
+  timeout 300 bash -e start.sh | diff <(blocks text <"$pages/README.md") -
+  run cat responses
+  lacks '"error"'
+  if [[ $PATTERN_LANGUAGE == java ]]; then
+    follow_java_page
+  else
+    blocks python <"$pages/libraries.md" >page.py
+    PYTHONPATH=$APP timeout 120 "$PYTHON_TOOLS/python" page.py | diff <(blocks text <"$pages/libraries.md") -
+  fi
+  run_patterns <"$pages/patterns.md" | diff <(patterns_in "$PATTERN_LANGUAGE" | blocks text) -
+}
+
+@test "a reader follows the developers' pages in their order, with nothing but a URL and one key" {
+  in_every_language manual_in_its_order
+}
+
 patterns_under_refusals() {
   as_new_tenant full '{"max_queues":1}'
   pattern 'Handle a message once' | job_fails_with max_queues
-  keeps orders 2
+  keeps payments 2
 
   as_new_tenant paused '{}'
   pause_pushes invoices
   pattern 'Handle a message once' | job_fails_with paused
-  keeps orders 2
+  keeps payments 2
 
   # The libraries would retry this temporary error for a minute.
   pattern 'Request and reply' | sed 's/AsyncQueen()/AsyncQueen(retry_seconds=3)/; s/new Queen()/new Queen({retrySeconds: 3})/' |

@@ -139,7 +139,7 @@ tutorial_worker() {
   eventually 60 grep -q 'billing order 42' billed
   kill -s TERM "$WORKER"
   wait "$WORKER" || (($? == 143))
-  api api/v1/resources/queues/orders/depth | jq -e '.pending == 0'
+  api api/v1/resources/queues/sales/depth | jq -e '.pending == 0'
 }
 
 # On a fast machine, the examples use up the plan's burst of requests, and the library then logs a warning.

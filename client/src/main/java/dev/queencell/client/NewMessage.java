@@ -141,7 +141,7 @@ public final class NewMessage {
     return Collections.unmodifiableMap(headers);
   }
 
-  /** Adds headers. The broker keeps up to 32, of 4,096 bytes together. */
+  /** Adds headers. The cell refuses a message with more than 32, or 4,096 bytes of them. */
   public NewMessage headers(Map<String, String> more) {
     if (more.isEmpty()) {
       return this;

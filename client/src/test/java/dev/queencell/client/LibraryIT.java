@@ -94,7 +94,7 @@ class LibraryIT {
         void main() throws Exception {
           %s
           var queen = QueenClient.fromEnvironment();
-          queen.deleteQueue("orders");
+          queen.deleteQueue("sales");
           new BillingTest().anOrderIsInvoiced(queen);
           IO.println("both have passed");
         }
