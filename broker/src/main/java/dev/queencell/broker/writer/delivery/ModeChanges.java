@@ -43,6 +43,9 @@ public record ModeChanges(QueueDirectory directory, Cursors cursors) {
 
   /** Why a queue can't take the mode of other options now, and what to do; null when it can. */
   public String obstacle(Queue queue, QueueOptions next) {
+    if (queue.partitionCount() == 0) {
+      return null; // Its groups have no cursors, even while a subscription is being placed.
+    }
     var groups = queue.groups.values();
     if (queue.options().leasesSpans()) {
       if (groups.stream().anyMatch(ModeChanges::holdsSpan)) {
