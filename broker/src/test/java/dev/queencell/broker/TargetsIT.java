@@ -281,7 +281,7 @@ class TargetsIT {
   void queuesThatCannotHaveATargetSayWhatToDo() {
     ann.push("spans", "p", "a");
     ann.pop("spans", "batch=1");
-    assertRefused(409, "on a new queue", put("spans", WHOLE));
+    assertRefused(409, "change its delivery", put("spans", WHOLE));
     ann.sqs("CreateQueue", "{\"QueueName\":\"sqs\"}");
     assertRefused(409, "an SQS queue", put("sqs", WHOLE));
     ann.configure("window", "{\"windowBuffer\":1}");

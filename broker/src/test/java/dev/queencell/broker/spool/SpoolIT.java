@@ -188,6 +188,7 @@ class SpoolIT {
 
   @Test
   void aSpooledDelayIsStoredAlsoWhereAPushWouldBeRefused() {
+    ann.postOk("configure", "{'queue':'q','options':{'delivery':'span'}}");
     assertEquals(200, api.post("system/maintenance", "{\"enabled\":true}").status());
     var item = "{'queue':'q','payload':1,'delaySeconds':3600}";
     var spooled = ann.postOk("push", "{'items':[" + item + "," + item + "]}");

@@ -362,7 +362,7 @@ public final class CloudMode {
     var members = new ArrayList<Member>();
     for (var tenant : tenants) {
       var suffix = options.get(CloudOptions.SHARED_QUEUE) ? "" : "-" + tenant.index();
-      // A queue's delivery can't change once it has been popped, and a target reads without a
+      // An earlier run's backlog would hold up a change of delivery, and a target reads without a
       // group.
       var kind = delivery.equals("span") ? "" : "-" + delivery;
       var queue = options.get(RunOptions.QUEUE) + suffix + side + kind;
