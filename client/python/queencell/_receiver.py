@@ -16,7 +16,7 @@ from ._errors import PermanentFailure, RetryLater, postponement_in
 from ._lease import Job
 from ._payloads import UndecodablePayload, decode_payload
 from ._responses import error_in
-from ._runner import Handler
+from ._runner import Handler, checked_handler, checked_result
 from ._targets import SECRET_VARIABLE, secrets_of
 from ._transport import log
 
@@ -49,9 +49,7 @@ class Receiver:
 
     def __init__(self, handler: Handler, *, secrets: str | Sequence[str] | None = None) -> None:
         """`secrets` are those of the target; `QUEEN_TARGET_SECRET` by default, where a comma separates two."""
-        if not callable(handler):
-            raise TypeError(f"the handler must be a function, got {handler!r}")
-        self._handler = handler
+        self._handler = checked_handler(handler)
         self._keys = [b64decode(each.removeprefix("whsec_") + "==") for each in secrets_of(secrets)]
         if not self._keys:
             raise ValueError(f"pass secrets or set {SECRET_VARIABLE} to the target's secret")
@@ -122,7 +120,7 @@ class Receiver:
 
     def _call(self, job: Job[Any]) -> Awaitable[object] | Exception | None:
         try:
-            result = self._handler(job)
+            result = checked_result(self._handler(job))
         except Exception as error:
             return error
         return result if isinstance(result, Awaitable) else error_in(result)
@@ -130,7 +128,7 @@ class Receiver:
 
 async def _finish(outcome: Awaitable[object]) -> Exception | None:
     try:
-        return error_in(await outcome)
+        return error_in(checked_result(await outcome))
     except Exception as error:
         return error
 

@@ -19,8 +19,24 @@ from ._worker import Worker
 
 # A `threading.Event` can't be awaited.
 STOP_CHECK_SECONDS = 0.1
+GENERATOR_REFUSAL = "the handler is a generator, whose code would never run; remove its yield"
 
 Handler = Callable[[Job[Any]], object]
+
+
+def checked_handler(handler: Handler) -> Handler:
+    if not callable(handler):
+        raise TypeError(f"the handler must be a function, got {handler!r}")
+    if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+        raise TypeError(GENERATOR_REFUSAL)
+    return handler
+
+
+def checked_result(result: object) -> object:
+    """A lambda or a decorator hides a generator until it is called."""
+    if inspect.isgenerator(result) or inspect.isasyncgen(result):
+        raise TypeError(GENERATOR_REFUSAL)
+    return result
 
 
 async def work(client: Calls, queue: str, handler: Handler, options: WorkOptions) -> None:
@@ -44,9 +60,7 @@ async def work(client: Calls, queue: str, handler: Handler, options: WorkOptions
 
 class _HandlerCalls:
     def __init__(self, handler: Handler, options: WorkOptions) -> None:
-        if not callable(handler):
-            raise TypeError(f"the handler must be a function, got {handler!r}")
-        self._handler = handler
+        self._handler = checked_handler(handler)
         self._is_async = inspect.iscoroutinefunction(handler)
         self._loop = asyncio.get_running_loop()
         self._threads: DaemonThreads | ThreadPoolExecutor
@@ -72,7 +86,7 @@ class _HandlerCalls:
 
     def _call_plain(self, job: Job[Any]) -> Awaitable[object] | BaseException | None:
         try:
-            result = self._handler(job)
+            result = checked_result(self._handler(job))
         except BaseException as error:
             return error
         return result if inspect.isawaitable(result) else None
@@ -80,7 +94,7 @@ class _HandlerCalls:
     async def _on_callers_loop(self, start: Callable[[], Any]) -> BaseException | None:
         async def call() -> BaseException | None:
             try:
-                await start()
+                checked_result(await start())
             except BaseException as error:
                 return error
             return None

@@ -11,6 +11,22 @@ import { startTimer } from "./transport.js";
 const HANG_MS = 3000;
 const ALARM_INTERVAL_MS = 60_000;
 
+/**
+ * Refuses a generator function, and the generator that a wrapper around one returns.
+ * @param {any} handlerOrResult
+ */
+function refuseGenerator(handlerOrResult) {
+  if (/^\[object (Async)?Generator/.test(Object.prototype.toString.call(handlerOrResult))) {
+    throw new TypeError("the handler is a generator, whose code would never run; remove its *");
+  }
+}
+
+/** @param {unknown} handler */
+function checkHandler(handler) {
+  if (typeof handler !== "function") throw new TypeError("the handler must be a function");
+  refuseGenerator(handler);
+}
+
 /** A timer that can be paused. */
 class Countdown {
   #action;
@@ -127,4 +143,4 @@ class Handlers {
   }
 }
 
-export { Countdown, Handlers };
+export { Countdown, Handlers, checkHandler, refuseGenerator };

@@ -3,6 +3,7 @@
 /** @import * as api from "./api.js" */
 import { describe, retryMs } from "./acks.js";
 import { PermanentFailure, Postpone, RetryLater } from "./errors.js";
+import { checkHandler, refuseGenerator } from "./handlers.js";
 import { checkNames } from "./messages.js";
 import { secretsOf } from "./targets.js";
 
@@ -13,7 +14,7 @@ const HMAC = { name: "HMAC", hash: "SHA-256" };
 /** @type {typeof api.receiver} */
 function receiver(handler, options = {}) {
   checkNames(options, ["secrets", "logger"]);
-  if (typeof handler !== "function") throw new TypeError("the handler must be a function");
+  checkHandler(handler);
   const { logger = console } = options;
   return async (request) => {
     // A framework's build loads the route without its secrets, so they are read at each call.
@@ -35,6 +36,7 @@ function receiver(handler, options = {}) {
           return request.signal;
         },
       });
+      refuseGenerator(result);
       if (isOwnResponse(result) && result.status >= 400) {
         throw new Error(`the handler returned the status ${result.status}`);
       }

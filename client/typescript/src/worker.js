@@ -11,7 +11,7 @@
 /** @import { Transport } from "./transport.js" */
 import { Acks, completed, failed, givenBack, postponed } from "./acks.js";
 import { Postpone, QueenError, UnauthorizedError } from "./errors.js";
-import { Countdown, Handlers } from "./handlers.js";
+import { Countdown, Handlers, checkHandler, refuseGenerator } from "./handlers.js";
 import { Delivery, Lease } from "./lease.js";
 import { checkNames, encode } from "./messages.js";
 import { subscribe, unsubscribe } from "./signals.js";
@@ -116,7 +116,7 @@ class Worker {
    */
   constructor(transport, queue, handler, options) {
     this.#options = checked(options);
-    if (typeof handler !== "function") throw new TypeError("the handler must be a function");
+    checkHandler(handler);
     this.#transport = transport;
     this.#queue = queue;
     this.#handler = handler;
@@ -423,7 +423,7 @@ class Worker {
   async #invoke(delivery) {
     const { job } = delivery;
     try {
-      await this.#handler.call(undefined, job);
+      refuseGenerator(await this.#handler.call(undefined, job));
       // If the handler did not await `complete`, an acknowledgement could overtake it and lose its results.
       await delivery.transaction;
       return completed(delivery);

@@ -127,6 +127,27 @@ class Calls(unittest.TestCase):
                 self.queen.work("jobs", handler, max_jobs=len(rounds))
             self.assertEqual(attempts, [1, 1, 2])
 
+    def test_a_generator_is_refused_as_a_handler_and_fails_its_job_as_a_result(self):
+        def plain(job):
+            yield job
+
+        async def asynchronous(job):
+            yield job
+
+        async def wrapper(job):
+            return asynchronous(job)
+
+        for handler in (plain, asynchronous):
+            self.assertRaisesRegex(TypeError, "generator", self.queen.work, "jobs", handler, until_empty=True)
+            self.assertRaisesRegex(TypeError, "generator", queencell.Receiver, handler)
+        self.queen.declare("jobs", retry_limit=0)
+        self.tenant.push(1, 2)
+        for handler in (lambda job: plain(job), wrapper):
+            with self.assertLogs("queencell"):
+                self.queen.work("jobs", handler, max_jobs=1)
+        letters = self.tenant.call("dlq?queue=jobs")["messages"]
+        self.assertEqual(["is a generator" in each["errorMessage"] for each in letters], [True, True])
+
     def test_a_cancelled_worker_finishes_its_job(self):
         async def main():
             async def handle(job):

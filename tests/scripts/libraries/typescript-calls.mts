@@ -23,6 +23,15 @@ async function stored(queue: string) {
   return entries[0].records.map((record: { payload: unknown }) => record.payload);
 }
 
+/** The error with which the handler's job becomes a dead letter. */
+async function errorOfLetter(handler: () => unknown) {
+  const queue = "failing";
+  await queen.declare(queue, { delivery: "shared", retryLimit: 0 });
+  const { transactionId } = await queen.send(queue, 1);
+  await queen.work(queue, handler, { maxJobs: 1 });
+  return String((await queen.getJob(queue, transactionId)).error);
+}
+
 test("the package exports the classes that it declares", () => {
   const types = readFileSync("node_modules/queencell/src/api.d.ts", "utf8");
   assert.deepEqual(
@@ -134,6 +143,16 @@ test("any thrown value fails only its job", async () => {
     messages[0].errorMessage,
     /^PermanentFailure: \ufffd\n  at .*typescript-calls.mjs:\d+/,
   );
+});
+
+test("a generator is refused as a handler, and fails its job as a result", async () => {
+  function* plain() {}
+  async function* asynchronous() {}
+  for (const handler of [plain, asynchronous]) {
+    await assert.rejects(queen.work("f", handler, { untilEmpty: true }), /generator/);
+    assert.throws(() => queencell.receiver(handler), /generator/);
+  }
+  assert.match(await errorOfLetter(() => asynchronous()), /is a generator/);
 });
 
 test("a worker stops at its signal, after a transaction that its handler did not await", async () => {
