@@ -17,6 +17,8 @@ LINGER_SECONDS = 0.05
 POP_BODY_BYTES_MAX = 60_000
 ERROR_CHARS_MAX = 1000
 FRAMES_MAX = 5
+CAUSES_MAX = 3
+CAUSE_CHARS_MAX = 300
 RETRY_SECONDS_MAX = 2**31 // 1000
 
 Ack = dict[str, Any]
@@ -49,19 +51,33 @@ def retry_seconds(error: RetryLater | Postpone) -> float:
 
 
 def describe(error: BaseException) -> str:
-    """The error, the innermost frames of its traceback, and the frame of the handler."""
-    try:
-        text = f"{type(error).__name__}: {error}"
-    except Exception:
-        text = type(error).__name__
+    """The error, the innermost frames of its traceback, the frame of the handler, and the error's causes."""
     frames = [
         f"\n  at {frame.f_code.co_name} ({'/'.join(PurePath(frame.f_code.co_filename).parts[-2:])}:{line})"
         for frame, line in traceback.walk_tb(error.__traceback__)
         if frame.f_globals.get("__package__") != __package__
     ]
     del frames[1 : 1 - FRAMES_MAX]
-    text = text[:ERROR_CHARS_MAX] + "".join(reversed(frames))
+    causes = [f"\nCaused by: {_text(each)[:CAUSE_CHARS_MAX]}" for each in _causes(error)[-CAUSES_MAX:]]
+    text = "".join([_text(error)[:ERROR_CHARS_MAX], *reversed(frames), *causes])
     return text.replace("\0", "").encode(errors="replace").decode()
+
+
+def _text(error: BaseException) -> str:
+    try:
+        return f"{type(error).__name__}: {error}"
+    except Exception:
+        return type(error).__name__
+
+
+def _causes(error: BaseException) -> list[BaseException]:
+    """The text of an exception group names none of its errors, so the first counts as its cause."""
+    chain = [error]
+    for each in chain:
+        cause = each.exceptions[0] if isinstance(each, BaseExceptionGroup) else each.__cause__
+        if cause is not None and cause not in chain:
+            chain.append(cause)
+    return chain[1:]
 
 
 def log_refused(results: Iterable[Mapping[str, Any]]) -> None:

@@ -11,6 +11,10 @@ const LINGER_MS = 50;
 const POP_BODY_BYTES_MAX = 60_000;
 const ERROR_CHARS_MAX = 1000;
 const FRAMES_MAX = 5;
+const CAUSES_MAX = 3;
+// A getter can make a chain of causes endless.
+const CHAIN_MAX = 100;
+const CAUSE_CHARS_MAX = 300;
 const RETRY_MS_MAX = 2 ** 31 - 1;
 
 /** @typedef {Delivery["ids"] & { status: string }} Ack */
@@ -46,19 +50,44 @@ function failed({ ids }, thrown) {
 /** @param {RetryLater | Postpone} retry */
 const retryMs = ({ seconds }) => Math.min(Math.max(0, Math.ceil(seconds * 1000)), RETRY_MS_MAX);
 
+/** @param {any} thrown */
+function textOf(thrown) {
+  try {
+    return thrown?.constructor === Object ? JSON.stringify(thrown) : String(thrown);
+  } catch {
+    return "a value that has no text";
+  }
+}
+
 /**
- * The error, and the innermost frames of its stack outside Node and this library.
+ * The deepest causes. If `fetch` has tried several addresses, an `AggregateError` holds them.
+ * @param {any} thrown
+ */
+function causesOf(thrown) {
+  const chain = new Set([thrown]);
+  for (const error of chain) {
+    const cause = error?.cause ?? error?.errors?.[0];
+    if (cause != null && chain.size < CHAIN_MAX) chain.add(cause);
+  }
+  return [...chain].slice(1).slice(-CAUSES_MAX);
+}
+
+/**
+ * The error, the innermost frames of its stack outside Node and this library, and its causes.
  * @param {any} thrown
  */
 function describe(thrown) {
   try {
-    const text = thrown?.constructor === Object ? JSON.stringify(thrown) : String(thrown);
+    const text = textOf(thrown).slice(0, ERROR_CHARS_MAX);
+    const causes = causesOf(thrown).map(
+      (each) => `\nCaused by: ${textOf(each).slice(0, CAUSE_CHARS_MAX)}`,
+    );
     const frames = (String(thrown?.stack).match(/^ +at .*/gm) ?? [])
       .filter((frame) => !/[ (]node:|<anonymous>\)|queencell.src/.test(frame))
       .slice(0, FRAMES_MAX)
       // The folder of a deployment is left out.
       .map((frame) => `\n  ${frame.trim().replace(/[^ (]*\/(?=[^/]+\/)/, "")}`);
-    return (text.slice(0, ERROR_CHARS_MAX) + frames.join("")).replaceAll("\0", "").toWellFormed();
+    return [text, ...frames, ...causes].join("").replaceAll("\0", "").toWellFormed();
   } catch {
     return "the handler threw a value that has no text";
   }

@@ -127,6 +127,18 @@ class Calls(unittest.TestCase):
                 self.queen.work("jobs", handler, max_jobs=len(rounds))
             self.assertEqual(attempts, [1, 1, 2])
 
+    def test_a_dead_letter_names_the_causes_of_its_error_also_in_a_cycle(self):
+        def handle(_):
+            error, refused = queencell.PermanentFailure("no charge"), OSError("refused")
+            refused.__cause__ = error
+            raise error from ExceptionGroup("calls", [refused])
+
+        self.tenant.push(1)
+        with self.assertLogs("queencell"):
+            self.queen.work("jobs", handle, max_jobs=1)
+        [letter] = self.tenant.call("dlq?queue=jobs")["messages"]
+        self.assertRegex(letter["errorMessage"], "\nCaused by: ExceptionGroup: calls.*\nCaused by: OSError: refused$")
+
     def test_a_generator_is_refused_as_a_handler_and_fails_its_job_as_a_result(self):
         def plain(job):
             yield job

@@ -145,6 +145,16 @@ test("any thrown value fails only its job", async () => {
   );
 });
 
+test("a dead letter names the causes of its error, also in a cycle", async () => {
+  const refused = new Error("connect ECONNREFUSED");
+  const error = new TypeError("fetch failed", { cause: new AggregateError([refused]) });
+  refused.cause = error;
+  assert.match(
+    await errorOfLetter(() => Promise.reject(error)),
+    /^TypeError: fetch failed\n.*\nCaused by: AggregateError\nCaused by: Error: connect ECONNREFUSED$/s,
+  );
+});
+
 test("a generator is refused as a handler, and fails its job as a result", async () => {
   function* plain() {}
   async function* asynchronous() {}
