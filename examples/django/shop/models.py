@@ -2,6 +2,7 @@
 import uuid
 
 from django.db import models
+from django.db.models.functions import Now
 
 
 class Order(models.Model):
@@ -15,3 +16,6 @@ class OutboxMessage(models.Model):
     queue = models.TextField()
     data = models.JSONField()
     transaction_id = models.UUIDField(default=uuid.uuid4)
+    due_at = models.DateTimeField(db_default=Now())
+    failures = models.IntegerField(db_default=0)
+    error = models.TextField(db_default="")

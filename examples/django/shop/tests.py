@@ -1,27 +1,22 @@
 # mypy: allow-subclassing-any
-from collections.abc import Iterable
+import os
+from unittest import skipUnless
+from unittest.mock import patch
 
 from django.db import Error, connection
 from django.test import TransactionTestCase
-from queencell import Job, Message, Receipt
-from queencell.testing import RecordingQueen
+from queencell import AsyncQueen, Job
+from queencell.testing import AsyncRecordingQueen
 
 from .management.commands.relay import relay
 from .management.commands.worker import confirm
+from .models import OutboxMessage
 
 
 def drop_connection() -> None:
     """Ends this thread's session from the server's side, as a restart of PostgreSQL does."""
     with connection.get_new_connection(connection.get_connection_params()) as other:
         other.execute("SELECT pg_terminate_backend(%s, 60000)", [connection.connection.info.backend_pid])
-
-
-class DropsAfterFirstSend(RecordingQueen):
-    def send_many(self, messages: Iterable[Message], *, timeout_seconds: float | None = None) -> list[Receipt]:
-        receipts = super().send_many(messages)
-        if len(self.sent) == 1:
-            drop_connection()
-        return receipts
 
 
 class OrdersTest(TransactionTestCase):
@@ -34,8 +29,21 @@ class OrdersTest(TransactionTestCase):
         self.assertTrue(self.client.get(f"/orders/{self.order}").json()["confirmed"])
 
     def test_an_interrupted_relay_repeats_the_message_with_its_id(self) -> None:
-        queen = DropsAfterFirstSend()
-        self.assertRaises(Error, relay, queen)
+        queen = AsyncRecordingQueen()
+        with patch.object(OutboxMessage, "delete", side_effect=drop_connection):
+            self.assertRaises(Error, relay, queen)
         self.assertEqual([relay(queen), relay(queen)], [1, 0])
         first, second = queen.sent
         self.assertEqual((second.data, second.transaction_id), (self.order, first.transaction_id))
+
+    @skipUnless("QUEEN_URL" in os.environ, "needs a cell")
+    def test_refused_rows_neither_repeat_nor_block_the_others(self) -> None:
+        OutboxMessage.objects.update(queue="no\tqueue")
+        for data in ("before", "x" * 5_000_000, "after"):
+            OutboxMessage.objects.create(queue="notes", data=data)
+        queen = AsyncQueen()
+        with self.assertLogs():
+            self.assertEqual(relay(queen), 4)
+        misnamed, oversized = OutboxMessage.objects.order_by("id")
+        self.assertIn("bad_request", misnamed.error)
+        self.assertIn("too_large", oversized.error)
