@@ -27,8 +27,7 @@ export async function deliver({ data: { id, to }, queue, signal }) {
  */
 export const work = (queen, handler, options) =>
   Promise.all(
-    Array.from(HANDLERS_BY_KIND, async ([queue, concurrency]) => {
-      await queen.declare(queue, { delivery: "shared" });
-      await queen.work(queue, handler, { concurrency, ...options });
-    }),
+    Array.from(HANDLERS_BY_KIND, ([queue, concurrency]) =>
+      queen.work(queue, handler, { concurrency, ...options }),
+    ),
   );

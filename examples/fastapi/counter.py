@@ -13,7 +13,6 @@ def count(queen: Queen, job: Job[dict[str, str]]) -> None:
 
 def work(until_empty: bool = False) -> None:
     with Queen() as queen:
-        queen.declare("counts", delivery="shared")
         queen.work(
             "counts",
             partial(count, queen),

@@ -83,7 +83,7 @@ class Queen(_Client):
         overtake them. Near the rate limit, pushes are spaced by up to a second.
 
         A message carries its caller's OpenTelemetry context. With another tracer, put `traceparent` in `headers`.
-        A delayed message needs a `partition`, or a queue that is declared as "shared" or "ordered".
+        In a `span` queue, a delayed message needs a `partition`.
         """
         return self.send_many([Message(queue, data, **options)], timeout_seconds=timeout_seconds)[0]
 
@@ -162,7 +162,10 @@ class Queen(_Client):
         A handler that returns completes its job, and one that raises fails it. At a stop, running handlers finish and
         other jobs are given back. Raises if the API key is revoked, or if the first pop gets a permanent error.
 
-        A pop takes one job of a `shared` queue, or one partition of any other, for each idle handler. In a `span` queue
+        A queue whose `delivery` nobody has chosen becomes `jobs`: the jobs of a named partition run in order, and all
+        others side by side.
+
+        For each idle handler, a pop takes one partition that keeps order, or one other job. In a `span` queue
         a partition's batch is acknowledged at once, so up to `batch` jobs run again after a crash; `attempt` counts
         deliveries of the batch, and jobs that use `complete` share its retry count. A job whose lease has expired twice
         in a row may have crashed its workers, and runs alone: the worker waits up to one lease time for running jobs,
@@ -173,7 +176,7 @@ class Queen(_Client):
 
         A handler that outlasts its time limit is overdue. Up to `max_overdue` of them don't count towards
         `concurrency`; each further one counts until it ends (see `is_healthy`). For one more time limit, the worker
-        starts no other job of its `span` or `ordered` partition. Another worker can. A stop does not wait for such a
+        starts no other job of its partition, if that keeps order. Another worker can. A stop does not wait for such a
         handler. Without a limit, a job is logged after five lease times.
 
         During an outage, pops are retried indefinitely, and acknowledgements for `lease_seconds`, even at a stop. Jobs

@@ -26,7 +26,7 @@ class RetryLater(Exception):
 class Postpone(Exception):
     """Raise this in a handler to get the job again after `seconds`, at least 1, without using up a retry.
 
-    The job returns with the same `attempt`. In a `span` or `ordered` queue its partition waits too.
+    The job returns with the same `attempt`. If its partition keeps order, that waits too.
     An exception group of nothing but postponements, as from `asyncio.TaskGroup`, postpones by the longest of them.
     """
 

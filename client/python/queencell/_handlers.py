@@ -58,7 +58,7 @@ class Handlers:
                     self._alarm = loop.call_later(HANG_SECONDS, self._raise_alarm)
 
     def stragglers(self) -> dict[str, Hold]:
-        """By partition id: the handlers that have lost their job of a queue that keeps order, and still hold it up."""
+        """By partition id: the handlers that have lost their job, and still hold up a partition that keeps order."""
         return {
             each.ids["partitionId"]: hold
             for each, hold in self._holds.values()

@@ -36,7 +36,8 @@ class Delivery:
     def __init__(
         self, queue: str, message: Mapping[str, Any], stopping: threading.Event, worker_stopping: asyncio.Event
     ) -> None:
-        self.mode: str = message.get("delivery", "span")
+        self.mode: str = "shared" if message.get("unordered") else message.get("delivery", "span")
+        """How its partition is delivered. A pop of a `jobs` queue may hold both `shared` and `ordered` messages."""
         self.ids = {name: message[name] for name in ("transactionId", "partitionId", "leaseId")}
         if self.mode != "span":
             self.ids["offset"] = message["offset"]

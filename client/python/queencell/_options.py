@@ -11,7 +11,7 @@ from typing import Any, Literal, TypedDict, cast
 class QueueOptions(TypedDict, total=False):
     """The queue options of the HTTP API in snake case. `None` resets an option to its default."""
 
-    delivery: Literal["span", "shared", "ordered"] | None
+    delivery: Literal["jobs", "span", "shared", "ordered"] | None
     retry_limit: int | None
     retry_limit_counts: Literal["failures", "deliveries"] | None
     retry_delay: int | None
@@ -92,7 +92,7 @@ class WorkOptions(TypedDict, total=False):
     lease_seconds: int
     """How soon the jobs of a dead worker are delivered again; 60 by default."""
     batch: int
-    """In a queue that keeps order: how many jobs one pop may take; 10 by default, and one for each idle handler."""
+    """Where jobs keep order: how many jobs one pop may take; 10 by default, and one for each idle handler."""
     max_jobs: int
     """Return after so many calls of the handler."""
     until_empty: bool
@@ -102,7 +102,7 @@ class WorkOptions(TypedDict, total=False):
     max_overdue: int
     """How many timed-out handlers may go on running without counting towards `concurrency`.
 
-    The default is `concurrency`. With 0, such a handler also holds its `span` or `ordered` partition until it ends.
+    The default is `concurrency`. With 0, such a handler also holds a partition that keeps order until it ends.
     """
     stop_timeout_seconds: float | None
     """So long after a stop, running handlers are signalled in the same way, and their jobs are given back."""

@@ -1,9 +1,9 @@
 """The worker's loop. Runs on the I/O loop.
 
 One pop at a time fetches work for all idle handlers. Its messages are split into lanes that run concurrently: a lane is
-one job of a `shared` queue, or the jobs of one partition of any other queue. A pop asks for no more lanes than can
-start at once, so no job waits here while another worker could run it. The exception is a lane whose partition still
-has a handler running here: it is parked for a few seconds, and then given back.
+the jobs of a partition that keeps order, or any other job alone. Lanes that can't start at once are given back, so no
+job waits here while another worker could run it. The exception is a lane whose partition still has a handler running
+here: it is parked for a few seconds, and then given back.
 """
 
 import asyncio
@@ -56,7 +56,7 @@ class Worker:
         self._parked: set[asyncio.Task[None]] = set()
         self._pause_seconds = 0.0
         self._stop_requested = options["stop"]
-        self._keeps_order = False
+        self._expects_order = False
         self._fatal: Exception | None = None
         self._lane_ended = asyncio.Event()
         self._stopped = asyncio.Event()
@@ -137,11 +137,12 @@ class Worker:
         self._stopped.set()
 
     def _pop_path(self, wait: bool) -> str:
-        batch = max(self._idle, self._batch) if self._keeps_order else self._idle
+        batch = max(self._idle, self._batch) if self._expects_order else self._idle
         query = {
             "batch": min(batch, self._jobs_left),
             "partitions": self._idle,
             "leaseSeconds": self._lease_seconds,
+            "defaultDelivery": "jobs",
             **({"wait": "true", "timeout": LONG_POLL_MS} if wait else {"wait": "false"}),
             **({"consumerGroup": self._group, "subscriptionMode": "all"} if self._group else {}),
         }
@@ -197,17 +198,10 @@ class Worker:
 
     def _split(self, deliveries: list[Delivery]) -> list[list[Delivery]]:
         """The lanes of a pop, with suspects first."""
-        self._keeps_order = deliveries[0].mode != "shared"
+        self._expects_order = all(each.mode != "shared" for each in deliveries)
         lanes: dict[object, list[Delivery]] = {}
         for each in deliveries:
-            lanes.setdefault(each.ids["partitionId"] if self._keeps_order else each, []).append(each)
-        if self._concurrency > 1 and all(
-            each.mode == "span" and each.job.partition == "Default" for each in deliveries
-        ):
-            self._transport.warn_once(
-                f"concurrency has no effect on jobs without a partition in queue {self._queue}; "
-                'declare it with delivery="shared" before its first pop'
-            )
+            lanes.setdefault(each if each.mode == "shared" else each.ids["partitionId"], []).append(each)
         return sorted(lanes.values(), key=lambda lane: not lane[0].suspect)
 
     async def _start(self, deliveries: list[Delivery], popped_at: float) -> None:
@@ -222,7 +216,7 @@ class Worker:
         }
         lanes = [lane for lane in lanes if lane[0].ids["partitionId"] not in stragglers]
         is_suspect = bool(lanes) and lanes[0][0].suspect
-        # There are also too many lanes if the queue was recreated as `shared` since the last pop.
+        # There are also too many lanes if the pop expected order, and got jobs without it.
         count = 1 if is_suspect else self._idle
         for lane in lanes[count:]:
             self._settle(lane, [given_back(each) for each in lane])

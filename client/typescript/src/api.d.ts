@@ -20,8 +20,7 @@ export class Queen {
    * and keep their order.
    *
    * A message carries its caller's OpenTelemetry context. With another tracer, put `traceparent` in
-   * `headers`. A delayed message needs a `partition`, or a queue that is declared as "shared" or
-   * "ordered".
+   * `headers`. In a `span` queue, a delayed message needs a `partition`.
    */
   send<T>(
     queue: string,
@@ -92,7 +91,10 @@ export class Queen {
    * job, and one that throws fails it. At a stop, running handlers finish and other jobs are given
    * back. Rejects if the API key is revoked, or if the first pop gets a permanent error.
    *
-   * A pop takes one job of a `shared` queue, or one partition of any other, for each idle handler.
+   * A queue whose `delivery` nobody has chosen becomes `jobs`: the jobs of a named partition run in
+   * order, and all others side by side.
+   *
+   * For each idle handler, a pop takes one partition that keeps order, or one other job.
    * In a `span` queue a partition's batch is acknowledged at once, so up to `batch` jobs run again
    * after a crash; `attempt` counts deliveries of the batch, and jobs that use `complete` share its
    * retry count. A job whose lease has expired twice in a row may have crashed its workers, and runs
@@ -104,7 +106,7 @@ export class Queen {
    *
    * A handler that outlasts its time limit is overdue. Up to `maxOverdue` of them don't count
    * towards `concurrency`; each further one counts until it ends (see {@link isHealthy}). For one
-   * more time limit, the worker starts no other job of its `span` or `ordered` partition. Another
+   * more time limit, the worker starts no other job of its partition, if that keeps order. Another
    * worker can. A stop does not wait for such a handler, but it can keep the process alive until
    * `process.exit()`. Without a limit, a job is logged after five lease times.
    *
@@ -278,7 +280,7 @@ export interface WorkOptions {
   group?: string;
   /** How soon the jobs of a dead worker are delivered again; 60 by default. */
   leaseSeconds?: number;
-  /** In a queue that keeps order: how many jobs one pop may take; 10 by default, and one for each idle handler. */
+  /** Where jobs keep order: how many jobs one pop may take; 10 by default, and one for each idle handler. */
   batch?: number;
   /** Resolve after so many calls of the handler. */
   maxJobs?: number;
@@ -288,7 +290,7 @@ export interface WorkOptions {
   timeoutSeconds?: number;
   /**
    * How many timed-out handlers may go on running without counting towards `concurrency`. The
-   * default is `concurrency`. With 0, such a handler also holds its `span` or `ordered` partition
+   * default is `concurrency`. With 0, such a handler also holds a partition that keeps order
    * until it ends.
    */
   maxOverdue?: number;
@@ -371,7 +373,7 @@ export interface ReceiverOptions {
 
 /** The queue options of the HTTP API. `null` resets an option to its default. */
 export interface QueueOptions {
-  delivery?: "span" | "shared" | "ordered" | null;
+  delivery?: "jobs" | "span" | "shared" | "ordered" | null;
   retryLimit?: number | null;
   retryLimitCounts?: "failures" | "deliveries" | null;
   /** Milliseconds. */
@@ -416,7 +418,7 @@ export class RetryLater extends Error {
 
 /**
  * Throw this in a handler to get the job again after `seconds`, at least 1, without using up a retry.
- * The job returns with the same `attempt`. In a `span` or `ordered` queue its partition waits too.
+ * The job returns with the same `attempt`. If its partition keeps order, that waits too.
  */
 export class Postpone extends Error {
   constructor(seconds?: number, reason?: string);

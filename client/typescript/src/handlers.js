@@ -110,7 +110,7 @@ class Handlers {
     }
   }
 
-  /** By partition id: the handlers that have lost their job of a queue that keeps order, and still hold it up. */
+  /** By partition id: the handlers that have lost their job, and still hold up a partition that keeps order. */
   stragglers() {
     const lost = [...this.#holds].filter(
       ([each]) => each.mode !== "shared" && each.job.signal.aborted,

@@ -17,6 +17,7 @@ import { Backoff, sleep, startTimer } from "./transport.js";
  * @property {number} offset
  * @property {number} deliveryAttempt
  * @property {string} [delivery]
+ * @property {boolean} [unordered]
  * @property {boolean} [suspect]
  */
 
@@ -41,7 +42,8 @@ class Delivery {
    */
   constructor(queue, message, stopping) {
     const { data, partition, transactionId, partitionId, leaseId, offset } = message;
-    this.mode = message.delivery ?? "span";
+    /** How its partition is delivered. A pop of a `jobs` queue may mix `shared` and `ordered`. */
+    this.mode = message.unordered ? "shared" : (message.delivery ?? "span");
     /** The job may have killed its last worker. */
     this.suspect = message.suspect ?? false;
     this.group = message.consumerGroup;

@@ -1,10 +1,10 @@
 // The worker's loop.
 //
 // One pop at a time fetches work for all idle handlers. Its messages are split into lanes that run
-// concurrently: a lane is one job of a `shared` queue, or the jobs of one partition of any other
-// queue. A pop asks for no more lanes than can start at once, so no job waits here while another
-// worker could run it. The exception is a lane whose partition still has a handler running here:
-// it is parked for a few seconds, and then given back.
+// concurrently: a lane is the jobs of a partition that keeps order, or any other job alone. Lanes
+// that can't start at once are given back, so no job waits here while another worker could run it.
+// The exception is a lane whose partition still has a handler running here: it is parked for a few
+// seconds, and then given back.
 /** @import { Ack } from "./acks.js" */
 /** @import { Handler, WorkOptions } from "./api.js" */
 /** @import { PoppedMessage } from "./lease.js" */
@@ -90,7 +90,7 @@ class Worker {
   #acks;
   #handlers;
   #jobsLeft;
-  #keepsOrder = false;
+  #expectsOrder = false;
   /** @type {Set<Promise<void>>} */
   #lanes = new Set();
   /** @type {Map<Promise<void>, AbortController>} Each parked lane, and how to end its wait. */
@@ -207,9 +207,13 @@ class Worker {
   #popPath(wait) {
     const { batch, group, leaseSeconds } = this.#options;
     const query = Object.entries({
-      batch: Math.min(this.#keepsOrder ? Math.max(this.#idle, batch) : this.#idle, this.#jobsLeft),
+      batch: Math.min(
+        this.#expectsOrder ? Math.max(this.#idle, batch) : this.#idle,
+        this.#jobsLeft,
+      ),
       partitions: this.#idle,
       leaseSeconds,
+      defaultDelivery: "jobs",
       wait,
       ...(wait && { timeout: LONG_POLL_MS }),
       ...(group && { consumerGroup: group, subscriptionMode: "all" }),
@@ -259,19 +263,10 @@ class Worker {
    * @param {Delivery[]} deliveries
    */
   #split(deliveries) {
-    this.#keepsOrder = deliveries[0].mode !== "shared";
+    this.#expectsOrder = deliveries.every(({ mode }) => mode !== "shared");
     const lanes = Map.groupBy(deliveries, (each) =>
-      this.#keepsOrder ? each.ids.partitionId : each,
+      each.mode === "shared" ? each : each.ids.partitionId,
     );
-    const isSerial = deliveries.every(
-      ({ mode, job }) => mode === "span" && job.partition === "Default",
-    );
-    if (isSerial && this.#options.concurrency > 1) {
-      this.#transport.warnOnce(
-        `concurrency has no effect on jobs without a partition in queue ${this.#queue}; ` +
-          'declare it with delivery: "shared" before its first pop',
-      );
-    }
     return [...lanes.values()].sort((a, b) => Number(b[0].suspect) - Number(a[0].suspect));
   }
 
@@ -294,7 +289,7 @@ class Worker {
       else lanes.push(lane);
     }
     const suspect = lanes[0]?.[0].suspect;
-    // There are also too many lanes if the queue was recreated as `shared` since the last pop.
+    // There are also too many lanes if the pop expected order, and got jobs without it.
     for (const lane of lanes.splice(suspect ? 1 : this.#idle)) {
       this.#settle(lane, lane.map(givenBack));
     }

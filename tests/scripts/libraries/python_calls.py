@@ -202,16 +202,14 @@ class Calls(unittest.TestCase):
         self.assertEqual(self.tenant.stored("jobs"), [2, 1, 0])
         self.assertTrue(self.tenant.is_drained())
 
-    def test_useless_settings_are_logged_once(self):
-        self.tenant.push(1, 2)
+    def test_a_schedules_warning_is_logged_once(self):
         with self.assertLogs("queencell") as logs:
             for _ in range(2):
                 self.queen.schedule("reports", "k", "*/120 * * * *", 1)
-                self.queen.work("jobs", id, concurrency=2, max_jobs=1)
-        for text in ("every hour", "no effect"):
-            self.assertEqual(sum(text in line for line in logs.output), 1, text)
+        self.assertEqual(sum("every hour" in line for line in logs.output), 1)
 
     def test_a_delayed_job_that_would_block_its_queue_is_refused(self):
+        self.queen.declare("later", delivery="span")
         with self.assertRaisesRegex(queencell.InvalidRequest, "name a partition"):
             self.queen.send("later", 1, delay_seconds=60)
 

@@ -116,6 +116,23 @@ def poison_job(trial, mode):
     assert "driver." in letter["errorMessage"].lower(), "no frame of the handler"
 
 
+def undeclared_queue(trial):
+    """The first pop holds jobs with and without a partition. The last ones follow a pop that had only ordered jobs."""
+    trial.push("hold", "after", partition="p")
+    trial.push("hold", "hold")
+    worker = trial.work(concurrency=5)
+    eventually(lambda: worker.jobs("start") == ["hold"] * 3, "three jobs run at once")
+    trial.push("ordered", partition="q")
+    worker.prints("end ordered")
+    trial.push("poison", "busy", *numbers(5))
+    eventually(lambda: {"busy", *numbers(5)} <= {*worker.jobs("end")}, "the jobs pass a failing one")
+    assert "after" not in worker.jobs("start")
+    worker.release()
+    worker.prints("end after")
+    once = [name for name in worker.jobs("start") if name not in ("poison", "busy")]
+    equal(sorted(once), [*numbers(5), "after", *["hold"] * 3, "ordered"])
+
+
 def long_job(trial):
     trial.configure(delivery="shared")
     trial.push("hold", "quick")
@@ -349,8 +366,8 @@ def time_limit(trial):
 
 
 def overdue_handlers(trial):
-    """On a queue with the default delivery, the first overdue handler costs no place, and the second does."""
-    trial.configure(retryLimit=0)
+    """The first overdue handler costs no place, and the second does."""
+    trial.configure(delivery="span", retryLimit=0)
     trial.push("stuck1", "stuck2", "next")
     worker = trial.start("work", 1, 600, 1)
     worker.prints("unhealthy")

@@ -40,18 +40,13 @@ test("the package exports the classes that it declares", () => {
   );
 });
 
-test("useless settings are logged once", async () => {
-  for (const data of [1, 2]) {
-    await queen.schedule("j", "k", "*/120 * * * *", data);
-    await queen.send("k", data);
-    await queen.work("k", () => {}, { concurrency: 2, maxJobs: 1 });
-  }
-  for (const part of ["every hour", "no effect"]) {
-    assert.equal(warnings.filter((text) => text.includes(part)).length, 1, part);
-  }
+test("a schedule's warning is logged once", async () => {
+  for (const data of [1, 2]) await queen.schedule("j", "k", "*/120 * * * *", data);
+  assert.equal(warnings.filter((text) => text.includes("every hour")).length, 1);
 });
 
 test("a delayed job that would block its queue is refused", async () => {
+  await queen.declare("j", { delivery: "span" });
   await assert.rejects(queen.send("j", 1, { delaySeconds: 60 }), queencell.InvalidRequestError);
 });
 

@@ -16,5 +16,4 @@ class Command(BaseCommand):
 
     def handle(self, **_options: object) -> None:
         with Queen() as queen:
-            queen.declare("orders", delivery="shared")
             queen.work("orders", confirm, concurrency=5, timeout_seconds=60, stop_timeout_seconds=20)
