@@ -47,6 +47,9 @@ class Calls:
         )
 
     async def declare(self, queue: str, options: QueueOptions) -> None:
+        if options.get("encryption_enabled") is False:
+            # The cell takes only null for "off", since Queen MQ's clients send false unasked.
+            options = {**options, "encryption_enabled": None}
         try:
             result = await self.transport.request("POST", "configure", {"queue": queue, "options": camel_case(options)})
         except Forbidden as error:

@@ -68,6 +68,8 @@ class Queen {
 
   /** @type {api.Queen["declare"]} */
   async declare(queue, options = {}) {
+    // The cell takes only null for "off", since Queen MQ's clients send false unasked.
+    if (options.encryptionEnabled === false) options = { ...options, encryptionEnabled: null };
     const { ignoredOptions } = await this.#transport
       .request("POST", "configure", { queue, options })
       .catch((error) => {

@@ -40,6 +40,12 @@ class Calls(unittest.TestCase):
         after = self.tenant.call("configure", {"queue": "jobs", "options": {}})
         self.assertEqual(after["options"], before["options"] | {"retryLimit": 8})
 
+    def test_declare_turns_encryption_on_and_off(self):
+        for is_on in (True, False):
+            self.queen.declare("jobs", encryption_enabled=is_on)
+            described = self.tenant.call("configure", {"queue": "jobs", "options": {}})
+            self.assertEqual(described["options"]["encryptionEnabled"], is_on)
+
     def test_the_cell_knows_every_typed_option(self):
         with self.assertNoLogs("queencell"):
             self.queen.declare("jobs", **dict.fromkeys(queencell.QueueOptions.__annotations__))

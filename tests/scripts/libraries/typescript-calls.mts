@@ -70,6 +70,14 @@ test("declare changes only the named options", async () => {
   assert.deepEqual((await configure({})).options, { ...options, retryLimit: 8 });
 });
 
+test("declare turns encryption on and off", async () => {
+  for (const encryptionEnabled of [true, false]) {
+    await queen.declare("a", { encryptionEnabled });
+    const { options } = await queen.request("POST", "configure", { queue: "a", options: {} });
+    assert.equal(options.encryptionEnabled, encryptionEnabled);
+  }
+});
+
 test("ignored fields are logged once", async () => {
   for (const payload of [1, 2]) {
     // @ts-expect-error
