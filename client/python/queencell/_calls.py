@@ -110,25 +110,22 @@ class Calls:
             raise ValueError("a job can be completed once, and only while a worker's handler runs it")
         ack = {"type": "ack", "consumerGroup": delivery.group, **completed(delivery)}
         trace = trace_context()
-        pushes = [
-            {"type": "push", **push_item(each), **trace, "transactionId": each.transaction_id or uuid7()}
-            for each in results
-        ]
+        pushes = [_follow_up(each) | trace for each in results]
         body = {"operations": [ack, *pushes], **({"kv": list(kv)} if kv else {})}
-        delivery.transaction = asyncio.create_task(self._commit(delivery, body, results))
+        delivery.transaction = asyncio.create_task(self._commit(delivery, body))
         try:
             await delivery.transaction
         finally:
             delivery.transaction = None
 
-    async def _commit(self, delivery: Delivery, body: Mapping[str, Any], results: Sequence[Message]) -> None:
+    async def _commit(self, delivery: Delivery, body: Mapping[str, Any]) -> None:
         # Encoded before the wait for the turn, during which the caller may change its data.
         content = encode(body, self.transport.encoder)
         async with self._turns.take(delivery):
             backoff = Backoff(self.transport.retry_seconds)
             # Only one transaction can commit for a delivery, so a retry is safe.
             result = await self.transport.request("POST", "transaction", content, backoff=backoff)
-        if _has_committed(result, results, backoff.in_doubt):
+        if _has_committed(result, backoff.in_doubt):
             delivery.committed = True
             return
         if backoff.in_doubt:
@@ -140,9 +137,14 @@ class Calls:
         raise error
 
 
-def _has_committed(response: Mapping[str, Any], results: Sequence[Message], in_doubt: bool) -> bool:
+def _follow_up(message: Message) -> dict[str, Any]:
+    identity = {"skipDuplicate": True} if message.transaction_id else {"transactionId": uuid7()}
+    return {"type": "push", **push_item(message), **identity}
+
+
+def _has_committed(response: Mapping[str, Any], in_doubt: bool) -> bool:
     if response.get("reason") == "duplicate":
-        # Only this transaction can have stored an id that `complete` has generated. Operation 0 is the acknowledgement.
-        return not results[response["failedIndex"] - 1].transaction_id
+        # Only a generated id is refused as a duplicate, and only this transaction can have stored it.
+        return True
     code = response.get("code")
     return bool(response["success"]) or code == "already_committed" or (code == "maybe_committed" and in_doubt)

@@ -128,7 +128,8 @@ export class Queen {
    * key-value operation is conditional. Let that error propagate: either the transaction has
    * committed, or the job will run again.
    *
-   * The results carry the caller's trace context, as with {@link send}.
+   * As with {@link send}, the results carry the caller's trace context, and one whose id is stored
+   * already is left out.
    *
    * Near the rate limit, a client's calls take turns, at most a second apart. The wait does not count
    * towards the job's time limit, the lease is renewed meanwhile, and a stop ends the wait.

@@ -151,18 +151,16 @@ class Queen {
       throw new TypeError("a job can be completed once, and only while a worker's handler runs it");
     }
     const ack = { type: "ack", consumerGroup: delivery.group, ...completed(delivery) };
-    const items = [...results].map(pushItem);
     const trace = traceContext();
-    const pushes = items.map((item) => ({
-      ...item,
+    const pushes = Array.from(results, (result) => ({
+      ...pushItem(result),
       ...trace,
       type: "push",
-      transactionId: item.transactionId || uuid7(),
+      ...(result.transactionId ? { skipDuplicate: true } : { transactionId: uuid7() }),
     }));
-    const hasNewId = [false, ...items.map((item) => !item.transactionId)];
     // Encoded at once, since the caller may change its data while the call waits for its turn.
     const body = new JsonText(JSON.stringify({ operations: [ack, ...pushes], ...options }));
-    delivery.transaction = this.#turns.take(delivery, () => this.#commit(delivery, body, hasNewId));
+    delivery.transaction = this.#turns.take(delivery, () => this.#commit(delivery, body));
     try {
       await delivery.transaction;
     } finally {
@@ -194,14 +192,14 @@ class Queen {
    * Only one transaction can commit for a delivery, so a retry is safe.
    * @param {Delivery} delivery
    * @param {JsonText} body
-   * @param {boolean[]} hasNewId by operation: only this transaction can have stored its id
    */
-  async #commit(delivery, body, hasNewId) {
+  async #commit(delivery, body) {
     const backoff = new Backoff(this.#transport);
     const result = await this.#transport.request("POST", "transaction", body, { backoff });
     delivery.committed =
       result.success ||
-      (result.reason === "duplicate" && hasNewId[result.failedIndex]) ||
+      // Only a generated id is refused as a duplicate, and only this transaction can have stored it.
+      result.reason === "duplicate" ||
       result.code === "already_committed" ||
       (result.code === "maybe_committed" && backoff.inDoubt);
     if (delivery.committed) return;

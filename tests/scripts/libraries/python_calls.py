@@ -202,6 +202,15 @@ class Calls(unittest.TestCase):
         self.assertEqual(([each.data for each in queen.sent], queen.completed), ([["1"], 2], [job]))
         self.assertEqual(queen.kv, [{"op": "put", "value": "3"}])
 
+    def test_a_follow_up_that_is_stored_already_is_left_out(self):
+        def handle(job):
+            self.queen.complete(job, [Message("results", "unique", transaction_id="t"), Message("results", job.data)])
+
+        self.tenant.push(1, 2)
+        self.queen.work("jobs", handle, max_jobs=2)
+        self.assertEqual(self.tenant.stored("results"), ["unique", 1, 2])
+        self.assertTrue(self.tenant.is_drained())
+
     def test_until_empty_includes_the_jobs_that_handlers_send(self):
         self.queen.send("jobs", 2)
         self.queen.work("jobs", lambda job: job.data and self.queen.send("jobs", job.data - 1), until_empty=True)

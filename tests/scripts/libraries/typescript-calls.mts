@@ -336,6 +336,15 @@ test("a send that waits for a full queue is not overtaken in another", async () 
   assert.deepEqual(await stored("r"), [1, 2, 3]);
 });
 
+test("a follow-up that is stored already is left out", async () => {
+  const queue = "h";
+  const unique = { queue, data: "unique", transactionId: "t" };
+  await queen.sendMany([2, 3].map((data) => ({ queue: "g", data })));
+  const handle = (job: queencell.Job) => queen.complete(job, [unique, { queue, data: job.data }]);
+  await queen.work("g", handle, { maxJobs: 2 });
+  assert.deepEqual((await stored(queue)).slice(-3), ["unique", 2, 3]);
+});
+
 test("untilEmpty includes the jobs that handlers send", async () => {
   await queen.send("n", 2);
   await queen.work("n", ({ data }) => data && queen.send("n", data - 1), { untilEmpty: true });
