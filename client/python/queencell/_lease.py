@@ -23,6 +23,8 @@ class Job[T]:
     transaction_id: str = ""
     attempt: int = 1
     """1 at the first delivery."""
+    last_attempt: bool = field(default=False, kw_only=True)
+    """Whether the queue gives the job up if it fails now. A crash or an expired lease can end it without this sign."""
     lease_lost: threading.Event = field(default_factory=threading.Event, repr=False)
     """Set when another worker may get this job, as after a time limit. The handler should then raise an exception."""
     stopping: threading.Event = field(default_factory=threading.Event, repr=False, kw_only=True)
@@ -49,6 +51,7 @@ class Delivery:
             message.get("headers") or {},
             message["transactionId"],
             message["deliveryAttempt"],
+            last_attempt=message.get("lastAttempt", False),
             stopping=stopping,
             _delivery=self,
         )

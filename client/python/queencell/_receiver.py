@@ -143,6 +143,7 @@ def _job(headers: Mapping[str, str], body: bytes) -> Job[Any]:
         {unquote(name.replace("--", "%")): unquote(text) for name, text in own.items()},
         unquote(headers.get("queen-transaction-id", "")),
         int(headers.get("queen-attempt", 1)),
+        last_attempt=headers.get("queen-last-attempt") == "true",
     )
 
 

@@ -263,6 +263,8 @@ export interface Job<T = unknown> {
   readonly transactionId: string;
   /** 1 at the first delivery. */
   readonly attempt: number;
+  /** Whether the queue gives the job up if it fails now. A crash or an expired lease can end it without this sign. */
+  readonly lastAttempt: boolean;
   /** Aborted when another worker may get this job: with a {@link LeaseLostError} or a `TimeoutError`. */
   readonly signal: AbortSignal;
   /**

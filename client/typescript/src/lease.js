@@ -16,6 +16,7 @@ import { Backoff, sleep, startTimer } from "./transport.js";
  * @property {string} consumerGroup
  * @property {number} offset
  * @property {number} deliveryAttempt
+ * @property {boolean} [lastAttempt]
  * @property {string} [delivery]
  * @property {boolean} [unordered]
  * @property {boolean} [suspect]
@@ -56,6 +57,7 @@ class Delivery {
       headers: message.headers ?? {},
       transactionId,
       attempt: message.deliveryAttempt,
+      lastAttempt: message.lastAttempt ?? false,
       signal: this.lost.signal,
     };
     // Not enumerable, so a program that compares or logs whole jobs does not meet it.

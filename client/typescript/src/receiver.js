@@ -126,6 +126,7 @@ function jobFields(headers) {
     headers: Object.fromEntries(own),
     transactionId: decodeURIComponent(headers.get("queen-transaction-id") ?? ""),
     attempt: Number(headers.get("queen-attempt") ?? 1),
+    lastAttempt: headers.get("queen-last-attempt") === "true",
   };
 }
 

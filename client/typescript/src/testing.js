@@ -13,6 +13,7 @@ function makeJob(data, fields) {
     headers: {},
     transactionId: "",
     attempt: 1,
+    lastAttempt: false,
     signal: new AbortController().signal,
     ...fields,
     data,

@@ -113,6 +113,18 @@ class Calls(unittest.TestCase):
         [letter] = self.tenant.call("dlq?queue=jobs")["messages"]
         self.assertRegex(letter["errorMessage"], r"^PermanentFailure: \?\n  at handle \(.*python_calls.py:\d+\)$")
 
+    def test_a_handler_knows_its_last_attempt(self):
+        def handle(job):
+            seen.append(job.last_attempt)
+            raise RuntimeError
+
+        seen = []
+        self.queen.declare("jobs", retry_limit=1, retry_delay=0)
+        self.tenant.push(1)
+        with self.assertLogs("queencell"):
+            self.queen.work("jobs", handle, max_jobs=2)
+        self.assertEqual(seen, [False, True])
+
     def test_an_exception_group_postpones_only_if_all_its_leaves_do(self):
         async def throw(error):
             raise error

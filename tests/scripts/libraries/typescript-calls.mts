@@ -24,7 +24,7 @@ async function stored(queue: string) {
 }
 
 /** The error with which the handler's job becomes a dead letter. */
-async function errorOfLetter(handler: () => unknown) {
+async function errorOfLetter(handler: queencell.Handler<unknown>) {
   const queue = "failing";
   await queen.declare(queue, { delivery: "shared", retryLimit: 0 });
   const { transactionId } = await queen.send(queue, 1);
@@ -59,7 +59,8 @@ test("a job keeps its fields, and a delayed job waits", async () => {
   assert.equal((await queen.send(queue, ["ü"], fields)).status, "duplicate");
   const jobs: queencell.Job[] = [];
   await queen.work(queue, (job) => jobs.push(job), { group: "a b+c", maxJobs: 1 });
-  assert.deepEqual(jobs, [{ ...fields, queue, data: ["ü"], attempt: 1, signal: jobs[0].signal }]);
+  const delivery = { attempt: 1, lastAttempt: false, signal: jobs[0].signal };
+  assert.deepEqual(jobs, [{ ...fields, ...delivery, queue, data: ["ü"] }]);
 });
 
 test("declare changes only the named options", async () => {
@@ -146,6 +147,10 @@ test("any thrown value fails only its job", async () => {
     messages[0].errorMessage,
     /^PermanentFailure: \ufffd\n  at .*typescript-calls.mjs:\d+/,
   );
+});
+
+test("a handler knows its last attempt", async () => {
+  assert.equal(await errorOfLetter((job) => Promise.reject(job.lastAttempt)), "true");
 });
 
 test("a dead letter names the causes of its error, also in a cycle", async () => {

@@ -6,9 +6,10 @@ import { Hono } from "hono";
 import { PermanentFailure, Postpone, RetryLater, receiver } from "queencell";
 import { Webhook } from "standardwebhooks";
 
-const receive = receiver(({ data, queue, partition, headers, transactionId, attempt }) => {
+const receive = receiver((job) => {
+  const { data, queue, partition, headers, transactionId, attempt } = job;
   console.log(JSON.stringify([data, queue, partition, headers, transactionId, attempt]));
-  if (data === "poison") throw new Error("card declined");
+  if (data === "poison") throw new Error(job.lastAttempt ? "given up" : "card declined");
   if (data === "later" && attempt === 1) throw new RetryLater(0.5);
   if (data === "busy") throw new Postpone(1.5);
   if (data === "invalid") throw new PermanentFailure("no such user");

@@ -29,7 +29,7 @@ def say(value):
 def handle(job):
     say([job.data, job.queue, job.partition, job.headers, job.transaction_id, job.attempt])
     if job.data == "poison":
-        raise RuntimeError("card declined")
+        raise RuntimeError("given up" if job.last_attempt else "card declined")
     if job.data == "later" and job.attempt == 1:
         raise RetryLater(0.5)
     if job.data == "busy":

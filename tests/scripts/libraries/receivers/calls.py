@@ -201,6 +201,14 @@ class Targets(unittest.TestCase):
             job = [{"to": "Jürgen"}, queue, "a ü", headers, "t+ü", 1]
             eventually(lambda job=job: job in printed(), f"{url} gets its job")
 
+    def test_a_receiver_knows_its_last_attempt(self):
+        for queue, url in (("python", f"{FASTAPI}/plain"), ("typescript", f"{HONO}/plain")):
+            self.queen.declare(queue, retry_limit=0)
+            self.queen.set_target(queue, url)
+            job = queue, self.queen.send(queue, "poison").transaction_id
+            eventually(lambda job=job: self.queen.get_job(*job).state == "dead", "the dead letter")
+            self.assertIn("given up", self.queen.get_job(*job).error)
+
     def test_a_job_is_retried_when_its_handler_says_or_buried_at_once(self):
         def letters():
             return self.tenant.call("dlq?queue=jobs")["messages"]
