@@ -29,5 +29,9 @@
       <artifactId>spring-cloud-aws-starter-sqs</artifactId>
       <version>4.1.0</version>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-jackson</artifactId>
+    </dependency>
   </dependencies>
 </project>
