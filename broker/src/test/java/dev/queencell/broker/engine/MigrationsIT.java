@@ -228,10 +228,11 @@ class MigrationsIT {
     }
   }
 
-  /** Copied options are not those of an earlier push, so they keep the earlier retries. */
+  /** Copied options are not those of an earlier push, so they keep the earlier retries and mode. */
   private static QueueOptions withFormerRetries(QueueOptions options) {
     var stored = (ObjectNode) Json.mapper().readTree(OptionsJson.write(options));
-    return OptionsJson.read(stored.put("hasFormerRetries", true).toString());
+    return OptionsJson.read(
+        stored.put("hasFormerRetries", true).put("chosenDelivery", "span").toString());
   }
 
   private static void assertLeasesAndCursors(EngineFixture now) throws Exception {

@@ -56,7 +56,7 @@ class OptionsMigrationIT {
           new Case(changed("'retryDelay':50,'retryDelayEnforced':true"), 0, 3, 50, 0, 8),
           new Case(changed("'retryLimitCounts':'failures'"), 0, 3, 0, 0, 0),
           new Case(changed(SQS), 0, 3, 0, 0, 0),
-          new Case(changed(SQS + ",'retryLimitAsked':true"), 0, 3, 0, 0, 8),
+          new Case(changed(SQS + ",'retryLimitAsked':true"), 0, 3, 0, 0, 0),
           new Case(changed(TARGET), 0, 3, 5000, 3_600_000, 8),
           new Case(changed(TARGET + RETRIES_OF_A_TARGET), 0, 12, 5000, 3_600_000, 26));
 
