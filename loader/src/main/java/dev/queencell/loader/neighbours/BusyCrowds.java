@@ -22,7 +22,7 @@ final class BusyCrowds {
               trial -> crowd(trial, "pro", 20 * KIB, 15, 8)),
           new Kind(
               "many-searches",
-              "20 on free: each searches 4 MiB, and edits 256 timers and 50 schedules",
+              "20 on free: each searches 4 MiB, and edits 20 timers a second",
               BusyCrowds::searchAndEditTimers));
 
   private static final int TENANTS = 20;
@@ -39,8 +39,8 @@ final class BusyCrowds {
     var search = "/api/v1/messages?queue=readings&contains=" + "0,".repeat(127) + "7";
     var edits =
         List.of(
-            Bodies.timers("reminders", "t", 256, 3_600_000, "{}"),
-            Bodies.schedules("reminders", 50, "0 0 29 2 */7"));
+            Bodies.timers("reminders", "t", 10, 3_600_000, "{}"),
+            Bodies.schedules("reminders", 10, "0 0 29 2 */7"));
     var loads = new ArrayList<Runnable>();
     for (int i = 0; i < TENANTS; i++) {
       var tenant = trial.tenant("free", "timers");
