@@ -1,13 +1,12 @@
 package dev.queencell.broker.browse;
 
 import dev.queencell.broker.store.Slice;
-import dev.queencell.platform.share.Yielder;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /**
  * A text to find in JSON, whichever encoder wrote that: with or without escapes, and with any white
- * space beside brackets, commas and colons. Used by one thread.
+ * space beside brackets, commas and colons. Thread-safe.
  *
  * <p>The search is Shift-And (Baeza-Yates and Gonnet), which looks at each byte once, however
  * repetitive the JSON is. Bit {@code i} of its state says that the bytes so far end with the text's
@@ -26,8 +25,6 @@ final class JsonText {
 
   /** For each byte value, the bits that outlast it: those after which white space is optional. */
   private final long[][] kept;
-
-  private final Yielder yielder = new Yielder();
 
   /** The text must not be empty. */
   JsonText(String wanted) {
@@ -59,22 +56,11 @@ final class JsonText {
 
   private boolean matches(Slice json) {
     var state = new long[places[0].length];
+    var bytes = json.array();
     int end = json.offset() + json.length();
-    for (int from = json.offset(); from < end; from += Yielder.TURN_BYTES) {
-      int to = Math.min(end, from + Yielder.TURN_BYTES);
-      yielder.passed(to - from);
-      if (advance(state, json.array(), from, to)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** Feeds bytes to the state; true as soon as the whole text has matched. */
-  private boolean advance(long[] state, byte[] json, int from, int to) {
     long whole = 1L << ((text.length - 1) % Long.SIZE);
-    for (int at = from; at < to; ) {
-      int value = json[at++] & 0xff;
+    for (int at = json.offset(); at < end; ) {
+      int value = bytes[at++] & 0xff;
       long carry = 1;
       long alive = 0;
       for (int word = 0; word < state.length; word++) {
@@ -87,7 +73,7 @@ final class JsonText {
       if ((state[state.length - 1] & whole) != 0) {
         return true;
       }
-      at = alive == 0 ? nextStart(json, at, to) : at;
+      at = alive == 0 ? nextStart(bytes, at, end) : at;
     }
     return false;
   }
@@ -101,11 +87,10 @@ final class JsonText {
     return at;
   }
 
-  private String unescaped(String json) {
+  private static String unescaped(String json) {
     var plain = new StringBuilder(json.length());
     int from = 0;
     for (int at; (at = json.indexOf('\\', from)) >= 0 && at + 1 < json.length(); ) {
-      yielder.passed(at + 2 - from);
       plain.append(json, from, at);
       char letter = json.charAt(at + 1);
       from = at + 2;

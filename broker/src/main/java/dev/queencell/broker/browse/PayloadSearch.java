@@ -8,6 +8,7 @@ import dev.queencell.broker.store.ReadAhead;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.share.LongWork;
 import dev.queencell.platform.sql.Statements;
 import java.util.BitSet;
 import java.util.List;
@@ -102,7 +103,9 @@ final class PayloadSearch {
   void expect(WriterCalls calls, List<SegmentHead> heads) {
     expected =
         new ReadAhead<>(
-            calls::readSegments, heads.stream().map(SegmentHead::address).toList(), this::search);
+            calls::readSegments,
+            heads.stream().map(SegmentHead::address).toList(),
+            segment -> LongWork.scan(segment.frames().length, () -> search(segment)));
   }
 
   boolean fits(SegmentHead head, long offset) {

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.store.Slice;
-import dev.queencell.platform.share.Yielder;
 import dev.queencell.testsupport.TestSeed;
 import java.util.Random;
 import java.util.regex.Pattern;
@@ -36,9 +35,9 @@ class JsonTextTest {
   }
 
   @Test
-  void aMatchMaySpanTwoTurnsButNotTwoPayloads() {
+  void aLongTextIsFoundAtTheEndOfARepetitivePayload() {
     var text = new JsonText("0,".repeat(127) + "7");
-    var zeros = "0, ".repeat(Yielder.TURN_BYTES / 3 + 50);
+    var zeros = "0, ".repeat(10_000);
     assertFalse(text.isIn(Slice.utf8(zeros)));
     assertFalse(text.isIn(Slice.utf8("7")));
     assertTrue(text.isIn(Slice.utf8(zeros + "7")));

@@ -6,7 +6,7 @@ import dev.queencell.api.targets.TargetCall.Outcome;
 import dev.queencell.http.Status;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Numbers;
-import dev.queencell.platform.share.Yielder;
+import dev.queencell.platform.share.LongWork;
 import dev.queencell.proxy.egress.Endpoints;
 import java.net.URI;
 import java.net.URLDecoder;
@@ -186,16 +186,24 @@ record CallVerdict(Outcome outcome, Fate fate, int restSeconds, int retryDelayMs
         location == null
             ? response.text()
             : "redirects to " + USER_OR_QUERY.matcher(location).replaceAll("");
-    var yielder = new Yielder();
-    for (var secret : secrets(target)) {
-      yielder.passed(text.length());
-      text = text.replace(secret, "[hidden]");
-    }
+    text = hidden(text, secrets(target));
     text = BLANKS.matcher(text).replaceAll(" ").strip();
     if (text.codePointCount(0, text.length()) > EXCERPT_CHARS_MAX) {
       text = text.substring(0, text.offsetByCodePoints(0, EXCERPT_CHARS_MAX)) + "…";
     }
     return "HTTP " + response.status() + (text.isEmpty() ? "" : ": " + text);
+  }
+
+  private static String hidden(String text, List<String> secrets) {
+    return LongWork.scan(
+        (long) text.length() * secrets.size(),
+        () -> {
+          var shown = text;
+          for (var secret : secrets) {
+            shown = shown.replace(secret, "[hidden]");
+          }
+          return shown;
+        });
   }
 
   /** The secrets as a page may spell them, the longest first. JSON may escape a slash. */

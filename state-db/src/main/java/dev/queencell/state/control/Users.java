@@ -4,6 +4,7 @@ import at.favre.lib.crypto.bcrypt.BCrypt;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.share.LongWork;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.util.UUID;
@@ -140,7 +141,8 @@ public final class Users {
       throw new HttpProblem(503, "too many passwords to hash at once; try again", "unavailable");
     }
     try {
-      return BCrypt.withDefaults().hashToString(BCRYPT_COST, password.toCharArray());
+      return LongWork.run(
+          () -> BCrypt.withDefaults().hashToString(BCRYPT_COST, password.toCharArray()));
     } finally {
       HASHING_TURNS.release();
     }
@@ -151,6 +153,7 @@ public final class Users {
     // Nobody was ever given a longer password; its refusal takes as long as any other.
     boolean possible = password.getBytes(StandardCharsets.UTF_8).length <= PASSWORD_BYTES_MAX;
     var checked = possible ? password : "";
-    return BCrypt.verifyer().verify(checked.toCharArray(), hash).verified && possible;
+    return LongWork.run(() -> BCrypt.verifyer().verify(checked.toCharArray(), hash)).verified
+        && possible;
   }
 }

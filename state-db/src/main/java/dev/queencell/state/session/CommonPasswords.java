@@ -5,6 +5,7 @@ import com.nulabinc.zxcvbn.StandardKeyboards;
 import com.nulabinc.zxcvbn.Zxcvbn;
 import com.nulabinc.zxcvbn.ZxcvbnBuilder;
 import com.nulabinc.zxcvbn.matchers.Dictionary;
+import dev.queencell.platform.share.LongWork;
 import dev.queencell.state.control.EmailAddress;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.Users;
@@ -42,7 +43,7 @@ public final class CommonPasswords {
   /** One estimate runs at a time, since an estimate can cost as much CPU as a bcrypt hash. */
   public static synchronized boolean contains(String password) {
     return password.length() <= ESTIMATED_CHARS_MAX
-        && Estimator.INSTANCE.measure(password).getGuesses() < GUESSES_MIN;
+        && LongWork.run(() -> Estimator.INSTANCE.measure(password)).getGuesses() < GUESSES_MIN;
   }
 
   /** Whether a password has an address in it, in any spelling, or is its part before the @. */

@@ -1,7 +1,6 @@
 package dev.queencell.http.server;
 
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.platform.share.Yielder;
 import dev.queencell.platform.token.Sha256;
 import java.io.EOFException;
 import java.io.IOException;
@@ -42,7 +41,6 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
   private final String encoding;
   private final Charset charset;
   private final MessageDigest sentDigest = Sha256.empty();
-  private final Yielder yielder = new Yielder();
 
   // Opened by the first read; the text only with a charset.
   private InputStream bytes;
@@ -119,7 +117,6 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
       }
       var chunk = text == null ? nextBytes() : nextText();
       if (chunk != null) {
-        yielder.passed(chunk.remaining());
         return Content.Chunk.from(chunk, false);
       }
       end = Content.Chunk.EOF;
