@@ -5,7 +5,6 @@ import dev.queencell.client.SendException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -27,7 +26,7 @@ final class AfterCommit implements TransactionSynchronization {
   }
 
   private final List<Call> calls = new ArrayList<>();
-  private final Map<Object, Integer> callsBeforeSavepoint = new IdentityHashMap<>();
+  private final IdentityHashMap<Object, Integer> callsBeforeSavepoint = new IdentityHashMap<>();
   private boolean sawCommit;
   private boolean hasFailed;
 

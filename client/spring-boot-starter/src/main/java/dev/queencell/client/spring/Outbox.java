@@ -94,8 +94,8 @@ final class Outbox implements SmartLifecycle {
         .forEach(
             (bean, template) -> {
               // A test's mock has no sender.
-              if (template.sender() instanceof Sender sender) {
-                relayOf(nameOf(bean, sender), sender);
+              if (template.sender() != null) {
+                relayOf(nameOf(bean, template.sender()), template.sender());
               }
             });
     setRunning(true).forEach(Relay::start);

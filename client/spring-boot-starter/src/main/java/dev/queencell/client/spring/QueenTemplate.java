@@ -8,7 +8,6 @@ import dev.queencell.client.SendException;
 import dev.queencell.client.Sender;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +26,11 @@ import org.springframework.util.function.SingletonSupplier;
  */
 public class QueenTemplate {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  /** Makes a call of the application without regard to any transaction. */
+  private interface Immediately {
+    List<Receipt> send(List<NewMessage> messages);
+  }
 
   private final Sender client;
   private final PayloadCodecs codecs;
@@ -88,19 +92,18 @@ public class QueenTemplate {
         : messages.stream().map(message -> client.send(message, left)).toList();
   }
 
-  private List<Receipt> sendOrDefer(
-      List<NewMessage> messages, Function<List<NewMessage>, List<Receipt>> sendNow) {
+  private List<Receipt> sendOrDefer(List<NewMessage> messages, Immediately now) {
     var encoded = messages.stream().map(message -> message.encoded(codecs::of)).toList();
     if (!Transactions.isWriting()) {
-      return sendNow.apply(encoded);
+      return now.send(encoded);
     }
     var checked = encoded.stream().map(message -> message.identified().checked()).toList();
     var store = outbox.get();
-    if (store == null || !store.add(name, client, checked, () -> sendNow.apply(checked))) {
+    if (store == null || !store.add(name, client, checked, () -> now.send(checked))) {
       if (!AfterCommit.isAhead()) {
-        return sendNow.apply(checked);
+        return now.send(checked);
       }
-      AfterCommit.current().add(checked, sendNow::apply);
+      AfterCommit.current().add(checked, now::send);
     }
     return checked.stream()
         .map(message -> new Receipt(message.transactionId(), PushStatus.DEFERRED))

@@ -110,9 +110,10 @@ final class Application implements AutoCloseable {
 
   /** Takes the payloads of a queue, once the outbox has nothing more to send there. */
   List<String> relayed(String queue) {
-    var waiting = "SELECT count(*) FROM queen_outbox WHERE NOT set_aside AND queue = '%s'";
+    var waiting =
+        "SELECT count(*) FROM queen_outbox WHERE NOT set_aside AND queue = '" + queue + "'";
     if (context.getBeanProvider(Outbox.class).getIfAvailable() != null) {
-      Await.until("all is relayed", () -> database.number(waiting.formatted(queue)) == 0);
+      Await.until("all is relayed", () -> database.number(waiting) == 0);
     }
     return take(queue).stream().map(Message::payload).toList();
   }
