@@ -31,9 +31,6 @@ public record Pem(String text) {
   private static final Pattern COMMENT = Pattern.compile("(?m)^\\h*#.*");
   private static final Pattern BLANKS = Pattern.compile("[\\h\\v]+");
 
-  /** Word processors replace hyphens by dashes. */
-  private static final String BOUNDARY = "\\p{Pd}{1,5}(BEGIN|END)[\\h\\v]+(%s)\\p{Pd}{1,5}";
-
   private static final String NO_PRIVATE_KEY =
       "there is no private key in PEM without a passphrase";
 
@@ -109,7 +106,10 @@ public record Pem(String text) {
   /** The blocks whose labels match a pattern. */
   private List<Block> blocks(String labels) throws IOException {
     var plain = COMMENT.matcher(text.replace("\\n", "\n").replace("\\r", "\r")).replaceAll("");
-    var boundary = Pattern.compile(BOUNDARY.formatted(labels)).matcher(plain);
+    // Any dash, since word processors replace hyphens.
+    var boundary =
+        Pattern.compile("\\p{Pd}{1,5}(BEGIN|END)[\\h\\v]+(" + labels + ")\\p{Pd}{1,5}")
+            .matcher(plain);
     var blocks = new ArrayList<Block>();
     while (boundary.find()) {
       var label = boundary.group(2);
