@@ -74,7 +74,7 @@ final class ItemReader {
   final BodyScan scan;
   private final Slice producer;
   private final IgnoredFields ignored;
-  private final Function<String, HttpProblem> wrongHeaders = problem -> wrong("headers", problem);
+  private final Function<String, HttpProblem> headersRefusal = this::wrongHeaders;
 
   /** The list whose items have the field {@code type}, which the caller has read; or null. */
   private final String typedList;
@@ -233,7 +233,8 @@ final class ItemReader {
             payload,
             null,
             delaySeconds,
-            MessageHeaders.of(headers, traceparent, tracestate, nextRequestTrace(), wrongHeaders)),
+            MessageHeaders.of(
+                headers, traceparent, tracestate, nextRequestTrace(), headersRefusal)),
         traceId,
         /* wasEncrypted= */ false,
         skipDuplicate);
@@ -244,6 +245,10 @@ final class ItemReader {
       requestTrace = requestTrace.withoutState();
     }
     return requestTrace;
+  }
+
+  private HttpProblem wrongHeaders(String problem) {
+    return wrong("headers", problem);
   }
 
   private Slice checkedPayload(Slice payload) {

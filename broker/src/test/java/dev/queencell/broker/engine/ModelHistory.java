@@ -422,7 +422,6 @@ final class ModelHistory {
         }
       }
     }
-    found.sort(null);
-    return found;
+    return found.stream().sorted().toList();
   }
 }

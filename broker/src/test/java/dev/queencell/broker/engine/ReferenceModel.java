@@ -238,7 +238,7 @@ final class ReferenceModel {
     } else {
       settle(stored, cursor, signal, signalAt, ok);
     }
-    return responses;
+    return List.copyOf(responses);
   }
 
   /** A batch that has failed as a whole comes again one by one, and its first has a try left. */
