@@ -45,5 +45,5 @@ class OrdersTest(TransactionTestCase):
         with self.assertLogs():
             self.assertEqual(relay(queen), 4)
         misnamed, oversized = OutboxMessage.objects.order_by("id")
-        self.assertIn("bad_request", misnamed.error)
+        self.assertIn("control character", misnamed.error)
         self.assertIn("too_large", oversized.error)

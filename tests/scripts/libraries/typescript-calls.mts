@@ -25,7 +25,7 @@ async function stored(queue: string) {
 
 /** The error with which the handler's job becomes a dead letter. */
 async function errorOfLetter(handler: queencell.Handler<unknown>) {
-  const queue = "failing";
+  const queue = "f";
   await queen.declare(queue, { delivery: "shared", retryLimit: 0 });
   const { transactionId } = await queen.send(queue, 1);
   await queen.work(queue, handler, { maxJobs: 1 });
