@@ -36,6 +36,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -55,6 +56,12 @@ class OutboxIT {
 
   private final TestTenant tenant = TestTenant.fresh();
   private final List<Application> shops = new ArrayList<>();
+
+  /** Outside of a test, whose time limit it would use up on a busy machine. */
+  @BeforeAll
+  static void startBroker() {
+    TestTenant.fresh().url();
+  }
 
   @BeforeEach
   void dropTable() {
