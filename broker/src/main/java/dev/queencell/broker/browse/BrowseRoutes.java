@@ -41,7 +41,7 @@ public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) {
 
   private JsonOut one(ApiRequest request) {
     var tenant = request.tenant();
-    var key = TransactionKey.of(Slice.utf8(request.path("transactionId")));
+    var key = TransactionKey.of(Slice.utf8(request.transactionId()));
     long lastOffset = lastOffset(request.query().text("offset"));
     return Optional.ofNullable(PartitionId.parse(request.path("partitionId")))
         .flatMap(id -> new LogCalls(calls).partition(tenant, id))

@@ -36,7 +36,7 @@ public record JobRoutes(Engine engine, WriterCalls calls) {
 
     var result =
         new JobLookup(calls, new PostgresJobRows(calls))
-            .find(access.tenant(), queue, partition, request.path("transactionId"), sentAt);
+            .find(access.tenant(), queue, partition, request.transactionId(), sentAt);
     BrowseRoutes.meter(request, result.searchedBytes());
     if (result.job() == null) {
       return unknown(result.complete());

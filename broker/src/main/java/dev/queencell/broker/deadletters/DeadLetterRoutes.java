@@ -126,8 +126,7 @@ public record DeadLetterRoutes(
 
   private Document delete(ApiRequest request) {
     var tenant = request.tenant();
-    if (deadLetters.delete(tenant, request.path("partitionId"), request.path("transactionId"))
-        == 0) {
+    if (deadLetters.delete(tenant, request.path("partitionId"), request.transactionId()) == 0) {
       return notFound(address(request), NO_ROW_AT_ADDRESS);
     }
     return Document.success()
@@ -142,8 +141,7 @@ public record DeadLetterRoutes(
     }
     Optional<UUID> newest;
     try {
-      newest =
-          deadLetters.newest(tenant, request.path("partitionId"), request.path("transactionId"));
+      newest = deadLetters.newest(tenant, request.path("partitionId"), request.transactionId());
     } catch (IllegalStateException e) {
       throw new HttpProblem(500, "dlq lookup failed: " + e.getMessage(), null);
     }
@@ -197,7 +195,7 @@ public record DeadLetterRoutes(
 
   private static Document address(ApiRequest request) {
     return Document.of("partitionId", request.path("partitionId"))
-        .put("transactionId", request.path("transactionId"));
+        .put("transactionId", request.transactionId());
   }
 
   private static Document notFound(Document requested, String why) {

@@ -8,6 +8,7 @@ import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import io.javalin.http.Context;
 import java.util.ArrayList;
@@ -84,6 +85,19 @@ public final class ApiRequest {
 
   public String path(String parameter) {
     return ctx.pathParam(parameter);
+  }
+
+  /**
+   * The transaction id in the path. A {@code -} there stands for the query's {@code id}, since no
+   * path can hold an id such as {@code ./in/a.csv}.
+   */
+  public String transactionId() {
+    var inPath = path("transactionId");
+    var inQuery = query().text("id");
+    if (inQuery != null && !inPath.equals("-")) {
+      throw HttpProblem.badRequest("bad query: id needs - in place of the path's transaction id");
+    }
+    return inQuery == null ? inPath : inQuery;
   }
 
   /** The name of the queue in the path, whether the queue exists or not. */

@@ -79,7 +79,7 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
   /** The traces of a message, oldest first. */
   private StoredPage ofMessage(ApiRequest request) {
     var partitionId = request.path("partitionId");
-    var transactionId = Slice.utf8(request.path("transactionId"));
+    var transactionId = Slice.utf8(request.transactionId());
     int offset = Math.max(0, request.query().integer("offset", 0));
     var tenant = request.tenant();
     List<RowsById.Key> keys =
