@@ -89,6 +89,7 @@ public record GroupState(
    * @param dueAt when that message was, or is, due; null unless its segment is in memory
    * @param completed messages, counted from the partition's beginning
    * @param consumed messages have been delivered and completed
+   * @param mostDelivered null where messages keep their order, or none was delivered twice
    */
   public record Cursor(
       String partition,
@@ -100,7 +101,8 @@ public record GroupState(
       boolean consumed,
       Open open,
       Delivery delivery,
-      Oldest oldest) {}
+      Oldest oldest,
+      Oldest mostDelivered) {}
 
   /**
    * A cursor's oldest delivered but uncompleted message, reported where the lag is measured by

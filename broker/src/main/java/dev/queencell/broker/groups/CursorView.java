@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -79,9 +80,15 @@ public final class CursorView {
     delivery = cursor.delivery();
     oldest = cursor.oldest();
     failure =
-        delivery.failure() == null && oldest != null
-            ? oldest.delivery().failure()
-            : delivery.failure();
+        Stream.concat(
+                Stream.of(delivery),
+                Stream.of(oldest, cursor.mostDelivered())
+                    .filter(Objects::nonNull)
+                    .map(GroupState.Oldest::delivery))
+            .map(GroupState.Delivery::failure)
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElse(null);
   }
 
   /** A copy that keeps the group's other cursors out of memory. */
@@ -153,7 +160,17 @@ public final class CursorView {
 
   /** Whether the next message has failed more often than is routine. */
   boolean isFailing() {
-    return group.options.leasesSpans() ? isRepeated() : delivery.attempts() > (isLeased() ? 2 : 1);
+    return group.options.leasesSpans() ? isRepeated() : hasFailedTwice(delivery);
+  }
+
+  private static boolean hasFailedTwice(GroupState.Delivery job) {
+    return job.attempts() > (job.leaseId() == null ? 1 : 2);
+  }
+
+  /** A job that fails more often than is routine, and than the oldest one. */
+  Optional<GroupState.Oldest> failingJob() {
+    return Optional.ofNullable(state.mostDelivered())
+        .filter(job -> hasFailedTwice(job.delivery()) && job.offset() != head().offset());
   }
 
   Reason reason() {
@@ -236,8 +253,15 @@ public final class CursorView {
   }
 
   /** The oldest message that is not completed, also while it waits. */
+  private GroupState.Oldest head() {
+    return oldest == null ? new GroupState.Oldest(state.nextOffset(), dueAt, delivery) : oldest;
+  }
+
   Document delivery() {
-    var head = oldest == null ? new GroupState.Oldest(state.nextOffset(), dueAt, delivery) : oldest;
+    return delivery(head());
+  }
+
+  Document delivery(GroupState.Oldest head) {
     var held = head.delivery();
     return Document.of("partition", state.partition())
         .put("dueAt", head.dueAt())
@@ -286,6 +310,7 @@ public final class CursorView {
 
   Document detail() {
     return delivery()
+        .putUnlessNull("failingJob", failingJob().map(this::delivery).orElse(null))
         .put("lastConsumedAt", null)
         .put("totalConsumed", state.completed())
         .put("offsetLag", state.lag())

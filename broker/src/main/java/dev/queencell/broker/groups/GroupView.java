@@ -195,9 +195,16 @@ public final class GroupView {
                 .count())
         .putAll(openCounts(cursors, pagedOut()))
         .put("longestJob", longestJob())
+        .putUnlessNull("failingJob", failingJob())
         .put("pauser", options.paused().pops() ? options.pauser() : null)
         .put("lastError", head.flatMap(this::failed).map(CursorView::lastError))
         .put("head", head.map(CursorView::delivery));
+  }
+
+  private Document failingJob() {
+    return oldest(lagging().filter(cursor -> cursor.failingJob().isPresent()))
+        .flatMap(cursor -> cursor.failingJob().map(cursor::delivery))
+        .orElse(null);
   }
 
   private Optional<Document> longestJob() {

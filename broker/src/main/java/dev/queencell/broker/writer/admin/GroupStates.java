@@ -164,22 +164,21 @@ public record GroupStates(
         head.hold().leaseId() != null || cursor.hasPending()
             ? delivery(cursor, head)
             : GroupState.Delivery.NONE,
-        oldest(cursor, head));
+        described(cursor, cursor.status().oldestBeside(head)),
+        described(cursor, cursor.status().mostDelivered()));
   }
 
   private static boolean hasConsumed(GroupCursor cursor) {
     return cursor.status().wasDelivered() && cursor.passed() + 1 > cursor.openCount();
   }
 
-  /** The open message with the lowest offset, if it is not the head or awaits a retry; or null. */
-  private GroupState.Oldest oldest(GroupCursor cursor, CursorStatus.Head head) {
-    var oldest = cursor.status().oldestBeside(head);
-    return oldest == null
+  private GroupState.Oldest described(GroupCursor cursor, CursorStatus.Oldest message) {
+    return message == null
         ? null
         : new GroupState.Oldest(
-            oldest.head().offset(),
-            instantOf(oldest.sinceMicros()),
-            delivery(cursor, oldest.head()));
+            message.head().offset(),
+            instantOf(message.sinceMicros()),
+            delivery(cursor, message.head()));
   }
 
   private Instant dueAt(GroupCursor cursor, CursorStatus.Head head) {

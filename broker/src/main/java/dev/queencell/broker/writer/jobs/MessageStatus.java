@@ -5,6 +5,8 @@ import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
 import dev.queencell.broker.writer.queue.CursorStatus;
+import java.util.Comparator;
+import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
@@ -13,6 +15,9 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * {@code Head} here, and unlike the head elsewhere in this package it may be an open message.
  */
 record MessageStatus(MessageCursor cursor) implements CursorStatus {
+  /** A job that keeps failing stays behind while others complete, so it is among the first. */
+  private static final int SEARCHED_MAX = 256;
+
   @Override
   public Head head() {
     return head(first());
@@ -82,6 +87,20 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     return oldest == null || (oldest.offset == head.offset() && !retries)
         ? null
         : new Oldest(oldest.sinceMicros(/* mayBeDelayed= */ false), head(oldest));
+  }
+
+  @Override
+  public Oldest mostDelivered() {
+    if (cursor.keepsOrder()) {
+      return null;
+    }
+    return Stream.concat(
+            cursor.open.all().stream().limit(SEARCHED_MAX),
+            Stream.of(cursor.redeliveries.first(), cursor.deferred.firstMessage()))
+        .filter(message -> message != null && message.deliveries > 1)
+        .max(Comparator.comparingInt(message -> message.deliveries))
+        .map(message -> new Oldest(message.sinceMicros(/* mayBeDelayed= */ false), head(message)))
+        .orElse(null);
   }
 
   private static boolean awaitsRetry(OpenMessage message) {

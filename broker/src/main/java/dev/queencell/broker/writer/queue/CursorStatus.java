@@ -65,6 +65,11 @@ public interface CursorStatus {
     return null;
   }
 
+  /** Where jobs keep no order, an old open one that was delivered most often; or null. */
+  default Oldest mostDelivered() {
+    return null;
+  }
+
   /** When the first deferred message fell due; {@code Long.MAX_VALUE} while none is due. */
   default long deferredDueMicros() {
     return Long.MAX_VALUE;
