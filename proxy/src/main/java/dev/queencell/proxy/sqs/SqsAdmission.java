@@ -1,6 +1,7 @@
 package dev.queencell.proxy.sqs;
 
 import dev.queencell.api.sqs.AccessKeyId;
+import dev.queencell.api.sqs.SqsAction;
 import dev.queencell.api.sqs.SqsException;
 import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.api.sqs.SqsProtocol;
@@ -19,6 +20,7 @@ import dev.queencell.proxy.edge.ProxyExchange;
 import dev.queencell.proxy.edge.Refusals;
 import dev.queencell.proxy.edge.Reply;
 import java.time.Instant;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -32,6 +34,13 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <p>Not thread-safe; one instance per request.
  */
 final class SqsAdmission {
+  private static final Set<SqsAction> OF_CONSOLE =
+      Set.of(
+          SqsAction.CREATE_QUEUE,
+          SqsAction.START_MESSAGE_MOVE_TASK,
+          SqsAction.LIST_MESSAGE_MOVE_TASKS,
+          SqsAction.CANCEL_MESSAGE_MOVE_TASK);
+
   private final Edge edge;
   private final ConnectionExchange http;
   private final SqsWire wire;
@@ -135,8 +144,8 @@ final class SqsAdmission {
   }
 
   /**
-   * Whether the call is the console's {@code CreateQueue}, with the session's cookie in place of a
-   * signature. A signed call is its key's, whatever cookie it has.
+   * Whether the call is one of the console's, with the session's cookie in place of a signature. A
+   * signed call is its key's, whatever cookie it has.
    */
   private boolean isFromConsole() {
     return hasTinyBody()
@@ -144,7 +153,9 @@ final class SqsAdmission {
         && http.query() == null
         && !exchange.headers.contains("Authorization")
         && SqsProtocol.of(http::header) == SqsProtocol.JSON
-        && "AmazonSQS.CreateQueue".equals(http.header(SqsHeaders.TARGET))
+        && SqsAction.ofTarget(http.header(SqsHeaders.TARGET))
+            .filter(OF_CONSOLE::contains)
+            .isPresent()
         && browserCredential().session() != null;
   }
 
