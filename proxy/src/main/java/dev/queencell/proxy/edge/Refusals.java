@@ -94,6 +94,10 @@ public final class Refusals {
     return retryable(503, "sign-in and console are unavailable", "not_configured");
   }
 
+  static HttpProblem tookTooLong() {
+    return retryable(503, "the request took too long, and may still succeed", "unavailable");
+  }
+
   static HttpProblem routeBlocked() {
     return new HttpProblem(404, "no such route", "route_blocked");
   }

@@ -9,6 +9,7 @@ import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.directory.StateUnavailableException;
 import io.javalin.http.Context;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -100,7 +101,10 @@ record StateForwarder(
           ctx,
           restart.retry(() -> state.carry(request.getMethod(), target, headers, body, TIMEOUT_MS)));
     } catch (StateUnavailableException e) {
-      throw Refusals.notConfigured();
+      boolean isAlive = state.outageNanos() == 0;
+      throw isAlive && e.getCause() instanceof SocketTimeoutException
+          ? Refusals.tookTooLong()
+          : Refusals.notConfigured();
     }
   }
 

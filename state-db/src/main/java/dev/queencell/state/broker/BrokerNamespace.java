@@ -28,7 +28,7 @@ public final class BrokerNamespace implements AutoCloseable {
   static final String QUEUES = "/api/v1/resources/queues";
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(20);
+  static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(20);
   private static final int SMALL_RESPONSE_BYTES_MAX = 64 * 1024;
   private static final int OK = 200;
 
@@ -76,7 +76,12 @@ public final class BrokerNamespace implements AutoCloseable {
    * @param responseBytesMax a larger response fails the call
    */
   Response call(String method, String path, byte[] body, int responseBytesMax) throws IOException {
-    var request = BlockingClient.request(brokerUrl() + path, RESPONSE_TIMEOUT, secret);
+    return call(method, path, body, responseBytesMax, RESPONSE_TIMEOUT);
+  }
+
+  Response call(String method, String path, byte[] body, int responseBytesMax, Duration timeout)
+      throws IOException {
+    var request = BlockingClient.request(brokerUrl() + path, timeout, secret);
     request.header("x-queen-tenant", tenant.toString());
     if (body != null) {
       request.header("Content-Type", "application/json");

@@ -1,5 +1,6 @@
 package dev.queencell.state.broker;
 
+import java.time.Duration;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.state.broker.BrokerNamespace.Response;
@@ -50,6 +51,12 @@ public final class CellBroker {
   private static final Logger LOG = LoggerFactory.getLogger(CellBroker.class);
   private static final int QUEUES_BYTES_MAX = 16 * 1024 * 1024;
   private static final int RESPONSE_BYTES_MAX = 2 * 1024 * 1024;
+
+  /**
+   * A broker that starts accepts calls long before it responds. A look at it must end before the
+   * proxy gives up on this service, which would then get the blame.
+   */
+  private static final Duration LOOK_TIMEOUT = Duration.ofSeconds(6);
 
   private final TransactionRunner transactions;
 
@@ -160,7 +167,8 @@ public final class CellBroker {
   private static Response call(
       Cells.Cell cell, List<String> urls, String method, String path, byte[] body) {
     try (var broker = new BrokerNamespace(urls, cell.cellSecret(), Clusters.DEFAULT_NAMESPACE)) {
-      var response = broker.call(method, path, body, RESPONSE_BYTES_MAX);
+      var timeout = method.equals("GET") ? LOOK_TIMEOUT : BrokerNamespace.RESPONSE_TIMEOUT;
+      var response = broker.call(method, path, body, RESPONSE_BYTES_MAX, timeout);
       // The console would take the broker's 401 for the end of its own session.
       if (response.status() == 401) {
         throw unavailable(cell, "refuses the cell's secret");
