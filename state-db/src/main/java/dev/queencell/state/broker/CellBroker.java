@@ -1,6 +1,5 @@
 package dev.queencell.state.broker;
 
-import java.time.Duration;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.state.broker.BrokerNamespace.Response;
@@ -11,6 +10,7 @@ import dev.queencell.state.control.Clusters.Cluster;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.TransactionRunner;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -124,6 +124,11 @@ public final class CellBroker {
   /** The cluster's queues, as the broker lists them. */
   public Response queues(Cluster cluster) {
     return callIn(cluster, "GET", BrokerNamespace.QUEUES, null);
+  }
+
+  /** The targets of the cluster's queues, as the broker lists them. */
+  public Response targets(Cluster cluster) {
+    return callIn(cluster, "GET", "/api/v1/resources/targets", null);
   }
 
   /**

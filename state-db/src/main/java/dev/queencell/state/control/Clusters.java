@@ -137,7 +137,8 @@ public final class Clusters {
     }
     var wanted = overrides.isEmpty() ? null : overrides;
     tx.change("clusters/set_overrides", Objects.toString(wanted, null), id);
-    return changed(tx, cluster, "limit_overrides_set", Json.object().set("overrides", wanted));
+    var meta = Json.object().set("overrides", wanted).set("former", cluster.overrides());
+    return changed(tx, cluster, "limit_overrides_set", meta);
   }
 
   private static Cluster changed(Mutation tx, Cluster before, String action, ObjectNode meta)

@@ -50,7 +50,8 @@ public final class SignUp {
       Clusters.planId(tx, wanted.plan());
     }
     var before = rules(tx);
-    boolean mints = wanted.mode().equals("code") && (newCode || !tx.holds("sign_up/has_code"));
+    var mode = Objects.requireNonNullElse(wanted.mode(), before.mode());
+    boolean mints = mode.equals("code") && (newCode || !tx.holds("sign_up/has_code"));
     var code = mints ? UUID.randomUUID().toString() : null;
     tx.change(
         "sign_up/set",

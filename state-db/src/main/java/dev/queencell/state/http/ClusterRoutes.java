@@ -64,6 +64,8 @@ record ClusterRoutes(
     routes.get("/api/cp/clusters/{ref}/usage", json(this::usage));
     routes.get(
         "/api/cp/clusters/{ref}/queues", json(ctx -> broker.queues(named(transactions, ctx))));
+    routes.get(
+        "/api/cp/clusters/{ref}/targets", json(ctx -> broker.targets(named(transactions, ctx))));
     routes.post("/api/cp/clusters/{ref}/configure", json(this::configure));
     routes.get("/api/cp/clusters/{ref}/members", json(ctx -> members(transactions, id(ctx))));
     routes.put("/api/cp/clusters/{ref}/members", json(ctx -> grant(transactions, ctx, id(ctx))));

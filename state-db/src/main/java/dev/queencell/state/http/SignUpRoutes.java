@@ -69,7 +69,7 @@ record SignUpRoutes(
     var body = Field.body(ctx);
     var wanted =
         new SignUp.Rules(
-            body.required("mode").choice(SignUp.MODES),
+            body.optional("mode").choice(SignUp.MODES),
             body.optional("plan").label(),
             body.optional("per_day").number(1, PER_DAY_MAX),
             labelOrEmpty(body.optional("contact")),

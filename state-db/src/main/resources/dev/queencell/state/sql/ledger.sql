@@ -103,7 +103,8 @@ SELECT o.id::text AS id, to_char(o.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:
        CASE WHEN o.target ~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN coalesce(
          (SELECT email FROM queen_proxy.users WHERE id = o.target::uuid),
          (SELECT email FROM queen_proxy.deleted_users WHERE id = o.target::uuid),
-         (SELECT name FROM queen_proxy.api_keys WHERE id = o.target::uuid AND cluster_id = o.cluster_id)
+         (SELECT name FROM queen_proxy.api_keys WHERE id = o.target::uuid AND cluster_id = o.cluster_id),
+         (SELECT email FROM queen_proxy.links WHERE id = o.target::uuid AND kind = 'sign_up')
        ) END AS target_name,
        (SELECT slug FROM queen_proxy.tenants WHERE id = o.tenant_id) AS tenant
 FROM page o

@@ -65,8 +65,9 @@ UPDATE queen_proxy.links SET ended = true
 WHERE tenant_id = ? AND cluster_id = ? AND email = ANY (?::text[]) AND kind = 'invitation' AND NOT ended;
 
 -- name: invitations
--- links_tenant
-SELECT email, role, mail_status FROM queen_proxy.links
+-- links_tenant, and the primary key of users.
+SELECT email, role, mail_status, (SELECT u.email FROM queen_proxy.users u WHERE u.id = issued_by) AS invited_by
+FROM queen_proxy.links
 WHERE tenant_id = ? AND cluster_id = ? AND kind = 'invitation' AND NOT ended AND expires_at > now()
 ORDER BY email
 LIMIT ?;

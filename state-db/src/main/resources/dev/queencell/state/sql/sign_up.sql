@@ -4,8 +4,9 @@ SELECT mode, plan, per_day, contact, terms, service_name FROM queen_proxy.sign_u
 -- name: set
 -- NULL keeps a value.
 UPDATE queen_proxy.sign_up
-SET mode = ?, plan = coalesce(?, plan), per_day = coalesce(?::integer, per_day), contact = coalesce(?, contact),
-    terms = coalesce(?, terms), service_name = coalesce(?, service_name), code_hash = coalesce(?, code_hash);
+SET mode = coalesce(?, mode), plan = coalesce(?, plan), per_day = coalesce(?::integer, per_day),
+    contact = coalesce(?, contact), terms = coalesce(?, terms), service_name = coalesce(?, service_name),
+    code_hash = coalesce(?, code_hash);
 
 -- name: has_code
 SELECT code_hash IS NOT NULL FROM queen_proxy.sign_up;
