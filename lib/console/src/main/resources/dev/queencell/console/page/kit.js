@@ -4,6 +4,7 @@ export { html, useEffect, useMemo, useRef, useState } from "./preact.js";
 export * from "./kit/address.js";
 export * from "./kit/api.js";
 export * from "./kit/chart.js";
+export * from "./kit/clock.js";
 export * from "./kit/dialog.js";
 export * from "./kit/form.js";
 export * from "./kit/format.js";

@@ -1,6 +1,7 @@
 // @ts-nocheck
 // Calls of the HTTP API. A call that fails throws an Error with `status` and `code`.
 import { search } from "./address.js";
+import { followClock } from "./clock.js";
 import { parseExact } from "./json.js";
 
 /** Longer than broker and proxy let a request wait. */
@@ -27,6 +28,7 @@ export const route = (texts, ...names) => String.raw(texts, ...names.map(encodeU
  */
 export async function call(method, path, { query, body, exact, headers } = {}) {
   const began = performance.now();
+  const sentMs = Date.now();
   const response = await fetch(path + search(query), {
     method,
     headers: { ...identity, ...(body && { "Content-Type": "application/json" }), ...headers },
@@ -37,6 +39,7 @@ export async function call(method, path, { query, body, exact, headers } = {}) {
       method === "GET" ? "" : " The request may have succeeded: check before you retry.";
     throw new Error(`The server is not responding.${doubt}`);
   });
+  followClock(response, sentMs);
   const text = await response.text();
   const isJson = text && response.headers.get("Content-Type")?.includes("json");
   const answer = isJson ? (exact ? parseExact : JSON.parse)(text) : text;

@@ -1,6 +1,7 @@
 // @ts-nocheck
 // Numbers and times as people read them. What nobody knows is a dash, never 0.
 import { html } from "../preact.js";
+import { serverNow } from "./clock.js";
 
 export const UNKNOWN = "–";
 const known = (format) => (value) =>
@@ -30,13 +31,13 @@ export const duration = known((seconds) => {
 
 /** "5 min ago", "in 20 s". */
 export const relative = known((time) => {
-  const seconds = Math.round((new Date(time) - Date.now()) / 1000);
+  const seconds = Math.round((new Date(time) - serverNow()) / 1000);
   return seconds > 0 ? `in ${duration(seconds)}` : `${duration(Math.abs(seconds))} ago`;
 });
 
 /** "in 20 s" for what has yet to happen, and "now" once its time has come. */
 export const upcoming = known((time) =>
-  new Date(time) - Date.now() < 1_000 ? "now" : relative(time),
+  new Date(time) - serverNow() < 1_000 ? "now" : relative(time),
 );
 
 /** "2026-11-30 14:05:09", in the browser's time zone. */

@@ -1,16 +1,5 @@
 // One key-value pair: look at it, edit it, delete it. A change applies only to the version that was shown.
-import {
-  Dialog,
-  Facts,
-  Field,
-  When,
-  dateTime,
-  faultOf,
-  fieldTime,
-  html,
-  post,
-  stringifyExact,
-} from "../kit.js";
+import { Dialog, Facts, Field, When, dateTime, faultOf, fieldTime, html, post, serverNow, stringifyExact } from "../kit.js";
 import { Payload } from "./payload.js";
 
 /**
@@ -44,14 +33,14 @@ export function EditPair({ pair }) {
   /** @param {Record<string, string>} values */
   async function save({ value, expires }) {
     if (faultOf(value)) throw new Error("The value is not JSON. Nothing was sent.");
-    const ttlSeconds = Math.max(1, Math.ceil((Date.parse(expires) - Date.now()) / 1000));
+    const ttlSeconds = Math.max(1, Math.ceil((Date.parse(expires) - serverNow()) / 1000));
     await change(pair, { op: "put", value, ...(expires ? { ttlSeconds } : { forever: true }) });
     return `Saved ${pair.key}.`;
   }
   return html`
     <${Dialog} title="Edit ${pair.key}" action="Save" onSubmit=${save}>
       <${Field} label="Value" name="value" rows="8" value=${pair.value} required />
-      <${Field} label="Expires" name="expires" type="datetime-local" step="1" min=${fieldTime(Date.now())}
+      <${Field} label="Expires" name="expires" type="datetime-local" step="1" min=${fieldTime(serverNow())}
         value=${pair.expiresAt && fieldTime(pair.expiresAt)} hint="In your time zone. Leave it empty to keep the pair forever." />
     <//>`;
 }

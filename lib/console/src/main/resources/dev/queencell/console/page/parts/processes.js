@@ -1,17 +1,5 @@
 // The processes of the cell on this machine, as `vm-cell.sh status` lists them.
-import {
-  Badge,
-  POLL_MS,
-  Table,
-  bytes,
-  duration,
-  get,
-  html,
-  numbers,
-  percent,
-  useLoad,
-  useNow,
-} from "../kit.js";
+import { Badge, POLL_MS, Table, bytes, duration, get, html, numbers, percent, serverNow, useLoad, useNow } from "../kit.js";
 
 /**
  * @typedef {object} Process
@@ -78,7 +66,7 @@ const health = ({ well, detail }) =>
 
 /** @param {Process} process */
 const upSeconds = ({ started_at }) =>
-  started_at ? Math.max(0, Math.round((Date.now() - Date.parse(started_at)) / 1000)) : null;
+  started_at ? Math.max(0, Math.round((serverNow() - Date.parse(started_at)) / 1000)) : null;
 
 /** @type {import("../kit/sorting.js").Column<Process>[]} */
 const COLUMNS = [

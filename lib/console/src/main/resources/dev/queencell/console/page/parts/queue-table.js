@@ -1,22 +1,11 @@
 // @ts-nocheck
-import {
-  MINUTE_MS,
-  Table,
-  bytes,
-  count,
-  duration,
-  get,
-  html,
-  link,
-  numbers,
-  useLoad,
-} from "../kit.js";
+import { MINUTE_MS, Table, bytes, count, duration, get, html, link, numbers, serverNow, useLoad } from "../kit.js";
 import { QueueLink, oldestUnread } from "./cluster.js";
 import { State } from "./standing.js";
 import { HISTORY_POLL_MS, perMinute, startOfMinute } from "./traffic.js";
 
 async function loadRecent() {
-  const from = new Date(startOfMinute(Date.now()) - 2 * MINUTE_MS).toISOString();
+  const from = new Date(startOfMinute(serverNow()) - 2 * MINUTE_MS).toISOString();
   const { series, timeRange } = await get("/api/v1/analytics/queue-ops", { from });
   return { byQueue: Map.groupBy(series, (row) => row.queueName), now: timeRange.to };
 }

@@ -1,26 +1,6 @@
 // @ts-nocheck
 // Replaying many dead letters. The broker does the work; the page starts, shows and stops it.
-import {
-  Dialog,
-  Field,
-  POLL_MS,
-  Strip,
-  count,
-  del,
-  duration,
-  get,
-  html,
-  notify,
-  post,
-  refresh,
-  relative,
-  session,
-  some,
-  useEffect,
-  useLoad,
-  useRef,
-  useState,
-} from "../kit.js";
+import { Dialog, Field, POLL_MS, Strip, count, del, duration, get, html, notify, post, refresh, relative, serverNow, session, some, useEffect, useLoad, useRef, useState } from "../kit.js";
 import { QueueField } from "./cluster.js";
 
 const JOBS = "/api/v1/dlq/replay";
@@ -106,7 +86,7 @@ export function Replays({ queue }) {
   const jobs = data?.jobs ?? [];
   const running = jobs.filter((job) => job.state === "running");
   const ended = jobs.filter(
-    (job) => job.endedAt && Date.now() - new Date(job.endedAt) < ENDED_SHOWN_MS,
+    (job) => job.endedAt && serverNow() - new Date(job.endedAt) < ENDED_SHOWN_MS,
   );
   useEffect(() => {
     if (!data) return;

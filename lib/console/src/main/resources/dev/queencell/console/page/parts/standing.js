@@ -1,6 +1,6 @@
 // @ts-nocheck
 // Why a group stands still, in a sentence, and what to do about it. The broker decides what is an alarm.
-import { Badge, Strip, duration, html, link, relative, session, some, upcoming } from "../kit.js";
+import { Badge, Strip, duration, html, link, relative, serverNow, session, some, upcoming } from "../kit.js";
 import { isWorkQueue, keepsOrder } from "./delivery.js";
 import { Interventions, callerText } from "./interventions.js";
 import { standingOfTarget } from "./target-standing.js";
@@ -10,7 +10,7 @@ export const groupName = (name) => (name === QUEUE_MODE ? "(default group)" : na
 
 /** Consumers count as active for so long after a pop or an acknowledgement. */
 const ACTIVE_MS = 60_000;
-const isRecent = (time) => Boolean(time) && Date.now() - new Date(time) < ACTIVE_MS;
+const isRecent = (time) => Boolean(time) && serverNow() - new Date(time) < ACTIVE_MS;
 
 export const hasConsumers = ({ waitingConsumers, leasedPartitions, lastPopAt, lastAckAt }) =>
   waitingConsumers > 0 || leasedPartitions > 0 || isRecent(lastPopAt) || isRecent(lastAckAt);
@@ -141,7 +141,7 @@ const BY_REASON = {
   delayed: (group) => ({
     word: "Delayed",
     why:
-      new Date(group.head.dueAt) > Date.now()
+      new Date(group.head.dueAt) > serverNow()
         ? `${group.alarm ? "In addition," : "No message is due:"} ${headOf(group)} is delayed, and becomes due ${upcoming(group.head.dueAt)}.`
         : `The batching window (windowBuffer) delays ${headOf(group)} to collect a larger batch.`,
     advice: "No action is needed. The delay was set by the push or by the queue's settings.",

@@ -1,5 +1,5 @@
 // The state of a queue's target in a sentence, and what to do about its last error.
-import { duration, relative, some, upcoming } from "../kit.js";
+import { duration, relative, serverNow, some, upcoming } from "../kit.js";
 
 /**
  * @typedef {object} Target
@@ -117,7 +117,7 @@ export function standingOfTarget(target, group, ofWorkers) {
  */
 function uncalled(target, { totalLag, maxTimeLag }) {
   const { host, lastError } = target;
-  const isCause = lastError && Date.now() - Date.parse(lastError.at) <= maxTimeLag * 1000;
+  const isCause = lastError && serverNow() - Date.parse(lastError.at) <= maxTimeLag * 1000;
   return {
     tone: "warn",
     word: "Awaiting target",

@@ -1,27 +1,5 @@
 // The dialog that creates or edits a timer or a schedule. The API replaces a timer whole, so the form holds all of it.
-import {
-  Code,
-  Dialog,
-  Field,
-  Opens,
-  Strip,
-  curl,
-  dateTime,
-  faultOf,
-  fieldTime,
-  get,
-  go,
-  html,
-  link,
-  notify,
-  openDialog,
-  post,
-  route,
-  session,
-  stringifyExact,
-  useState,
-  zonedTime,
-} from "../kit.js";
+import { Code, Dialog, Field, Opens, Strip, curl, dateTime, faultOf, fieldTime, get, go, html, link, notify, openDialog, post, route, serverNow, session, stringifyExact, useState, zonedTime } from "../kit.js";
 import { QueueField } from "./cluster.js";
 import { ContentFields, requireJson } from "./payload.js";
 import { ScheduleFields } from "./schedule.js";
@@ -70,7 +48,7 @@ function bodyOf({ queue, timerKey, txn, firesAt, partition, headers, payload, ..
   const { cron, timeZone, missed, overlap, jitterSeconds } = rule;
   const timing =
     cron === undefined
-      ? { delayMs: Date.parse(firesAt) - Date.now(), txn: txn ?? `${timerKey}:${firesAt}` }
+      ? { delayMs: Date.parse(firesAt) - serverNow(), txn: txn ?? `${timerKey}:${firesAt}` }
       : { cron, timeZone, missed, overlap, jitterSeconds: Number(jitterSeconds) || undefined, txn };
   const operation = stringifyExact({
     op: "schedule",
@@ -114,7 +92,7 @@ function TimerForm({ first, isNew = false }) {
     <${Field} label="Timer key" name="timerKey" required hint="Its name within the queue." />`;
   const time = html`
     <${Field} label="Fires at" name="firesAt" type="datetime-local" step="1" required value=${first.firesAt}
-      min=${fieldTime(Date.now())} max=${fieldTime(Date.now() + HORIZON_MS)} hint="In your time zone, within 90 days." />`;
+      min=${fieldTime(serverNow())} max=${fieldTime(serverNow() + HORIZON_MS)} hint="In your time zone, within 90 days." />`;
   return html`
     <${Dialog} title=${isNew ? `New ${kind}` : `Edit ${first.timerKey}`} action="Save ${kind}" onSubmit=${submit} onInput=${setTyped}>
       <div class="fields">
@@ -153,7 +131,7 @@ export function NewTimerButtons({ queue = "" }) {
   return (
     session.mayWriteState() &&
     html`
-    <${Opens} dialog=${TimerForm} of=${of({ firesAt: fieldTime(Date.now() + HOUR_MS) })}>New timer<//>
+    <${Opens} dialog=${TimerForm} of=${of({ firesAt: fieldTime(serverNow() + HOUR_MS) })}>New timer<//>
     <${Opens} dialog=${TimerForm} of=${of({ cron: "0 3 * * *", timeZone })}>New schedule<//>`
   );
 }

@@ -1,23 +1,6 @@
 // @ts-nocheck
 // The figures of some queues, each with a line over the range of time that the address names.
-import {
-  Chart,
-  MINUTE_MS,
-  Strip,
-  Tabs,
-  Tile,
-  Tiles,
-  address,
-  count,
-  dateTime,
-  duration,
-  get,
-  here,
-  html,
-  link,
-  sum,
-  useLoad,
-} from "../kit.js";
+import { Chart, MINUTE_MS, Strip, Tabs, Tile, Tiles, address, count, dateTime, duration, get, here, html, link, serverNow, sum, useLoad } from "../kit.js";
 import { oldestUnread } from "./cluster.js";
 
 /** History is a read of the database, and grows by the minute. */
@@ -48,7 +31,7 @@ const LONG_RANGE_POLL_MS = 5 * MINUTE_MS;
 
 /** The last hour unless `spanMs` is longer. The broker chooses the width of a bucket. */
 async function loadHistory(queue, spanMs = HOUR_MS) {
-  const from = spanMs > HOUR_MS ? new Date(Date.now() - spanMs + MINUTE_MS).toISOString() : null;
+  const from = spanMs > HOUR_MS ? new Date(serverNow() - spanMs + MINUTE_MS).toISOString() : null;
   const { rows, backlog, timeRange, bucketMinutes } = await get("/api/v1/analytics/workload", {
     groupBy: "all",
     queue,
@@ -81,7 +64,7 @@ export function Traffic({ queue, queues, groups }) {
   const bucketMs = minutes * MINUTE_MS;
   const bucketOf = (time) => Math.floor(new Date(time) / bucketMs) * bucketMs;
   const steps = Math.floor(spanMs / bucketMs);
-  const end = bucketOf(history?.now ?? Date.now());
+  const end = bucketOf(history?.now ?? serverNow());
   const times = Array.from({ length: steps + 1 }, (_, i) => end - (steps - i) * bucketMs);
   const byTime = new Map(history?.series.map((row) => [Date.parse(row.bucket), row]));
   // A bucket in which nothing happened has no row: its counts are 0, its samples unknown.

@@ -1,20 +1,5 @@
 // The operator's first screen: the cell in a line, what waits for the operator, the tenants in trouble, and the heaviest ones.
-import {
-  Empty,
-  Loaded,
-  MINUTE_MS,
-  Screen,
-  Section,
-  Strip,
-  count,
-  duration,
-  get,
-  html,
-  link,
-  route,
-  some,
-  useLoad,
-} from "../kit.js";
+import { Empty, Loaded, MINUTE_MS, Screen, Section, Strip, count, duration, get, html, link, route, serverNow, some, useLoad } from "../kit.js";
 import { LastBackup, Recovery, needsBackup } from "../parts/backups.js";
 import { FailingMail } from "../parts/failing-mail.js";
 import { diskText, isDiskLow, useMachine } from "../parts/processes.js";
@@ -33,7 +18,7 @@ const POLL_MS = 15_000;
 
 /** @returns {Promise<Sample | undefined>} */
 const loadSample = async () =>
-  (await get("/api/cp/history", { after_ms: Date.now() - MINUTE_MS })).samples.at(-1);
+  (await get("/api/cp/history", { after_ms: serverNow() - MINUTE_MS })).samples.at(-1);
 
 function CellLine() {
   /** @type {{ data?: Sample }} */
