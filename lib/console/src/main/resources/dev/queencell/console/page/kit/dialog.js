@@ -36,9 +36,9 @@ export const Opens = ({ dialog, of, children, ...rest }) => html`
 /**
  * A modal dialog, at the side with `drawer`, or `wide`. With `onSubmit` it is a `Form`: on success it closes,
  * and a text that `onSubmit` returns becomes the notice. The page refreshes after a failure too, which may be
- * a lost response or somebody else's change.
+ * a lost response or somebody else's change. A dialog that `edits` sends nothing while no field has changed.
  */
-export function Dialog({ title, drawer, wide, dismiss = "Cancel", onSubmit, children, ...form }) {
+export function Dialog({ title, drawer, wide, dismiss = "Cancel", edits, onSubmit, children, ...form }) {
   const element = useRef();
   useLayoutEffect(() => {
     const dialog = element.current;
@@ -51,9 +51,10 @@ export function Dialog({ title, drawer, wide, dismiss = "Cancel", onSubmit, chil
       dialog.close();
     };
   }, []);
-  async function submit(values) {
+  async function submit(values, context) {
     try {
-      const said = await onSubmit(values);
+      const isIdle = edits && Object.keys(context.changes).length === 0;
+      const said = isIdle ? "Nothing was changed." : await onSubmit(values, context);
       element.current?.close();
       if (typeof said === "string") notify(said);
     } catch (error) {

@@ -1,20 +1,69 @@
 // @ts-nocheck
 // Forms keep their values in the browser's own elements, so that a poll disturbs no typing.
-import { html, useEffect, useRef, useState } from "../preact.js";
+import { html, useEffect, useLayoutEffect, useRef, useState } from "../preact.js";
 import { go, here } from "./address.js";
+import { readAmount } from "./amount.js";
+import { inLabels, labelOf } from "./labels.js";
 import { Strip } from "./layout.js";
 import { refresh } from "./load.js";
 
-export const valuesOf = (form) => Object.fromEntries(new FormData(form));
+/** By control: `read()` gives its value, `given` is the page's, and `saved` what counts as unchanged. */
+const fields = new WeakMap();
+
+const controlsOf = (form) => [...form.elements].filter((control) => fields.has(control));
+const sentControls = (form) => controlsOf(form).filter(({ name, disabled }) => name && !disabled);
+const entryOf = (control) => [control.name, fields.get(control).read()];
+
+/** A checkbox is true, or left out. */
+export const valuesOf = (form) =>
+  Object.fromEntries(
+    sentControls(form)
+      .map(entryOf)
+      .filter(([, value]) => value !== false),
+  );
+
+const changesOf = (form) =>
+  Object.fromEntries(
+    sentControls(form)
+      .filter((control) => fields.get(control).read() !== fields.get(control).saved)
+      .map(entryOf),
+  );
+
+/** Registers a control, and has it show each new `value`, also after somebody has typed in it. */
+function useControl(value, amount) {
+  const ref = useRef();
+  const check = () =>
+    amount && ref.current.setCustomValidity(readAmount(ref.current.value, amount).fault ?? "");
+  useLayoutEffect(() => {
+    const control = ref.current;
+    const state = control.type === "checkbox" ? "checked" : "value";
+    const read = () => (amount ? readAmount(control.value, amount).text : control[state]);
+    const known = fields.get(control);
+    const isNew = !known || known.given !== value;
+    if (known && isNew && read() !== String(value)) control[state] = value ?? "";
+    fields.set(control, { read, given: value, saved: isNew ? read() : known.saved });
+    check();
+  });
+  return amount ? { ref, type: "text", onInput: check } : { ref };
+}
 
 /**
  * A labelled input; a select with `options` (values, or pairs of value and text); a text area with
- * `rows`. `value` is the first value. `suggestions` are offered while one types. `name` is the
- * API's name where the API has one, so that a refusal can be shown with the label.
+ * `rows`. `suggestions` are offered while one types. amount.js says what the type "number" takes.
+ * `name` is the API's name where the API has one, so that a refusal can be shown with the label;
+ * `answersFor` is another name by which the API refuses it.
  */
-export function Field({ label, hint, value, options, suggestions, ...rest }) {
+export function Field({ label, hint, value, options, suggestions, words, answersFor, ...rest }) {
   const [id] = useState(() => `field-${Math.random()}`);
-  const own = { id, "aria-describedby": hint && `${id}-hint`, autocomplete: "off", ...rest };
+  const amount = rest.type === "number" && { label, words, min: rest.min, max: rest.max };
+  const own = {
+    id,
+    "aria-describedby": hint && `${id}-hint`,
+    "data-answers-for": answersFor,
+    autocomplete: "off",
+    ...rest,
+    ...useControl(value, amount),
+  };
   const option = (each) => {
     const [key, text] = Array.isArray(each) ? each : [each, each];
     return html`<option key=${key} value=${key} selected=${key === value}>${text}</option>`;
@@ -38,27 +87,18 @@ export function Field({ label, hint, value, options, suggestions, ...rest }) {
     </div>`;
 }
 
-const labelOf = (control) => `“${control.labels[0].textContent}”`;
-
-/** The field that a refusal begins with, and any name in camel case or with an underscore. */
-const API_NAMES = /^(?:bad body: )?(?:[\w[\]]+\.)?(\w+):?(?= )|(?<!['"])\b([a-z]+[A-Z_]\w+)/g;
-
-/** A refusal's message with labels in place of the API's names, and the first field that it names. */
-function inLabels(form, { message, status }) {
-  if (!status) return { message };
-  let first;
-  const labelled = message.replace(API_NAMES, (text, leading, other) => {
-    const control = form.elements.namedItem(leading ?? other);
-    if (!control?.labels || (leading && status !== 400)) return text;
-    first ??= control;
-    return labelOf(control);
-  });
-  return { message: labelled, control: first };
+/** For an API that takes only a whole value: throws unless that is still the one in the form. */
+export function requireUnchanged(name, shown, current) {
+  if (JSON.stringify(shown) !== JSON.stringify(current))
+    throw new Error(`${name} has changed since it was loaded. Nothing was saved.`);
 }
 
 /**
- * Checks the fields, runs `onSubmit(values)` once at a time, and brings what it throws into view.
- * `action` names the button.
+ * Checks the fields, runs `onSubmit(values, form)` once at a time, and brings what it throws into
+ * view. `action` names the button. The `form` has:
+ * - `changes`, the values that the user has changed, with false for a cleared checkbox;
+ * - `labelled(text)`, which puts labels in place of the API's names;
+ * - `ask(question, answer)`, which throws until the user presses the button `answer`.
  */
 export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
   const [{ busy, fault }, setState] = useState({});
@@ -69,32 +109,44 @@ export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
     fault.control?.scrollIntoView({ block: "center" });
     footer.current.scrollIntoView({ block: "nearest" });
   }, [fault]);
-  async function submit(event) {
-    event.preventDefault();
+  async function run(form, answered) {
     if (busy) return;
-    const form = event.target;
     const control = form.querySelector(":invalid");
     if (control) {
       const message = `${labelOf(control)}: ${control.validationMessage} ${control.title}`;
       return setState({ fault: { message, control } });
     }
+    const controls = controlsOf(form);
+    const sent = controls.map((each) => [each, fields.get(each).read()]);
+    function ask(question, answer) {
+      if (question !== answered) throw Object.assign(new Error(question), { answer });
+    }
+    const labelled = (text) => inLabels(controls, text, true).message;
     setState({ busy: true });
     try {
-      await onSubmit(valuesOf(form));
+      await onSubmit(valuesOf(form), { changes: changesOf(form), labelled, ask });
+      for (const [each, value] of sent) fields.get(each).saved = value;
       setState({});
-    } catch (error) {
-      setState({ fault: inLabels(form, error) });
+    } catch ({ message, status, answer }) {
+      setState({ fault: status ? inLabels(controls, message, status === 400) : { message, answer } });
     }
+  }
+  function submit(event) {
+    event.preventDefault();
+    run(event.target);
   }
   function input(event) {
     if (fault) setState({});
     onInput?.(valuesOf(event.currentTarget));
   }
+  const answer =
+    fault?.answer &&
+    html`<button type="button" onClick=${(event) => run(event.target.form, fault.message)}>${fault.answer}</button>`;
   return html`
     <form class="stack" novalidate onSubmit=${submit} onInput=${input}>
       ${children}
       <footer class="actions" ref=${footer}>
-        ${fault && html`<${Strip} tone="bad">${fault.message}<//>`}
+        ${fault && html`<${Strip} tone=${answer ? "warn" : "bad"} role="alert" actions=${answer}>${fault.message}<//>`}
         ${buttons}
         <button class=${danger ? "danger" : "primary"} aria-busy=${busy}>${action}</button>
       </footer>

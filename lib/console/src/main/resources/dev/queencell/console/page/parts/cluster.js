@@ -14,6 +14,17 @@ export async function requireQueue(queue) {
     throw new Error(`The queue ${queue} has been deleted. Nothing was changed.`);
 }
 
+/**
+ * The queue that a typed name means. The `form` asks before a call creates one: after a typing
+ * error, nobody would read it.
+ */
+export async function destination(typed, form) {
+  const names = (await loadQueues()).map(({ name }) => name);
+  const name = names.includes(typed) ? typed : typed.trim();
+  if (!names.includes(name)) form.ask(`There is no queue “${name}” yet.`, "Create the queue");
+  return name;
+}
+
 function standingOfQueue({ paused, messages, target }, [worst]) {
   if (paused?.pops || paused?.pushes) return { tone: "warn", word: "Paused" };
   if (target && (target.state !== "healthy" || isOff(target))) return troubleOf(target);
@@ -65,7 +76,9 @@ export const oldestUnread = (groups) =>
 
 export const matches = (name, wanted = "") => name.toLowerCase().includes(wanted.toLowerCase());
 
-export const QueueLink = ({ queue }) => html`<a href=${link("queue", { queue })}>${queue}</a>`;
+/** Quotes show the spaces around a name, which the API allows. */
+export const QueueLink = ({ queue }) =>
+  html`<a href=${link("queue", { queue })}>${queue === queue?.trim() ? queue : `“${queue}”`}</a>`;
 
 export function QueueField(field) {
   const names = useLoad(loadQueues).data?.map((queue) => queue.name);

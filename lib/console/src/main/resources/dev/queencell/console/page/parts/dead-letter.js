@@ -13,14 +13,14 @@ import {
   route,
   session,
 } from "../kit.js";
-import { QueueField } from "./cluster.js";
+import { QueueField, destination } from "./cluster.js";
 import { MessageHeaders, MessagePayload } from "./payload.js";
 import { AllGroups } from "./replay.js";
 import { groupName } from "./standing.js";
 
 function Replay({ letter }) {
-  async function replay({ allGroups, ...place }) {
-    const body = { ...place, allGroups: Boolean(allGroups) };
+  async function replay({ toQueue, partition, allGroups = false }, form) {
+    const body = { toQueue: await destination(toQueue, form), partition, allGroups };
     const { result, queue } = await post(route`/api/v1/dlq/${letter.id}/replay`, body);
     if (result !== "moved")
       throw new Error(`${queue} already has this message. The dead letter was kept.`);
@@ -29,7 +29,7 @@ function Replay({ letter }) {
   return html`
     <${Dialog} title="Replay a dead letter" action="Replay" onSubmit=${replay}>
       <div class="fields">
-        <${QueueField} label="Destination queue" value=${letter.queue} required />
+        <${QueueField} label="Destination queue" name="toQueue" value=${letter.queue} required />
         <${Field} label="Destination partition" name="partition" value=${letter.partition} required />
       </div>
       <${AllGroups} />

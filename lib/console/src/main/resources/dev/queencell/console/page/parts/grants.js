@@ -61,6 +61,17 @@ export function grantsOf(values) {
   return [...opsByQueue].map(([queue, ops]) => ({ queue, ops }));
 }
 
+/**
+ * A refusal of the grants of `QueueFields`, with the field's name and the queue in place of the grant.
+ * @param {string} message
+ * @param {Grant[]} grants
+ */
+export const inQueueFields = (message, grants) =>
+  message.replace(
+    /grants\[(\d+)\]\.queue:?/,
+    (_, index) => `${grants[index].ops[0]}: “${grants[index].queue}”`,
+  );
+
 /** @param {string} text */
 function parsed(text) {
   try {

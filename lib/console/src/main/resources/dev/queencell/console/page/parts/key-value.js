@@ -30,17 +30,19 @@ async function change({ ns, key, version }, operation) {
 
 /** @param {{ pair: Pair }} dialog */
 export function EditPair({ pair }) {
-  /** @param {Record<string, string>} values */
-  async function save({ value, expires }) {
+  /** @type {(values: Record<string, string>, form: FormContext) => Promise<string>} */
+  async function save({ value }, { changes: { expires = pair.expiresAt } }) {
     if (faultOf(value)) throw new Error("The value is not JSON. Nothing was sent.");
-    const ttlSeconds = Math.max(1, Math.ceil((Date.parse(expires) - serverNow()) / 1000));
-    await change(pair, { op: "put", value, ...(expires ? { ttlSeconds } : { forever: true }) });
+    const lifetime = expires
+      ? { ttlSeconds: Math.max(1, Math.round((Date.parse(expires) - serverNow()) / 1000)) }
+      : { forever: true };
+    await change(pair, { op: "put", value, ...lifetime });
     return `Saved ${pair.key}.`;
   }
   return html`
-    <${Dialog} title="Edit ${pair.key}" action="Save" onSubmit=${save}>
+    <${Dialog} title="Edit ${pair.key}" action="Save" edits onSubmit=${save}>
       <${Field} label="Value" name="value" rows="8" value=${pair.value} required />
-      <${Field} label="Expires" name="expires" type="datetime-local" step="1" min=${fieldTime(serverNow())}
+      <${Field} label="Expires" name="expires" answersFor="ttlSeconds" type="datetime-local" step="1" min=${fieldTime(serverNow())}
         value=${pair.expiresAt && fieldTime(pair.expiresAt)} hint="In your time zone. Leave it empty to keep the pair forever." />
     <//>`;
 }

@@ -20,7 +20,7 @@ import {
   usePoll,
   useState,
 } from "../kit.js";
-import { GrantsField, QueueFields, accessOf, grantsOf } from "./grants.js";
+import { GrantsField, QueueFields, accessOf, grantsOf, inQueueFields } from "./grants.js";
 
 const SCOPES = {
   produce: "Push messages and run transactions.",
@@ -108,7 +108,11 @@ export function MakeKey({ calls }) {
     const access =
       kind === "scopes" ? { scopes: Object.keys(values) } : { grants: grantsOf(values) };
     if (access.scopes?.length === 0) throw new Error("Select at least one scope.");
-    showKey(await calls.make({ name, ...access }), calls.cluster, access);
+    const made = await calls.make({ name, ...access }).catch((error) => {
+      if (kind === "queues") error.message = inQueueFields(error.message, access.grants);
+      throw error;
+    });
+    showKey(made, calls.cluster, access);
   }
   return html`
     <${Dialog} title="New API key" action="Create API key" onSubmit=${make}>

@@ -62,7 +62,7 @@ export function Grant({ calls, row, members, children }) {
   }
   const roles = Object.entries(ROLES).map(([role, text]) => [role, `${role}: ${text}`]);
   return html`
-    <${Dialog} title=${row ? `Role of ${row.email}` : "Add a member"} action="Save" onSubmit=${grant}>
+    <${Dialog} title=${row ? `Role of ${row.email}` : "Add a member"} action="Save" edits=${Boolean(row)} onSubmit=${grant}>
       ${!row && html`<${EmailField} required />`}
       ${children}
       <${Field} label="Role" name="role" options=${roles} value=${row?.role ?? "viewer"} />

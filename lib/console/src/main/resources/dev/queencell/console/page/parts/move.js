@@ -17,11 +17,11 @@ import {
 const path = (cluster) => `/api/cp/clusters/${cluster.id}/move`;
 
 export function Move({ cluster, cells }) {
-  async function begin({ cell, seconds, drop }) {
+  async function begin({ cell, max_seconds, drop_ephemeral = false }) {
     await post(path(cluster), {
       cell,
-      max_seconds: Number(seconds),
-      drop_ephemeral: Boolean(drop),
+      max_seconds: Number(max_seconds),
+      drop_ephemeral,
     });
     setQuery({ of: cluster.slug });
   }
@@ -30,9 +30,9 @@ export function Move({ cluster, cells }) {
     <${Dialog} title="Move ${cluster.slug}" action="Start the move" onSubmit=${begin}>
       <p>The cluster's messages are copied first. Its requests are then paused while the remaining data is copied.</p>
       <${Field} label="Destination cell" name="cell" options=${others} />
-      <${Field} label="Maximum pause of requests, seconds" name="seconds" type="number" min="1" value="300" required
+      <${Field} label="Maximum pause of requests, seconds" name="max_seconds" type="number" min="1" value="300" required
         hint="The move is rolled back if requests are paused for longer." />
-      <${Field} label="Drop the messages of ephemeral queues" name="drop" type="checkbox" />
+      <${Field} label="Drop the messages of ephemeral queues" name="drop_ephemeral" type="checkbox" />
     <//>`;
 }
 

@@ -17,7 +17,7 @@ export const CurrentPassword = () => html`
 export const ChangePassword = () => html`
   <${Dialog} title="Change your password" action="Save password" onSubmit=${change}>
     <${Field} label="Current password" name="password" type="password" autocomplete="current-password" required />
-    <${Field} label="New password" name="new_password" type="password" autocomplete="new-password" required
+    <${Field} label="New password" name="new_password" answersFor="password" type="password" autocomplete="new-password" required
       minlength="8" hint="At least 8 characters, at most 72 bytes, and not a common password. Your other sessions end; API keys keep working." />
     <${Field} label="Confirm new password" name="repeated" type="password" autocomplete="new-password" required />
     ${session.email === "operator@localhost" && OF_FIRST_OPERATOR}

@@ -1,35 +1,25 @@
 // An operator makes or deletes a plan, or changes one for all its clusters.
 import { Dialog, Field, Opens, del, html, put, route, useState } from "../kit.js";
-import { FEATURES, LIMITS, termText } from "./plan.js";
+import { FEATURES, LIMITS, limitField, limitOf, termText } from "./plan.js";
 
 /** @typedef {{ code: string, cell_class: string, features: Record<string, boolean>, [limit: string]: unknown }} Plan */
 
 /**
- * The values of the form that differ from a plan: somebody else may have changed the others.
- * @param {Plan} plan
- * @param {Record<string, string>} values
+ * The changed terms as the API takes them. Somebody else may have changed the others.
+ * @param {FormContext} form
  */
-function changesOf(plan, values) {
-  const terms = [
-    ...Object.keys(LIMITS).map((name) => [
-      name,
-      plan[name],
-      values[name] ? Number(values[name]) : null,
-    ]),
-    ...Object.keys(FEATURES).map((name) => [name, Boolean(plan.features[name]), name in values]),
-    ["cell_class", plan.cell_class, values.cell_class],
-  ];
-  const changed = terms.filter(([, before, now]) => before !== now);
-  return Object.fromEntries(changed.map(([name, , now]) => [name, now]));
-}
+const termsOf = ({ changes }) =>
+  Object.fromEntries(
+    Object.entries(changes).map(([name, value]) => [name, name in LIMITS ? limitOf(value) : value]),
+  );
 
 /** @param {{ plan: Plan }} form */
 const Terms = ({ plan }) => html`
   <div class="fields">
-    ${Object.entries(LIMITS).map(
-      ([name, [title, , unit]]) => html`
-      <${Field} label=${unit ? `${title}, ${unit}` : title} name=${name} value=${plan[name]}
-        type="number" min="0" max=${Number.MAX_SAFE_INTEGER} placeholder=${name.endsWith("_burst") ? "at least twice the rate" : termText(name, null)} />`,
+    ${Object.keys(LIMITS).map(
+      (name) => html`
+      <${Field} ...${limitField(name)} value=${plan[name]}
+        placeholder=${name.endsWith("_burst") ? "at least twice the rate" : termText(name, null)} />`,
     )}
     <${Field} label="Shared or dedicated cell" name="cell_class" options=${["shared", "dedicated"]} value=${plan.cell_class} />
   </div>
@@ -49,9 +39,9 @@ const DeletePlan = ({ code }) => html`
 
 /** @param {{ plan: Plan }} dialog */
 export function ChangePlan({ plan }) {
-  /** @param {Record<string, string>} values */
-  async function save(values) {
-    await put(route`/api/cp/plans/${plan.code}`, changesOf(plan, values));
+  /** @type {(values: unknown, form: FormContext) => Promise<string>} */
+  async function save(_, form) {
+    await put(route`/api/cp/plans/${plan.code}`, termsOf(form));
     return `Saved the plan ${plan.code}.`;
   }
   return html`
@@ -66,14 +56,11 @@ export function ChangePlan({ plan }) {
 export function NewPlan({ plans }) {
   const [like, setLike] = useState("free");
   const model = plans.find(({ code }) => code === like) ?? plans[0];
-  /** @param {Record<string, string>} values */
-  async function create(values) {
-    await put(route`/api/cp/plans/${values.code}`, {
-      like: model.code,
-      only_new: true,
-      ...changesOf(model, values),
-    });
-    return `Created the plan ${values.code}.`;
+  /** @type {(values: Record<string, string>, form: FormContext) => Promise<string>} */
+  async function create({ code }, form) {
+    const body = { ...termsOf(form), code: undefined, like: model.code, only_new: true };
+    await put(route`/api/cp/plans/${code}`, body);
+    return `Created the plan ${code}.`;
   }
   /** @param {Record<string, string>} values */
   const follow = (values) => setLike(values.like);

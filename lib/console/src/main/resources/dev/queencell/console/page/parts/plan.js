@@ -63,6 +63,16 @@ export function termText(name, value) {
   return LIMITS[name][1](value);
 }
 
+/** The properties of a limit's `Field`, which takes each text of `termText`. */
+export function limitField(name) {
+  const [title, , unit] = LIMITS[name];
+  const words = [...new Set([termText(name, null), "unlimited"])];
+  return { label: unit ? `${title}, ${unit}` : title, name, type: "number", min: 0, words };
+}
+
+/** The value of a `limitField`: a number, or null for no limit. */
+export const limitOf = (text) => (/^\d/.test(text) ? Number(text) : null);
+
 export const thisMonth = () => new Date().toISOString().slice(0, 7);
 
 export const MonthFilter = ({ month }) => html`

@@ -12,7 +12,7 @@ import {
   stringifyExact,
   useState,
 } from "../kit.js";
-import { QueueField, requireQueue } from "./cluster.js";
+import { QueueField, destination, requireQueue } from "./cluster.js";
 import { ContentFields, requireJson } from "./payload.js";
 
 const PUSH = "/api/v1/push";
@@ -31,11 +31,8 @@ function bodyOf({ queue = "", partition, transactionId, delaySeconds, headers, p
 
 export const pushCurl = (message) => curl(PUSH, bodyOf(message));
 
-/** Checks and pushes what was typed into a form, and returns the item's result. */
-export async function pushTyped(message) {
-  requireJson(message);
-  return (await post(PUSH, bodyOf(message)))[0];
-}
+/** Pushes the JSON text that was typed into a form, and returns the item's result. */
+export const pushTyped = async (message) => (await post(PUSH, bodyOf(message)))[0];
 
 async function push(message) {
   const { status, error, warning } = await pushTyped(message);
@@ -53,9 +50,10 @@ async function push(message) {
 /** With `isKnown` the queue has existed, and this push must not create it again. */
 function Push({ queue, isKnown, partition, headers, payload = '{"hello": "world"}' }) {
   const [message, setMessage] = useState({ queue, partition, headers, payload });
-  async function submit(values) {
+  async function submit(values, form) {
+    requireJson(values);
     if (isKnown && values.queue === queue) await requireQueue(queue);
-    return push(values);
+    return push({ ...values, queue: await destination(values.queue, form) });
   }
   return html`
     <${Dialog} title="Push a message" action="Push" onSubmit=${submit} onInput=${setMessage}>

@@ -24,9 +24,17 @@ export async function configure(queue, options) {
   return post("/api/v1/configure", { queue, options });
 }
 
+export async function loadOptions(queue) {
+  await requireQueue(queue);
+  return (await get(route`/api/v1/resources/queues/${queue}`, { partitionLimit: 1 })).options;
+}
+
 export function Pause({ queue }) {
-  async function pause({ pops, pushes }) {
-    await configure(queue, { paused: { pops: Boolean(pops), pushes: Boolean(pushes) } });
+  async function pause(chosen) {
+    // The option is one value, and somebody else may have paused the other half.
+    const { paused } = await loadOptions(queue);
+    const { pops = false, pushes = false } = { ...paused, ...chosen };
+    await configure(queue, { paused: { pops, pushes } });
   }
   return html`
     <${Dialog} title="Pause ${queue}" action="Pause selected operations" onSubmit=${pause}>

@@ -146,23 +146,23 @@ function Options({ name: queue, options: stored, hasGroups, isSqs }) {
     if (typeof fallback === "boolean") return text === "true";
     return typeof fallback === "string" ? text : Number(text);
   }
-  async function save(texts) {
-    const changes = Object.values(OPTIONS)
-      .flat()
-      .filter(([name, , fallback]) => name in texts && texts[name] !== textOf(name, fallback))
-      .map(([name, , fallback]) => [name, valueOf(texts[name], fallback)]);
-    if (changes.length === 0) return notify("Nothing was changed.");
-    const sent = Object.fromEntries(changes);
-    // Either half of the backoff, sent alone, would change the other. A delay above the maximum is constant.
-    const { retryDelay, retryDelayMax } = { ...options, ...sent };
-    const setsBackoff = [sent.retryDelay, sent.retryDelayMax].some(Number.isFinite);
-    const { warning } = await configure(queue, {
-      ...(setsBackoff && retryDelay <= retryDelayMax && { retryDelay, retryDelayMax }),
+  async function save(_, { changes, labelled }) {
+    const all = Object.values(OPTIONS).flat();
+    const changed = all.filter(([name]) => name in changes);
+    if (changed.length === 0) return notify("Nothing was changed.");
+    const sent = Object.fromEntries(
+      changed.map(([name, , fallback]) => [name, valueOf(changes[name], fallback)]),
+    );
+    const { options: now, warning } = await configure(queue, {
       ...sent,
       dlqAfterMaxRetries: sent.deadLetterQueue,
     });
-    const saved = `Saved ${changes.map(([name]) => name).join(", ")}.`;
-    if (warning) showDiscards(saved, warning);
+    // Some defaults depend on other options.
+    const followers = all
+      .filter(([name]) => !(name in sent) && name in now && now[name] !== options[name])
+      .map(([name, label]) => ` “${label}” is now ${inWords(now[name])}.`);
+    const saved = `Saved ${changed.map(([, label]) => `“${label}”`).join(", ")}.${followers.join("")}`;
+    if (warning) showDiscards(saved, labelled(warning));
     else notify(saved);
     refresh();
   }
@@ -171,7 +171,7 @@ function Options({ name: queue, options: stored, hasGroups, isSqs }) {
     obstacle(name, delivery, hasGroups) !== null &&
     (name === "delivery" || textOf(name, fallback) === String(fallback));
   const field = ([name, label, fallback, choices]) => html`
-    <${Field} key=${name + textOf(name, fallback)} name=${name} label=${label}
+    <${Field} key=${name} name=${name} label=${label}
       value=${textOf(name, fallback)} hint=${obstacle(name, delivery, hasGroups) ?? `${name}, default ${VARYING_DEFAULTS[name] ?? inWords(fallback)}${name in ZERO_MEANS ? ` (0 = ${ZERO_MEANS[name]})` : ""}`}
       options=${typeof fallback === "boolean" ? YES_NO : choices}
       ...${typeof fallback === "number" && { type: "number", ...rangeOf(name, isSqs) }}

@@ -1,7 +1,7 @@
 // @ts-nocheck
 // Replaying many dead letters. The broker does the work; the page starts, shows and stops it.
 import { Dialog, Field, POLL_MS, Strip, count, del, duration, get, html, notify, post, refresh, relative, serverNow, session, some, useEffect, useLoad, useRef, useState } from "../kit.js";
-import { QueueField } from "./cluster.js";
+import { QueueField, destination } from "./cluster.js";
 
 const JOBS = "/api/v1/dlq/replay";
 const PER_SECOND = 100;
@@ -25,12 +25,12 @@ export function ReplayAll({ filter, n = Infinity }) {
   const [{ perSecond, limit }, setValues] = useState({ perSecond: PER_SECOND });
   const wanted = Math.min(n, Number(limit) || n);
   const isCounted = wanted < Infinity;
-  const start = ({ perSecond, limit, toQueue, allGroups }) =>
+  const start = async ({ perSecond, limit, toQueue, allGroups }, form) =>
     post(JOBS, {
       ...filter,
       perSecond: Number(perSecond),
       limit: Number(limit) || undefined,
-      toQueue: toQueue || undefined,
+      toQueue: toQueue.trim() ? await destination(toQueue, form) : undefined,
       allGroups: Boolean(allGroups),
     });
   return html`

@@ -25,13 +25,14 @@ export function SqsFacts({ queue: { name, sqs }, queues }) {
 }
 
 /** @param {Record<string, string>} values */
-async function create({ name, visibility, target, receives }) {
+async function create({ QueueName, VisibilityTimeout, target, maxReceiveCount }) {
+  const name = QueueName.trim();
   const redrive = {
     deadLetterTargetArn: `arn:aws:sqs:us-east-1:${ACCOUNT}:${target}`,
-    maxReceiveCount: Number(receives),
+    maxReceiveCount: Number(maxReceiveCount),
   };
   const Attributes = {
-    VisibilityTimeout: visibility,
+    VisibilityTimeout,
     ...(name.endsWith(".fifo") && { FifoQueue: "true" }),
     ...(target && { RedrivePolicy: JSON.stringify(redrive) }),
   };
@@ -52,10 +53,10 @@ export function CreateSqsQueue() {
   const targets = data.filter(({ sqs }) => sqs).map(({ name }) => name);
   return html`
     <${Dialog} title="Create an SQS queue" action="Create" onSubmit=${create}>
-      <${Field} label="Name" name="name" required maxlength="80"
+      <${Field} label="Name" name="QueueName" required maxlength="80"
         hint="Letters, digits, - and _. A name that ends in .fifo creates a FIFO queue." />
-      <${Field} label="Visibility timeout, seconds" name="visibility" type="number" min="0" max="43200" required value="30" />
-      <${Field} label="Dead-letter queue" name="target" options=${[["", "none"], ...targets]} />
-      <${Field} label="Maximum receives before dead-lettering" name="receives" type="number" min="1" max="1000" required value="5" />
+      <${Field} label="Visibility timeout, seconds" name="VisibilityTimeout" type="number" min="0" max="43200" required value="30" />
+      <${Field} label="Dead-letter queue" name="target" answersFor="deadLetterTargetArn" options=${[["", "none"], ...targets]} />
+      <${Field} label="Maximum receives before dead-lettering" name="maxReceiveCount" type="number" min="1" max="1000" required value="5" />
     <//>`;
 }

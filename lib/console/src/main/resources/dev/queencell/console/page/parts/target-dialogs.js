@@ -49,19 +49,16 @@ function parseHeaders(text) {
 const hostOf = (url) => (URL.canParse(url) ? new URL(url).hostname : null);
 
 /**
- * The API keeps what a change omits, so the form omits what it can't show and nobody has typed.
+ * The API keeps what a change omits.
  * @param {Record<string, string>} values
- * @param {Target | undefined} target
+ * @param {Record<string, string>} changes
  */
-const bodyOf = (
-  { url, dropsQuery, secrets, headers, dropsHeaders, timeoutSeconds, concurrency, from },
-  target,
-) => ({
-  url: url === target?.url && !dropsQuery ? undefined : url,
+const bodyOf = ({ url, dropsQuery, secrets, headers, dropsHeaders, from }, changes) => ({
+  url: dropsQuery ? url : changes.url,
   secrets: secrets ? [secrets.trim()] : undefined,
   headers: headers.trim() || dropsHeaders ? parseHeaders(headers) : undefined,
-  timeoutSeconds: Number(timeoutSeconds),
-  concurrency: Number(concurrency),
+  timeoutSeconds: changes.timeoutSeconds && Number(changes.timeoutSeconds),
+  concurrency: changes.concurrency && Number(changes.concurrency),
   from,
 });
 
@@ -85,10 +82,10 @@ export function SetTarget({ queue: { name, delivery, groups, target } }) {
   const keptHeaders = keeps ? target.headerNames.join(", ") : "";
   const needsStart =
     !target && groups.length > 0 && groups.every((group) => group.name !== QUEUE_MODE);
-  /** @param {Record<string, string>} values */
-  async function save(values) {
+  /** @type {(values: Record<string, string>, form: FormContext) => Promise<string>} */
+  async function save(values, { changes }) {
     await requireQueue(name);
-    const { host } = await put(targetPath(name), bodyOf(values, target));
+    const { host } = await put(targetPath(name), bodyOf(values, changes));
     return `The messages of ${name} go to ${host}.`;
   }
   return html`

@@ -1,30 +1,10 @@
 // @ts-nocheck
 // An operator's changes of tenants and clusters.
-import {
-  Badge,
-  Dialog,
-  Field,
-  Strip,
-  askWhoIAm,
-  del,
-  get,
-  go,
-  here,
-  html,
-  link,
-  post,
-  put,
-  refresh,
-  route,
-  session,
-  usePoll,
-  useRef,
-  useState,
-} from "../kit.js";
+import { Badge, Dialog, Field, Strip, askWhoIAm, del, get, go, here, html, link, post, put, refresh, requireUnchanged, route, session, usePoll, useRef, useState } from "../kit.js";
 import { EmailField } from "./email-field.js";
 import { showKey } from "./keys.js";
 import { LinkToCopy } from "./links.js";
-import { FEATURES, LIMITS, planText, termText, termTitle } from "./plan.js";
+import { FEATURES, limitField, limitOf, planText, termText, termTitle } from "./plan.js";
 
 /** Tone, name and effect. */
 const STATUSES = {
@@ -109,7 +89,12 @@ export function SetStatus({ path, of, blocked }) {
     status,
     STATUSES[status].slice(1).join(": "),
   ]);
-  const save = ({ status, reason }) => put(`${path}/status`, { status, reason: reason || null });
+  async function save({ status, reason }) {
+    const tenant = await get(route`/api/cp/tenants/${of.tenant_slug ?? of.slug}`);
+    const current = of.clusters ? tenant : (tenant.clusters.find(({ id }) => id === of.id) ?? {});
+    requireUnchanged(`The status of ${of.slug}`, [of.status, of.status_reason], [current.status, current.status_reason]);
+    await put(`${path}/status`, { status, reason: reason || null });
+  }
   // The reason of a block does not explain its end.
   const [lifts, setLifts] = useState(false);
   const follow = ({ status }) => setLifts(status === "active" && of.status !== "active");
@@ -123,7 +108,7 @@ export function SetStatus({ path, of, blocked }) {
 }
 
 export const SetPlan = ({ cluster, plans }) => html`
-  <${Dialog} title="Plan of ${cluster.slug}" action="Save" onSubmit=${(body) => put(`/api/cp/clusters/${cluster.id}/plan`, body)}>
+  <${Dialog} title="Plan of ${cluster.slug}" action="Save" edits onSubmit=${(body) => put(`/api/cp/clusters/${cluster.id}/plan`, body)}>
     <${Field} label="Plan" name="plan" options=${plans.map(({ code }) => code)} value=${cluster.plan_code} hint="The plan applies at once. Overrides are kept." />
   <//>`;
 
@@ -133,25 +118,24 @@ const WORDS = { "": undefined, unlimited: null, on: true, off: false };
 /** The form begins with the value `proposed`, or else with the current override. */
 export function Override({ cluster, plan, name, proposed }) {
   const title = termTitle(name);
-  const unit = LIMITS[name]?.[2];
-  async function save({ value }) {
+  async function save({ [name]: value }) {
     // The call replaces all overrides, and somebody else may have changed another one.
     const { overrides } = await get(`/api/cp/clusters/${cluster.slug}`);
-    overrides[name] = value in WORDS ? WORDS[value] : Number(value);
+    overrides[name] = value in WORDS ? WORDS[value] : limitOf(value);
     const { limits } = await put(`/api/cp/clusters/${cluster.id}/overrides`, overrides);
     return name in limits ? `${title} in force: ${termText(name, limits[name])}.` : null;
   }
   const now = proposed ?? cluster.overrides[name];
   const value = Object.keys(WORDS).find((word) => WORDS[word] === now) ?? now;
   const field = FEATURES[name]
-    ? { options: [["", `plan default: ${planText(plan, name)}`], "on", "off"] }
+    ? { label: title, name, options: [["", `plan default: ${planText(plan, name)}`], "on", "off"] }
     : {
-        pattern: "[0-9]{1,15}|unlimited",
-        hint: `A whole number or “unlimited”. Leave it empty for the plan's limit: ${planText(plan, name)}.`,
+        ...limitField(name),
+        hint: `A number or “unlimited”. Leave it empty for the plan's limit: ${planText(plan, name)}.`,
       };
   return html`
-    <${Dialog} title="Override for ${cluster.slug}" action="Save" onSubmit=${save}>
-      <${Field} label=${unit ? `${title}, ${unit}` : title} name="value" value=${value} ...${field} />
+    <${Dialog} title="Override for ${cluster.slug}" action="Save" edits=${proposed == null} onSubmit=${save}>
+      <${Field} value=${value} ...${field} />
     <//>`;
 }
 

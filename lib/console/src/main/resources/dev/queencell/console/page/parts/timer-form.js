@@ -1,6 +1,6 @@
 // The dialog that creates or edits a timer or a schedule. The API replaces a timer whole, so the form holds all of it.
-import { Code, Dialog, Field, Opens, Strip, curl, dateTime, faultOf, fieldTime, get, go, html, link, notify, openDialog, post, route, serverNow, session, stringifyExact, useState, zonedTime } from "../kit.js";
-import { QueueField } from "./cluster.js";
+import { Code, Dialog, Field, Opens, Strip, curl, dateTime, faultOf, fieldTime, get, go, html, link, notify, openDialog, post, requireUnchanged, route, serverNow, session, stringifyExact, useState, zonedTime } from "../kit.js";
+import { QueueField, destination } from "./cluster.js";
 import { ContentFields, requireJson } from "./payload.js";
 import { ScheduleFields } from "./schedule.js";
 
@@ -63,17 +63,30 @@ function bodyOf({ queue, timerKey, txn, firesAt, partition, headers, payload, ..
 }
 
 /**
- * @param {Timer} values of the form
- * @param {boolean} isNew
+ * What a user can set. The time of a schedule's next run moves by itself.
+ * @param {Timer} timer
  */
-async function save(values, isNew) {
-  requireJson(values);
+const settingsOf = (timer) => [
+  timer.cron ?? timer.deliverAt,
+  ...["timeZone", "missed", "overlap", "jitterSeconds", "partition", "headers", "payload"].map(
+    (name) => timer[name],
+  ),
+];
+
+/**
+ * @param {Timer} values of the form
+ * @param {Timer | undefined} loaded the timer that the form edits
+ */
+async function save(values, loaded) {
   const { queue, timerKey } = values;
-  const { found } = await get(timerPath(values));
-  if (found && isNew) throw new Error(`${queue} already has ${timerKey}. Choose Edit in its row.`);
-  if (!found && !isNew) throw new Error(`${timerKey} has fired or was cancelled meanwhile.`);
+  const current = await get(timerPath(values));
+  if (current.found && !loaded)
+    throw new Error(`${queue} already has ${timerKey}. Choose Edit in its row.`);
+  if (!current.found && loaded)
+    throw new Error(`${timerKey} has fired or was cancelled meanwhile.`);
+  if (loaded) requireUnchanged(timerKey, settingsOf(loaded), settingsOf(current));
   const [saved] = (await post(TIMERS, bodyOf(values))).results;
-  if (isNew) go(link("timers", { queue }));
+  if (!loaded) go(link("timers", { queue }));
   const warning = saved.warning ? ` Warning: ${saved.warning}.` : "";
   return `Saved ${timerKey}, which fires at ${firingTime(saved)}.${warning}`;
 }
@@ -81,20 +94,27 @@ async function save(values, isNew) {
 const UNREADABLE = html`
   <${Strip} tone="warn">The stored payload is encrypted or compressed. Enter the payload and any headers again.<//>`;
 
-/** @param {{ first: Timer, isNew?: boolean }} dialog */
-function TimerForm({ first, isNew = false }) {
+/** @param {{ first: Timer, loaded?: Timer }} dialog */
+function TimerForm({ first, loaded }) {
+  const isNew = !loaded;
   const [typed, setTyped] = useState(first);
   const kind = kindOf(first);
-  /** @param {Timer} values */
-  const submit = (values) => save({ ...first, ...values }, isNew);
+  /** @type {(values: Timer, form: FormContext) => Promise<string>} */
+  async function submit(values, form) {
+    requireJson(values);
+    const queue = loaded?.queue ?? (await destination(values.queue, form));
+    // The field has no milliseconds, and can't tell the two hours apart when the clocks go back.
+    const firesAt = form.changes.firesAt ?? loaded?.deliverAt ?? first.firesAt;
+    return save({ ...first, ...values, queue, firesAt }, loaded);
+  }
   const names = html`
     <${QueueField} value=${first.queue} required />
     <${Field} label="Timer key" name="timerKey" required hint="Its name within the queue." />`;
   const time = html`
-    <${Field} label="Fires at" name="firesAt" type="datetime-local" step="1" required value=${first.firesAt}
+    <${Field} label="Fires at" name="firesAt" answersFor="delayMs" type="datetime-local" step="1" required value=${first.firesAt}
       min=${fieldTime(serverNow())} max=${fieldTime(serverNow() + HORIZON_MS)} hint="In your time zone, within 90 days." />`;
   return html`
-    <${Dialog} title=${isNew ? `New ${kind}` : `Edit ${first.timerKey}`} action="Save ${kind}" onSubmit=${submit} onInput=${setTyped}>
+    <${Dialog} title=${isNew ? `New ${kind}` : `Edit ${first.timerKey}`} action="Save ${kind}" edits=${!isNew} onSubmit=${submit} onInput=${setTyped}>
       <div class="fields">
         ${isNew && names}
         ${first.cron ? html`<${ScheduleFields} of=${first} />` : time}
@@ -117,16 +137,13 @@ export async function editTimer(listed) {
     headers: timer.encrypted ? undefined : JSON.stringify(timer.headers),
     payload: payloadText(timer) ?? "",
   };
-  openDialog(html`<${TimerForm} first=${first} />`);
+  openDialog(html`<${TimerForm} first=${first} loaded=${timer} />`);
 }
 
 /** @param {{ queue?: string }} buttons */
 export function NewTimerButtons({ queue = "" }) {
   /** @param {Timer} timing */
-  const of = (timing) => ({
-    first: { queue, timerKey: "", payload: "{}", ...timing },
-    isNew: true,
-  });
+  const of = (timing) => ({ first: { queue, timerKey: "", payload: "{}", ...timing } });
   const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
   return (
     session.mayWriteState() &&

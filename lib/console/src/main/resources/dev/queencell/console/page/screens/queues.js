@@ -20,7 +20,8 @@ import { QueueTable } from "../parts/queue-table.js";
 import { CreateSqsQueue } from "../parts/sqs.js";
 
 function Create() {
-  async function create({ queue, delivery }) {
+  async function create({ queue: typed, delivery }) {
+    const queue = typed.trim();
     if ((await loadQueues()).some(({ name }) => name === queue)) {
       throw new Error(`The queue ${queue} already exists.`);
     }

@@ -45,11 +45,12 @@ async function save(changes) {
     <//>`);
 }
 
-/** @param {Record<string, string>} values */
-const saveForm = (values) => save({ ...values, per_day: Number(values.per_day) });
+/** @type {(values: unknown, form: FormContext) => Promise<void>} */
+const saveForm = (_, { changes }) =>
+  save({ ...changes, per_day: changes.per_day && Number(changes.per_day) });
 
 const NewCode = () => html`
-  <${Dialog} title="Replace the invitation code" action="Replace invitation code" danger onSubmit=${() => save({ mode: "code", new_code: true })}>
+  <${Dialog} title="Replace the invitation code" action="Replace invitation code" danger onSubmit=${() => save({ new_code: true })}>
     <p>The current code stops working. Sign-up links already requested with it keep working.</p>
   <//>`;
 
