@@ -3,41 +3,23 @@
 // from its cursors, so that polling them scans no messages.
 import { Empty, Field, curl, get, html, link, sum, useLoad, usePoll } from "../kit.js";
 import { keepsOrder } from "./delivery.js";
+import { loadQueues } from "./queue-list.js";
 import { severity, standingOf } from "./standing.js";
 import { isOff, troubleOf } from "./target-standing.js";
 
-export const loadQueues = async () => (await get("/api/v1/resources/queues")).queues;
-
-/** Precedes a call that would create its queue, where the person means the one on the screen. */
-export async function requireQueue(queue) {
-  if (!(await loadQueues()).some(({ name }) => name === queue))
-    throw new Error(`The queue ${queue} has been deleted. Nothing was changed.`);
-}
-
-/**
- * The queue that a typed name means. The `form` asks before a call creates one: after a typing
- * error, nobody would read it.
- */
-export async function destination(typed, form) {
-  const names = (await loadQueues()).map(({ name }) => name);
-  const name = names.includes(typed) ? typed : typed.trim();
-  if (!names.includes(name)) form.ask(`There is no queue “${name}” yet.`, "Create the queue");
-  return name;
-}
-
-function standingOfQueue({ paused, messages, target }, [worst]) {
+function standingOfQueue({ paused, messages, deadLetters, target }, [worst]) {
   if (paused?.pops || paused?.pushes) return { tone: "warn", word: "Paused" };
   if (target && (target.state !== "healthy" || isOff(target))) return troubleOf(target);
   if (worst && severity(worst.standing) > 1) return worst.standing;
-  if (messages.deadLetter > 0) return { tone: "warn", word: "Dead letters" };
+  if (deadLetters > 0) return { tone: "warn", word: "Dead letters" };
   if (worst) return worst.standing;
   return messages.pending > 0 ? { tone: "warn", word: "Never consumed" } : { word: "Empty" };
 }
 
 /** The messages that need a person: dead letters, and those behind a failing or long-held one. */
-function stuck({ messages, groups }) {
+function stuck({ deadLetters, groups }) {
   const held = groups.filter(({ standing }) => standing.isStuck && severity(standing) > 1);
-  return messages.deadLetter + sum(held, (group) => (keepsOrder(group) ? group.totalLag : 1));
+  return deadLetters + sum(held, (group) => (keepsOrder(group) ? group.totalLag : 1));
 }
 
 /** The list of queues has only a target's host and state. */

@@ -13,7 +13,8 @@ import {
   route,
   session,
 } from "../kit.js";
-import { QueueField, destination } from "./cluster.js";
+import { QueueField } from "./cluster.js";
+import { destination } from "./queue-list.js";
 import { MessageHeaders, MessagePayload } from "./payload.js";
 import { AllGroups } from "./replay.js";
 import { groupName } from "./standing.js";

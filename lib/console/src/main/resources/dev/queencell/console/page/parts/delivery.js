@@ -1,6 +1,9 @@
 // The modes in which a queue leases its messages, and the figures of a work queue.
 import { Tile, count, html } from "../kit.js";
 
+/** The group of the consumers that name none, of SQS, and of a target. */
+export const QUEUE_MODE = "__QUEUE_MODE__";
+
 /** The values of the option `delivery`, each with its text in a form. */
 export const DELIVERIES = [
   ["span", "span: ordered stream"],

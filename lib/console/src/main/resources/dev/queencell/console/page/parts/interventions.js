@@ -1,7 +1,8 @@
 // Getting a group past one message: send the message to the dead letters, or end its lease.
 import { Dialog, Loaded, Opens, call, html, post, route, session, useLoad } from "../kit.js";
-import { isWorkQueue } from "./delivery.js";
-import { preview, useIsSqs } from "./payload.js";
+import { QUEUE_MODE, isWorkQueue } from "./delivery.js";
+import { preview } from "./payload.js";
+import { useQueues } from "./queue-list.js";
 
 /** @typedef {{ name: string | null, address: string | null, userAgent: string | null }} Caller */
 
@@ -38,11 +39,12 @@ function SendToDeadLetters(place) {
   const entries = [{ queue: group.queueName, partition: head.partition, offset, maxBytes: 1 }];
   const body = { entries, maxWaitMs: 0 };
   const message = useLoad(() => call("POST", "/api/v1/fetch", { body, exact: true }));
-  const isSqs = useIsSqs();
+  const sqs = useQueues()(group.queueName)?.sqs;
+  const deadLetterQueue = group.name === QUEUE_MODE && sqs?.deadLetterQueue;
   /** @param {{ entries: { records?: { payload: string }[] }[] }} answer */
   const show = ({ entries: [{ records }] }) =>
     records?.[0] &&
-    html`<div class="code">${preview(records[0].payload, isSqs(group.queueName))}</div>`;
+    html`<div class="code">${preview(records[0].payload, Boolean(sqs))}</div>`;
   const leaseEffect = isWorkQueue(group)
     ? "This message's lease ends, so its acknowledgement is refused. Other leases are not affected."
     : "The partition's lease ends, so acknowledgements of messages in flight are refused.";
@@ -55,7 +57,10 @@ function SendToDeadLetters(place) {
       <${Loaded} from=${message}>${show}<//>
       <p>
         This consumer group continues with the next message of partition ${head.partition} of ${group.queueName}.
-        Other groups are not affected. You can replay the dead letter later.
+        Other groups are not affected.
+      </p>
+      <p>
+        ${deadLetterQueue ? `The message moves to the dead-letter queue ${deadLetterQueue}, from which you can redrive it.` : `The message goes to the dead letters of ${group.queueName}${sqs ? ", which no SQS client sees" : ""}. You can replay it later.`}
       </p>
       ${head.workerId && html`<p>${leaseEffect}</p>`}
     <//>`;

@@ -1,21 +1,7 @@
 // @ts-nocheck
 // Payloads as a tree, or as they are stored. Each is given as JSON text. Large ones unfold on request.
-import {
-  Code,
-  Copy,
-  Field,
-  Section,
-  count,
-  cut,
-  faultOf,
-  get,
-  hasMembers,
-  html,
-  membersOf,
-  useLoad,
-  useMemo,
-  useState,
-} from "../kit.js";
+import { Code, Copy, Field, Section, count, cut, faultOf, hasMembers, html, membersOf, useMemo, useState } from "../kit.js";
+import { useQueues } from "./queue-list.js";
 
 const PREVIEW_CHARS = 90;
 const STRING_CHARS = 600;
@@ -24,8 +10,8 @@ const OPEN_DEPTH = 2;
 
 /** A function that tells by its name whether a queue is an SQS queue. */
 export function useIsSqs() {
-  const { data } = useLoad(() => get("/api/v1/resources/queues"));
-  return (queue) => data?.queues.some(({ name, sqs }) => sqs && name === queue);
+  const queueOf = useQueues();
+  return (queue) => Boolean(queueOf(queue)?.sqs);
 }
 
 /** The text that was sent to an SQS queue; null for any other payload. */

@@ -12,7 +12,8 @@ import {
   stringifyExact,
   useState,
 } from "../kit.js";
-import { QueueField, destination, requireQueue } from "./cluster.js";
+import { QueueField } from "./cluster.js";
+import { destination, requireQueue } from "./queue-list.js";
 import { ContentFields, requireJson } from "./payload.js";
 
 const PUSH = "/api/v1/push";

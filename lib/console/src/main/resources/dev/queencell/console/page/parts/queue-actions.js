@@ -1,20 +1,7 @@
 // @ts-nocheck
 // Pause, purge and delete.
-import {
-  Dialog,
-  Field,
-  Loaded,
-  del,
-  get,
-  go,
-  html,
-  link,
-  post,
-  route,
-  some,
-  useLoad,
-} from "../kit.js";
-import { requireQueue } from "./cluster.js";
+import { Dialog, Field, Loaded, Strip, del, get, go, html, link, post, route, some, useLoad } from "../kit.js";
+import { requireQueue } from "./queue-list.js";
 
 /** The most operations that one call of the timers takes. */
 const TIMERS_AT_ONCE = 256;
@@ -64,7 +51,7 @@ export function Destroy({ queue, onSubmit, fields, children, ...dialog }) {
     <//>`;
 }
 
-export function Purge({ queue, partition }) {
+export function Purge({ queue, partition, sources }) {
   async function purge() {
     const { deleted } = await post("/api/v1/purge", { queue, partition });
     return `Purged ${some(deleted, "message")}.`;
@@ -72,7 +59,8 @@ export function Purge({ queue, partition }) {
   const place = partition ? `partition ${partition}` : queue;
   return html`
     <${Destroy} title="Purge ${place}" action="Purge" queue=${queue} onSubmit=${purge}>
-      Every message of ${place} is deleted, consumed or not. Settings, consumer groups and dead letters are kept.
+      Every message of ${place} is deleted, consumed or not.${" "}
+      ${sources.length > 0 ? `They are the dead letters of ${sources.join(", ")}.` : "Settings, consumer groups and dead letters are kept."}
     <//>`;
 }
 
@@ -90,7 +78,7 @@ async function cancelTimers(queue) {
   }
 }
 
-export function Delete({ queue, hasTimers }) {
+export function Delete({ queue, sources, hasTimers }) {
   const timers = useLoad(() => (hasTimers ? countTimers(queue) : 0));
   async function remove({ cancelsTimers }) {
     if (cancelsTimers) await cancelTimers(queue);
@@ -103,9 +91,15 @@ export function Delete({ queue, hasTimers }) {
     html`
     <${Field} type="checkbox" name="cancelsTimers" value=${true} label="Cancel its ${some(n, "timer")}"
       hint="A timer that fires creates the queue again, without its settings. Schedules are cancelled in any case." />`;
+  const inUse =
+    sources.length > 0 &&
+    html`
+    <${Strip} tone="warn" title="This is the dead-letter queue of ${sources.join(", ")}">
+      Without it, their messages that run out of receives are delivered again until they expire.
+    <//>`;
   return html`
     <${Destroy} title="Delete ${queue}" action="Delete" queue=${queue} onSubmit=${remove}
-      fields=${html`<${Loaded} from=${timers}>${offer}<//>`}>
+      fields=${html`${inUse}<${Loaded} from=${timers}>${offer}<//>`}>
       The queue is deleted with its messages, dead letters, groups and settings.
     <//>`;
 }

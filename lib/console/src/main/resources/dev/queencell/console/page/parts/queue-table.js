@@ -10,10 +10,11 @@ async function loadRecent() {
   return { byQueue: Map.groupBy(series, (row) => row.queueName), now: timeRange.to };
 }
 
-const deadLetters = ({ name, messages: { deadLetter } }) =>
-  deadLetter > 0
-    ? html`<a href=${link("dead-letters", { queue: name })}>${count(deadLetter)}</a>`
-    : count(deadLetter);
+function deadLetters({ name, sqs, deadLetters: own, redriven }) {
+  const texts = [own > 0 && count(own), redriven > 0 && `${count(redriven)} in ${sqs.deadLetterQueue}`];
+  const text = texts.filter(Boolean).join(", ");
+  return text ? html`<a href=${link("dead-letters", { queue: name })}>${text}</a>` : count(0);
+}
 
 export function QueueTable({ queues, empty }) {
   const { data, error } = useLoad(loadRecent, [], HISTORY_POLL_MS);
@@ -35,7 +36,7 @@ export function QueueTable({ queues, empty }) {
     numbers("Backlog", (queue) => queue.messages.pending),
     numbers("Groups", (queue) => queue.groups.length),
     numbers("Backlog age", (queue) => oldestUnread(queue.groups), duration),
-    { ...numbers("Dead letters", (queue) => queue.messages.deadLetter), cell: deadLetters },
+    { ...numbers("Dead letters", (queue) => queue.deadLetters + queue.redriven), cell: deadLetters },
     numbers("Stored", (queue) => queue.retainedBytes, bytes),
   ];
   return html`<${Table} label="Queues" columns=${columns} rows=${queues} empty=${empty} />`;

@@ -1,7 +1,8 @@
 // @ts-nocheck
 // Replaying many dead letters. The broker does the work; the page starts, shows and stops it.
 import { Dialog, Field, POLL_MS, Strip, count, del, duration, get, html, notify, post, refresh, relative, serverNow, session, some, useEffect, useLoad, useRef, useState } from "../kit.js";
-import { QueueField, destination } from "./cluster.js";
+import { QueueField } from "./cluster.js";
+import { destination } from "./queue-list.js";
 
 const JOBS = "/api/v1/dlq/replay";
 const PER_SECOND = 100;

@@ -1,34 +1,65 @@
 // Queues for programs that speak Amazon SQS: their URL and redrive policy, and a new one.
-import { Copy, Dialog, Facts, Field, call, go, html, link, useLoad } from "../kit.js";
-import { QueueLink, loadQueues } from "./cluster.js";
+import { Copy, Dialog, Empty, Facts, Field, call, go, html, link, some, useLoad } from "../kit.js";
+import { QueueLink } from "./cluster.js";
+import { loadQueues } from "./queue-list.js";
 
-/** @typedef {{ name: string, sqs?: { deadLetterQueue?: string, maxReceiveCount?: number } }} Queue */
+/** @typedef {import("./queue-list.js").ListedQueue} Queue */
 
 /** The same in every URL and ARN: the key tells the tenant. */
 const ACCOUNT = "000000000000";
 
-/** @param {{ queue: Queue, queues: Queue[] }} of */
-export function SqsFacts({ queue: { name, sqs }, queues }) {
+/** @param {string} queue */
+export const arnOf = (queue) => `arn:aws:sqs:us-east-1:${ACCOUNT}:${queue}`;
+
+/** @param {string} queue */
+const urlOf = (queue) => `${location.origin}/${ACCOUNT}/${queue}`;
+
+/**
+ * The proxy takes a session for only a few actions.
+ * @param {string} action
+ * @param {object} body
+ */
+export const callSqs = (action, body) =>
+  call("POST", "/", {
+    headers: { "Content-Type": "application/x-amz-json-1.0", "X-Amz-Target": `AmazonSQS.${action}` },
+    body,
+  });
+
+/** @param {{ queue: Queue }} of */
+export function SqsFacts({ queue: { name, sqs, sources } }) {
   if (!sqs) return null;
-  const url = `${location.origin}/${ACCOUNT}/${name}`;
-  const sources = queues.filter((other) => other.sqs?.deadLetterQueue === name);
   const facts = {
-    "SQS URL": html`<code>${url}</code> <${Copy} text=${url} />`,
+    "SQS URL": html`<code>${urlOf(name)}</code> <${Copy} text=${urlOf(name)} />`,
     "Redrive policy": sqs.deadLetterQueue
       ? html`To <${QueueLink} queue=${sqs.deadLetterQueue} /> after ${sqs.maxReceiveCount} receives`
       : "none",
     ...(sources.length > 0 && {
-      "Dead-letter queue of": sources.map((source) => html`<${QueueLink} queue=${source.name} /> `),
+      "Dead-letter queue of": sources.map((source) => html`<${QueueLink} queue=${source} /> `),
     }),
   };
   return html`<div class="card"><${Facts} of=${facts} /></div>`;
+}
+
+/** @param {{ queue: Queue }} of */
+export function NeverReceived({ queue: { name, sources, deadLetters } }) {
+  if (sources.length > 0) {
+    return html`
+      <${Empty} title="This dead-letter queue holds ${some(deadLetters, "message")}">
+        It needs no consumer. See and redrive its messages under <a href=${link("queue", { queue: name, tab: "dead-letters" })}>Dead letters</a>.
+      <//>`;
+  }
+  const receive = `aws sqs receive-message --region us-east-1 --endpoint-url '${location.origin}' --queue-url '${urlOf(name)}'`;
+  return html`
+    <${Empty} title="No consumer yet" command=${receive}>
+      If a consumer is running, check its endpoint, key pair and queue URL. To receive a message:
+    <//>`;
 }
 
 /** @param {Record<string, string>} values */
 async function create({ QueueName, VisibilityTimeout, target, maxReceiveCount }) {
   const name = QueueName.trim();
   const redrive = {
-    deadLetterTargetArn: `arn:aws:sqs:us-east-1:${ACCOUNT}:${target}`,
+    deadLetterTargetArn: arnOf(target),
     maxReceiveCount: Number(maxReceiveCount),
   };
   const Attributes = {
@@ -36,13 +67,7 @@ async function create({ QueueName, VisibilityTimeout, target, maxReceiveCount })
     ...(name.endsWith(".fifo") && { FifoQueue: "true" }),
     ...(target && { RedrivePolicy: JSON.stringify(redrive) }),
   };
-  await call("POST", "/", {
-    headers: {
-      "Content-Type": "application/x-amz-json-1.0",
-      "X-Amz-Target": "AmazonSQS.CreateQueue",
-    },
-    body: { QueueName: name, Attributes },
-  });
+  await callSqs("CreateQueue", { QueueName: name, Attributes });
   go(link("queue", { queue: name }));
   return `The SQS queue ${name} is ready.`;
 }

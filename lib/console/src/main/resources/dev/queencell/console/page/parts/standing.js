@@ -1,11 +1,10 @@
 // @ts-nocheck
 // Why a group stands still, in a sentence, and what to do about it. The broker decides what is an alarm.
 import { Badge, Strip, duration, html, link, relative, serverNow, session, some, upcoming } from "../kit.js";
-import { isWorkQueue, keepsOrder } from "./delivery.js";
+import { QUEUE_MODE, isWorkQueue, keepsOrder } from "./delivery.js";
 import { Interventions, callerText } from "./interventions.js";
 import { standingOfTarget } from "./target-standing.js";
 
-export const QUEUE_MODE = "__QUEUE_MODE__";
 export const groupName = (name) => (name === QUEUE_MODE ? "(default group)" : name);
 
 /** Consumers count as active for so long after a pop or an acknowledgement. */
@@ -108,7 +107,7 @@ const waitingBehind = (group, oldest) => ({
     : "Add workers: any number of them can share a partition.",
 });
 
-function caughtUp(group, { messages }) {
+function caughtUp(group, { messages, sqs, redriven }) {
   const skipped = group.state === "Dead" && group.subscriptionMode === "new" && messages.total > 0;
   if (skipped && group.name !== QUEUE_MODE) {
     return {
@@ -121,7 +120,10 @@ function caughtUp(group, { messages }) {
     tone: "good",
     word: "Up to date",
     why: "This group has no backlog.",
-    advice: messages.deadLetter > 0 && `The queue has ${some(messages.deadLetter, "dead letter")}.`,
+    advice:
+      redriven > 0
+        ? `Its dead-letter queue ${sqs.deadLetterQueue} holds ${some(redriven, "message")}.`
+        : messages.deadLetter > 0 && `The queue has ${some(messages.deadLetter, "dead letter")}.`,
   };
 }
 
@@ -164,6 +166,14 @@ const BY_REASON = {
   caught_up: caughtUp,
 };
 
+/** A redrive reads a dead-letter queue as its default group, which then stays without a consumer. */
+const holdingDeadLetters = ({ totalLag }, { sources }) => ({
+  tone: "warn",
+  word: "Dead letters",
+  why: `This dead-letter queue of ${sources.join(", ")} holds ${some(totalLag, "message")}.`,
+  advice: "Fix the cause, and redrive them under Dead letters.",
+});
+
 const WITHOUT_QUEUE = {
   tone: "warn",
   word: "No such queue",
@@ -186,6 +196,8 @@ export function standingOf(row, queue) {
 export const isOfTarget = (group, queue) => Boolean(queue.target) && group.name === QUEUE_MODE;
 
 function standingOfWorkers(group, queue) {
+  if (queue.sources.length > 0 && group.name === QUEUE_MODE && group.reason === "no_consumer")
+    return holdingDeadLetters(group, queue);
   if (!group.alarm && group.longestJob?.seconds >= LONG_JOB_SECONDS) return longJob(group);
   const byReason = BY_REASON[group.reason] ?? consuming;
   const isJob = isWorkQueue(group) && ["leased", "retrying", "delayed"].includes(group.reason);

@@ -1,8 +1,7 @@
 // Setting, changing and removing a queue's target. The browser makes the secret: no response has it.
 import { Copy, Dialog, Field, del, html, put, route, useState } from "../kit.js";
-import { requireQueue } from "./cluster.js";
-import { isWorkQueue } from "./delivery.js";
-import { QUEUE_MODE } from "./standing.js";
+import { requireQueue } from "./queue-list.js";
+import { QUEUE_MODE, isWorkQueue } from "./delivery.js";
 
 /** @typedef {import("./target-standing.js").Target} Target */
 /** @typedef {{ name: string, delivery?: string, paused?: { pops: boolean }, groups: { name: string, conflation: boolean, reason: string }[], target?: Target }} Queue */

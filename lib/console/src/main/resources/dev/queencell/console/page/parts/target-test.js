@@ -11,10 +11,10 @@ import {
   useLoad,
   useState,
 } from "../kit.js";
-import { requireQueue } from "./cluster.js";
+import { requireQueue } from "./queue-list.js";
+import { QUEUE_MODE } from "./delivery.js";
 import { requireJson } from "./payload.js";
 import { pushTyped } from "./push.js";
-import { QUEUE_MODE } from "./standing.js";
 import { targetPath } from "./target-dialogs.js";
 import { adviceOn, isOff, troubleOf } from "./target-standing.js";
 

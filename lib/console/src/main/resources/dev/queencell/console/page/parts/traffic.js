@@ -77,6 +77,9 @@ export function Traffic({ queue, queues, groups }) {
     html`<${Chart} title="${title}, ${range}" times=${times} lines=${lines} format=${format} formatTime=${formatTime} />`;
   const rate = (field) => hour && perMinute(hour.series, field, hour.now);
   const held = (field) => sum(queues, ({ messages }) => messages[field]);
+  // Of all queues, the dead-letter queues are counted themselves.
+  const redriven = queue ? queues[0].redriven : 0;
+  const dead = sum(queues, ({ deadLetters }) => deadLetters) + redriven;
   // The running bucket is not full: its own count would look like a fall.
   const endingIn = (now, { name, values }) => ({ name, values: values.with(-1, now) });
   function flow(name, field) {
@@ -106,8 +109,8 @@ export function Traffic({ queue, queues, groups }) {
       <${Tile} label="Age at delivery" value=${durationMs(knownAges.length > 0 ? Math.max(...knownAges) : null)} note="maximum in ${range}">
         ${chart("Age at delivery", [ages], durationMs)}
       <//>
-      <${Tile} label="Dead letters" value=${count(held("deadLetter"))} note="stored"
-        tone=${held("deadLetter") > 0 ? "bad" : ""} href=${link("dead-letters", { queue })}>
+      <${Tile} label="Dead letters" value=${count(dead)} note=${redriven > 0 ? `stored in ${queues[0].sqs.deadLetterQueue}` : "stored"}
+        tone=${dead > 0 ? "bad" : ""} href=${link("dead-letters", { queue })}>
         ${chart("New dead letters", [line("new", "deadLetters", 0)])}
       <//>
       <${Tile} label="Waiting consumers" value=${count(sum(groups, (group) => group.waitingConsumers))} note="now">

@@ -28,13 +28,14 @@ import {
   useLoad,
   usePoll,
 } from "../kit.js";
-import { loadQueues } from "../parts/cluster.js";
+import { loadQueues } from "../parts/queue-list.js";
 import { DeadLetter } from "../parts/dead-letter.js";
 import { Export } from "../parts/export.js";
 import { preview, useIsSqs } from "../parts/payload.js";
 import { Destroy } from "../parts/queue-actions.js";
 import { ReplayAll, Replays, causeText } from "../parts/replay.js";
 import { groupName } from "../parts/standing.js";
+import { SqsDeadLetters } from "./sqs-dead-letters.js";
 
 const PAGE = 25;
 const CAUSES_AT_ONCE = 6;
@@ -134,7 +135,7 @@ function Letters({ filter, n, query }) {
     <//>`;
 }
 
-export function DeadLettersOf({ query }) {
+function NativeDeadLetters({ query }) {
   const scope = { queue: query.queue, consumerGroup: query.group };
   const filter = { ...scope, signature: query.cause };
   const loaded = useLoad(() => get("/api/v1/analytics/dlq-signatures", scope), [scope]);
@@ -148,11 +149,23 @@ export function DeadLettersOf({ query }) {
   return html`<${Replays} key=${query.queue} queue=${query.queue} /><${Loaded} from=${loaded}>${show}<//>`;
 }
 
+/** An SQS queue shows those in its dead-letter queue, and any that a native group has left. */
+export function DeadLettersOf({ queues, query }) {
+  const named = (name) => queues.find((queue) => queue.name === name);
+  const queue = named(query.queue);
+  const holders = [queue, named(queue?.sqs?.deadLetterQueue)].filter(
+    (holder) => holder?.sources.length > 0,
+  );
+  return html`
+    ${holders.map((holder) => html`<${SqsDeadLetters} key=${holder.name} queue=${holder} query=${query} />`)}
+    ${(holders.length === 0 || queue.messages.deadLetter > 0) && html`<${NativeDeadLetters} query=${query} />`}`;
+}
+
 export default function DeadLetters({ query }) {
   const loaded = usePoll(loadQueues);
   const queues = (loaded.data ?? [])
-    .filter(({ name, messages }) => messages.deadLetter > 0 || name === query.queue)
-    .sort((a, b) => b.messages.deadLetter - a.messages.deadLetter);
+    .filter(({ name, deadLetters }) => deadLetters > 0 || name === query.queue)
+    .sort((a, b) => b.deadLetters - a.deadLetters);
   useEffect(() => {
     if (!query.queue && queues.length > 0) setQuery({ queue: queues[0].name });
   }, [query.queue, loaded.data]);
@@ -160,11 +173,11 @@ export default function DeadLetters({ query }) {
     queues.length > 0 &&
     html`
     <${Field} label="Queue" value=${query.queue}
-      options=${queues.map(({ name, messages }) => [name, `${name} (${count(messages.deadLetter)})`])}
+      options=${queues.map(({ name, deadLetters, redriven }) => [name, `${name} (${count(deadLetters + redriven)})`])}
       onChange=${(event) => go(link("dead-letters", { queue: event.target.value }))} />`;
   const show = () =>
     query.queue
-      ? html`<${DeadLettersOf} query=${query} />`
+      ? html`<${DeadLettersOf} queues=${loaded.data} query=${query} />`
       : queues.length === 0 && html`<${Replays} /><${None} />`;
   return html`
     <${Screen} title="Dead letters" about="See why messages failed, fix the cause, and replay them." actions=${picker}>

@@ -13,6 +13,7 @@ import {
   setQuery,
 } from "../kit.js";
 import { QueueLink, matches, useCluster } from "../parts/cluster.js";
+import { NeverReceived } from "../parts/sqs.js";
 import { State, Why, groupLink, groupName } from "../parts/standing.js";
 
 const name = (group) => html`
@@ -35,11 +36,14 @@ const COLUMNS = [
 export const GroupTable = ({ groups, empty }) =>
   html`<${Table} label="Groups" columns=${COLUMNS} rows=${groups} id=${groupLink} empty=${empty} />`;
 
-export const NoGroups = ({ queue = "orders" }) => html`
-  <${Empty} title="No consumer groups yet"
-    command=${curl(route`/api/v1/pop/queue/${queue}?consumerGroup=workers`)}>
-    If a consumer is running, check its URL, API key and queue name. The first pop creates the group:
-  <//>`;
+export function NoGroups({ queue }) {
+  if (queue?.sqs) return html`<${NeverReceived} queue=${queue} />`;
+  return html`
+    <${Empty} title="No consumer groups yet"
+      command=${curl(route`/api/v1/pop/queue/${queue?.name ?? "orders"}?consumerGroup=workers`)}>
+      If a consumer is running, check its URL, API key and queue name. The first pop creates the group:
+    <//>`;
+}
 
 export default function Groups({ query }) {
   const wanted = (group) => matches(`${groupName(group.name)} ${group.queueName}`, query.search);
@@ -49,7 +53,7 @@ export default function Groups({ query }) {
     <//>`;
   const show = ({ groups, queues }) => html`
     <${GroupTable} groups=${groups.filter(wanted)}
-      empty=${groups.length > 0 ? unknown : html`<${NoGroups} queue=${queues[0]?.name} />`} />`;
+      empty=${groups.length > 0 ? unknown : html`<${NoGroups} queue=${queues[0]} />`} />`;
   return html`
     <${Screen} title="Consumer groups" about="The backlog of each group, and the cause if it has stalled.">
       <${Field} label="Search" type="search" value=${query.search}

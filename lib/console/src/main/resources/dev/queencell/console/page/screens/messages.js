@@ -25,6 +25,7 @@ import {
 import { QueueField, QueueLink } from "../parts/cluster.js";
 import { MessageHeaders, MessagePayload, preview, useIsSqs } from "../parts/payload.js";
 import { PushButton, pushCurl } from "../parts/push.js";
+import { useRedriven } from "../parts/redriven.js";
 import { groupName } from "../parts/standing.js";
 import { Steps } from "./traces.js";
 
@@ -44,7 +45,7 @@ const STATES = {
   finished: "Finished",
 };
 const FINISHED =
-  "Finished does not mean success: a message is also finished once it was skipped by a reset, has expired or was dropped, or its dead letter was replayed or deleted.";
+  "Finished does not mean success: a message is also finished once it was skipped by a reset, has expired, was dropped or moved to a dead-letter queue, or its dead letter was replayed or deleted.";
 const TONES = { retrying: "warn", dead: "bad", dead_letter: "bad" };
 
 /** A message is finished when every group that reads its partition is past it. */
@@ -81,6 +82,7 @@ export function MessageView({ partitionId, transactionId, offset }) {
       getExact(`/api/v1/traces/${place}`),
     ]),
   );
+  const redriven = useRedriven(loaded.data?.slice(0, 1) ?? []);
   function show([message, { traces }]) {
     const { queue, partition, headers, data, deadLetters, consumerGroups } = message;
     const copy = { queue, partition, headers, payload: data };
@@ -93,6 +95,7 @@ export function MessageView({ partitionId, transactionId, offset }) {
       Partition: partition,
       Offset: message.offset,
       Pushed: dateTime(message.createdAt),
+      ...(redriven(message) && { "Dead letter": redriven(message) }),
       "Deduplication id": html`<code>${transactionId}</code>`,
       "Message id": html`<code>${message.id}</code>`,
       "Partition id": html`<code>${partitionId}</code>`,
@@ -112,7 +115,7 @@ export function MessageView({ partitionId, transactionId, offset }) {
   return html`<${Loaded} from=${loaded}>${show}<//>`;
 }
 
-const Message = (message) =>
+export const Message = (message) =>
   html`<${Dialog} title="Message" drawer><${MessageView} ...${message} /><//>`;
 
 function loadPage({ queue, partition, status, contains, id, from, to, offset, after }) {
@@ -134,6 +137,7 @@ function loadPage({ queue, partition, status, contains, id, from, to, offset, af
 export function MessageList({ queue, query }) {
   const page = useLoad(() => loadPage(query), [query]);
   const isSqs = useIsSqs();
+  const redriven = useRedriven(page.data?.messages ?? []);
   const open = (message) => html`
     <${Opens} class="link" dialog=${Message} of=${message}><${When} at=${message.createdAt} /><//>`;
   const columns = [
@@ -141,7 +145,7 @@ export function MessageList({ queue, query }) {
     !queue && { title: "Queue", cell: (message) => html`<${QueueLink} queue=${message.queue} />` },
     { title: "Partition", cell: (message) => message.partition },
     { title: "Offset", kind: "number", cell: (message) => message.offset },
-    { title: "Status", cell: status },
+    { title: "Status", cell: (message) => redriven(message) || status(message) },
     {
       title: "Payload",
       kind: "wide",

@@ -46,7 +46,7 @@ function Now({ queue }) {
   return html`
     <div class="stack">
       ${queue.groups.slice(0, STANDINGS_MAX).map(standing)}
-      ${queue.groups.length === 0 && !queue.target && html`<${NoGroups} queue=${queue.name} />`}
+      ${queue.groups.length === 0 && !queue.target && html`<${NoGroups} queue=${queue} />`}
     </div>
     <${Traffic} queue=${queue.name} queues=${[queue]} groups=${queue.groups} />`;
 }
@@ -61,14 +61,14 @@ async function loadPartitions(queue, isLarge, search) {
   return [...(await list({ partitionName: search })), ...first];
 }
 
-function Partitions({ queue: { name: queue, partitions: total }, query }) {
+function Partitions({ queue: { name: queue, partitions: total, sources }, query }) {
   const isLarge = total > PARTITIONS_LOADED_MAX;
   const detail = useLoad(() => loadPartitions(queue, isLarge, query.search), [queue, query.search]);
   const name = ({ name: partition }) =>
     html`<a href=${link("queue", { queue, tab: "messages", partition })}>${partition}</a>`;
   const buttons = ({ name: partition }) => html`
     <a class="button" href=${link("partition", { queue, partition })}>Read messages</a>
-    ${session.may("admin") && html`<${Opens} class="destroys" dialog=${Purge} of=${{ queue, partition }}>Purge<//>`}`;
+    ${session.may("admin") && html`<${Opens} class="destroys" dialog=${Purge} of=${{ queue, partition, sources }}>Purge<//>`}`;
   const columns = [
     { title: "Partition", by: (row) => row.name, cell: name },
     numbers("Backlog", ({ stats }) => stats.pending),
@@ -95,7 +95,7 @@ function Partitions({ queue: { name: queue, partitions: total }, query }) {
 }
 
 const Groups = ({ queue }) =>
-  html`<${GroupTable} groups=${queue.groups} empty=${html`<${NoGroups} queue=${queue.name} />`} />`;
+  html`<${GroupTable} groups=${queue.groups} empty=${html`<${NoGroups} queue=${queue} />`} />`;
 
 const TABS = [
   { title: "Status", view: Now },
@@ -139,15 +139,15 @@ function Found({ queue, queues, query, features }) {
       <${Opens} class=${paused && "primary"} dialog=${paused ? Resume : Pause} of=${of}>
         ${paused ? "Resume" : "Pause"}
       <//>
-      <${Opens} class="destroys" dialog=${Purge} of=${of}>Purge<//>
-      <${Opens} class="destroys" dialog=${Delete} of=${{ ...of, hasTimers: session.atBroker || features.timers }}>Delete<//>`
+      <${Opens} class="destroys" dialog=${Purge} of=${{ ...of, sources: queue.sources }}>Purge<//>
+      <${Opens} class="destroys" dialog=${Delete} of=${{ ...of, sources: queue.sources, hasTimers: session.atBroker || features.timers }}>Delete<//>`
     }`;
   return html`
     <${Screen} title=${queue.name} about=${about.join(" · ")} actions=${actions}>
       ${paused && html`<${Strip} tone="warn" title="This queue's ${paused} are paused">${pauserText(queue.pauser)}<//>`}
-      <${SqsFacts} queue=${queue} queues=${queues} />
+      <${SqsFacts} queue=${queue} />
       <${Tabs} label="Queue" tabs=${tabs} />
-      <${chosen.view} queue=${queue} query=${query} features=${features} />
+      <${chosen.view} queue=${queue} queues=${queues} query=${query} features=${features} />
     <//>`;
 }
 

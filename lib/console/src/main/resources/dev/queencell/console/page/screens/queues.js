@@ -13,7 +13,8 @@ import {
   session,
   setQuery,
 } from "../kit.js";
-import { NoQueues, loadQueues, matches, useCluster } from "../parts/cluster.js";
+import { NoQueues, matches, useCluster } from "../parts/cluster.js";
+import { loadQueues } from "../parts/queue-list.js";
 import { DELIVERIES } from "../parts/delivery.js";
 import { PushButton } from "../parts/push.js";
 import { QueueTable } from "../parts/queue-table.js";
