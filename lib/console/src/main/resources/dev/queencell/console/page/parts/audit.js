@@ -64,6 +64,15 @@ function planChanges({ features: [before, now] = [{}, {}], cell_class, ...limits
   return { ...limits, ...Object.fromEntries(switched), cell_class: cell_class?.join(" → ") };
 }
 
+/** Of the overrides, only those that have changed. */
+function overrideChanges({ overrides, former }) {
+  const textIn = (values, name) => (name in values ? termText(name, values[name]) : "as in the plan");
+  const now = overrides ?? {};
+  return TERMS.filter((name) => now[name] !== former[name])
+    .map((name) => `${termTitle(name)}: ${textIn(now, name)} (before: ${textIn(former, name)})`)
+    .join(", ");
+}
+
 function detail([name, value]) {
   if (value == null || name === "new_key" || name === "name") return [];
   if (name === "body") return bodyText(value);
@@ -72,6 +81,7 @@ function detail([name, value]) {
 
 function details({ action, meta }) {
   if (action === "tenant_bootstrapped") return "";
+  if (action === "limit_overrides_set" && meta.former) return overrideChanges(meta);
   if (meta.from && meta.to) return `${text(meta.from)} → ${text(meta.to)}`;
   const fields = Object.entries(action === "plan_changed" ? planChanges(meta) : meta);
   // A new plan has no former values.

@@ -39,7 +39,7 @@ function Replay({ letter }) {
 
 function Delete({ letter }) {
   async function remove() {
-    await del(route`/api/v1/messages/${letter.partitionId}/${letter.transactionId}`);
+    await del(route`/api/v1/messages/${letter.partitionId}/-`, { id: letter.transactionId });
     return "Deleted the dead letter.";
   }
   return html`

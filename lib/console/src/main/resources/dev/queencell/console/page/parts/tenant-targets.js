@@ -1,49 +1,37 @@
 // The hosts that a tenant's cluster calls, for an operator who has received a complaint.
-import {
-  Badge,
-  Empty,
-  Loaded,
-  Opens,
-  Section,
-  Table,
-  call,
-  html,
-  session,
-  useLoad,
-} from "../kit.js";
-import { isOff } from "./target-standing.js";
+import { Badge, Empty, Loaded, Opens, Section, Table, get, html, route, useLoad } from "../kit.js";
 import { Override } from "./tenant-dialogs.js";
 
 /** @typedef {import("./target-standing.js").Target} Target */
 /** @typedef {{ slug: string, plan_code: string, overrides: { targets?: boolean } }} Cluster */
 /** @typedef {{ code: string, features: { targets?: boolean } }} Plan */
 
-/** @type {{ title: string, kind?: string, by?: (row: Target) => unknown, cell: (row: Target) => unknown }[]} */
-const COLUMNS = [
+/**
+ * @param {boolean} areOff whether the cell calls no targets at all
+ * @returns {import("../kit/sorting.js").Column<Target>[]}
+ */
+const columns = (areOff) => [
   { title: "Host", by: (row) => row.host, cell: (row) => html`<b>${row.host}</b>` },
   { title: "Queue", by: (row) => row.queue, cell: (row) => row.queue },
   {
     title: "State",
     by: (row) => row.state,
     cell: (row) =>
-      isOff(row)
+      areOff
         ? html`<${Badge} tone="bad">targets are off<//>`
         : html`<${Badge} tone=${row.state === "healthy" ? "good" : "bad"}>${row.state}<//>`,
   },
   { title: "Concurrent calls", kind: "number", cell: (row) => row.concurrency },
 ];
 
-/** @param {{ targets: Target[] }} listing */
-const show = ({ targets }) => html`
-  <${Table} label="Targets" columns=${COLUMNS} rows=${targets} id=${(/** @type {Target} */ row) => row.queue}
+/** @param {[{ targets: Target[] }, { targets: boolean }]} answers */
+const show = ([{ targets }, proxy]) => html`
+  <${Table} label="Targets" columns=${columns(!proxy.targets)} rows=${targets} id=${(/** @type {Target} */ row) => row.queue}
     empty=${html`<${Empty} title="No queue has a target" />`} />`;
 
 /** @param {string} slug */
-async function loadTargets(slug) {
-  // A cluster's own host would respond with that cluster's targets.
-  if (!session.hasAllClusters) throw new Error("Open the console at the cell's own address.");
-  return call("GET", "/api/v1/resources/targets", { headers: { "x-queen-act-cluster": slug } });
-}
+const loadTargets = (slug) =>
+  Promise.all([get(route`/api/cp/clusters/${slug}/targets`), get("/healthz")]);
 
 /** @param {{ cluster: Cluster, plans: Plan[] }} properties */
 export function TenantTargets({ cluster, plans }) {

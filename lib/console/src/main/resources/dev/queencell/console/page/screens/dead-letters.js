@@ -96,6 +96,12 @@ function Causes({ filter, causes: { signatures, signatureCount, rowsNow, groups 
     <//>`;
 }
 
+/** A Python traceback names its exception behind its last frame. */
+const gistOf = (error) =>
+  error.includes("Traceback (most recent call last):\n")
+    ? error.split('\n  File "').at(-1).replace(/^.*\n( .*\n)*/, "")
+    : error;
+
 const open = (letter) =>
   html`<${Opens} class="link" dialog=${DeadLetter} of=${{ letter }}><${When} at=${letter.failedAt} /><//>`;
 
@@ -103,7 +109,7 @@ const letterColumns = (isSqs) => [
   { title: "Failed at", cell: open },
   { title: "Group", cell: (letter) => groupName(letter.consumerGroup) },
   { title: "Retries", kind: "number", cell: (letter) => count(letter.retryCount) },
-  { title: "Error", cell: (letter) => cut(letter.errorMessage ?? "", ERROR_CHARS) },
+  { title: "Error", cell: (letter) => cut(gistOf(letter.errorMessage ?? ""), ERROR_CHARS) },
   { title: "Payload", cell: (letter) => preview(letter.data, isSqs(letter.queue)) },
 ];
 

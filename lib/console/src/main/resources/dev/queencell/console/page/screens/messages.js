@@ -75,11 +75,11 @@ const failure = ({ consumerGroup, error }) => html`
 
 /** The view of one message. A known `offset` finds the message however old it is. */
 export function MessageView({ partitionId, transactionId, offset }) {
-  const place = route`${partitionId}/${transactionId}`;
+  const place = route`${partitionId}/-`;
   const loaded = useLoad(() =>
     Promise.all([
-      getExact(`/api/v1/messages/${place}`, { offset }),
-      getExact(`/api/v1/traces/${place}`),
+      getExact(`/api/v1/messages/${place}`, { id: transactionId, offset }),
+      getExact(`/api/v1/traces/${place}`, { id: transactionId }),
     ]),
   );
   const redriven = useRedriven(loaded.data?.slice(0, 1) ?? []);

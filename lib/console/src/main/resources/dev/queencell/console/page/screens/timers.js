@@ -1,27 +1,5 @@
 // @ts-nocheck
-import {
-  Dialog,
-  Empty,
-  Facts,
-  Filters,
-  Loaded,
-  Opens,
-  Pager,
-  Screen,
-  Table,
-  When,
-  curl,
-  del,
-  get,
-  html,
-  link,
-  notify,
-  numbers,
-  route,
-  session,
-  upcoming,
-  useLoad,
-} from "../kit.js";
+import { Dialog, Empty, Facts, Filters, Loaded, Opens, Pager, Screen, Table, When, curl, del, get, html, link, notify, numbers, route, session, upcoming, useLoad, usePoll } from "../kit.js";
 import { QueueField } from "../parts/cluster.js";
 import { MessageHeaders, Payload } from "../parts/payload.js";
 import { SCHEDULE_COLUMNS, scheduleFacts } from "../parts/schedule.js";
@@ -75,7 +53,7 @@ function Cancel(timer) {
 
 function TimersOf({ query }) {
   const { queue, after } = query;
-  const page = useLoad(() => get(route`/api/v1/timers/${queue}`, { after, order: "due" }), [query]);
+  const page = usePoll(() => get(route`/api/v1/timers/${queue}`, { after, order: "due" }), [query]);
   const buttons = (timer) => html`
     <button onClick=${() => editTimer(timer).catch((error) => notify(error.message))}>Edit</button>
     <${Opens} class="destroys" dialog=${Cancel} of=${timer}>Cancel<//>`;
@@ -127,7 +105,7 @@ function QueuesWithTimers() {
     <${Table} label="Queues with timers" columns=${QUEUE_COLUMNS} rows=${queues} id=${(row) => row.queue}
       empty=${html`<${Empty} title="No queue has timers">Enter a queue name to see how to create one.<//>`} />
     ${truncated && html`<p class="quiet">More queues have timers. Enter a queue name to see its timers.</p>`}`;
-  return html`<${Loaded} from=${useLoad(() => get("/api/v1/timers"))}>${show}<//>`;
+  return html`<${Loaded} from=${usePoll(() => get("/api/v1/timers"))}>${show}<//>`;
 }
 
 export default function Timers({ query }) {
