@@ -13,15 +13,16 @@ import {
   route,
   useLoad,
 } from "../kit.js";
-import { showRemoval } from "./admin-removal.js";
+import { EndingInvitations, showRemoval } from "./admin-removal.js";
 
 /** @typedef {{ user_id: string, email: string, operator: boolean, roles: Record<string, string>, verified_by: string | null, second_factor: boolean, tenant_slug?: string }} Account */
 
-/** @param {{ email: string, tenant_slug: string }} account */
-const Delete = ({ email, tenant_slug }) => html`
+/** @param {Account} account */
+const Delete = ({ email, tenant_slug, roles }) => html`
   <${Dialog} title="Delete the account ${email}" action="Delete permanently" danger
     onSubmit=${() => del("/api/cp/users", {}, { email, tenant_slug }).then((answer) => showRemoval(answer, email) || `The account ${email} is deleted.`)}>
     <p>The user is signed out and loses access to all tenants. API keys that the user created keep working. This can't be undone.</p>
+    ${Object.keys(roles).map((cluster) => html`<${EndingInvitations} path=${route`/api/cp/clusters/${cluster}/members`} email=${email} />`)}
   <//>`;
 
 /** @type {{ title: string, kind?: string, cell: (row: Account) => unknown }[]} */
@@ -44,9 +45,9 @@ const COLUMNS = [
   {
     title: "Actions",
     kind: "buttons",
-    cell: ({ email, operator, tenant_slug }) =>
-      !operator &&
-      html`<${Opens} class="destroys" dialog=${Delete} of=${{ email, tenant_slug }}>Delete account<//>`,
+    cell: (account) =>
+      !account.operator &&
+      html`<${Opens} class="destroys" dialog=${Delete} of=${account}>Delete account<//>`,
   },
 ];
 

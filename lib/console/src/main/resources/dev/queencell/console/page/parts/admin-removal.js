@@ -1,5 +1,5 @@
 // What ends when a person loses the role admin, and which API keys the person may still have.
-import { Dialog, Strip, Table, html, openDialog } from "../kit.js";
+import { Dialog, Strip, Table, get, html, openDialog, useLoad } from "../kit.js";
 
 /** @typedef {{ name: string, scopes: string[], created_by: string }} Key */
 
@@ -9,6 +9,23 @@ const COLUMNS = [
   { title: "Scopes", cell: ({ scopes }) => scopes.join(", ") || "limited by grants" },
   { title: "Created by", cell: ({ created_by }) => created_by },
 ];
+
+/**
+ * The invitations that end with an admin's role, among the members at `path`.
+ * @param {{ path: string, email: string }} admin
+ */
+export function EndingInvitations({ path, email }) {
+  /** @type {{ data?: { invitations: { email: string, invited_by: string | null }[] } }} */
+  const { data } = useLoad(() => get(`${path}/invitations`), [path]);
+  const ending = data?.invitations.filter(({ invited_by }) => invited_by === email) ?? [];
+  return (
+    ending.length > 0 &&
+    html`
+    <${Strip} tone="warn" title="The invitations by ${email} end with the role admin">
+      Another admin must invite these people again: ${ending.map((invitation) => invitation.email).join(", ")}.
+    <//>`
+  );
+}
 
 /** @param {{ email: string, members: { email: string, link_seen_by: string[] }[] }} admin */
 export function RemovalWarning({ email, members }) {

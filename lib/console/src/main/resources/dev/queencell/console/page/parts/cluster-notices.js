@@ -1,5 +1,5 @@
 // What every screen of a cluster says above itself: a suspension, a block of pushes, quotas that run out, dormancy.
-import { Strip, bytes, dateTime, get, html, link, session, useLoad } from "../kit.js";
+import { Strip, bytes, dateTime, get, html, link, percent, session, useLoad } from "../kit.js";
 import { Closed } from "./closing.js";
 import { termText, termTitle } from "./plan.js";
 import { Contact } from "./service.js";
@@ -12,17 +12,19 @@ import { Contact } from "./service.js";
  * @property {string} [status]
  * @property {string | null} [status_reason]
  * @property {string | null} [push_block]
+ * @property {{ max_retained_bytes: number | null }} [storage]
  * @property {Holdings | null} [holdings]
  * @property {{ limit: string, used: number, max: number }[]} [warnings]
  * @property {{ removal_at: string | null } | null} [dormant]
  */
 
-/** @type {Record<string, string>} */
-const QUOTA_BLOCKS = {
-  storage:
-    "The cluster stores more than its plan allows. Purge a queue, shorten its retention, or ask the operator for a larger plan.",
-  monthly_quota: "The monthly message quota is used up. Ask the operator for a larger quota.",
-};
+/** A full cluster stays blocked until it is down to this part of its quota. */
+const RELEASE_SHARE = 0.9;
+
+/** @param {number} quota */
+const storageBlock = (quota) =>
+  `The cluster has filled its storage quota. Pushes resume once it stores no more than ${bytes(quota * RELEASE_SHARE)}, ` +
+  `${percent(RELEASE_SHARE)} of the quota of ${bytes(quota)}. Purge a queue, shorten its retention, or ask the operator for a larger plan.`;
 
 /** @type {[Exclude<keyof Holdings, "queues">, string][]} */
 const HOLDERS = [
@@ -48,8 +50,9 @@ function WhatHolds({ of }) {
 }
 
 /** @param {Overview} overview */
-function blockOf({ push_block, status, status_reason }) {
-  if (push_block) return QUOTA_BLOCKS[push_block];
+function blockOf({ push_block, storage, status, status_reason }) {
+  if (push_block === "storage") return storageBlock(storage?.max_retained_bytes ?? NaN);
+  if (push_block) return "The monthly message quota is used up. Ask the operator for a larger quota.";
   if (status !== "push_blocked") return null;
   const why = status_reason ? `Reason: ${status_reason}` : "Ask the operator why.";
   return `The operator has blocked pushes. Consumers still work. ${why}`;

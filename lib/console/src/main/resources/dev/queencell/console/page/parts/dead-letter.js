@@ -16,7 +16,7 @@ import {
 import { QueueField } from "./cluster.js";
 import { destination } from "./queue-list.js";
 import { MessageHeaders, MessagePayload } from "./payload.js";
-import { AllGroups } from "./replay.js";
+import { AllGroups, OtherGroups } from "./replay.js";
 import { groupName } from "./standing.js";
 
 function Replay({ letter }) {
@@ -34,6 +34,7 @@ function Replay({ letter }) {
         <${Field} label="Destination partition" name="partition" value=${letter.partition} required />
       </div>
       <${AllGroups} />
+      <${OtherGroups} queue=${letter.queue} group=${letter.consumerGroup} />
     <//>`;
 }
 

@@ -11,6 +11,7 @@ import {
   session,
   useLoad,
 } from "../kit.js";
+import { EndingInvitations } from "./admin-removal.js";
 import { CurrentPassword } from "./password.js";
 
 /** @param {{ password: string, close_tenant?: string }} body */
@@ -34,6 +35,7 @@ export function CloseTenant() {
 }
 
 const lastAdmin = () => html`
+  <${EndingInvitations} path="/api/console/members" email=${session.email} />
   <p class="quiet">Members whose invitation or reset link you were shown will need a new reset link.</p>
   <p class="quiet">
     Another admin must be able to sign in afterwards: hand over under Members first, or${" "}

@@ -14,7 +14,7 @@ import {
   session,
   usePoll,
 } from "../kit.js";
-import { RemovalWarning, showRemoval } from "./admin-removal.js";
+import { EndingInvitations, RemovalWarning, showRemoval } from "./admin-removal.js";
 import { EmailField } from "./email-field.js";
 import { Invitations, Reset, showLink } from "./links.js";
 
@@ -67,6 +67,7 @@ export function Grant({ calls, row, members, children }) {
       ${children}
       <${Field} label="Role" name="role" options=${roles} value=${row?.role ?? "viewer"} />
       ${row && html`<${RemovalWarning} email=${row.email} members=${members} />`}
+      ${row && html`<${EndingInvitations} path=${calls.path} email=${row.email} />`}
     <//>`;
 }
 
@@ -75,6 +76,7 @@ const Remove = ({ calls, row: { email }, members }) => html`
     onSubmit=${() => del(calls.path, {}, { email }).then((answer) => changed(email, answer, `${email} is removed.`))}>
     <p>The user loses access to this cluster. API keys that the user created keep working, and are listed next.</p>
     <${RemovalWarning} email=${email} members=${members} />
+    <${EndingInvitations} path=${calls.path} email=${email} />
   <//>`;
 
 const unverified = ({ has_password, link_seen_by }) => html`

@@ -50,6 +50,19 @@ export const TERMS = Object.keys({ ...LIMITS, ...FEATURES });
 export const termTitle = (name) => FEATURES[name] ?? LIMITS[name][0];
 export const planText = (plan, name) => termText(name, plan.limits[name] ?? plan.features[name]);
 
+const ALWAYS_ENFORCED = [
+  "monthly_msgs_quota",
+  "max_retained_bytes",
+  "max_payload_bytes",
+  "max_batch_items",
+  "max_target_calls",
+  "default_retention_seconds",
+  "max_idle_days",
+  "max_dormant_days",
+];
+
+export const isOffInShadowMode = (name) => name in LIMITS && !ALWAYS_ENFORCED.includes(name);
+
 /** The stock plans set these limits so high that storage always runs out first. */
 const BOUNDED_BY_STORAGE = ["max_partitions_per_queue", "max_message_groups"];
 const OUT_OF_REACH = 1_000_000_000;

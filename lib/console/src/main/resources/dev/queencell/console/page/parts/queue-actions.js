@@ -1,6 +1,7 @@
 // @ts-nocheck
 // Pause, purge and delete.
 import { Dialog, Field, Loaded, Strip, del, get, go, html, link, post, route, some, useLoad } from "../kit.js";
+import { ExpiryWhilePaused } from "./expiry.js";
 import { requireQueue } from "./queue-list.js";
 
 /** The most operations that one call of the timers takes. */
@@ -11,12 +12,13 @@ export async function configure(queue, options) {
   return post("/api/v1/configure", { queue, options });
 }
 
-export async function loadOptions(queue) {
+async function loadOptions(queue) {
   await requireQueue(queue);
   return (await get(route`/api/v1/resources/queues/${queue}`, { partitionLimit: 1 })).options;
 }
 
-export function Pause({ queue }) {
+export function Pause({ queue, backlogAge }) {
+  const options = useLoad(() => loadOptions(queue));
   async function pause(chosen) {
     // The option is one value, and somebody else may have paused the other half.
     const { paused } = await loadOptions(queue);
@@ -26,7 +28,8 @@ export function Pause({ queue }) {
   return html`
     <${Dialog} title="Pause ${queue}" action="Pause selected operations" onSubmit=${pause}>
       <${Field} type="checkbox" name="pops" value=${true} label="Pause pops"
-        hint="Consumers receive no messages, and the backlog grows. Nothing is lost." />
+        hint="Consumers receive no messages, and the backlog grows." />
+      ${options.data && html`<${ExpiryWhilePaused} options=${options.data} backlogAge=${backlogAge} />`}
       <${Field} type="checkbox" name="pushes" label="Pause pushes"
         hint="Pushes fail, and their messages are not stored." />
     <//>`;

@@ -3,6 +3,7 @@
 import { Dialog, Field, POLL_MS, Strip, count, del, duration, get, html, notify, post, refresh, relative, serverNow, session, some, useEffect, useLoad, useRef, useState } from "../kit.js";
 import { QueueField } from "./cluster.js";
 import { destination } from "./queue-list.js";
+import { groupName } from "./standing.js";
 
 const JOBS = "/api/v1/dlq/replay";
 const PER_SECOND = 100;
@@ -20,6 +21,20 @@ const coverText = ({ signature, errorContains }) =>
 export const AllGroups = () => html`
   <${Field} type="checkbox" name="allGroups" label="Replay to all groups"
     hint="Groups that have not failed a message process it again. To spare them, choose another queue." />`;
+
+/** A replay is a new message for every group, whichever group's dead letter it comes from. */
+export function OtherGroups({ queue, group }) {
+  const { data } = useLoad(() => get("/api/v1/analytics/dlq-signatures", { queue }));
+  const failed = data?.groups.map((each) => each.group) ?? [];
+  const others = failed.filter((name) => name !== group).map(groupName);
+  return (
+    failed.length > 1 &&
+    html`
+    <${Strip} tone="warn" title="${group ? "Other" : "Several"} groups have dead letters in ${queue}: ${others.join(", ")}">
+      A group that has failed the same messages runs them again too, and keeps those of its dead letters that this replay does not include. To spare it, choose another queue.
+    <//>`
+  );
+}
 
 /** `filter` is { queue, consumerGroup, signature, errorContains }, and `n` letters match it; a search is not counted. */
 export function ReplayAll({ filter, n = Infinity }) {
@@ -45,6 +60,7 @@ export function ReplayAll({ filter, n = Infinity }) {
       </div>
       <${QueueField} label="Destination queue" name="toQueue" placeholder=${filter.queue} />
       <${AllGroups} />
+      <${OtherGroups} queue=${filter.queue} group=${filter.consumerGroup} />
       <p>The replay continues if you close this page. Stopping it neither loses nor duplicates messages.</p>
     <//>`;
 }

@@ -181,8 +181,13 @@ const WITHOUT_QUEUE = {
   advice: "Compare the queue's name in the consumer and in the producer.",
 };
 
-/** A group's row with the facts of the partition that raises its alarm. */
-const atAlarm = (row) => ({ ...row, ...row.alarmAt });
+/** A group's row with the facts of the partition that raises its alarm, or of a job that keeps failing. */
+function atAlarm(row) {
+  const { failingJob: head, alarm } = row;
+  return head && (!alarm || alarm === "behind")
+    ? { ...row, head, lastError: head.lastError, reason: "retrying", alarm: "failing" }
+    : { ...row, ...row.alarmAt };
+}
 
 /** { tone, word, why, advice } for a row of /consumer-groups, and its queue if that exists. */
 export function standingOf(row, queue) {

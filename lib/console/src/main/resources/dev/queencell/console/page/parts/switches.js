@@ -63,7 +63,10 @@ const SWITCHES = [
 export async function loadSwitches(base) {
   const states = {};
   const read = async (path) => (states[path] = await get(`${base}/system/${path}`));
-  await Promise.all([...new Set(SWITCHES.map(({ path }) => path))].map(read));
+  const [first, ...others] = new Set(SWITCHES.map(({ path }) => path));
+  // Calls that wait for a starting broker would take up all the browser's connections.
+  await read(first);
+  await Promise.all(others.map(read));
   return {
     rows: SWITCHES.map((row) => ({ ...row, paused: row.isPaused(states[row.path]) })),
     spool: states.maintenance?.bufferStats,

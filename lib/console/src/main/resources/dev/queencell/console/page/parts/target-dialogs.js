@@ -4,7 +4,7 @@ import { requireQueue } from "./queue-list.js";
 import { QUEUE_MODE, isWorkQueue } from "./delivery.js";
 
 /** @typedef {import("./target-standing.js").Target} Target */
-/** @typedef {{ name: string, delivery?: string, paused?: { pops: boolean }, groups: { name: string, conflation: boolean, reason: string }[], target?: Target }} Queue */
+/** @typedef {{ name: string, delivery?: string, paused?: { pops: boolean }, groups: { name: string, conflation: boolean, reason: string, lastAckAt: string | null, lastError: object | null }[], target?: Target }} Queue */
 
 const SECRET_BYTES = 32;
 

@@ -52,6 +52,23 @@ const STOPPED = {
  */
 export const isOff = ({ lastError }) => lastError?.kind === "off";
 
+/** The kinds of error that use up a retry. */
+export const FAILURES = ["failed", "gateway", "timeout"];
+
+/** For so long the target's last error also stands for later errors of its kind. */
+export const SAME_ERROR_MS = 1_000;
+
+/** A call's error and its acknowledgement have one time, which the API rounds. */
+const SAME_CALL_MS = 5;
+
+/**
+ * The cell records no success of a target, but its group acknowledges each call.
+ * @param {Target} target
+ * @param {{ lastAckAt: string | null }} group
+ */
+export const endedInError = ({ lastError }, { lastAckAt }, withinMs = SAME_CALL_MS) =>
+  Math.abs(Date.parse(lastAckAt ?? "") - Date.parse(lastError?.at ?? "")) < withinMs;
+
 /** @param {Target} target */
 export const adviceOn = ({ lastError }) => (lastError ? ADVICE[lastError.kind] : "");
 

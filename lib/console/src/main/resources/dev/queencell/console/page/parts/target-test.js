@@ -1,43 +1,28 @@
 // A test message for a target: an ordinary push, which the page follows until it is settled.
-import {
-  Dialog,
-  Field,
-  Strip,
-  duration,
-  get,
-  html,
-  put,
-  route,
-  useLoad,
-  useState,
-} from "../kit.js";
+import { Dialog, Field, Strip, duration, get, html, put, route, serverNow, useLoad, useRef, useState } from "../kit.js";
 import { requireQueue } from "./queue-list.js";
 import { QUEUE_MODE } from "./delivery.js";
+import { lifeSeconds } from "./expiry.js";
 import { requireJson } from "./payload.js";
 import { pushTyped } from "./push.js";
 import { targetPath } from "./target-dialogs.js";
-import { adviceOn, isOff, troubleOf } from "./target-standing.js";
+import { FAILURES, SAME_ERROR_MS, adviceOn, endedInError, isOff, troubleOf } from "./target-standing.js";
 
 /** @typedef {import("./target-standing.js").Target} Target */
 /** @typedef {{ partitionId: string, transactionId: string, atMs: number }} Sent */
 /** @typedef {import("./target-dialogs.js").Queue} Queue */
+/** @typedef {{ ageMs: number, retryAt?: string | null }} Watch `retryAt` is that of the look before */
 /** @typedef {{ tone?: string, title: string, why?: string, error?: string, isFinal?: boolean }} Outcome */
 
 /**
  * @typedef {object} Message
  * @property {string} createdAt
  * @property {{ consumerGroup: string, error: string }[]} deadLetters
- * @property {{ name: string, consumed: boolean }[]} consumerGroups
- * @property {{ ttl: number, maxWaitTimeSeconds: number, deadLetterQueue: boolean, dlqAfterMaxRetries: boolean }} queueConfig
+ * @property {{ name: string, consumed: boolean, nextAttemptAt?: string | null }[]} consumerGroups
+ * @property {import("./expiry.js").Options & { deadLetterQueue: boolean, dlqAfterMaxRetries: boolean }} queueConfig
  */
 
 const POLL_MS = 1_000;
-
-/** For so long the target's last error also stands for later errors of its kind. */
-const SAME_ERROR_MS = 1_000;
-
-/** The kinds of error that use up a retry. */
-const FAILURES = ["failed", "gateway", "timeout"];
 
 /** In a partition of its own, a test that fails blocks no job of an ordered queue. */
 const PARTITION = "console-test";
@@ -71,17 +56,29 @@ export function SendTest({ target, onSent }) {
 }
 
 /**
+ * False if no call has ended since a time, or if the last one failed and yet nothing is left to retry.
+ * @param {Target} target
+ * @param {string} since
+ */
+async function mayHaveAccepted(target, since) {
+  /** @type {{ name: string, queueName: string, totalLag: number, lastAckAt: string | null }[]} */
+  const groups = await get("/api/v1/consumer-groups");
+  const group = groups.find(({ name, queueName }) => name === QUEUE_MODE && queueName === target.queue);
+  if (!group?.lastAckAt || Date.parse(group.lastAckAt) < Date.parse(since)) return false;
+  return group.totalLag > 0 || !endedInError(target, group);
+}
+
+/**
  * The cell records no success, so a finished message was delivered unless something else can have ended it.
- * @param {Message["queueConfig"]} options
+ * @param {Message} message
  * @param {Target} target
  * @param {Target["lastError"]} error since the push
- * @param {number} ageMs
- * @returns {Outcome}
+ * @param {Watch} watch
+ * @returns {Promise<Outcome>}
  */
-function finished(options, target, error, ageMs) {
-  const lifeSeconds = Math.min(options.ttl || Infinity, options.maxWaitTimeSeconds || Infinity);
-  if (ageMs >= lifeSeconds * 1000) {
-    const why = `The queue discards a message after ${duration(lifeSeconds)}.`;
+async function finished({ createdAt, queueConfig: options }, target, error, { ageMs, retryAt }) {
+  if (ageMs >= lifeSeconds(options) * 1000) {
+    const why = `The queue discards a message after ${duration(lifeSeconds(options))}.`;
     return { tone: "bad", title: "has probably expired", why, error: error?.message };
   }
   if (
@@ -93,23 +90,29 @@ function finished(options, target, error, ageMs) {
     const why = "A call has failed, and the queue keeps no dead letters.";
     return { tone: "bad", title: "was probably dropped", why, error: error.message };
   }
+  const isBeforeRetry = serverNow() < Date.parse(retryAt ?? "") - POLL_MS;
+  if (isBeforeRetry || !(await mayHaveAccepted(target, createdAt))) {
+    const why = "It was finished without a successful call, as by a reset of the default group.";
+    return { tone: "bad", title: "was skipped", why, error: error?.message };
+  }
   return { tone: "good", title: "was delivered", why: `${target.host} accepted it.` };
 }
 
 /**
  * @param {Message} message
  * @param {Target} target as it was after the message was read
- * @param {number} ageMs
- * @returns {Outcome}
+ * @param {Watch} watch
+ * @returns {Promise<Outcome>}
  */
-function outcomeOf({ createdAt, deadLetters, consumerGroups, queueConfig }, target, ageMs) {
+async function outcomeOf(message, target, watch) {
+  const { createdAt, deadLetters, consumerGroups } = message;
   const letter = deadLetters.find(({ consumerGroup }) => consumerGroup === QUEUE_MODE);
   if (letter) return { tone: "bad", title: "is a dead letter", error: letter.error, isFinal: true };
   const { lastError } = target;
   const isSincePush = lastError && Date.parse(lastError.at) > Date.parse(createdAt) - SAME_ERROR_MS;
   const error = isSincePush ? lastError : null;
   if (consumerGroups.some(({ name, consumed }) => name === QUEUE_MODE && consumed))
-    return { ...finished(queueConfig, target, error, ageMs), isFinal: true };
+    return { ...(await finished(message, target, error, watch)), isFinal: true };
   if (target.state === "stopped" || isOff(target)) {
     const why = isOff(target) ? "Targets are switched off." : "The target is stopped.";
     return { tone: "warn", title: "is not being sent", why, error: error?.message };
@@ -125,9 +128,13 @@ const PAUSED = { tone: "warn", title: "is not being sent", why: "The queue's pop
 /** @param {{ sent: Sent, queue: Queue }} properties */
 export function TestResult({ sent: { partitionId, transactionId, atMs }, queue }) {
   const [final, setFinal] = useState(/** @type {Outcome | null} */ (null));
+  const retryAt = useRef(/** @type {Watch["retryAt"]} */ (null));
   async function load() {
+    /** @type {Message} */
     const message = await get(route`/api/v1/messages/${partitionId}/${transactionId}`);
-    const outcome = outcomeOf(message, await get(targetPath(queue.name)), Date.now() - atMs);
+    const watch = { ageMs: Date.now() - atMs, retryAt: retryAt.current };
+    const outcome = await outcomeOf(message, await get(targetPath(queue.name)), watch);
+    retryAt.current = message.consumerGroups.find(({ name }) => name === QUEUE_MODE)?.nextAttemptAt;
     if (outcome.isFinal) setFinal(outcome);
     return outcome;
   }

@@ -12,6 +12,7 @@ import {
   session,
   useState,
 } from "../kit.js";
+import { QUEUE_MODE } from "./delivery.js";
 import {
   RemoveTarget,
   ReplaceSecret,
@@ -19,7 +20,7 @@ import {
   obstacleTo,
   targetPath,
 } from "./target-dialogs.js";
-import { adviceOn, isOff, troubleOf } from "./target-standing.js";
+import { FAILURES, SAME_ERROR_MS, adviceOn, endedInError, isOff, troubleOf } from "./target-standing.js";
 import { SendTest, TestResult } from "./target-test.js";
 
 /** @typedef {import("./target-standing.js").Target} Target */
@@ -56,15 +57,34 @@ function Health({ target }) {
     <//>`;
 }
 
-/** @param {Target} target */
-function factsOf(target) {
-  const { url, hasQuery, state, since, lastError, headerNames } = target;
+/**
+ * To the API a target is healthy as long as it can be reached.
+ * @param {Target} target
+ * @param {Queue["groups"]} groups
+ */
+function stateOf(target, groups) {
+  const { state, since, lastError } = target;
+  const group = groups.find(({ name }) => name === QUEUE_MODE);
+  const isRefusing =
+    state === "healthy" &&
+    FAILURES.includes(lastError?.kind ?? "") &&
+    group &&
+    endedInError(target, group, group.lastError ? SAME_ERROR_MS : undefined);
+  return isRefusing ? "failing: it can be reached, but its last call failed" : html`${state} since <${When} at=${since} />`;
+}
+
+/**
+ * @param {Target} target
+ * @param {Queue["groups"]} groups
+ */
+function factsOf(target, groups) {
+  const { url, hasQuery, lastError, headerNames } = target;
   const error =
     lastError &&
     html`<${When} at=${lastError.at} live />: <code>${lastError.message}</code><p class="quiet">${adviceOn(target)}</p>`;
   return {
     URL: html`<code>${url}${hasQuery && "?…"}</code>`,
-    State: html`${state} since <${When} at=${since} />`,
+    State: stateOf(target, groups),
     ...(!troubleOf(target) && { "Last error": error ?? "none" }),
     "Time limit": duration(target.timeoutSeconds),
     "Concurrent calls": `up to ${target.concurrency}`,
@@ -92,7 +112,7 @@ export function TargetTab({ queue, features }) {
   return html`
     ${isOff ? NOT_IN_PLAN : html`<${Health} target=${target} />`}
     ${sent && html`<${TestResult} key=${sent.transactionId} sent=${sent} queue=${queue} />`}
-    <div class="card"><${Facts} of=${factsOf(target)} /></div>
+    <div class="card"><${Facts} of=${factsOf(target, queue.groups)} /></div>
     ${session.may("admin") && html`<div class="actions">${!isOff && changes}${remove}</div>`}
     <p>${MANUAL}</p>`;
 }

@@ -1,36 +1,6 @@
 // @ts-nocheck
 // One group on one queue.
-import {
-  Dialog,
-  Empty,
-  Field,
-  Filters,
-  Loaded,
-  Opens,
-  Refresh,
-  Screen,
-  Section,
-  Strip,
-  Table,
-  Tile,
-  Tiles,
-  When,
-  count,
-  del,
-  duration,
-  get,
-  go,
-  html,
-  link,
-  numbers,
-  post,
-  relative,
-  route,
-  session,
-  some,
-  useLoad,
-  useState,
-} from "../kit.js";
+import { Dialog, Empty, Field, Filters, Loaded, Opens, Refresh, Screen, Section, Strip, Table, Tile, Tiles, When, count, del, duration, get, go, html, link, numbers, post, relative, route, serverNow, session, some, useLoad, useState } from "../kit.js";
 import { PARTITIONS_LISTED, QueueLink, useCluster } from "../parts/cluster.js";
 import { BacklogTiles, isWorkQueue } from "../parts/delivery.js";
 import { Interventions, callerText } from "../parts/interventions.js";
@@ -48,11 +18,23 @@ const EFFECTS = {
   start: "The group receives every stored message, including completed ones.",
   end: "The group skips its whole backlog.",
 };
+const TIME_IN_WORK_QUEUE =
+  "The group receives every message since that time, including completed ones. If that repeats any message, it skips none: earlier jobs that wait or are in flight stay. Otherwise it skips earlier jobs.";
+
+/** A reset would create its group, where the person means the one on the screen. */
+async function requireGroup({ name, queueName }) {
+  const groups = await get("/api/v1/consumer-groups");
+  if (!groups.some((group) => group.name === name && group.queueName === queueName))
+    throw new Error(`The group ${groupName(name)} has been deleted. Nothing was changed.`);
+}
 
 function Move({ group, partition }) {
   const [{ to, only }, setValues] = useState({ to: "time" });
   const popsByName = !partition && !group.subscriptionMode;
   async function move({ to, time, only = partition }) {
+    if (to === "time" && Date.parse(time) > serverNow())
+      throw new Error("That time is in the future. To skip the whole backlog, choose Latest.");
+    await requireGroup(group);
     const place =
       to === "end" ? { toEnd: true } : { timestamp: new Date(to === "time" ? time : 0) };
     const within = only ? route`/partitions/${only}` : "";
@@ -66,7 +48,8 @@ function Move({ group, partition }) {
       ${popsByName && !only && html`<${Strip} tone="warn">This group pops partitions by name. A reset of the whole queue makes it read every partition, and retention then keeps their messages for it. Name the group's own partition instead.<//>`}
       <${Field} label="Reset offset to" name="to" options=${PLACES} />
       ${to === "time" && html`<${Field} label="Reset offset to time" name="time" type="datetime-local" step="1" required />`}
-      <p>${EFFECTS[to]} Its leases end, so acknowledgements of messages in flight are refused.</p>
+      <p>${to === "time" && isWorkQueue(group) ? TIME_IN_WORK_QUEUE : EFFECTS[to]}</p>
+      <p>Where a message in flight is repeated or skipped, its acknowledgement is refused.</p>
     <//>`;
 }
 
@@ -75,7 +58,11 @@ function Repeats({ group, queue }) {
   const finished = Math.max(0, queue.messages.total - group.totalLag);
   const atMost = group.subscriptionMode ? "" : "up to ";
   return html`
-    <p>The next pop recreates the group at the oldest stored message, so ${atMost}<b>${some(finished, "finished message")} would run again</b>.</p>
+    <p>The next pop recreates the group, and decides where it starts:</p>
+    <ul>
+      <li>By default at the oldest stored message, so ${atMost}<b>${some(finished, "finished message")} would run again</b>.</li>
+      <li>With <code>subscriptionMode=new</code> at the end, so <b>${some(group.totalLag, "waiting message")} would be skipped</b>.${group.subscriptionMode === "new" && " This group began that way."}</li>
+    </ul>
     ${hasConsumers(group) && html`<${Strip} tone="warn">Its consumers are active, and would recreate the group at once. Stop them first.<//>`}`;
 }
 
@@ -107,7 +94,7 @@ function Partitions({ group, named }) {
     <${Opens} dialog=${Move} of=${{ group, partition: head.partition }}>Reset offset<//>
     ${head.offsetLag > 0 && html`<${Interventions} group=${group} head=${head} />`}`;
   const lease = (row) => html`
-    ${row.leaseActive ? html`<${When} at=${row.leaseExpiresAt} />` : "no lease"}
+    ${row.leaseExpiresAt ? html`<${When} at=${row.leaseExpiresAt} />` : "no lease"}
     ${row.holder && html`<p class="quiet">${callerText(row.holder)}</p>`}
     ${row.lastError && html`<pre class="error-text">${row.lastError.message}</pre>`}`;
   const columns = [
@@ -126,14 +113,16 @@ function Partitions({ group, named }) {
   ];
   function show(queues) {
     const listed = queues[group.queueName]?.partitions ?? [];
-    const rows = listed.filter((row) => named || row.offsetLag > 0);
+    const rows = listed
+      .filter((row) => named || row.offsetLag > 0)
+      .map((row) => ({ ...row, ...row.failingJob }));
     rows.sort((a, b) => b.timeLagSeconds - a.timeLagSeconds);
     const empty = html`<${Empty} title=${named ? "This group reads no partition with that exact name" : "No partition has a backlog"} />`;
     return html`<${Table} label="Partitions" empty=${empty} columns=${columns} rows=${rows} id=${(row) => row.partition} />`;
   }
   return html`
     <${Section} title=${named ? "Partition" : "Partitions with a backlog"} actions=${html`<${Refresh} />`}>
-      ${isWorkQueue(group) && html`<p class="quiet">Deliveries, failures, lease and actions refer to each partition's oldest unacknowledged message.</p>`}
+      ${isWorkQueue(group) && html`<p class="quiet">Deliveries, failures, lease and actions refer to a job that keeps failing, or else to the partition's oldest unacknowledged message.</p>`}
       <${Filters}><${Field} label="Exact partition name" name="named" value=${named} /><//>
       ${!named && group.partitionsWithLag > PARTITIONS_LISTED && html`<p class="quiet">Of ${some(group.partitionsWithLag, "partition")} with a backlog, up to ${PARTITIONS_LISTED} are listed.</p>`}
       <${Loaded} from=${detail}>${show}<//>

@@ -41,7 +41,7 @@ const columns = () => [
   session.mayWriteState() && { title: "Actions", kind: "buttons", cell: buttons },
 ];
 
-function Entries({ namespaces, namespace = namespaces[0].namespace }) {
+function Entries({ namespaces, namespace }) {
   const [{ prefix, cursors }, setRange] = useState({ cursors: [] });
   const turn = (cursors) => setRange({ prefix, cursors });
   const body = { namespace, prefix, after: cursors.at(-1) };
@@ -51,9 +51,7 @@ function Entries({ namespaces, namespace = namespaces[0].namespace }) {
   );
   function submit(event) {
     event.preventDefault();
-    const { namespace, prefix } = valuesOf(event.currentTarget);
-    setRange({ prefix, cursors: [] });
-    setQuery({ namespace });
+    setRange({ ...valuesOf(event.currentTarget), cursors: [] });
     refresh();
   }
   const show = ({ rows, truncated, nextAfter }) => html`
@@ -64,7 +62,7 @@ function Entries({ namespaces, namespace = namespaces[0].namespace }) {
     </div>`;
   return html`
     <form class="filters" onSubmit=${submit}>
-      <${Field} label="Namespace" name="namespace" value=${namespace}
+      <${Field} label="Namespace" value=${namespace} onChange=${(event) => setQuery({ namespace: event.target.value })}
         options=${namespaces.map((each) => [each.namespace, `${each.namespace} (${some(each.keys, "key")})`])} />
       <${Field} label="Key prefix" name="prefix" />
       <button>Show</button>
@@ -73,9 +71,12 @@ function Entries({ namespaces, namespace = namespaces[0].namespace }) {
 }
 
 export default function KeyValues({ query }) {
+  // A namespace goes with its last pair.
+  const chosen = (namespaces) =>
+    (namespaces.find(({ namespace }) => namespace === query.namespace) ?? namespaces[0]).namespace;
   const show = ({ namespaces }) =>
     namespaces.length > 0
-      ? html`<${Entries} namespaces=${namespaces} namespace=${query.namespace} />`
+      ? html`<${Entries} key=${chosen(namespaces)} namespaces=${namespaces} namespace=${chosen(namespaces)} />`
       : html`<${Empty} title="No key-value pairs yet" command=${curl("/api/v1/kv", EXAMPLE)}>The first put creates the namespace:<//>`;
   return html`
     <${Screen} title="Key-value store" about="State that applications store alongside their queues.">

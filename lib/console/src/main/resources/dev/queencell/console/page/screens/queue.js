@@ -20,7 +20,7 @@ import {
   some,
   useLoad,
 } from "../kit.js";
-import { PARTITIONS_LISTED, matches, useCluster } from "../parts/cluster.js";
+import { PARTITIONS_LISTED, matches, oldestUnread, useCluster } from "../parts/cluster.js";
 import { isWorkQueue } from "../parts/delivery.js";
 import { PushButton } from "../parts/push.js";
 import { Delete, Pause, Purge, Resume } from "../parts/queue-actions.js";
@@ -136,7 +136,7 @@ function Found({ queue, queues, query, features }) {
     ${
       session.may("admin") &&
       html`
-      <${Opens} class=${paused && "primary"} dialog=${paused ? Resume : Pause} of=${of}>
+      <${Opens} class=${paused && "primary"} dialog=${paused ? Resume : Pause} of=${{ ...of, backlogAge: oldestUnread(queue.groups) }}>
         ${paused ? "Resume" : "Pause"}
       <//>
       <${Opens} class="destroys" dialog=${Purge} of=${{ ...of, sources: queue.sources }}>Purge<//>

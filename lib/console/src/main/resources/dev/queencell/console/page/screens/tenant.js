@@ -35,6 +35,7 @@ import {
   MonthFilter,
   MonthUsage,
   TERMS,
+  isOffInShadowMode,
   planText,
   termText,
   termTitle,
@@ -60,6 +61,12 @@ const REREAD_MS = 15_000;
 
 function Limits({ cluster, plans }) {
   const plan = plans.find(({ code }) => code === cluster.plan_code);
+  const isShadow = usePoll(() => get("/healthz")).data?.enforce === false;
+  function inForce(name) {
+    const value = name in cluster.limits ? cluster.limits[name] : (cluster.overrides[name] ?? plan.features[name]);
+    const isIdle = isShadow && value != null && isOffInShadowMode(name);
+    return isIdle ? html`<span class="quiet">not enforced</span>` : termText(name, value);
+  }
   const columns = [
     { title: "Limit", cell: (name) => termTitle(name) },
     { title: `Plan ${plan.code}`, kind: "number", cell: (name) => planText(plan, name) },
@@ -71,17 +78,7 @@ function Limits({ cluster, plans }) {
           ? html`<b>${termText(name, cluster.overrides[name])}</b>`
           : html`<span class="quiet">none</span>`,
     },
-    {
-      title: "In force",
-      kind: "number",
-      cell: (name) =>
-        termText(
-          name,
-          name in cluster.limits
-            ? cluster.limits[name]
-            : (cluster.overrides[name] ?? plan.features[name]),
-        ),
-    },
+    { title: "In force", kind: "number", cell: inForce },
     {
       title: "Actions",
       kind: "buttons",
@@ -91,6 +88,7 @@ function Limits({ cluster, plans }) {
   ];
   return html`
     <${Section} title="Limits of ${cluster.slug}">
+      ${isShadow && html`<${Strip} tone="warn" title="Limits are in shadow mode">Requests over a rate or a count are allowed.<//>`}
       <${Table} label="Limits" columns=${columns} rows=${TERMS} id=${String} />
     <//>`;
 }
@@ -213,7 +211,8 @@ export default function Tenant({ query }) {
     }));
     const mayDelete = clusters.every((each) => each.broker_tenant_uuid !== DEFAULT_NAMESPACE);
     const push_block = clusters.find((each) => each.push_block)?.push_block;
-    const about = html`Tenant ${slug} ${state({ tenant_status: status, push_block })} ${tenant.status_reason}`;
+    const ofClusters = clusters.every((each) => each.status !== "active") ? cluster?.status : null;
+    const about = html`Tenant ${slug} ${state({ tenant_status: status, status: ofClusters, push_block })} ${tenant.status_reason}`;
     const actions =
       status !== "deleting" &&
       html`

@@ -1,0 +1,22 @@
+// When a queue discards a message that nobody has completed.
+import { Strip, duration, html } from "../kit.js";
+
+/** @typedef {{ ttl: number, maxWaitTimeSeconds: number, retentionEnabled: boolean, retentionSeconds: number }} Options */
+
+/**
+ * Infinite in a queue that discards none.
+ * @param {Options} options
+ */
+export const lifeSeconds = ({ ttl, maxWaitTimeSeconds, retentionEnabled, retentionSeconds }) =>
+  Math.min(...[ttl, maxWaitTimeSeconds, retentionEnabled ? retentionSeconds : 0].filter(Boolean));
+
+/** @param {{ options: Options, backlogAge: number | null }} queue */
+export function ExpiryWhilePaused({ options, backlogAge }) {
+  const life = lifeSeconds(options);
+  if (life === Infinity) return html`<p>No message expires while it waits.</p>`;
+  return html`
+    <${Strip} tone="warn" title="Messages expire while pops are paused">
+      This queue discards a message that has waited for ${duration(life)}.${" "}
+      ${backlogAge ? `The oldest has ${duration(Math.max(0, life - backlogAge))} left.` : ""}
+    <//>`;
+}
