@@ -188,7 +188,10 @@ class ConsoleAccountIT extends ConsoleFixture {
     press("Cancel");
 
     expectRefusal(400);
+    var invited = "new@%s.example".formatted(cluster.slug());
+    cluster.post("/api/console/members/invitations", Map.of("email", invited, "role", "viewer"));
     pressIn(ADMIN, "Remove");
+    sees("must invite these people again: " + invited);
     press("Remove member");
     sees("cannot remove the last admin");
   }

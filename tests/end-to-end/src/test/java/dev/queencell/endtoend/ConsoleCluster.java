@@ -82,6 +82,12 @@ record ConsoleCluster(ConsoleCell cell, String slug) {
     }
   }
 
+  /** Sets the cluster's status, plan or overrides, as an operator. */
+  void set(String term, Map<String, ?> body) {
+    var id = cell.control("GET", "/clusters/" + slug, Map.of()).get("id").asString();
+    cell.control("PUT", "/clusters/%s/%s".formatted(id, term), body);
+  }
+
   /** One of a queue's totals: "total", "pending", "processing" or "deadLetter". */
   int count(String queue, String total) {
     return get("/api/v1/resources/queues/" + queue).get("totals").get(total).intValue();

@@ -53,8 +53,12 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     press("Replay message");
     press("Replay");
     sees("would get it again: billing");
-    field("Destination queue").fill("repairs");
+    field("Destination queue").fill("repairs ");
     press("Replay");
+    assertThat(error()).containsText("There is no queue “repairs” yet");
+    assertEquals(47, cluster.count("orders", "deadLetter"));
+    look("replay-asks");
+    press("Create the queue");
     assertThat(letters()).hasCount(4);
     assertEquals(1, cluster.count("repairs", "pending"));
     letters().first().click();
@@ -80,6 +84,7 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     open(ADMIN, "dead-letters?queue=mails");
     assertThat(named(AriaRole.TABLE, "Causes").getByRole(AriaRole.LINK))
         .hasText(new String[] {"TimeoutError: relay <n>", "KeyError: 'to'"});
+    assertThat(named(AriaRole.TABLE, "Dead letters")).containsText("KeyError: 'to'");
     field("Error contains").fill("RELAY 1");
     press("Search");
     assertThat(letters()).hasCount(3);
@@ -88,6 +93,12 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
     press("Start the replay");
     sees("Replay done: 3 of 3");
     sees("6 dead letters, 2 causes");
+
+    cluster.ack("audit", cluster.pop("mails", "audit"), "dlq", "no archive");
+    open(ADMIN, "dead-letters?queue=mails&group=workers");
+    press("Replay 4");
+    sees("Other groups have dead letters in mails: audit");
+    sees("runs them again too, and keeps");
   }
 
   @Test

@@ -106,7 +106,7 @@ class ConsoleFrameIT extends ConsoleFixture {
             "TypeScript",
             "npm install ./queencell-",
             "Java",
-            "<version>2.",
+            "<artifactId>client</artifactId><version>3.",
             "SQS",
             "aws sqs");
     expected.forEach(
@@ -150,6 +150,10 @@ class ConsoleFrameIT extends ConsoleFixture {
     assertThat(banner).containsText("Storage in use: completed messages");
     assertThat(banner).containsText("dead letters");
     assertThat(banner).containsText("The largest queues: mails");
+
+    cell.control("PUT", "/clusters/" + id + "/overrides", Map.of("max_retained_bytes", 100));
+    page.reload();
+    assertThat(banner).containsText("resume once it stores no more than 90 B, 90% of the quota");
   }
 
   @Test
@@ -191,6 +195,7 @@ class ConsoleFrameIT extends ConsoleFixture {
     press("Push a message");
     field("Queue").fill("direct");
     press("Push");
+    press("Create the queue");
     assertThat(row("direct")).isVisible();
     openBrowser();
     try {

@@ -21,6 +21,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
     field("Queue").fill("orders");
     field("Headers").fill(headers);
     press("Push");
+    press("Create the queue");
     sees("Queued");
     row("hello").getByRole(AriaRole.BUTTON).click();
     sees("<b>paid</b>");
@@ -44,6 +45,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
     sees("O'\\''Neil");
     look("push");
     press("Push");
+    press("Create the queue");
     sees("Queued");
     row(payload).getByRole(AriaRole.BUTTON).click();
     sees("20: 1.1010: \"O'Neil\"id: 12345678901234567890123id: [1]");
@@ -127,6 +129,23 @@ class ConsoleMessagesIT extends ConsoleFixture {
     var messageId = front().locator("dt:text-is('Message id') + dd").textContent();
     open(VIEWER, "messages?id=" + messageId);
     assertThat(row("")).hasText(new Pattern[] {Pattern.compile("4711")});
+  }
+
+  @Test
+  void aMessageWhoseIdNoPathCanHoldIsOpenedAndItsDeadLetterDeleted() {
+    for (var id : List.of("./in/a.csv", "..")) {
+      var item = Map.of("queue", "files", "transactionId", id, "payload", "file " + id);
+      cluster.post("/api/v1/push", Map.of("items", List.of(item)));
+      cluster.giveUp("files", "unreadable");
+      open(ADMIN, "messages");
+      row("\"file " + id + "\"").getByRole(AriaRole.BUTTON).click();
+      sees("A dead letter of workersunreadable");
+      open(ADMIN, "dead-letters");
+      named(AriaRole.TABLE, "Dead letters").getByRole(AriaRole.BUTTON).click();
+      press("Delete message");
+      confirm("Delete");
+      assertEquals(0, cluster.count("files", "deadLetter"));
+    }
   }
 
   @Test

@@ -7,6 +7,7 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -24,6 +25,12 @@ class ConsoleOperationsIT extends ConsoleFixture {
     assertThat(row("Pops").locator(".badge")).hasText("running");
     expectRefusal(503);
     try {
+      // Like one that starts, a frozen broker accepts calls and leaves them waiting.
+      cell.processes.broker.pause();
+      press("Refresh");
+      assertThat(page.locator("[data-failure]").first()).containsText("the broker of cell bench");
+      assertThat(health("state")).hasText("healthy");
+
       cell.processes.broker.kill9();
       assertThat(health("broker")).hasText("unhealthy");
       assertThat(row("Pops").locator(".badge")).hasText("unknown");
@@ -85,6 +92,9 @@ class ConsoleOperationsIT extends ConsoleFixture {
     confirm("Decline request");
     assertThat(row(email)).hasCount(0);
     cell.proxy.post("/auth/link/look", Json.object().put("token", token)).expect(404);
+    open(OPERATOR, "tenants?tab=log");
+    assertThat(row("sign up declined").first()).containsText(email);
+    follow("Sign-up");
 
     // Characters of three bytes and of four.
     var terms = "条款𠀀".repeat(10_000);
@@ -121,6 +131,7 @@ class ConsoleOperationsIT extends ConsoleFixture {
     unlimitedLowersNoBurst();
     aQuotaShowsWhileItBlocks();
     anInvitationKeepsItsRole();
+    theStateInForceIsShown();
     aSuspensionKeepsItsReason();
     newThingsReplaceNothing();
   }
@@ -147,7 +158,8 @@ class ConsoleOperationsIT extends ConsoleFixture {
     follow("Tenants");
     sees("umbrella has used up its monthly quota");
     follow("Audit log");
-    assertThat(row("Request burst size: unlimited")).containsText(OPERATOR);
+    assertThat(row("Request burst size: 90")).containsText(OPERATOR);
+    assertThat(row("Messages per month: 1 (before: as in the plan)")).not().containsText("burst");
     assertThat(row("plan created").first()).containsText("Request burst size: 40");
     assertThat(row("plan changed").first()).containsText("Requests per second: 5 → 8");
     assertThat(row("{")).hasCount(0);
@@ -182,6 +194,21 @@ class ConsoleOperationsIT extends ConsoleFixture {
     sees(email + " has already joined, as admin");
     look("withdrawn-too-late");
     press("Cancel");
+  }
+
+  private void theStateInForceIsShown() {
+    cluster.set("status", Map.of("status", "suspended"));
+    cell.control("PUT", "/settings", Map.of("enforce", false));
+    try {
+      open(OPERATOR, "tenant?tenant=umbrella");
+      sees("Tenant umbrella suspended");
+      assertThat(row("Requests per second").locator("[data-title='In force']"))
+          .hasText("not enforced");
+      assertThat(row("Stored data").locator("[data-title='In force']")).containsText("iB");
+    } finally {
+      cell.control("PUT", "/settings", Collections.singletonMap("enforce", null));
+      cluster.set("status", Map.of("status", "active"));
+    }
   }
 
   private void aSuspensionKeepsItsReason() {

@@ -217,7 +217,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
   private void changeTerms() {
     choose("Change plan", "Plan", "pro");
     pressIn("Stored data", "Override limit");
-    field("Stored data, bytes").fill("4096");
+    field("Stored data, bytes").fill("4 KiB");
     confirm("Save");
     pressIn("Concurrent long polls", "Override limit");
     field("Concurrent long polls").fill("unlimited");

@@ -25,7 +25,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     field("Maximum in flight per partition").fill("2");
     field("Retry delay, ms").fill("3600000");
     press("Save changes");
-    sees("Saved partitionConcurrency, retryDelay");
+    sees("Saved “Maximum in flight per partition”, “Retry delay, ms”");
     List.of(0, 1, 2, 3, 4, 5).forEach(job -> cluster.push("jobs", "acme", job));
     var failing = Json.mapper().createArrayNode().add(cluster.pop("jobs", "workers").get(1));
     cluster.ack("workers", failing, "failed", "no such image");
@@ -49,6 +49,38 @@ class ConsoleQueuesIT extends ConsoleFixture {
     assertThat(row("In flight")).hasCount(1);
     assertThat(row("Dead letter")).hasCount(1);
     assertThat(row("Pending")).hasCount(4);
+  }
+
+  @Test
+  void stateAndButtonFollowTheJobThatKeepsFailingBehindALongOne() {
+    cluster.configure("jobs", Map.of("delivery", "shared", "retryDelay", 0, "leaseTime", 3_600));
+    cluster.push("jobs", "acme", "long");
+    cluster.pop("jobs", "workers");
+    cluster.push("jobs", "acme", "poison");
+    cluster.ack("workers", cluster.pop("jobs", "workers"), "failed", "no such image");
+    var again = cluster.pop("jobs", "workers");
+    cluster.configure("jobs", Map.of("retryDelay", 3_600_000));
+    cluster.ack("workers", again, "failed", "no such image");
+
+    open(ADMIN, "group?queue=jobs&group=workers");
+    sees("workers: Failing");
+    sees("failed to process message #1 of partition acme");
+    assertThat(row("acme").locator("[data-title=Failures]")).hasText("2");
+    pressIn("acme", "Dead-letter message");
+    sees("Dead-letter message #1?");
+    confirm("Dead-letter");
+    sees("workers: In flight");
+
+    press("Reset offsets");
+    sees("earlier jobs that wait or are in flight stay");
+    field("Reset offset to time").fill("2100-01-01T00:00");
+    press("Reset offsets");
+    assertThat(error()).containsText("in the future");
+    field("Reset offset to").selectOption("start");
+    cluster.send("DELETE", "/api/v1/consumer-groups/workers", "").ok();
+    press("Reset offsets");
+    assertThat(error()).containsText("has been deleted");
+    assertEquals(0, cluster.get("/api/v1/consumer-groups").size());
   }
 
   @Test
@@ -132,7 +164,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     assertEquals(
         "{\"retryLimit\":7,\"deadLetterQueue\":false,\"dlqAfterMaxRetries\":false}",
         Json.mapper().readTree(sent.postData()).get("options").toString());
-    sees("Saved retryLimit, deadLetterQueue");
+    sees("Saved “Retry limit”, “Keep dead letters”");
     cluster.configure(name, Map.of("dlqAfterMaxRetries", true, "leaseDurability", "relaxed"));
     page.reload();
     assertThat(field("Keep dead letters")).hasValue("true");
@@ -171,6 +203,8 @@ class ConsoleQueuesIT extends ConsoleFixture {
     confirm(name, "Delete");
     sees("No queues yet");
 
+    // The deletion may overtake a dialog's look at the queue.
+    expectRefusal(404);
     for (var buttons :
         Map.of("Pause", "Pause selected operations", "Push a message", "Push").entrySet()) {
       cluster.configure("gone", Map.of());
@@ -236,6 +270,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
     sees("0 finished messages would run again");
     cluster.ack("billing", cluster.pop("orders", "billing"), "completed", null);
     sees("3 finished messages would run again");
+    sees("With subscriptionMode=new at the end, so 0 waiting messages would be skipped");
     sees("Its consumers are active");
     look("delete-group");
     press("Delete");

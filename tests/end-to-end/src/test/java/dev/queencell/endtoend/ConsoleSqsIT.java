@@ -5,14 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.microsoft.playwright.options.AriaRole;
+import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.ApiResponse;
+import dev.queencell.testsupport.Await;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests SQS queues in the web console, and the one SQS action that the proxy accepts with a session
+ * Tests SQS queues in the web console, and the SQS actions that the proxy accepts with a session
  * cookie.
  */
 class ConsoleSqsIT extends ConsoleFixture {
@@ -54,6 +56,79 @@ class ConsoleSqsIT extends ConsoleFixture {
   }
 
   @Test
+  void messagesThatRanOutOfReceivesAreCountedListedAndRedriven() {
+    var sqs = failThreeInvoices();
+    open(VIEWER, "queues");
+    assertThat(row("3 in inv-dlq")).hasCount(1);
+    assertThat(row("Dead letters").locator("[data-title='Dead letters']")).hasText("3");
+    follow("Overview");
+    assertThat(named(AriaRole.GROUP, "Dead letters")).containsText("3 stored");
+    open(VIEWER, "queue?queue=inv&tab=messages");
+    assertThat(row("Moved to inv-dlq")).hasCount(3);
+    assertThat(row("paid").locator("[data-title=Status]")).hasText("Finished");
+    follow("Dead letters");
+    sees("3 dead letters in inv-dlq");
+    assertThat(button("Redrive 3")).hasCount(0);
+
+    open(ADMIN, "queue?queue=inv-dlq");
+    sees("This dead-letter queue holds 3 messages");
+    press("Delete");
+    sees("This is the dead-letter queue of inv");
+    press("Cancel");
+    press("Pause");
+    sees("discards a message that has waited for 4 days");
+    open(ADMIN, "dead-letters");
+    assertThat(row("invoice").locator("[data-title='Source queue']"))
+        .hasText(new String[] {"inv", "inv", "inv"});
+    look("sqs-dead-letters");
+    press("Redrive 3");
+    look("sqs-redrive");
+    confirm("Start the redrive");
+    sees("Redrive done: 3 of 3");
+    sees("0 dead letters in inv-dlq");
+    page.reload();
+    sees("Redrive done: 3 of 3");
+    assertEquals(3, cluster.count("inv", "pending"));
+
+    sqs.sqs("ReceiveMessage", "{'QueueUrl':'inv','VisibilityTimeout':3600}").ok();
+    open(ADMIN, "groups?search=inv");
+    pressIn("In flight", "Dead-letter message");
+    sees("The message moves to the dead-letter queue inv-dlq");
+    confirm("Dead-letter");
+    sees("This dead-letter queue of inv holds 1 message");
+  }
+
+  /** Also deletes a fourth message. Returns a client of the cluster at the broker. */
+  private ApiClient failThreeInvoices() {
+    var tenant = cell.control("GET", "/clusters/" + cluster.slug(), Map.of());
+    var sqs =
+        cell.processes
+            .client(cell.processes.brokerUrl())
+            .with("x-queen-tenant", tenant.get("broker_tenant_uuid").asString());
+    sqs.sqs("CreateQueue", "{'QueueName':'inv-dlq'}").ok();
+    var policy =
+        Json.object()
+            .put("deadLetterTargetArn", "arn:aws:sqs:us-east-1:000000000000:inv-dlq")
+            .put("maxReceiveCount", 1);
+    var queue = Json.object().put("QueueName", "inv");
+    queue.putObject("Attributes").put("RedrivePolicy", policy.toString());
+    sqs.sqs("CreateQueue", queue.toString()).ok();
+    sqs.sqs("SendMessage", "{'QueueUrl':'inv','MessageBody':'paid'}").ok();
+    var paid = sqs.sqs("ReceiveMessage", "{'QueueUrl':'inv'}").ok().at("/Messages/0/ReceiptHandle");
+    sqs.sqs("DeleteMessage", "{'QueueUrl':'inv','ReceiptHandle':%s}".formatted(paid)).ok();
+    for (int n = 1; n <= 3; n++) {
+      sqs.sqs("SendMessage", "{'QueueUrl':'inv','MessageBody':'invoice %d'}".formatted(n)).ok();
+    }
+    Await.until(
+        "the invoices are moved",
+        () -> {
+          sqs.sqs("ReceiveMessage", "{'QueueUrl':'inv','VisibilityTimeout':0}").ok();
+          return cluster.count("inv-dlq", "pending") == 3;
+        });
+    return sqs;
+  }
+
+  @Test
   void aSessionCreatesOnlyWhatItsRoleAndPlanAllowAndDoesNothingElse() {
     cell.control("POST", "/tenants", Map.of("slug", "beside"));
     cell.control(
@@ -66,6 +141,7 @@ class ConsoleSqsIT extends ConsoleFixture {
     var admin = signedIn(ADMIN, cluster.slug());
     refuses(call(signedIn(VIEWER, cluster.slug()), "CreateQueue", "a"), "AccessDenied");
     refuses(call(signedIn(ADMIN, "beside"), "CreateQueue", "a"), "AccessDenied");
+    refuses(call(signedIn(VIEWER, cluster.slug()), "StartMessageMoveTask", "a"), "AccessDenied");
     var unsigned = "MissingAuthenticationToken";
     refuses(call(admin.with("Origin", "http://other.example"), "CreateQueue", "a"), unsigned);
     refuses(call(admin.with("Sec-Fetch-Site", "same-site"), "CreateQueue", "a"), unsigned);

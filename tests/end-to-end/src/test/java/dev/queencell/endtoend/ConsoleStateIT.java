@@ -57,6 +57,7 @@ class ConsoleStateIT extends ConsoleFixture {
     sees("id: " + Long.MAX_VALUE);
     press("Close");
     pressIn("cart/2", "Edit");
+    field("Value").fill("2");
     put(List.of("cart/2"), "of another");
     press("Save");
     assertThat(error()).containsText("has changed");
@@ -70,6 +71,15 @@ class ConsoleStateIT extends ConsoleFixture {
     pressIn("cart/1", "Delete");
     confirm("Delete");
     assertThat(row("cart/")).hasCount(1);
+
+    var last = Map.of("op", "put", "ns", "visits", "key", "last", "value", 1, "forever", true);
+    cluster.post("/api/v1/kv", Map.of("operations", List.of(last)));
+    page.reload();
+    field("Namespace").selectOption("visits");
+    pressIn("last", "Delete");
+    confirm("Delete");
+    assertThat(field("Namespace")).hasValue("shop");
+    assertThat(row("cart/2")).isVisible();
   }
 
   private void put(List<String> keys, Object value) {
@@ -135,12 +145,14 @@ class ConsoleStateIT extends ConsoleFixture {
     field("Payload").fill("{\"say\": \"Grüße\"}");
     expectRefusal(400);
     press("Save schedule");
+    press("Create the queue");
     assertThat(error()).containsText("“Cron expression”");
     field("Partition").fill("eu");
     field("Headers").fill("{\"type\":\"report\"}");
     field("Cron expression").fill("0 12 29 2 *");
     look("new-schedule");
-    confirm("Save schedule");
+    press("Save schedule");
+    confirm("Create the queue");
     assertThat(row("leap day").locator("[data-title=Schedule]"))
         .hasText("0 12 29 2 * Europe/Berlin");
     assertThat(row("leap day").locator("[data-title='Runs so far'], [data-title='Skipped runs']"))

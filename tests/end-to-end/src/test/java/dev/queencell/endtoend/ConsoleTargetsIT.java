@@ -185,6 +185,35 @@ class ConsoleTargetsIT extends ConsoleFixture {
     assertThat(button("Set a target")).hasCount(0);
   }
 
+  @Test
+  void aTestMessageThatAResetSkipsWasNotDeliveredAndItsTargetIsFailing() {
+    status = 500;
+    cluster.configure("mails", Map.of("retryDelay", 3_600_000));
+    setTarget();
+    open(ADMIN, TAB);
+    sendTest();
+    assertThat(result()).containsText("has not been delivered");
+    cluster.post(
+        "/api/v1/consumer-groups/__QUEUE_MODE__/queues/mails/seek", Map.of("toEnd", true));
+    assertThat(result()).containsText("was skipped");
+    page.reload();
+    sees("failing: it can be reached, but its last call failed");
+
+    status = 204;
+    sendTest();
+    assertThat(result()).containsText("was delivered");
+    sees("healthy since");
+
+    cluster.set("status", Map.of("status", "suspended"));
+    try {
+      expectRefusal(403);
+      open(OPERATOR, "tenant?tenant=acme&tab=Targets&of=" + cluster.slug());
+      assertThat(row("mails")).containsText("127.0.0.1");
+    } finally {
+      cluster.set("status", Map.of("status", "active"));
+    }
+  }
+
   private Locator result() {
     return page.locator(".strip", new Page.LocatorOptions().setHasText("The test message"));
   }

@@ -34,11 +34,18 @@ export function readAmount(typed, field) {
   const [, whole, fraction = "", unit] = AMOUNT.exec(text) ?? [];
   const known = Object.keys(units).find((name) => name.toLowerCase() === unit?.toLowerCase());
   if (!whole || (unit && !known)) {
-    const others = [...Object.keys(units).map((name) => `2 ${name}`).slice(1, 3), ...words];
+    const others = [
+      ...Object.keys(units)
+        .map((name) => `2 ${name}`)
+        .slice(1, 3),
+      ...words,
+    ];
     return { text, fault: `Enter a whole number, such as ${["1,000", ...others].join(" or ")}.` };
   }
   const n = Math.round(Number(whole.replaceAll(",", "") + fraction) * (known ? units[known] : 1));
-  if (n < Number(min)) return { text, fault: `The minimum is ${Number(min).toLocaleString("en")}.` };
-  if (n > Number(max)) return { text, fault: `The maximum is ${Number(max).toLocaleString("en")}.` };
+  if (n < Number(min))
+    return { text, fault: `The minimum is ${Number(min).toLocaleString("en")}.` };
+  if (n > Number(max))
+    return { text, fault: `The maximum is ${Number(max).toLocaleString("en")}.` };
   return { text: String(n) };
 }

@@ -38,7 +38,16 @@ export const Opens = ({ dialog, of, children, ...rest }) => html`
  * and a text that `onSubmit` returns becomes the notice. The page refreshes after a failure too, which may be
  * a lost response or somebody else's change. A dialog that `edits` sends nothing while no field has changed.
  */
-export function Dialog({ title, drawer, wide, dismiss = "Cancel", edits, onSubmit, children, ...form }) {
+export function Dialog({
+  title,
+  drawer,
+  wide,
+  dismiss = "Cancel",
+  edits,
+  onSubmit,
+  children,
+  ...form
+}) {
   const element = useRef();
   useLayoutEffect(() => {
     const dialog = element.current;

@@ -128,7 +128,9 @@ export function Form({ action, danger, onSubmit, onInput, buttons, children }) {
       for (const [each, value] of sent) fields.get(each).saved = value;
       setState({});
     } catch ({ message, status, answer }) {
-      setState({ fault: status ? inLabels(controls, message, status === 400) : { message, answer } });
+      setState({
+        fault: status ? inLabels(controls, message, status === 400) : { message, answer },
+      });
     }
   }
   function submit(event) {

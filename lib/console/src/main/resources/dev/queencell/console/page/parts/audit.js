@@ -66,7 +66,8 @@ function planChanges({ features: [before, now] = [{}, {}], cell_class, ...limits
 
 /** Of the overrides, only those that have changed. */
 function overrideChanges({ overrides, former }) {
-  const textIn = (values, name) => (name in values ? termText(name, values[name]) : "as in the plan");
+  const textIn = (values, name) =>
+    name in values ? termText(name, values[name]) : "as in the plan";
   const now = overrides ?? {};
   return TERMS.filter((name) => now[name] !== former[name])
     .map((name) => `${termTitle(name)}: ${textIn(now, name)} (before: ${textIn(former, name)})`)

@@ -52,7 +52,8 @@ function WhatHolds({ of }) {
 /** @param {Overview} overview */
 function blockOf({ push_block, storage, status, status_reason }) {
   if (push_block === "storage") return storageBlock(storage?.max_retained_bytes ?? NaN);
-  if (push_block) return "The monthly message quota is used up. Ask the operator for a larger quota.";
+  if (push_block)
+    return "The monthly message quota is used up. Ask the operator for a larger quota.";
   if (status !== "push_blocked") return null;
   const why = status_reason ? `Reason: ${status_reason}` : "Ask the operator why.";
   return `The operator has blocked pushes. Consumers still work. ${why}`;

@@ -43,8 +43,7 @@ function SendToDeadLetters(place) {
   const deadLetterQueue = group.name === QUEUE_MODE && sqs?.deadLetterQueue;
   /** @param {{ entries: { records?: { payload: string }[] }[] }} answer */
   const show = ({ entries: [{ records }] }) =>
-    records?.[0] &&
-    html`<div class="code">${preview(records[0].payload, Boolean(sqs))}</div>`;
+    records?.[0] && html`<div class="code">${preview(records[0].payload, Boolean(sqs))}</div>`;
   const leaseEffect = isWorkQueue(group)
     ? "This message's lease ends, so its acknowledgement is refused. Other leases are not affected."
     : "The partition's lease ends, so acknowledgements of messages in flight are refused.";

@@ -1,5 +1,17 @@
 // One key-value pair: look at it, edit it, delete it. A change applies only to the version that was shown.
-import { Dialog, Facts, Field, When, dateTime, faultOf, fieldTime, html, post, serverNow, stringifyExact } from "../kit.js";
+import {
+  Dialog,
+  Facts,
+  Field,
+  When,
+  dateTime,
+  faultOf,
+  fieldTime,
+  html,
+  post,
+  serverNow,
+  stringifyExact,
+} from "../kit.js";
 import { Payload } from "./payload.js";
 
 /**

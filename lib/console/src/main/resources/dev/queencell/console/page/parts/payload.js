@@ -1,6 +1,19 @@
 // @ts-nocheck
 // Payloads as a tree, or as they are stored. Each is given as JSON text. Large ones unfold on request.
-import { Code, Copy, Field, Section, count, cut, faultOf, hasMembers, html, membersOf, useMemo, useState } from "../kit.js";
+import {
+  Code,
+  Copy,
+  Field,
+  Section,
+  count,
+  cut,
+  faultOf,
+  hasMembers,
+  html,
+  membersOf,
+  useMemo,
+  useState,
+} from "../kit.js";
 import { useQueues } from "./queue-list.js";
 
 const PREVIEW_CHARS = 90;

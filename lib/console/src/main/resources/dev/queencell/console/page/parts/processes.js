@@ -1,5 +1,18 @@
 // The processes of the cell on this machine, as `vm-cell.sh status` lists them.
-import { Badge, POLL_MS, Table, bytes, duration, get, html, numbers, percent, serverNow, useLoad, useNow } from "../kit.js";
+import {
+  Badge,
+  POLL_MS,
+  Table,
+  bytes,
+  duration,
+  get,
+  html,
+  numbers,
+  percent,
+  serverNow,
+  useLoad,
+  useNow,
+} from "../kit.js";
 
 /**
  * @typedef {object} Process

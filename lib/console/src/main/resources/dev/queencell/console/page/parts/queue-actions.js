@@ -1,6 +1,20 @@
 // @ts-nocheck
 // Pause, purge and delete.
-import { Dialog, Field, Loaded, Strip, del, get, go, html, link, post, route, some, useLoad } from "../kit.js";
+import {
+  Dialog,
+  Field,
+  Loaded,
+  Strip,
+  del,
+  get,
+  go,
+  html,
+  link,
+  post,
+  route,
+  some,
+  useLoad,
+} from "../kit.js";
 import { ExpiryWhilePaused } from "./expiry.js";
 import { requireQueue } from "./queue-list.js";
 

@@ -1,5 +1,17 @@
 // @ts-nocheck
-import { MINUTE_MS, Table, bytes, count, duration, get, html, link, numbers, serverNow, useLoad } from "../kit.js";
+import {
+  MINUTE_MS,
+  Table,
+  bytes,
+  count,
+  duration,
+  get,
+  html,
+  link,
+  numbers,
+  serverNow,
+  useLoad,
+} from "../kit.js";
 import { QueueLink, oldestUnread } from "./cluster.js";
 import { State } from "./standing.js";
 import { HISTORY_POLL_MS, perMinute, startOfMinute } from "./traffic.js";
@@ -11,7 +23,10 @@ async function loadRecent() {
 }
 
 function deadLetters({ name, sqs, deadLetters: own, redriven }) {
-  const texts = [own > 0 && count(own), redriven > 0 && `${count(redriven)} in ${sqs.deadLetterQueue}`];
+  const texts = [
+    own > 0 && count(own),
+    redriven > 0 && `${count(redriven)} in ${sqs.deadLetterQueue}`,
+  ];
   const text = texts.filter(Boolean).join(", ");
   return text ? html`<a href=${link("dead-letters", { queue: name })}>${text}</a>` : count(0);
 }
@@ -36,7 +51,10 @@ export function QueueTable({ queues, empty }) {
     numbers("Backlog", (queue) => queue.messages.pending),
     numbers("Groups", (queue) => queue.groups.length),
     numbers("Backlog age", (queue) => oldestUnread(queue.groups), duration),
-    { ...numbers("Dead letters", (queue) => queue.deadLetters + queue.redriven), cell: deadLetters },
+    {
+      ...numbers("Dead letters", (queue) => queue.deadLetters + queue.redriven),
+      cell: deadLetters,
+    },
     numbers("Stored", (queue) => queue.retainedBytes, bytes),
   ];
   return html`<${Table} label="Queues" columns=${columns} rows=${queues} empty=${empty} />`;

@@ -1,5 +1,22 @@
 // The task that moves the messages of an SQS dead-letter queue back. The page starts, shows and stops it.
-import { Dialog, Field, POLL_MS, Strip, count, html, notify, refresh, relative, serverNow, session, some, useEffect, useLoad, useRef, useState } from "../kit.js";
+import {
+  Dialog,
+  Field,
+  POLL_MS,
+  Strip,
+  count,
+  html,
+  notify,
+  refresh,
+  relative,
+  serverNow,
+  session,
+  some,
+  useEffect,
+  useLoad,
+  useRef,
+  useState,
+} from "../kit.js";
 import { arnOf, callSqs } from "./sqs.js";
 
 /**
@@ -54,7 +71,9 @@ function Progress(task) {
   const runs = Status === "RUNNING";
   const [title, tone] = STATUSES[Status];
   const stop = () =>
-    callSqs("CancelMessageMoveTask", { TaskHandle }).then(refresh, (error) => notify(error.message));
+    callSqs("CancelMessageMoveTask", { TaskHandle }).then(refresh, (error) =>
+      notify(error.message),
+    );
   return html`
     <${Strip} tone=${tone} role=${null} title="${title}: ${count(moved)} of ${count(total)}"
       actions=${runs && session.may("admin") && html`<button onClick=${stop}>Stop the redrive</button>`}>
@@ -70,7 +89,11 @@ function Progress(task) {
 export function LastRedrive({ queue }) {
   const [everyMs, setEveryMs] = useState(POLL_MS);
   /** @type {{ data?: { Results?: Task[] }, error?: Error }} */
-  const { data, error } = useLoad(() => callSqs("ListMessageMoveTasks", { SourceArn: arnOf(queue) }), [queue], everyMs);
+  const { data, error } = useLoad(
+    () => callSqs("ListMessageMoveTasks", { SourceArn: arnOf(queue) }),
+    [queue],
+    everyMs,
+  );
   const task = data?.Results?.[0];
   const runs = task?.Status === "RUNNING";
   const ran = useRef(false);
@@ -79,7 +102,8 @@ export function LastRedrive({ queue }) {
     ran.current = runs;
     setEveryMs(runs ? RUNNING_POLL_MS : POLL_MS);
   }, [runs]);
-  if (error) return html`<${Strip} tone="warn" title="The progress of redrives is unknown">${error.message}<//>`;
+  if (error)
+    return html`<${Strip} tone="warn" title="The progress of redrives is unknown">${error.message}<//>`;
   const isShown = task && (runs || serverNow() - task.StartedTimestamp < ENDED_SHOWN_MS);
   return isShown && html`<${Progress} ...${task} />`;
 }

@@ -30,7 +30,10 @@ export function useRedriven(messages) {
   const finished = messages.filter(targetOf);
   const targets = [...new Set(finished.flatMap((message) => targetOf(message) ?? []))];
   /** @type {{ data?: string[][] }} */
-  const { data } = useLoad(() => Promise.all(targets.map(newestIds)), [finished.map(({ id }) => id)]);
+  const { data } = useLoad(
+    () => Promise.all(targets.map(newestIds)),
+    [finished.map(({ id }) => id)],
+  );
   return (message) => {
     const queue = targetOf(message) ?? "";
     return (

@@ -1,6 +1,27 @@
 // @ts-nocheck
 // Replaying many dead letters. The broker does the work; the page starts, shows and stops it.
-import { Dialog, Field, POLL_MS, Strip, count, del, duration, get, html, notify, post, refresh, relative, serverNow, session, some, useEffect, useLoad, useRef, useState } from "../kit.js";
+import {
+  Dialog,
+  Field,
+  POLL_MS,
+  Strip,
+  count,
+  del,
+  duration,
+  get,
+  html,
+  notify,
+  post,
+  refresh,
+  relative,
+  serverNow,
+  session,
+  some,
+  useEffect,
+  useLoad,
+  useRef,
+  useState,
+} from "../kit.js";
 import { QueueField } from "./cluster.js";
 import { destination } from "./queue-list.js";
 import { groupName } from "./standing.js";

@@ -21,7 +21,10 @@ const urlOf = (queue) => `${location.origin}/${ACCOUNT}/${queue}`;
  */
 export const callSqs = (action, body) =>
   call("POST", "/", {
-    headers: { "Content-Type": "application/x-amz-json-1.0", "X-Amz-Target": `AmazonSQS.${action}` },
+    headers: {
+      "Content-Type": "application/x-amz-json-1.0",
+      "X-Amz-Target": `AmazonSQS.${action}`,
+    },
     body,
   });
 

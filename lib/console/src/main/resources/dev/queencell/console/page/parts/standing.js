@@ -1,6 +1,17 @@
 // @ts-nocheck
 // Why a group stands still, in a sentence, and what to do about it. The broker decides what is an alarm.
-import { Badge, Strip, duration, html, link, relative, serverNow, session, some, upcoming } from "../kit.js";
+import {
+  Badge,
+  Strip,
+  duration,
+  html,
+  link,
+  relative,
+  serverNow,
+  session,
+  some,
+  upcoming,
+} from "../kit.js";
 import { QUEUE_MODE, isWorkQueue, keepsOrder } from "./delivery.js";
 import { Interventions, callerText } from "./interventions.js";
 import { standingOfTarget } from "./target-standing.js";

@@ -1,17 +1,37 @@
 // A test message for a target: an ordinary push, which the page follows until it is settled.
-import { Dialog, Field, Strip, duration, get, html, put, route, serverNow, useLoad, useRef, useState } from "../kit.js";
+import {
+  Dialog,
+  Field,
+  Strip,
+  duration,
+  get,
+  html,
+  put,
+  route,
+  serverNow,
+  useLoad,
+  useRef,
+  useState,
+} from "../kit.js";
 import { requireQueue } from "./queue-list.js";
 import { QUEUE_MODE } from "./delivery.js";
 import { lifeSeconds } from "./expiry.js";
 import { requireJson } from "./payload.js";
 import { pushTyped } from "./push.js";
 import { targetPath } from "./target-dialogs.js";
-import { FAILURES, SAME_ERROR_MS, adviceOn, endedInError, isOff, troubleOf } from "./target-standing.js";
+import {
+  FAILURES,
+  SAME_ERROR_MS,
+  adviceOn,
+  endedInError,
+  isOff,
+  troubleOf,
+} from "./target-standing.js";
 
 /** @typedef {import("./target-standing.js").Target} Target */
 /** @typedef {{ partitionId: string, transactionId: string, atMs: number }} Sent */
 /** @typedef {import("./target-dialogs.js").Queue} Queue */
-/** @typedef {{ ageMs: number, retryAt?: string | null }} Watch `retryAt` is that of the look before */
+/** @typedef {{ ageMs: number, retryAt: string | null }} Watch `retryAt` is that of the look before */
 /** @typedef {{ tone?: string, title: string, why?: string, error?: string, isFinal?: boolean }} Outcome */
 
 /**
@@ -63,7 +83,9 @@ export function SendTest({ target, onSent }) {
 async function mayHaveAccepted(target, since) {
   /** @type {{ name: string, queueName: string, totalLag: number, lastAckAt: string | null }[]} */
   const groups = await get("/api/v1/consumer-groups");
-  const group = groups.find(({ name, queueName }) => name === QUEUE_MODE && queueName === target.queue);
+  const group = groups.find(
+    ({ name, queueName }) => name === QUEUE_MODE && queueName === target.queue,
+  );
   if (!group?.lastAckAt || Date.parse(group.lastAckAt) < Date.parse(since)) return false;
   return group.totalLag > 0 || !endedInError(target, group);
 }
@@ -128,13 +150,13 @@ const PAUSED = { tone: "warn", title: "is not being sent", why: "The queue's pop
 /** @param {{ sent: Sent, queue: Queue }} properties */
 export function TestResult({ sent: { partitionId, transactionId, atMs }, queue }) {
   const [final, setFinal] = useState(/** @type {Outcome | null} */ (null));
-  const retryAt = useRef(/** @type {Watch["retryAt"]} */ (null));
+  const retryAt = useRef(/** @type {string | null} */ (null));
   async function load() {
     /** @type {Message} */
     const message = await get(route`/api/v1/messages/${partitionId}/${transactionId}`);
     const watch = { ageMs: Date.now() - atMs, retryAt: retryAt.current };
     const outcome = await outcomeOf(message, await get(targetPath(queue.name)), watch);
-    retryAt.current = message.consumerGroups.find(({ name }) => name === QUEUE_MODE)?.nextAttemptAt;
+    retryAt.current = message.consumerGroups.find(({ name }) => name === QUEUE_MODE)?.nextAttemptAt ?? null;
     if (outcome.isFinal) setFinal(outcome);
     return outcome;
   }

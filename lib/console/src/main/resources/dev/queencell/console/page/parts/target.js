@@ -20,7 +20,14 @@ import {
   obstacleTo,
   targetPath,
 } from "./target-dialogs.js";
-import { FAILURES, SAME_ERROR_MS, adviceOn, endedInError, isOff, troubleOf } from "./target-standing.js";
+import {
+  FAILURES,
+  SAME_ERROR_MS,
+  adviceOn,
+  endedInError,
+  isOff,
+  troubleOf,
+} from "./target-standing.js";
 import { SendTest, TestResult } from "./target-test.js";
 
 /** @typedef {import("./target-standing.js").Target} Target */
@@ -70,7 +77,9 @@ function stateOf(target, groups) {
     FAILURES.includes(lastError?.kind ?? "") &&
     group &&
     endedInError(target, group, group.lastError ? SAME_ERROR_MS : undefined);
-  return isRefusing ? "failing: it can be reached, but its last call failed" : html`${state} since <${When} at=${since} />`;
+  return isRefusing
+    ? "failing: it can be reached, but its last call failed"
+    : html`${state} since <${When} at=${since} />`;
 }
 
 /**

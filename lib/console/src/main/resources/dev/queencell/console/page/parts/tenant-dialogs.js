@@ -1,6 +1,27 @@
 // @ts-nocheck
 // An operator's changes of tenants and clusters.
-import { Badge, Dialog, Field, Strip, askWhoIAm, del, get, go, here, html, link, post, put, refresh, requireUnchanged, route, session, usePoll, useRef, useState } from "../kit.js";
+import {
+  Badge,
+  Dialog,
+  Field,
+  Strip,
+  askWhoIAm,
+  del,
+  get,
+  go,
+  here,
+  html,
+  link,
+  post,
+  put,
+  refresh,
+  requireUnchanged,
+  route,
+  session,
+  usePoll,
+  useRef,
+  useState,
+} from "../kit.js";
 import { EmailField } from "./email-field.js";
 import { showKey } from "./keys.js";
 import { LinkToCopy } from "./links.js";
@@ -92,7 +113,11 @@ export function SetStatus({ path, of, blocked }) {
   async function save({ status, reason }) {
     const tenant = await get(route`/api/cp/tenants/${of.tenant_slug ?? of.slug}`);
     const current = of.clusters ? tenant : (tenant.clusters.find(({ id }) => id === of.id) ?? {});
-    requireUnchanged(`The status of ${of.slug}`, [of.status, of.status_reason], [current.status, current.status_reason]);
+    requireUnchanged(
+      `The status of ${of.slug}`,
+      [of.status, of.status_reason],
+      [current.status, current.status_reason],
+    );
     await put(`${path}/status`, { status, reason: reason || null });
   }
   // The reason of a block does not explain its end.

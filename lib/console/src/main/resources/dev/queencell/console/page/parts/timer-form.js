@@ -1,5 +1,29 @@
 // The dialog that creates or edits a timer or a schedule. The API replaces a timer whole, so the form holds all of it.
-import { Code, Dialog, Field, Opens, Strip, curl, dateTime, faultOf, fieldTime, get, go, html, link, notify, openDialog, post, requireUnchanged, route, serverNow, session, stringifyExact, useState, zonedTime } from "../kit.js";
+import {
+  Code,
+  Dialog,
+  Field,
+  Opens,
+  Strip,
+  curl,
+  dateTime,
+  faultOf,
+  fieldTime,
+  get,
+  go,
+  html,
+  link,
+  notify,
+  openDialog,
+  post,
+  requireUnchanged,
+  route,
+  serverNow,
+  session,
+  stringifyExact,
+  useState,
+  zonedTime,
+} from "../kit.js";
 import { QueueField } from "./cluster.js";
 import { destination } from "./queue-list.js";
 import { ContentFields, requireJson } from "./payload.js";

@@ -1,6 +1,24 @@
 // @ts-nocheck
 // The figures of some queues, each with a line over the range of time that the address names.
-import { Chart, MINUTE_MS, Strip, Tabs, Tile, Tiles, address, count, dateTime, duration, get, here, html, link, serverNow, sum, useLoad } from "../kit.js";
+import {
+  Chart,
+  MINUTE_MS,
+  Strip,
+  Tabs,
+  Tile,
+  Tiles,
+  address,
+  count,
+  dateTime,
+  duration,
+  get,
+  here,
+  html,
+  link,
+  serverNow,
+  sum,
+  useLoad,
+} from "../kit.js";
 import { oldestUnread } from "./cluster.js";
 
 /** History is a read of the database, and grows by the minute. */

@@ -99,7 +99,10 @@ function Causes({ filter, causes: { signatures, signatureCount, rowsNow, groups 
 /** A Python traceback names its exception behind its last frame. */
 const gistOf = (error) =>
   error.includes("Traceback (most recent call last):\n")
-    ? error.split('\n  File "').at(-1).replace(/^.*\n( .*\n)*/, "")
+    ? error
+        .split('\n  File "')
+        .at(-1)
+        .replace(/^.*\n( .*\n)*/, "")
     : error;
 
 const open = (letter) =>

@@ -1,6 +1,37 @@
 // @ts-nocheck
 // One group on one queue.
-import { Dialog, Empty, Field, Filters, Loaded, Opens, Refresh, Screen, Section, Strip, Table, Tile, Tiles, When, count, del, duration, get, go, html, link, numbers, post, relative, route, serverNow, session, some, useLoad, useState } from "../kit.js";
+import {
+  Dialog,
+  Empty,
+  Field,
+  Filters,
+  Loaded,
+  Opens,
+  Refresh,
+  Screen,
+  Section,
+  Strip,
+  Table,
+  Tile,
+  Tiles,
+  When,
+  count,
+  del,
+  duration,
+  get,
+  go,
+  html,
+  link,
+  numbers,
+  post,
+  relative,
+  route,
+  serverNow,
+  session,
+  some,
+  useLoad,
+  useState,
+} from "../kit.js";
 import { PARTITIONS_LISTED, QueueLink, useCluster } from "../parts/cluster.js";
 import { BacklogTiles, isWorkQueue } from "../parts/delivery.js";
 import { Interventions, callerText } from "../parts/interventions.js";

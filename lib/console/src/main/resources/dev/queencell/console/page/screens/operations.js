@@ -1,5 +1,21 @@
 // The operator's first screen: the cell in a line, what waits for the operator, the tenants in trouble, and the heaviest ones.
-import { Empty, Loaded, MINUTE_MS, Screen, Section, Strip, count, duration, get, html, link, route, serverNow, some, useLoad } from "../kit.js";
+import {
+  Empty,
+  Loaded,
+  MINUTE_MS,
+  Screen,
+  Section,
+  Strip,
+  count,
+  duration,
+  get,
+  html,
+  link,
+  route,
+  serverNow,
+  some,
+  useLoad,
+} from "../kit.js";
 import { LastBackup, Recovery, needsBackup } from "../parts/backups.js";
 import { FailingMail } from "../parts/failing-mail.js";
 import { diskText, isDiskLow, useMachine } from "../parts/processes.js";

@@ -1,5 +1,20 @@
 // The dead letters of SQS queues, which are the waiting messages of a dead-letter queue.
-import { Empty, Loaded, Opens, Pager, Refresh, Section, Table, When, count, getExact, html, session, some, useLoad } from "../kit.js";
+import {
+  Empty,
+  Loaded,
+  Opens,
+  Pager,
+  Refresh,
+  Section,
+  Table,
+  When,
+  count,
+  getExact,
+  html,
+  session,
+  some,
+  useLoad,
+} from "../kit.js";
 import { QueueLink } from "../parts/cluster.js";
 import { preview } from "../parts/payload.js";
 import { LastRedrive, Redrive } from "../parts/redrive.js";
@@ -38,7 +53,13 @@ const COLUMNS = [
 /** @param {{ queue: import("../parts/queue-list.js").ListedQueue, query: Record<string, string> }} of the dead-letter queue */
 export function SqsDeadLetters({ queue, query }) {
   const { name, sources, messages } = queue;
-  const wanted = { queue: name, overallStatus: "pending", from: ALWAYS, after: query.after, limit: PAGE };
+  const wanted = {
+    queue: name,
+    overallStatus: "pending",
+    from: ALWAYS,
+    after: query.after,
+    limit: PAGE,
+  };
   const isEmpty = messages.pending === 0;
   const page = useLoad(() => getExact("/api/v1/messages", wanted), [wanted, isEmpty]);
   const redrive = html`<${Opens} class="primary" dialog=${Redrive} of=${{ queue }}>Redrive ${count(messages.pending)}<//>`;

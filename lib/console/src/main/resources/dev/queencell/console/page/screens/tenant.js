@@ -63,7 +63,10 @@ function Limits({ cluster, plans }) {
   const plan = plans.find(({ code }) => code === cluster.plan_code);
   const isShadow = usePoll(() => get("/healthz")).data?.enforce === false;
   function inForce(name) {
-    const value = name in cluster.limits ? cluster.limits[name] : (cluster.overrides[name] ?? plan.features[name]);
+    const value =
+      name in cluster.limits
+        ? cluster.limits[name]
+        : (cluster.overrides[name] ?? plan.features[name]);
     const isIdle = isShadow && value != null && isOffInShadowMode(name);
     return isIdle ? html`<span class="quiet">not enforced</span>` : termText(name, value);
   }

@@ -1,5 +1,28 @@
 // @ts-nocheck
-import { Dialog, Empty, Facts, Filters, Loaded, Opens, Pager, Screen, Table, When, curl, del, get, html, link, notify, numbers, route, session, upcoming, useLoad, usePoll } from "../kit.js";
+import {
+  Dialog,
+  Empty,
+  Facts,
+  Filters,
+  Loaded,
+  Opens,
+  Pager,
+  Screen,
+  Table,
+  When,
+  curl,
+  del,
+  get,
+  html,
+  link,
+  notify,
+  numbers,
+  route,
+  session,
+  upcoming,
+  useLoad,
+  usePoll,
+} from "../kit.js";
 import { QueueField } from "../parts/cluster.js";
 import { MessageHeaders, Payload } from "../parts/payload.js";
 import { SCHEDULE_COLUMNS, scheduleFacts } from "../parts/schedule.js";

@@ -1,0 +1,138 @@
+package dev.queencell.endtoend;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.platform.Json;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Tests what all forms of the console share: what they send, what they take, and their errors. */
+class ConsoleFormsIT extends ConsoleFixture {
+  private static final Duration CLOCK_ERROR = Duration.ofMinutes(10);
+
+  @Test
+  void aFormSendsOnlyItsChangesAndFollowsThoseOfOthers() {
+    cell.control("PUT", "/sign-up", Map.of("mode", "open", "terms", "old terms", "per_day", 50));
+    open(OPERATOR, "sign-ups");
+    field("Maximum sign-ups per day").fill("1,000");
+    cell.control("PUT", "/sign-up", Map.of("mode", "off", "terms", ""));
+    assertEquals("{\"per_day\":1000}", sentBy("Save", "**/api/cp/sign-up"));
+    assertThat(field("Sign-up")).hasValue("off");
+    assertThat(field("Terms of service")).isEmpty();
+    cell.control("PUT", "/sign-up", Map.of("per_day", 50));
+    press("Refresh");
+    assertThat(field("Maximum sign-ups per day")).hasValue("50");
+
+    cluster.configure("orders", Map.of());
+    open(ADMIN, "queue?queue=orders&tab=settings");
+    assertEquals("{\"retryDelayMax\":120000}", saveOption("Maximum retry delay, ms", "2 min"));
+    page.reload();
+    assertEquals("{\"retryDelayMax\":null}", saveOption("Maximum retry delay, ms", ""));
+    assertThat(field("Maximum retry delay, ms")).hasValue("60000");
+    assertEquals("{\"retryDelay\":5000}", saveOption("Retry delay, ms", "5000"));
+    sees("“Maximum retry delay, ms” is now 0");
+  }
+
+  private String saveOption(String label, String text) {
+    field(label).fill(text);
+    var body = sentBy("Save changes", "**/configure");
+    sees("Saved “%s”".formatted(label));
+    return Json.mapper().readTree(body).get("options").toString();
+  }
+
+  private String sentBy(String button, String url) {
+    return page.waitForResponse(url, () -> press(button)).request().postData();
+  }
+
+  @Test
+  void aFormNoticesANewerScheduleAndKeepsTimesWhateverTheBrowsersClock() {
+    openBrowser();
+    page.clock().setSystemTime(Instant.now().minus(CLOCK_ERROR).toEpochMilli());
+    open(ADMIN, "timers?queue=mails");
+    sees("No timers for mails");
+    setTimer("nightly", "MQ==", Map.of("cron", "0 3 * * *"));
+    pressIn("nightly", "Edit");
+    field("Cron expression").fill("0 4 * * *");
+    setTimer("nightly", "Mg==", Map.of("cron", "0 3 * * *"));
+    press("Save schedule");
+    assertThat(error()).containsText("nightly has changed since it was loaded");
+    assertEquals("Mg==", cluster.get("/api/v1/timers/mails/nightly").get("payload").asString());
+    press("Cancel");
+
+    setTimer("once", "MQ==", Map.of("delayMs", 3_600_000, "txn", "once"));
+    page.reload();
+    pressIn("once", "Edit");
+    field("Payload").fill("2");
+    assertKeepsTime("Save timer", "/api/v1/timers/mails/once", "deliverAt");
+
+    var put = Map.of("op", "put", "ns", "app", "key", "cart", "value", 1, "ttlSeconds", 3_600);
+    cluster.post("/api/v1/kv", Map.of("operations", List.of(put)));
+    follow("Key-value store");
+    pressIn("cart", "Edit");
+    field("Value").fill("2");
+    assertKeepsTime("Save", "/api/v1/kv/app/cart", "expiresAt");
+  }
+
+  private void setTimer(String key, String payload, Map<String, ?> timing) {
+    var timer = new HashMap<String, Object>(timing);
+    timer.putAll(Map.of("op", "schedule", "queue", "mails", "timerKey", key, "payload", payload));
+    cluster.post("/api/v1/timers", Map.of("operations", List.of(timer)));
+  }
+
+  /** The API takes a delay, so the time moves by as long as the request takes. */
+  private void assertKeepsTime(String button, String path, String field) {
+    var before = Instant.parse(cluster.get(path).get(field).asString());
+    confirm(button);
+    sees("Saved");
+    var moved = Duration.between(before, Instant.parse(cluster.get(path).get(field).asString()));
+    assertTrue(moved.abs().compareTo(CLOCK_ERROR.dividedBy(2)) < 0, moved::toString);
+  }
+
+  @Test
+  void anErrorNamesItsFieldByItsLabel() {
+    expectRefusal(400);
+    cluster.configure("orders", Map.of("retentionEnabled", true, "retentionSeconds", 60));
+    open(ADMIN, "queue?queue=orders&tab=settings");
+    field("Delivery delay, seconds").fill("1.000");
+    press("Save changes");
+    assertThat(error()).containsText("“Delivery delay, seconds”: Enter a whole number");
+    field("Delivery delay, seconds").fill("2 h");
+    press("Save changes");
+    assertThat(error()).containsText("or “Retention period, seconds” more than 7200");
+
+    press("Change password");
+    field("Current password").fill(ConsoleCell.PASSWORD);
+    field("New password").fill("long ".repeat(20));
+    field("Confirm new password").fill("long ".repeat(20));
+    press("Save password");
+    assertThat(error()).containsText("“New password” is 100 bytes");
+    assertThat(field("New password")).isFocused();
+
+    open(ADMIN, "keys");
+    press("New API key");
+    field("Name").fill("partner");
+    field("Access").selectOption("Named queues");
+    field("Send to these queues").fill("orders");
+    field("Receive from these queues").fill("a*b");
+    press("Create API key");
+    assertThat(error()).containsText("“Receive from these queues”: “a*b” takes");
+    field("Access").selectOption("Grants in JSON");
+    field("Grants").fill("[{\"queue\": \"\", \"ops\": [\"consume\"]}]");
+    press("Create API key");
+    assertThat(error()).containsText("“Grants” (entry 1, queue)");
+
+    List.of(404, 409).forEach(this::expectRefusal);
+    open(OPERATOR, "tenants");
+    press("New tenant");
+    field("Tenant slug").fill("hooli");
+    field("Cluster (set of queues)").fill(cluster.slug());
+    press("Create");
+    assertThat(error()).containsText("“Cluster (set of queues)”: '%s'".formatted(cluster.slug()));
+  }
+}
