@@ -33,7 +33,10 @@ class ConsoleQueuesIT extends ConsoleFixture {
 
     page.reload();
     sees("shared delivery");
-    sees("Can't be changed once the queue has a consumer group.");
+    expectRefusal(409);
+    field("Delivery mode (FIFO or work queue)").selectOption("ordered");
+    press("Save changes");
+    assertThat(error()).containsText("“Delivery mode (FIFO or work queue)”");
     look("work-queue-settings");
     follow("Status");
     follow("Open group");
@@ -49,6 +52,36 @@ class ConsoleQueuesIT extends ConsoleFixture {
     assertThat(row("In flight")).hasCount(1);
     assertThat(row("Dead letter")).hasCount(1);
     assertThat(row("Pending")).hasCount(4);
+  }
+
+  @Test
+  void theFirstConsumerChoosesTheModeWhichAnAdminChangesLater() {
+    var mode = "Delivery mode (FIFO or work queue)";
+    open(ADMIN, "queues");
+    press("Create a queue");
+    field("Name").fill(" mails ");
+    confirm("Create");
+    assertThat(field(mode)).hasValue("");
+    cluster.configure("mails", Map.of("retryDelay", 0, "encryptionEnabled", true));
+    cluster.push("mails", "Default", 1);
+    var pop = ConsoleCluster.popPath("mails", "workers") + "&defaultDelivery=jobs";
+    for (int attempt = 0; attempt < 2; attempt++) {
+      cluster.ack("workers", cluster.get(pop).get("messages"), "failed", "no mailbox");
+    }
+    var last = cluster.get(pop).get("messages");
+    open(ADMIN, "queue?queue=mails");
+    sees("jobs delivery");
+    sees("which blocks no other message");
+
+    cluster.ack("workers", last, "completed", null);
+    follow("Settings");
+    assertThat(field(mode)).hasValue("jobs");
+    field(mode).selectOption("ordered");
+    field("Encrypt payloads").selectOption("false");
+    press("Save changes");
+    sees("ordered delivery");
+    page.reload();
+    assertThat(field("Encrypt payloads")).hasValue("false");
   }
 
   @Test
@@ -279,13 +312,11 @@ class ConsoleQueuesIT extends ConsoleFixture {
 
   @Test
   @Breadth
-  void aGroupThatPopsByNameIsOfferedTheResetOfOnePartition() {
+  void theResetOfAGroupThatPopsByNameMovesOnlyWhatItReads() {
     List.of("eu", "eu", "asia").forEach(partition -> cluster.push("orders", partition, 1));
     cluster.get("/api/v1/pop/queue/orders/partition/eu?consumerGroup=eu&subscriptionMode=new");
     open(OPERATOR, "group?queue=orders&group=eu");
     press("Reset offsets");
-    sees("makes it read every partition");
-    field("Only this partition").fill("eu");
     field("Reset offset to").selectOption("start");
     press("Reset offsets");
     assertThat(named(AriaRole.GROUP, "Backlog").locator("b")).hasText("2");

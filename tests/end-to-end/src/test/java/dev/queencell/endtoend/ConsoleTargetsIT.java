@@ -181,7 +181,7 @@ class ConsoleTargetsIT extends ConsoleFixture {
     cluster.push("stream", "eu", 1);
     cluster.pop("stream", "workers");
     open(ADMIN, "queue?queue=stream&tab=target");
-    sees("can't have a target once it has been popped");
+    sees("First change its delivery mode");
     assertThat(button("Set a target")).hasCount(0);
   }
 
@@ -193,8 +193,7 @@ class ConsoleTargetsIT extends ConsoleFixture {
     open(ADMIN, TAB);
     sendTest();
     assertThat(result()).containsText("has not been delivered");
-    cluster.post(
-        "/api/v1/consumer-groups/__QUEUE_MODE__/queues/mails/seek", Map.of("toEnd", true));
+    cluster.post("/api/v1/consumer-groups/__QUEUE_MODE__/queues/mails/seek", Map.of("toEnd", true));
     assertThat(result()).containsText("was skipped");
     page.reload();
     sees("failing: it can be reached, but its last call failed");

@@ -4,7 +4,7 @@
 import { Empty, Field, curl, get, html, link, sum, useLoad, usePoll } from "../kit.js";
 import { keepsOrder } from "./delivery.js";
 import { loadQueues } from "./queue-list.js";
-import { severity, standingOf } from "./standing.js";
+import { atAlarm, severity, standingOf } from "./standing.js";
 import { isOff, troubleOf } from "./target-standing.js";
 
 function standingOfQueue({ paused, messages, deadLetters, target }, [worst]) {
@@ -19,7 +19,7 @@ function standingOfQueue({ paused, messages, deadLetters, target }, [worst]) {
 /** The messages that need a person: dead letters, and those behind a failing or long-held one. */
 function stuck({ deadLetters, groups }) {
   const held = groups.filter(({ standing }) => standing.isStuck && severity(standing) > 1);
-  return deadLetters + sum(held, (group) => (keepsOrder(group) ? group.totalLag : 1));
+  return deadLetters + sum(held, (group) => (keepsOrder(atAlarm(group)) ? group.totalLag : 1));
 }
 
 /** The list of queues has only a target's host and state. */

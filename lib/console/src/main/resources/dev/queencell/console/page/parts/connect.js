@@ -27,14 +27,12 @@ queen 'pop/queue/hello?autoAck=true'`;
 const PYTHON = `from queencell import Queen
 
 queen = Queen()
-queen.declare("jobs", delivery="shared")
 queen.send("jobs", {"n": 1})
 queen.work("jobs", lambda job: print(job.data))  # until Ctrl-C`;
 
 const TYPESCRIPT = `import { Queen } from "queencell";
 
 const queen = new Queen();
-await queen.declare("jobs", { delivery: "shared" });
 await queen.send("jobs", { n: 1 });
 await queen.work("jobs", async (job) => console.log(job.data)); // until Ctrl-C`;
 

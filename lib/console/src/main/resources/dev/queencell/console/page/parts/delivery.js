@@ -6,22 +6,27 @@ export const QUEUE_MODE = "__QUEUE_MODE__";
 
 /** The values of the option `delivery`, each with its text in a form. */
 export const DELIVERIES = [
-  ["span", "span: ordered stream"],
+  ["jobs", "jobs: in order only within a named partition"],
   ["shared", "shared: unordered jobs"],
   ["ordered", "ordered: FIFO jobs"],
+  ["span", "span: ordered stream"],
 ];
+
+/** The choices for a queue that no group has popped. */
+export const OPEN_DELIVERIES = [["", "not set: the first consumer chooses"], ...DELIVERIES];
 
 /**
  * Whether the queue, or the group's queue, has a lease for each message.
  * @param {{ delivery?: string }} queueOrGroup
  */
-export const isWorkQueue = ({ delivery = "span" }) => delivery !== "span";
+export const isWorkQueue = ({ delivery }) => Boolean(delivery) && delivery !== "span";
 
 /**
- * Whether a message that is held, failing or delayed keeps the rest of its partition waiting.
- * @param {{ delivery?: string }} queueOrGroup
+ * Whether the group's head, while it is held, failing or delayed, keeps the rest of its partition waiting.
+ * @param {{ delivery?: string, head?: { partition: string } | null }} group
  */
-export const keepsOrder = ({ delivery }) => delivery !== "shared";
+export const keepsOrder = ({ delivery, head }) =>
+  delivery === "jobs" ? head?.partition !== "Default" : delivery !== "shared";
 
 /**
  * The three parts of a group's backlog on a work queue.

@@ -1,4 +1,4 @@
-// The commands that install the job libraries from this cell, and declare a first queue.
+// The commands that install the job libraries from this cell.
 import { Code, Loaded, get, html, useLoad } from "../kit.js";
 
 const FOLDER = "/console/libraries";

@@ -36,8 +36,7 @@ export const pushCurl = (message) => curl(PUSH, bodyOf(message));
 export const pushTyped = async (message) => (await post(PUSH, bodyOf(message)))[0];
 
 async function push(message) {
-  const { status, error, warning } = await pushTyped(message);
-  if (status === "queued" && warning) return `Queued, but ${warning}.`;
+  const { status, error } = await pushTyped(message);
   if (status === "queued") return `Queued: the message is stored in ${message.queue}.`;
   if (status === "buffered")
     return "Buffered: the message is safe on the broker's disk, and reaches its queue later.";

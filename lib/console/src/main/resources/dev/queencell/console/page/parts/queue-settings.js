@@ -16,13 +16,13 @@ import {
   useLoad,
   useState,
 } from "../kit.js";
-import { DELIVERIES, isWorkQueue } from "./delivery.js";
+import { DELIVERIES, OPEN_DELIVERIES, isWorkQueue } from "./delivery.js";
 import { configure } from "./queue-actions.js";
 
 /** By heading: name, label, default, and the choices of a word. */
 const OPTIONS = {
   "Work queue": [
-    ["delivery", "Delivery mode (FIFO or work queue)", "span", DELIVERIES],
+    ["delivery", "Delivery mode (FIFO or work queue)", "", OPEN_DELIVERIES],
     ["partitionConcurrency", "Maximum in flight per partition", 0],
     ["partitionRate", "Rate limit per partition, messages", 0],
     ["partitionRateSeconds", "Rate limit window, seconds", 1],
@@ -107,9 +107,11 @@ const inWords = (value) => ({ true: "yes", false: "no", "": "none" })[value] ?? 
 
 /** The defaults that differ between queues. An emptied field returns to its default. */
 const VARYING_DEFAULTS = {
+  delivery:
+    "chosen by the first consumer. A work queue's mode changes once its groups have drained it",
   retentionEnabled: "set by the plan",
   completedRetentionSeconds: "set by the plan",
-  retryLimit: "3; 10 if shared, 12 with a target, 3 in SQS",
+  retryLimit: "3; 10 in jobs and shared, 12 with a target, 3 in SQS",
   retryDelay: "1000; 5000 with a target, 0 in SQS",
   retryDelayMax: "60000; 3600000 with a target, 0 in SQS or once retryDelay is set",
 };
@@ -125,24 +127,25 @@ const FOR_WORK_QUEUES = ["partitionConcurrency", "partitionRate", "partitionRate
 const FOR_SPAN = ["windowBuffer", "leaseDurability"];
 
 /** Why an option can't be changed in a queue of this mode; null when it can. */
-function obstacle(name, delivery, hasGroups) {
-  if (name === "delivery")
-    return hasGroups ? "Can't be changed once the queue has a consumer group." : null;
+function obstacle(name, delivery) {
   if (isWorkQueue({ delivery }))
     return FOR_SPAN.includes(name) ? "Only in delivery mode span." : null;
-  return FOR_WORK_QUEUES.includes(name) ? "Only in delivery modes shared and ordered." : null;
+  return FOR_WORK_QUEUES.includes(name) ? "Only in delivery modes jobs, shared and ordered." : null;
 }
 
 function Options({ name: queue, options: stored, hasGroups, isSqs }) {
-  // The API keeps dead letters while either of two options is on.
   const options = {
+    // The API names the mode span only if that was declared.
+    delivery: hasGroups ? "span" : "",
     ...stored,
+    // The API keeps dead letters while either of two options is on.
     deadLetterQueue: stored.deadLetterQueue || stored.dlqAfterMaxRetries,
   };
   const [{ delivery = options.delivery }, setTexts] = useState({});
   const textOf = (name, fallback) => String(options[name] ?? fallback);
-  function valueOf(text, fallback) {
-    if (text === "") return null;
+  function valueOf(name, text, fallback) {
+    // The API ignores `encryptionEnabled: false`, which some clients send by default.
+    if (text === "" || (name === "encryptionEnabled" && text === "false")) return null;
     if (typeof fallback === "boolean") return text === "true";
     return typeof fallback === "string" ? text : Number(text);
   }
@@ -151,7 +154,7 @@ function Options({ name: queue, options: stored, hasGroups, isSqs }) {
     const changed = all.filter(([name]) => name in changes);
     if (changed.length === 0) return notify("Nothing was changed.");
     const sent = Object.fromEntries(
-      changed.map(([name, , fallback]) => [name, valueOf(changes[name], fallback)]),
+      changed.map(([name, , fallback]) => [name, valueOf(name, changes[name], fallback)]),
     );
     const { options: now, warning } = await configure(queue, {
       ...sent,
@@ -168,12 +171,11 @@ function Options({ name: queue, options: stored, hasGroups, isSqs }) {
   }
   // A value that the chosen mode refuses stays open, so that it can be reset in the same call.
   const isLocked = (name, fallback) =>
-    obstacle(name, delivery, hasGroups) !== null &&
-    (name === "delivery" || textOf(name, fallback) === String(fallback));
+    obstacle(name, delivery) !== null && textOf(name, fallback) === String(fallback);
   const field = ([name, label, fallback, choices]) => html`
     <${Field} key=${name} name=${name} label=${label}
-      value=${textOf(name, fallback)} hint=${obstacle(name, delivery, hasGroups) ?? `${name}, default ${VARYING_DEFAULTS[name] ?? inWords(fallback)}${name in ZERO_MEANS ? ` (0 = ${ZERO_MEANS[name]})` : ""}`}
-      options=${typeof fallback === "boolean" ? YES_NO : choices}
+      value=${textOf(name, fallback)} hint=${obstacle(name, delivery) ?? `${name}, default ${VARYING_DEFAULTS[name] ?? inWords(fallback)}${name in ZERO_MEANS ? ` (0 = ${ZERO_MEANS[name]})` : ""}`}
+      options=${typeof fallback === "boolean" ? YES_NO : name === "delivery" && hasGroups ? DELIVERIES : choices}
       ...${typeof fallback === "number" && { type: "number", ...rangeOf(name, isSqs) }}
       disabled=${!session.may("admin") || isLocked(name, fallback)} />`;
   const cards = Object.entries(OPTIONS).map(

@@ -193,7 +193,7 @@ const WITHOUT_QUEUE = {
 };
 
 /** A group's row with the facts of the partition that raises its alarm, or of a job that keeps failing. */
-function atAlarm(row) {
+export function atAlarm(row) {
   const { failingJob: head, alarm } = row;
   return head && (!alarm || alarm === "behind")
     ? { ...row, head, lastError: head.lastError, reason: "retrying", alarm: "failing" }

@@ -67,9 +67,9 @@ const bodyOf = ({ url, dropsQuery, secrets, headers, dropsHeaders, from }, chang
  */
 export function obstacleTo(queue) {
   if (!isWorkQueue(queue) && queue.groups.length > 0)
-    return "A span queue can't have a target once it has been popped.";
+    return "A span queue can't have a target. First change its delivery mode under Settings.";
   return queue.groups.some((group) => group.conflation)
-    ? "A queue that a consumer group conflates can't have a target."
+    ? "A queue that a consumer group conflates can't have a target. Set the target on a new queue, and push there."
     : null;
 }
 

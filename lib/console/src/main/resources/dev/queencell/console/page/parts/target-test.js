@@ -156,7 +156,8 @@ export function TestResult({ sent: { partitionId, transactionId, atMs }, queue }
     const message = await get(route`/api/v1/messages/${partitionId}/${transactionId}`);
     const watch = { ageMs: Date.now() - atMs, retryAt: retryAt.current };
     const outcome = await outcomeOf(message, await get(targetPath(queue.name)), watch);
-    retryAt.current = message.consumerGroups.find(({ name }) => name === QUEUE_MODE)?.nextAttemptAt ?? null;
+    retryAt.current =
+      message.consumerGroups.find(({ name }) => name === QUEUE_MODE)?.nextAttemptAt ?? null;
     if (outcome.isFinal) setFinal(outcome);
     return outcome;
   }

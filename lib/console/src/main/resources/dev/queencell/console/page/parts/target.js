@@ -44,7 +44,7 @@ function NoTarget({ queue }) {
       <p class="quiet">
         With a target you need no worker: the cell sends each message to your URL as a signed POST, and retries those that fail. ${MANUAL}
       </p>
-      ${obstacle && html`<p>${obstacle} Set the target on a new queue, and push there.</p>`}
+      ${obstacle && html`<p>${obstacle}</p>`}
       ${!obstacle && session.may("admin") && html`<div class="actions"><${Opens} class="primary" dialog=${SetTarget} of=${{ queue }}>Set a target<//></div>`}
     </div>`;
 }

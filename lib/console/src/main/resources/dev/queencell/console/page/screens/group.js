@@ -60,23 +60,20 @@ async function requireGroup({ name, queueName }) {
 }
 
 function Move({ group, partition }) {
-  const [{ to, only }, setValues] = useState({ to: "time" });
-  const popsByName = !partition && !group.subscriptionMode;
-  async function move({ to, time, only = partition }) {
+  const [{ to }, setValues] = useState({ to: "time" });
+  async function move({ to, time }) {
     if (to === "time" && Date.parse(time) > serverNow())
       throw new Error("That time is in the future. To skip the whole backlog, choose Latest.");
     await requireGroup(group);
     const place =
       to === "end" ? { toEnd: true } : { timestamp: new Date(to === "time" ? time : 0) };
-    const within = only ? route`/partitions/${only}` : "";
+    const within = partition ? route`/partitions/${partition}` : "";
     const { partitionsUpdated = 1 } = await post(`${pathOf(group)}${within}/seek`, place);
     return `Reset the group's offset on ${some(partitionsUpdated, "partition")}.`;
   }
   const title = `Reset the offsets of ${groupName(group.name)} on ${partition ? `partition ${partition}` : group.queueName}`;
   return html`
     <${Dialog} title=${title} action="Reset offsets" danger onSubmit=${move} onInput=${setValues}>
-      ${popsByName && html`<${Field} label="Only this partition" name="only" hint="Leave it empty to reset the whole queue." />`}
-      ${popsByName && !only && html`<${Strip} tone="warn">This group pops partitions by name. A reset of the whole queue makes it read every partition, and retention then keeps their messages for it. Name the group's own partition instead.<//>`}
       <${Field} label="Reset offset to" name="to" options=${PLACES} />
       ${to === "time" && html`<${Field} label="Reset offset to time" name="time" type="datetime-local" step="1" required />`}
       <p>${to === "time" && isWorkQueue(group) ? TIME_IN_WORK_QUEUE : EFFECTS[to]}</p>

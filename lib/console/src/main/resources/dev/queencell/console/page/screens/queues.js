@@ -15,7 +15,7 @@ import {
 } from "../kit.js";
 import { NoQueues, matches, useCluster } from "../parts/cluster.js";
 import { loadQueues } from "../parts/queue-list.js";
-import { DELIVERIES } from "../parts/delivery.js";
+import { OPEN_DELIVERIES } from "../parts/delivery.js";
 import { PushButton } from "../parts/push.js";
 import { QueueTable } from "../parts/queue-table.js";
 import { CreateSqsQueue } from "../parts/sqs.js";
@@ -26,15 +26,15 @@ function Create() {
     if ((await loadQueues()).some(({ name }) => name === queue)) {
       throw new Error(`The queue ${queue} already exists.`);
     }
-    await post("/api/v1/configure", { queue, options: { delivery } });
+    await post("/api/v1/configure", { queue, options: { delivery: delivery || undefined } });
     go(link("queue", { queue, tab: "settings" }));
     return `Created the queue ${queue}.`;
   }
   return html`
     <${Dialog} title="Create a queue" action="Create" onSubmit=${create}>
       <${Field} label="Name" name="queue" required hint="Set the queue's retry delay and other settings in the next step." />
-      <${Field} label="Delivery mode (FIFO or work queue)" name="delivery" options=${DELIVERIES}
-        hint="Choose shared for a job queue. The mode can't be changed after the first pop." />
+      <${Field} label="Delivery mode (FIFO or work queue)" name="delivery" options=${OPEN_DELIVERIES}
+        hint="A worker of the libraries chooses jobs, and any other consumer span." />
     <//>`;
 }
 
