@@ -84,6 +84,7 @@ class StoredPayloadsTest {
   static final class Sku {
     public final String code;
 
+    @SuppressWarnings("UnusedMethod") // the mapper calls it
     private Sku(String code) {
       this.code = code;
     }
