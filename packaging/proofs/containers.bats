@@ -38,7 +38,7 @@ teardown() {
 # shellcheck disable=SC2086 # a command of several words
 compose() { COMPOSE_PROGRESS=quiet in_network ${COMPOSE:-docker compose} "$@"; }
 
-up() { compose up --wait --wait-timeout "$((180 * ${QUEENCELL_PATIENCE:-1}))" "$@"; }
+up() { compose up --wait --wait-timeout "$((180 * ${QUEENCELL_PATIENCE:-1}))"; }
 
 # shared_cell: under podman `up` replaces containers that run, so a running cell is left alone.
 shared_cell() { if [[ -z $(engine ps -q) ]]; then up; fi; }
