@@ -63,3 +63,9 @@ in_home() { kit_shell "QUEENCELL_HOME='$HOME_FOLDER' QUEENCELL_CELL_SLUG=bench B
   [[ $(is_foreign 1000 "$HOME_FOLDER") == no && $(is_foreign 1000 /gone) == no && $(is_foreign 999 "$HOME_FOLDER") == yes ]]
   [[ $(is_foreign 0 "$HOME_FOLDER") == no && $(is_foreign 0 /gone) == yes ]]
 }
+
+@test "the guard of a rehearsal lets go of a caller that reads all output before it waits" {
+  run python3 -c 'import subprocess, sys; subprocess.run(sys.argv[1:], capture_output=True, check=True, timeout=30 * '"${QUEENCELL_PATIENCE:-1})" \
+    bash -c "source '$ROOT/tools/lib/prelude.sh'; QUEENCELL_HOME='$HOME_FOLDER'; exec {UP_STDERR}>&2; guard_rehearsal" "$ROOT" 3>&-
+  exits 0
+}

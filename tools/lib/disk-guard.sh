@@ -66,7 +66,7 @@ guard_rehearsal() {
     fi
     # The first disk gets the messages.
     unset 'RESTORE[NEEDED_MB]'
-    (watch_disk "$folder" "$kept" $$ interrupt_up </dev/null >/dev/null 2>&1 3>&- 9>&- &)
+    (watch_disk "$folder" "$kept" $$ interrupt_up </dev/null >/dev/null 2>&1 3>&- 9>&- {UP_STDERR}>&- &)
   done
 }
 
