@@ -21,9 +21,11 @@ final class TextRules {
           new Forbidden("a path of one machine", "(?<![\\w.$}])/root/", "/root/"),
           new Forbidden("a path of one machine", "(?<![\\w.$}])/home/[a-z]", "/home/"),
           new Forbidden("a path of one machine", "/usr/lib/jvm/[a-z]", "/usr/lib/jvm/"),
+          // The download of Maven itself has no client that knows the address.
           new Forbidden(
               "a registry's host",
-              "https?://(?!maven\\.apache\\.org/(POM|xsd)/)[\\w.-]*(maven|npm|pypi|crates|debian)",
+              "(?<!QUEENCELL_CENTRAL_URL:-)"
+                  + "https?://(?!maven\\.apache\\.org/(POM|xsd)/)[\\w.-]*(maven|npm|pypi|crates|debian)",
               "maven npm pypi crates debian"));
 
   private static final Pattern GENERATED =
