@@ -350,12 +350,11 @@ public final class BrokerApi implements AutoCloseable {
                     .put("atBroker", true)
                     .putPOJO("levels", access.levelsOf(ctx.header("Authorization"))),
             LibraryArchive.EMPTY);
-    routes.before(
-        ctx -> {
-          if (ConsolePage.owns(ctx.req().getRequestURI())) {
-            ctx.skipRemainingHandlers();
-            page.serve(ctx);
-          }
-        });
+    routes.before(ctx -> {
+      if (ConsolePage.owns(ctx.req().getRequestURI())) {
+        ctx.skipRemainingHandlers();
+        page.serve(ctx);
+      }
+    });
   }
 }

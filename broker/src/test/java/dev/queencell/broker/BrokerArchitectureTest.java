@@ -218,10 +218,9 @@ class BrokerArchitectureTest {
       used(type).stream()
           .filter(BrokerArchitectureTest::isInWriter)
           .filter(used -> !subpackageOf(used).matches("tenant|clock"))
-          .filter(
-              used ->
-                  !subpackageOf(used).equals(own)
-                      && !SUBPACKAGE_MAY_USE.get(own).contains(subpackageOf(used)))
+          .filter(used ->
+              !subpackageOf(used).equals(own)
+                  && !SUBPACKAGE_MAY_USE.get(own).contains(subpackageOf(used)))
           .forEach(used -> against.add(own + ": " + type.getName() + " uses " + used.getName()));
     }
     assertEquals("", String.join("\n", against));
@@ -266,21 +265,18 @@ class BrokerArchitectureTest {
             .filter(BrokerArchitectureTest::isInSubpackage)
             .flatMap(type -> type.getAccessesFromSelf().stream())
             .filter(access -> !access.getOriginOwner().equals(access.getTargetOwner()))
-            .filter(
-                access ->
-                    !access
-                        .getTargetOwner()
-                        .getEnclosingClass()
-                        .equals(Optional.of(access.getOriginOwner())))
-            .filter(
-                access ->
-                    switch (access.getTarget()) {
-                      case AccessTarget.FieldAccessTarget field ->
-                          parts.contains(field.getRawType());
-                      case AccessTarget.MethodCallTarget method ->
-                          parts.contains(method.getRawReturnType());
-                      default -> false;
-                    })
+            .filter(access ->
+                !access
+                    .getTargetOwner()
+                    .getEnclosingClass()
+                    .equals(Optional.of(access.getOriginOwner())))
+            .filter(access ->
+                switch (access.getTarget()) {
+                  case AccessTarget.FieldAccessTarget field -> parts.contains(field.getRawType());
+                  case AccessTarget.MethodCallTarget method ->
+                      parts.contains(method.getRawReturnType());
+                  default -> false;
+                })
             .map(JavaAccess::getDescription);
     assertEquals(List.of(), reaches.toList());
   }
@@ -320,10 +316,8 @@ class BrokerArchitectureTest {
         entrances()
             .flatMap(type -> type.getFields().stream())
             .filter(BrokerArchitectureTest::isUsedOutside)
-            .filter(
-                field ->
-                    !field.getModifiers().contains(JavaModifier.FINAL)
-                        || !isValue(field.getRawType()))
+            .filter(field ->
+                !field.getModifiers().contains(JavaModifier.FINAL) || !isValue(field.getRawType()))
             .map(JavaField::getFullName);
     assertEquals(List.of(), mutable.toList());
   }
@@ -344,10 +338,8 @@ class BrokerArchitectureTest {
         entrances()
             .flatMap(type -> type.getMembers().stream())
             .filter(BrokerArchitectureTest::isUsedOutside)
-            .filter(
-                member ->
-                    member.getAllInvolvedRawTypes().stream()
-                        .anyMatch(BrokerArchitectureTest::isHidden))
+            .filter(member ->
+                member.getAllInvolvedRawTypes().stream().anyMatch(BrokerArchitectureTest::isHidden))
             .map(JavaMember::getFullName);
     assertEquals(List.of(), leaks.toList());
   }

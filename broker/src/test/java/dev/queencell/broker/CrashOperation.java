@@ -247,9 +247,9 @@ enum CrashOperation {
       return post(
           "/streams/v1/cycle",
           """
-    {'query_id':%s,'partition_id':%s,'ack':%s,'push_items':[{'queue':'%s','payload':'o'}],
-     'state_ops':[{'type':'upsert','key':'of/%s','value':1}]}
-    """
+          {'query_id':%s,'partition_id':%s,'ack':%s,'push_items':[{'queue':'%s','payload':'o'}],
+           'state_ops':[{'type':'upsert','key':'of/%s','value':1}]}
+          """
               .formatted(query.get("query_id"), ack.get("partitionId"), ack, other, queue));
     }
   },

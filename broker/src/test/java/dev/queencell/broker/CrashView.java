@@ -66,9 +66,9 @@ record CrashView(
     try (var query =
         connection.prepareStatement(
             """
-    SELECT ARRAY(SELECT kind || '=' || convert_from(value, 'UTF8') FROM queen.entries
-                 WHERE tenant = ? AND key LIKE '%/' || ? ORDER BY kind)
-    """)) {
+            SELECT ARRAY(SELECT kind || '=' || convert_from(value, 'UTF8') FROM queen.entries
+                         WHERE tenant = ? AND key LIKE '%/' || ? ORDER BY kind)
+            """)) {
       query.setObject(1, client.tenant());
       query.setString(2, queue);
       try (var row = query.executeQuery()) {

@@ -91,10 +91,10 @@ class FetchIT {
             .postOk(
                 "fetch",
                 """
-        {'maxBytes':1,'entries':[{'queue':'q','partition':'p','offset':0},
-          {'queue':'q','partition':3,'offset':0},{'queue':'q','offset':0},
-          {'queue':'q','partition':'p','offset':4}]}
-        """)
+                {'maxBytes':1,'entries':[{'queue':'q','partition':'p','offset':0},
+                  {'queue':'q','partition':3,'offset':0},{'queue':'q','offset':0},
+                  {'queue':'q','partition':'p','offset':4}]}
+                """)
             .get("entries");
     assertEquals(List.of("a"), entries.findValuesAsString("payload"));
     assertEquals("p 3 Default p", each(entries, "partition"));

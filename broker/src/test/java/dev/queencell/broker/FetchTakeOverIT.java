@@ -81,11 +81,9 @@ class FetchTakeOverIT {
   private void readBesidePushes(ApiClient client) {
     long end = next + 40;
     var producers =
-        Stream.generate(
-                () ->
-                    meanwhile(
-                        () ->
-                            Stream.generate(() -> client.postOk("push", PUSH)).limit(10).toList()))
+        Stream.generate(() ->
+                meanwhile(
+                    () -> Stream.generate(() -> client.postOk("push", PUSH)).limit(10).toList()))
             .limit(4)
             .toList();
     Await.until(

@@ -102,10 +102,8 @@ public final class FixtureEngine implements Engine {
 
   private static PopResult result(PopRequest request, List<PushItem> items) {
     var frames = new Frames.Writer(64);
-    items.forEach(
-        item ->
-            frames.add(
-                UUID.randomUUID(), item.transactionId(), null, null, item.payload(), 0, null));
+    items.forEach(item ->
+        frames.add(UUID.randomUUID(), item.transactionId(), null, null, item.payload(), 0, null));
     var run =
         new PopResult.Run(
             0, 1_767_323_045_123_456L, frames.toBytes(), 0, items.size(), 1, 0, false, false);

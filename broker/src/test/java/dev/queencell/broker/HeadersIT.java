@@ -125,10 +125,9 @@ class HeadersIT extends StateCase {
                 ",'traceparent':'" + own + "','tracestate':'c=3'",
                 ",'traceparent':'x','tracestate':'c=3'",
                 ",'headers':{'traceparent':'" + own + "'}")
-            .map(
-                more ->
-                    "{'type':'push','queue':'q','transactionId':'%s','payload':1%s}"
-                        .formatted(UUID.randomUUID(), more))
+            .map(more ->
+                "{'type':'push','queue':'q','transactionId':'%s','payload':1%s}"
+                    .formatted(UUID.randomUUID(), more))
             .toList();
     var list = path.equals("transaction") ? "operations" : "items";
     sendTraced(path, "{'%s':%s}".formatted(list, items), TRACE);
@@ -192,13 +191,11 @@ class HeadersIT extends StateCase {
             "holds a lone surrogate",
             "[1]",
             "must be an object");
-    problems.forEach(
-        (headers, problem) -> {
-          var response =
-              wire.post(route, body.formatted("'headers':" + headers).replace('\'', '"'));
-          assertEquals(400, response.status(), response::body);
-          assertTrue(response.body().contains(item + ".headers " + problem), response::body);
-        });
+    problems.forEach((headers, problem) -> {
+      var response = wire.post(route, body.formatted("'headers':" + headers).replace('\'', '"'));
+      assertEquals(400, response.status(), response::body);
+      assertTrue(response.body().contains(item + ".headers " + problem), response::body);
+    });
     assertEquals(List.of(), wire.pop("q", ""));
   }
 

@@ -268,10 +268,10 @@ class KvIT extends StateCase {
     return client.postOk(
         "transaction",
         """
-      {'operations':[{'type':'ack','transactionId':'%s','partitionId':'%s','leaseId':'%s'},
-                     {'type':'push','queue':'out','payload':'done'}],
-       'kv':[%s,%s],'timers':[%s]}
-      """
+        {'operations':[{'type':'ack','transactionId':'%s','partitionId':'%s','leaseId':'%s'},
+                       {'type':'push','queue':'out','payload':'done'}],
+         'kv':[%s,%s],'timers':[%s]}
+        """
             .formatted(
                 message.transactionId(),
                 message.partitionId(),

@@ -45,9 +45,8 @@ class NeighbourRuleTest {
     var tests = TESTS.stream().filter(type -> type.getSimpleName().endsWith("IT")).toList();
     var alone =
         tests.stream()
-            .filter(
-                type ->
-                    type.getClassHierarchy().stream().noneMatch(NeighbourRuleTest::hasNeighbour))
+            .filter(type ->
+                type.getClassHierarchy().stream().noneMatch(NeighbourRuleTest::hasNeighbour))
             .map(JavaClass::getSimpleName)
             .collect(Collectors.toCollection(TreeSet::new));
     assertEquals(new TreeSet<>(ALONE_WITH_REASON.keySet()), alone);
@@ -58,10 +57,9 @@ class NeighbourRuleTest {
     return test.getConstructorCallsFromSelf().stream()
             .anyMatch(call -> FIXTURES.contains(call.getTargetOwner().getSimpleName()))
         || test.getFieldAccessesFromSelf().stream()
-            .anyMatch(
-                access ->
-                    access.getAccessType() == JavaFieldAccess.AccessType.GET
-                        && access.getTargetOwner().equals(test)
-                        && access.getName().replaceFirst("S$", "").equalsIgnoreCase("neighbour"));
+            .anyMatch(access ->
+                access.getAccessType() == JavaFieldAccess.AccessType.GET
+                    && access.getTargetOwner().equals(test)
+                    && access.getName().replaceFirst("S$", "").equalsIgnoreCase("neighbour"));
   }
 }

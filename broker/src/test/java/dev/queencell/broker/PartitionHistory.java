@@ -162,14 +162,13 @@ final class PartitionHistory {
         }
       }
     }
-    byOffset.forEach(
-        (partition, all) -> {
-          for (long offset = 0; offset < all.size(); offset++) {
-            if (!all.containsKey(offset)) {
-              found.add("partition %s has no offset %d".formatted(partition, offset));
-            }
-          }
-        });
+    byOffset.forEach((partition, all) -> {
+      for (long offset = 0; offset < all.size(); offset++) {
+        if (!all.containsKey(offset)) {
+          found.add("partition %s has no offset %d".formatted(partition, offset));
+        }
+      }
+    });
     return byId;
   }
 
@@ -283,13 +282,12 @@ final class PartitionHistory {
 
   private boolean mayBeReleased(Pop holder, long before) {
     return acks.stream()
-        .anyMatch(
-            ack ->
-                ack.released()
-                    && ack.group().equals(holder.group())
-                    && ack.partition().equals(holder.partition())
-                    && ack.start() < before
-                    && ack.end() > holder.start());
+        .anyMatch(ack ->
+            ack.released()
+                && ack.group().equals(holder.group())
+                && ack.partition().equals(holder.partition())
+                && ack.start() < before
+                && ack.end() > holder.start());
   }
 
   private void acknowledgementsAreFinal(List<String> found) {

@@ -200,17 +200,10 @@ class PartitionHistoryIT extends BrokerCase {
                       message.get("offset").longValue()));
         }
         var lease = response.json().get("leaseId").stringValue();
-        byPartition.forEach(
-            (name, messages) ->
-                pops.add(
-                    new Pop(
-                        group,
-                        name,
-                        lease,
-                        leaseSeconds * NANOS_PER_SECOND,
-                        messages,
-                        start,
-                        end)));
+        byPartition.forEach((name, messages) ->
+            pops.add(
+                new Pop(
+                    group, name, lease, leaseSeconds * NANOS_PER_SECOND, messages, start, end)));
         pops.forEach(history::add);
         pops.stream()
             .flatMap(pop -> pop.messages().stream())

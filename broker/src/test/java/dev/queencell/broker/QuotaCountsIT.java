@@ -86,11 +86,11 @@ class QuotaCountsIT extends StateCase {
   void whatMovesAndFormerOwnersHaveLeftGoes() throws Exception {
     DATABASE.execute(
         """
-          INSERT INTO queen.former_partitions
-          SELECT gen_random_uuid(), gen_random_uuid(), gen_random_uuid(), now() + days * interval '1 day'
-          FROM unnest('{-1,1}'::integer[]) AS days;
-          INSERT INTO queen.entry_marks SELECT -n, 0 FROM generate_series(1, 1100) AS n
-          """);
+        INSERT INTO queen.former_partitions
+        SELECT gen_random_uuid(), gen_random_uuid(), gen_random_uuid(), now() + days * interval '1 day'
+        FROM unnest('{-1,1}'::integer[]) AS days;
+        INSERT INTO queen.entry_marks SELECT -n, 0 FROM generate_series(1, 1100) AS n
+        """);
     cell.reload();
     Await.until("the expired id has gone", () -> cell.count("queen.former_partitions") == 1);
     assertEquals(1, cell.count("queen.former_partitions WHERE expires_at > now()"));

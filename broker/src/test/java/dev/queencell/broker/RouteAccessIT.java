@@ -68,13 +68,12 @@ class RouteAccessIT {
       if ((call(route.method(), path, null) == 401) == open) {
         wrong.add(route + " without a token");
       }
-      ROLES.forEach(
-          (name, role) -> {
-            boolean letIn = call(route.method(), path, Tokens.of(name)) != 403;
-            if (letIn != role.satisfies(level)) {
-              wrong.add(route + " as " + name);
-            }
-          });
+      ROLES.forEach((name, role) -> {
+        boolean letIn = call(route.method(), path, Tokens.of(name)) != 403;
+        if (letIn != role.satisfies(level)) {
+          wrong.add(route + " as " + name);
+        }
+      });
     }
     assertTrue(api.routes().size() > 20, "routes are listed");
     assertEquals(List.of(), wrong);

@@ -86,11 +86,10 @@ final class StateFixture implements AutoCloseable {
   /** Some fields of an object, joined by blanks. */
   static String fields(JsonNode object, String... names) {
     return Stream.of(names)
-        .map(
-            name ->
-                object.path(name).isString()
-                    ? object.get(name).stringValue()
-                    : object.path(name).toString())
+        .map(name ->
+            object.path(name).isString()
+                ? object.get(name).stringValue()
+                : object.path(name).toString())
         .collect(Collectors.joining(" "))
         .strip();
   }

@@ -88,9 +88,8 @@ class StateKillIT {
     call(neighbour, "kv", put("lock0", "-1", ""));
     var callers =
         IntStream.range(0, CALLERS)
-            .mapToObj(
-                caller ->
-                    CompletableFuture.runAsync(() -> work(caller), Thread::startVirtualThread))
+            .mapToObj(caller ->
+                CompletableFuture.runAsync(() -> work(caller), Thread::startVirtualThread))
             .toList();
     Await.until("half of the work is done", PATIENCE, () -> rounds.get() >= CALLERS * ROUNDS / 2);
     kill();
@@ -106,9 +105,8 @@ class StateKillIT {
     assertEquals(Set.copyOf(delivered).size(), delivered.size(), "each timer fired once");
     assertTrue(delivered.contains("last"));
     assertEquals(Set.of("absent", "cancelled"), Set.copyOf(cancels.values()));
-    cancels.forEach(
-        (key, status) ->
-            assertEquals(status.equals("absent"), delivered.contains(key), key + " " + status));
+    cancels.forEach((key, status) ->
+        assertEquals(status.equals("absent"), delivered.contains(key), key + " " + status));
   }
 
   private void work(int caller) {

@@ -80,11 +80,10 @@ class ThreadlessGatesTest {
       var open =
           api.routes().stream()
               .filter(route -> !route.method().equals("OPTIONS"))
-              .filter(
-                  route -> {
-                    var path = route.path().replaceAll("\\{[^}]*}|<[^>]*>", "x");
-                    return api.withBearer(null).send(route.method(), path, "{}").status() != 401;
-                  })
+              .filter(route -> {
+                var path = route.path().replaceAll("\\{[^}]*}|<[^>]*>", "x");
+                return api.withBearer(null).send(route.method(), path, "{}").status() != 401;
+              })
               .map(route -> route.path())
               .sorted();
       assertEquals(List.of("/health", "/live", "/ready", "/status"), open.toList());

@@ -35,11 +35,10 @@ final class Payloads {
                   .build())
           .configureForJackson2()
           .accessorNaming(new PropertyNames())
-          .changeDefaultVisibility(
-              visible ->
-                  visible
-                      .withCreatorVisibility(Visibility.ANY)
-                      .withScalarConstructorVisibility(Visibility.ANY))
+          .changeDefaultVisibility(visible ->
+              visible
+                  .withCreatorVisibility(Visibility.ANY)
+                  .withScalarConstructorVisibility(Visibility.ANY))
           .withConfigOverride(
               Year.class,
               year -> year.setFormat(JsonFormat.Value.forShape(JsonFormat.Shape.STRING)))

@@ -447,11 +447,10 @@ public final class QueenClient implements Sender, JobStates {
   /** The same with operations on state and timers, in the same commit. The batch may be empty. */
   public Riders.Result transaction(TransactionBatch batch, Riders riders) {
     var response =
-        batch.send(
-            body -> {
-              var whole = riders.addTo(body);
-              return sendWatched(TRANSACTION, whole, whole.length);
-            });
+        batch.send(body -> {
+          var whole = riders.addTo(body);
+          return sendWatched(TRANSACTION, whole, whole.length);
+        });
     var result = riders.parse(response, batch.size());
     batch.ended(result.transaction());
     return result;

@@ -67,14 +67,13 @@ final class TargetCall {
       throw new IOException("the payload is not one JSON value");
     }
     var own = new TreeMap<String, String>();
-    headers.forEach(
-        (name, value) -> {
-          if (name.startsWith(OWN_HEADER_PREFIX)) {
-            // Gateways drop a header whose name has a percent sign, so two hyphens stand for it.
-            var encoded = name.substring(OWN_HEADER_PREFIX.length()).replace("--", "%");
-            own.put(decoded(encoded), decoded(value));
-          }
-        });
+    headers.forEach((name, value) -> {
+      if (name.startsWith(OWN_HEADER_PREFIX)) {
+        // Gateways drop a header whose name has a percent sign, so two hyphens stand for it.
+        var encoded = name.substring(OWN_HEADER_PREFIX.length()).replace("--", "%");
+        own.put(decoded(encoded), decoded(value));
+      }
+    });
     var json = new JsonBytes(body.length).asciiText("{\"messages\":[{\"id\":");
     json.string(header("webhook-id"));
     json.asciiText(",\"partition\":").string(decoded(header("queen-partition")));

@@ -71,18 +71,16 @@ final class TimedHandler implements Consumption.Handler {
 
   private void handleInTime(List<PoppedMessage> batch) throws Exception {
     var call =
-        new FutureTask<Void>(
-            () -> {
-              handler.handle(batch);
-              return null;
-            });
+        new FutureTask<Void>(() -> {
+          handler.handle(batch);
+          return null;
+        });
     var end = new CompletableFuture<Void>();
     var thread =
-        threads.newThread(
-            () -> {
-              call.run();
-              end.complete(null);
-            });
+        threads.newThread(() -> {
+          call.run();
+          end.complete(null);
+        });
     thread.start();
     try {
       awaitInTime(call, batch.getFirst());
@@ -119,19 +117,18 @@ final class TimedHandler implements Consumption.Handler {
 
   /** Warns once of each call without a time limit that has run for this long. */
   void logLongCalls(long seconds) {
-    running.forEach(
-        (thread, call) -> {
-          long ranSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - call.sinceNanos);
-          boolean isDue = limit == null && !call.isLogged && ranSeconds >= seconds;
-          if (isDue && running.replace(thread, call, new Call(call.first, call.sinceNanos, true))) {
-            LOG.warn(
-                "job {} of queue {} has run for {} s without a time limit",
-                call.first.transactionId(),
-                call.first.queue(),
-                ranSeconds,
-                at(thread, "the handler is still running"));
-          }
-        });
+    running.forEach((thread, call) -> {
+      long ranSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - call.sinceNanos);
+      boolean isDue = limit == null && !call.isLogged && ranSeconds >= seconds;
+      if (isDue && running.replace(thread, call, new Call(call.first, call.sinceNanos, true))) {
+        LOG.warn(
+            "job {} of queue {} has run for {} s without a time limit",
+            call.first.transactionId(),
+            call.first.queue(),
+            ranSeconds,
+            at(thread, "the handler is still running"));
+      }
+    });
   }
 
   /**

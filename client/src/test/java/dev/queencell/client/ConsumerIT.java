@@ -366,13 +366,12 @@ class ConsumerIT {
     var renewed = new CountDownLatch(1);
     var one = "{\"messages\":[{\"transactionId\":\"a\",\"partitionId\":\"P\",\"leaseId\":\"L\"}]}";
     try (var server =
-            new ScriptedServer(
-                request -> {
-                  if (request.target().endsWith("/extend")) {
-                    renewed.countDown();
-                  }
-                  return ScriptedServer.Reply.json(200, one);
-                });
+            new ScriptedServer(request -> {
+              if (request.target().endsWith("/extend")) {
+                renewed.countDown();
+              }
+              return ScriptedServer.Reply.json(200, one);
+            });
         var program =
             JavaProcess.ofClass(Computing.class.getName())
                 .env("JAVA_TOOL_OPTIONS", "-XX:ActiveProcessorCount=1")

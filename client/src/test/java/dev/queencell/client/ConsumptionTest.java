@@ -105,18 +105,16 @@ class ConsumptionTest {
   void anAckIsSentAgainWhileTheServerRestartsAndAListenerThatThrowsEndsNothing() throws Exception {
     var refusals = new AtomicInteger();
     try (var server =
-            new ScriptedServer(
-                request ->
-                    request.target().endsWith("/ack/batch") && refusals.getAndIncrement() < 2
-                        ? Reply.json(503, "{\"error\":\"upstream timeout\"}")
-                        : serve(request));
+            new ScriptedServer(request ->
+                request.target().endsWith("/ack/batch") && refusals.getAndIncrement() < 2
+                    ? Reply.json(503, "{\"error\":\"upstream timeout\"}")
+                    : serve(request));
         var transport = new QueenTransport(server.url())) {
       var settings =
           Consumption.Settings.of(PopRequest.fromQueue("q").waitUpTo(20_000), 60)
-              .withOnFailure(
-                  e -> {
-                    throw e;
-                  });
+              .withOnFailure(e -> {
+                throw e;
+              });
       try (var _ = transport.client(Caller.ANONYMOUS).consume(settings, _ -> {})) {
         assertTrue(parked.await(20, TimeUnit.SECONDS), "the loop goes on");
         never.countDown();
@@ -200,11 +198,8 @@ class ConsumptionTest {
     var handled = new AtomicInteger();
     var failedRenewals = new CountDownLatch(status == 403 ? 1 : 4);
     try (var server =
-            new ScriptedServer(
-                request ->
-                    request.target().endsWith("/extend")
-                        ? Reply.json(status, "{}")
-                        : serve(request));
+            new ScriptedServer(request ->
+                request.target().endsWith("/extend") ? Reply.json(status, "{}") : serve(request));
         var transport = new QueenTransport(server.url())) {
       var settings =
           Consumption.Settings.of(PopRequest.fromQueue("q"), 1)

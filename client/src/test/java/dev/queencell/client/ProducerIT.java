@@ -99,13 +99,12 @@ class ProducerIT {
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (var partition : numbers(6)) {
         var _ =
-            threads.submit(
-                () -> {
-                  for (int i = 0; i < each; i++) {
-                    futures.add(send(producer, partition, i));
-                  }
-                  return null;
-                });
+            threads.submit(() -> {
+              for (int i = 0; i < each; i++) {
+                futures.add(send(producer, partition, i));
+              }
+              return null;
+            });
       }
     }
     numbers(6).forEach(partition -> assertEquals(numbers(each), stored(partition)));
@@ -149,20 +148,19 @@ class ProducerIT {
   void passingRefusalsAreRepeatedAndAPushOverTheBurstIsHalved() throws Exception {
     var count = new AtomicInteger();
     try (var gate =
-        new ScriptedServer(
-            request -> {
-              if (Json.tree("push", request.body().getBytes(StandardCharsets.UTF_8))
-                      .path("items")
-                      .size()
-                  > 12) {
-                return Reply.json(413, "{\"reason\":\"too_many_messages\"}");
-              }
-              return switch (count.incrementAndGet() % 9) {
-                case 1 -> new Reply(429, "{}", Map.of("Retry-After", "0"));
-                case 4 -> Reply.json(503, "{}");
-                default -> forward(request);
-              };
-            })) {
+        new ScriptedServer(request -> {
+          if (Json.tree("push", request.body().getBytes(StandardCharsets.UTF_8))
+                  .path("items")
+                  .size()
+              > 12) {
+            return Reply.json(413, "{\"reason\":\"too_many_messages\"}");
+          }
+          return switch (count.incrementAndGet() % 9) {
+            case 1 -> new Reply(429, "{}", Map.of("Retry-After", "0"));
+            case 4 -> Reply.json(503, "{}");
+            default -> forward(request);
+          };
+        })) {
       assertEquals(360, arriveInOrder(gate.url(), 60).size());
     }
   }
@@ -252,11 +250,10 @@ class ProducerIT {
   void partitionsTravelSideBySideAndAFullBufferMakesTheSenderWait() throws Exception {
     var open = new CountDownLatch(1);
     try (var gate =
-            new ScriptedServer(
-                request -> {
-                  open.await();
-                  return forward(request);
-                });
+            new ScriptedServer(request -> {
+              open.await();
+              return forward(request);
+            });
         var transport = new QueenTransport(gate.url());
         var producer =
             transport.client(CALLER).producer(SMALL.withBatch(1, 1).withBufferBytes(1000))) {
@@ -317,16 +314,15 @@ class ProducerIT {
     // The buffer takes three messages, and so does the reserve.
     var producer = client.producer(UNTIL_FLUSH.withBatch(500, 1).withBufferBytes(1000));
     var callback =
-        new FutureTask<>(
-            () -> {
-              for (int i = 3; i < 7; i++) {
-                assertFalse(send(producer, "a", i).isDone());
-              }
-              assertThrows(SendException.class, () -> send(producer, "a", 7).join());
-              assertThrows(IllegalStateException.class, producer::flush);
-              producer.close();
-              return null;
-            });
+        new FutureTask<>(() -> {
+          for (int i = 3; i < 7; i++) {
+            assertFalse(send(producer, "a", i).isDone());
+          }
+          assertThrows(SendException.class, () -> send(producer, "a", 7).join());
+          assertThrows(IllegalStateException.class, producer::flush);
+          producer.close();
+          return null;
+        });
     var _ = send(producer, "a", 0).thenRun(callback);
     assertFalse(send(producer, "a", 1).isDone());
     assertFalse(send(producer, "a", 2).isDone());

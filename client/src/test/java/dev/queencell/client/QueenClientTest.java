@@ -252,11 +252,10 @@ class QueenClientTest {
   void a429IsRetriedAsOftenAsAskedAndNothingElseIs() {
     var calls = new AtomicInteger();
     try (var server =
-            new ScriptedServer(
-                _ ->
-                    calls.incrementAndGet() < 3
-                        ? new Reply(429, "{}", Map.of("Retry-After", "0"))
-                        : Reply.json(503, "{\"error\":\"paused\"}"));
+            new ScriptedServer(_ ->
+                calls.incrementAndGet() < 3
+                    ? new Reply(429, "{}", Map.of("Retry-After", "0"))
+                    : Reply.json(503, "{\"error\":\"paused\"}"));
         var transport = new QueenTransport(server.url())) {
       var client = transport.client(Caller.ANONYMOUS).retrying(new RetryOn429(10));
       var refusal = assertThrows(QueenStatusException.class, client::queues);

@@ -133,12 +133,11 @@ class RefusalCodesTest {
     var differing = new ArrayDeque<>(List.of("\"retryLimit\",\"ttl\"", "\"ttl\",\"delivery\"", ""));
     try (var log = new LibraryLog();
         var server =
-            new ScriptedServer(
-                _ ->
-                    ScriptedServer.Reply.json(
-                        403,
-                        "{\"code\":\"forbidden\",\"differingOptions\":[%s]}"
-                            .formatted(differing.remove())));
+            new ScriptedServer(_ ->
+                ScriptedServer.Reply.json(
+                    403,
+                    "{\"code\":\"forbidden\",\"differingOptions\":[%s]}"
+                        .formatted(differing.remove())));
         var transport = new QueenTransport(server.url())) {
       Executable declare =
           () -> transport.client(Caller.ANONYMOUS).configure("q", QueueOptions.UNCHANGED);

@@ -100,13 +100,12 @@ final class ScenarioDriver {
             .withLeaseSeconds(leaseSeconds)
             .withTimeLimit(limit(seconds, 1, null))
             .withThreads(threads)
-            .withOnFailure(
-                failure -> {
-                  System.out.println(failure.getMessage());
-                  if (failure instanceof QueenStatusException refusal && refusal.status() == 401) {
-                    revoked.completeExceptionally(failure);
-                  }
-                });
+            .withOnFailure(failure -> {
+              System.out.println(failure.getMessage());
+              if (failure instanceof QueenStatusException refusal && refusal.status() == 401) {
+                revoked.completeExceptionally(failure);
+              }
+            });
     int maxOverdue = seconds.size() > 3 ? Integer.parseInt(seconds.get(3)) : threads;
     try (var worker =
         queen

@@ -130,11 +130,10 @@ final class TransportCost {
     int stranded = 0;
     for (int race = 0; race < RACES; race++) {
       boolean hasSeen =
-          stop.test(
-              () -> {
-                park();
-                queen.push(new PushBatch().add("stops", null, PAYLOAD));
-              });
+          stop.test(() -> {
+            park();
+            queen.push(new PushBatch().add("stops", null, PAYLOAD));
+          });
       park();
       stranded += !hasSeen && queen.depth("stops", "").processing() > 0 ? 1 : 0;
       queen.purge("stops");

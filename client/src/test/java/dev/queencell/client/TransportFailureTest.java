@@ -36,16 +36,15 @@ class TransportFailureTest {
       var released = new CompletableFuture<Void>();
       var thread =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try (var socket = listener.accept()) {
-                      while (socket.getInputStream().read() != '\n') {}
-                      peer.meet(socket);
-                      released.join();
-                    } catch (IOException e) {
-                      // The client's end of the story is what the test looks at.
-                    }
-                  });
+              .start(() -> {
+                try (var socket = listener.accept()) {
+                  while (socket.getInputStream().read() != '\n') {}
+                  peer.meet(socket);
+                  released.join();
+                } catch (IOException e) {
+                  // The client's end of the story is what the test looks at.
+                }
+              });
       try {
         return assertThrows(
             QueenTransportException.class,
@@ -89,39 +88,34 @@ class TransportFailureTest {
   @Test
   void aConnectionThatIsCutHardIsReset() throws IOException {
     var failure =
-        failureAgainst(
-            socket -> {
-              socket.setSoLinger(true, 0);
-              socket.close();
-            });
+        failureAgainst(socket -> {
+          socket.setSoLinger(true, 0);
+          socket.close();
+        });
     assertEquals(Failure.RESET, failure.failure());
   }
 
   @Test
   void aResponseThatStopsInTheMiddleIsReset() throws IOException {
     var failure =
-        failureAgainst(
-            socket -> {
-              socket
-                  .getOutputStream()
-                  .write(
-                      "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{\"mess"
-                          .getBytes(StandardCharsets.US_ASCII));
-              socket.close();
-            });
+        failureAgainst(socket -> {
+          socket
+              .getOutputStream()
+              .write(
+                  "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{\"mess"
+                      .getBytes(StandardCharsets.US_ASCII));
+          socket.close();
+        });
     assertEquals(Failure.RESET, failure.failure());
   }
 
   @Test
   void aResponseThatIsNoHttpIsReset() throws IOException {
     var failure =
-        failureAgainst(
-            socket -> {
-              socket
-                  .getOutputStream()
-                  .write("nonsense\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-              socket.close();
-            });
+        failureAgainst(socket -> {
+          socket.getOutputStream().write("nonsense\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+          socket.close();
+        });
     assertEquals(Failure.RESET, failure.failure());
   }
 
@@ -137,12 +131,11 @@ class TransportFailureTest {
     var parked = new CompletableFuture<Void>();
     var release = new CompletableFuture<Void>();
     try (var server =
-            new ScriptedServer(
-                _ -> {
-                  parked.complete(null);
-                  release.join();
-                  return ScriptedServer.Reply.json(200, "{}");
-                });
+            new ScriptedServer(_ -> {
+              parked.complete(null);
+              release.join();
+              return ScriptedServer.Reply.json(200, "{}");
+            });
         var transport = new QueenTransport(server.url(), SHORT.withConnectionsMax(1))) {
       var client = transport.client(Caller.ANONYMOUS);
       var first =
@@ -163,26 +156,24 @@ class TransportFailureTest {
     var parked = new CompletableFuture<Void>();
     var release = new CompletableFuture<Void>();
     try (var server =
-            new ScriptedServer(
-                _ -> {
-                  parked.complete(null);
-                  release.join();
-                  return ScriptedServer.Reply.json(200, "{}");
-                });
+            new ScriptedServer(_ -> {
+              parked.complete(null);
+              release.join();
+              return ScriptedServer.Reply.json(200, "{}");
+            });
         var transport = new QueenTransport(server.url())) {
       var caught = new CompletableFuture<QueenTransportException>();
       var thread =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try {
-                      transport
-                          .client(Caller.ANONYMOUS)
-                          .pop(PopRequest.fromQueue("q").waitUpTo(60_000));
-                    } catch (QueenTransportException e) {
-                      caught.complete(e);
-                    }
-                  });
+              .start(() -> {
+                try {
+                  transport
+                      .client(Caller.ANONYMOUS)
+                      .pop(PopRequest.fromQueue("q").waitUpTo(60_000));
+                } catch (QueenTransportException e) {
+                  caught.complete(e);
+                }
+              });
       parked.join();
       thread.interrupt();
       assertEquals(Failure.INTERRUPTED, caught.join().failure());

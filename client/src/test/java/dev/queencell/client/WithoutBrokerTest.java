@@ -58,13 +58,12 @@ class WithoutBrokerTest {
             "QUEEN_KEY is not set",
             Map.of("QUEEN_URL", "cell", "QUEEN_KEY", "k"),
             "QUEEN_URL: 'cell' is not a base URL")
-        .forEach(
-            (environment, text) -> {
-              var refusal =
-                  assertThrows(
-                      IllegalStateException.class, () -> QueenClient.fromEnvironment(environment));
-              assertTrue(refusal.getMessage().contains(text), refusal::getMessage);
-            });
+        .forEach((environment, text) -> {
+          var refusal =
+              assertThrows(
+                  IllegalStateException.class, () -> QueenClient.fromEnvironment(environment));
+          assertTrue(refusal.getMessage().contains(text), refusal::getMessage);
+        });
   }
 
   @Test

@@ -128,19 +128,18 @@ class AsyncEdgeIT extends EdgeFixture {
       var body = new byte[bytes];
       new Random(bytes).nextBytes(body);
       for (boolean announced : new boolean[] {true, false}) {
-        bench.broker.respondWith(
-            (ctx, seen) -> {
-              ctx.res().setContentType("application/octet-stream");
-              if (announced) {
-                ctx.res().setContentLength(bytes);
-              }
-              for (int i = 0; i < bytes; i += 50_000) {
-                ctx.res().getOutputStream().write(body, i, Math.min(50_000, bytes - i));
-                if (!announced) {
-                  ctx.res().getOutputStream().flush();
-                }
-              }
-            });
+        bench.broker.respondWith((ctx, seen) -> {
+          ctx.res().setContentType("application/octet-stream");
+          if (announced) {
+            ctx.res().setContentLength(bytes);
+          }
+          for (int i = 0; i < bytes; i += 50_000) {
+            ctx.res().getOutputStream().write(body, i, Math.min(50_000, bytes - i));
+            if (!announced) {
+              ctx.res().getOutputStream().flush();
+            }
+          }
+        });
         var response = taken(true, call("GET", POP));
         assertEquals(200, response.status());
         assertTrue(response.complete());
@@ -155,18 +154,17 @@ class AsyncEdgeIT extends EdgeFixture {
     var written = new AtomicLong();
     var piece = new byte[1024 * 1024];
     new Random(1).nextBytes(piece);
-    bench.broker.respondWith(
-        (ctx, seen) -> {
-          if (!seen.pathAndQuery().equals(POP)) {
-            RecordingBroker.json(ctx, 200, "{}");
-            return;
-          }
-          ctx.res().setContentLength(HUGE_BYTES);
-          for (int i = 0; i < HUGE_BYTES; i += piece.length) {
-            ctx.res().getOutputStream().write(piece);
-            written.addAndGet(piece.length);
-          }
-        });
+    bench.broker.respondWith((ctx, seen) -> {
+      if (!seen.pathAndQuery().equals(POP)) {
+        RecordingBroker.json(ctx, 200, "{}");
+        return;
+      }
+      ctx.res().setContentLength(HUGE_BYTES);
+      for (int i = 0; i < HUGE_BYTES; i += piece.length) {
+        ctx.res().getOutputStream().write(piece);
+        written.addAndGet(piece.length);
+      }
+    });
     try (var socket = call("GET", POP).open()) {
       var in = socket.getInputStream();
       Await.until("the answer has begun", () -> written.get() > 0);
@@ -188,24 +186,23 @@ class AsyncEdgeIT extends EdgeFixture {
   void aClientThatLeavesAmidAResponseTakesTheCallWithIt() throws Exception {
     var cut = new CountDownLatch(1);
     var pops = new CountDownLatch(2);
-    bench.broker.respondWith(
-        (ctx, seen) -> {
-          pops.countDown();
-          if (pops.getCount() == 0) {
-            // The second pop only gives the lease back.
-            ctx.status(204);
-            return;
-          }
-          try {
-            while (true) {
-              ctx.res().getOutputStream().write(new byte[100_000]);
-              ctx.res().getOutputStream().flush();
-            }
-          } catch (IOException e) {
-            cut.countDown();
-            throw e;
-          }
-        });
+    bench.broker.respondWith((ctx, seen) -> {
+      pops.countDown();
+      if (pops.getCount() == 0) {
+        // The second pop only gives the lease back.
+        ctx.status(204);
+        return;
+      }
+      try {
+        while (true) {
+          ctx.res().getOutputStream().write(new byte[100_000]);
+          ctx.res().getOutputStream().flush();
+        }
+      } catch (IOException e) {
+        cut.countDown();
+        throw e;
+      }
+    });
     errors.expect("failed");
     try (var socket = call("GET", POP).open()) {
       assertTrue(socket.getInputStream().read() > 0);

@@ -192,7 +192,8 @@ class DensityIT {
           INSERT INTO clusters (slug, tenant_id, cell_id, plan_id)
           SELECT tenant.slug, tenant.id, cells.id, plan.id FROM tenant, cells, plan RETURNING id, slug)
         INSERT INTO api_keys (cluster_id, name, key_hash, scopes)
-        SELECT id, slug, encode(sha256(('qk_' || slug)::bytea), 'hex'), '{produce,read,admin}' FROM cluster"""
+        SELECT id, slug, encode(sha256(('qk_' || slug)::bytea), 'hex'), '{produce,read,admin}' FROM cluster\
+        """
             .formatted(prefix, tenants));
   }
 

@@ -511,13 +511,12 @@ class FamiliesIT extends EdgeFixture {
     var direct = new EdgeClient(BROKER.get().awaitReady().getPort());
     assertEquals(
         nothing,
-        sizes(
-            path ->
-                direct
-                    .get(path)
-                    .host("localhost")
-                    .header("x-queen-tenant", leaving.brokerTenantUuid())
-                    .send()));
+        sizes(path ->
+            direct
+                .get(path)
+                .host("localhost")
+                .header("x-queen-tenant", leaving.brokerTenantUuid())
+                .send()));
     assertEquals(List.of(1, 1, 1, 1), sizes(path -> get(tenant, path)));
   }
 

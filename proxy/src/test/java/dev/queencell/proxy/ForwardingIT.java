@@ -34,19 +34,18 @@ class ForwardingIT extends ForwardingFixture {
   void aResponseOfAnySizeComesThroughByteForByte(int bytes) {
     var body = randomBytes(bytes);
     for (boolean announced : new boolean[] {true, false}) {
-      broker.respondWith(
-          (ctx, seen) -> {
-            ctx.res().setContentType("application/octet-stream");
-            if (announced) {
-              ctx.res().setContentLength(bytes);
-            }
-            for (int i = 0; i < bytes; i += 50_000) {
-              ctx.res().getOutputStream().write(body, i, Math.min(50_000, bytes - i));
-              if (!announced) {
-                ctx.res().getOutputStream().flush();
-              }
-            }
-          });
+      broker.respondWith((ctx, seen) -> {
+        ctx.res().setContentType("application/octet-stream");
+        if (announced) {
+          ctx.res().setContentLength(bytes);
+        }
+        for (int i = 0; i < bytes; i += 50_000) {
+          ctx.res().getOutputStream().write(body, i, Math.min(50_000, bytes - i));
+          if (!announced) {
+            ctx.res().getOutputStream().flush();
+          }
+        }
+      });
       var response = call("GET", "/assets/x").send();
       assertEquals(200, response.status());
       assertTrue(response.complete());
@@ -73,12 +72,11 @@ class ForwardingIT extends ForwardingFixture {
                 .filter(path -> path.startsWith(DueTarget.PATH))
                 .map(path -> path.endsWith("&first=true"))
                 .toList();
-    broker.respondWith(
-        (ctx, _) ->
-            HttpServer.json(
-                ctx,
-                areFirst.get().size() > 1 ? 200 : 503,
-                "{\"targets\":[]}".getBytes(StandardCharsets.UTF_8)));
+    broker.respondWith((ctx, _) ->
+        HttpServer.json(
+            ctx,
+            areFirst.get().size() > 1 ? 200 : 503,
+            "{\"targets\":[]}".getBytes(StandardCharsets.UTF_8)));
     start(Map.of("QUEENCELL_PROXY_TARGETS", "trusted"));
 
     var polls = Await.value("three polls", areFirst, seen -> seen.size() >= 3);
@@ -112,13 +110,12 @@ class ForwardingIT extends ForwardingFixture {
   @Test
   void aPieceThatTheBrokerFlushesArrivesBeforeTheNextOne() throws Exception {
     var second = new CountDownLatch(1);
-    broker.respondWith(
-        (ctx, seen) -> {
-          ctx.res().getOutputStream().write("first".getBytes(StandardCharsets.UTF_8));
-          ctx.res().getOutputStream().flush();
-          second.await();
-          ctx.res().getOutputStream().write("second".getBytes(StandardCharsets.UTF_8));
-        });
+    broker.respondWith((ctx, seen) -> {
+      ctx.res().getOutputStream().write("first".getBytes(StandardCharsets.UTF_8));
+      ctx.res().getOutputStream().flush();
+      second.await();
+      ctx.res().getOutputStream().write("second".getBytes(StandardCharsets.UTF_8));
+    });
     try (var socket = call("GET", "/x").open()) {
       var seen = new StringBuilder();
       var buffer = new byte[1000];
@@ -147,16 +144,15 @@ class ForwardingIT extends ForwardingFixture {
 
   @Test
   void statusAndHeadersAreTheBrokersAndHopsStayBehind() {
-    broker.respondWith(
-        (ctx, seen) -> {
-          ctx.res().setHeader("X-Kept", "1");
-          ctx.res().addHeader("X-Twice", "a");
-          ctx.res().addHeader("X-Twice", "b");
-          ctx.res().setHeader("Keep-Alive", "timeout=5");
-          ctx.res().setHeader("X-Hop", "1");
-          ctx.res().addHeader("Connection", "x-hop");
-          RecordingBroker.json(ctx, 507, "{\"error\":\"full\"}");
-        });
+    broker.respondWith((ctx, seen) -> {
+      ctx.res().setHeader("X-Kept", "1");
+      ctx.res().addHeader("X-Twice", "a");
+      ctx.res().addHeader("X-Twice", "b");
+      ctx.res().setHeader("Keep-Alive", "timeout=5");
+      ctx.res().setHeader("X-Hop", "1");
+      ctx.res().addHeader("Connection", "x-hop");
+      RecordingBroker.json(ctx, 507, "{\"error\":\"full\"}");
+    });
     var response = call("GET", "/x").send();
     assertEquals(507, response.status());
     assertEquals("{\"error\":\"full\"}", response.text());
@@ -208,19 +204,18 @@ class ForwardingIT extends ForwardingFixture {
   @Test
   void aClientThatLeavesAmidAResponseTakesTheCallWithIt() throws Exception {
     var failed = new AtomicInteger();
-    broker.respondWith(
-        (ctx, seen) -> {
-          var piece = new byte[100_000];
-          try {
-            while (true) {
-              ctx.res().getOutputStream().write(piece);
-              ctx.res().getOutputStream().flush();
-            }
-          } catch (IOException e) {
-            failed.incrementAndGet();
-            throw e;
-          }
-        });
+    broker.respondWith((ctx, seen) -> {
+      var piece = new byte[100_000];
+      try {
+        while (true) {
+          ctx.res().getOutputStream().write(piece);
+          ctx.res().getOutputStream().flush();
+        }
+      } catch (IOException e) {
+        failed.incrementAndGet();
+        throw e;
+      }
+    });
     errors.expect("failed");
     try (var socket = call("GET", "/x").open()) {
       assertTrue(socket.getInputStream().read() > 0);
@@ -251,11 +246,10 @@ class ForwardingIT extends ForwardingFixture {
   @Test
   void clientsThatAreSlowHoldUpNobody() throws Exception {
     var huge = new byte[8 * 1024 * 1024];
-    broker.respondWith(
-        (ctx, seen) -> {
-          ctx.res().setContentLength(huge.length);
-          ctx.res().getOutputStream().write(huge);
-        });
+    broker.respondWith((ctx, seen) -> {
+      ctx.res().setContentLength(huge.length);
+      ctx.res().getOutputStream().write(huge);
+    });
     var slow = new ArrayList<Socket>();
     try {
       for (int i = 0; i < 100; i++) {

@@ -57,16 +57,15 @@ class FullCellIT extends EdgeFixture {
     var aheadOfSmall = new AtomicInteger();
     var over = new CountDownLatch(1);
     bench.broker.reset();
-    bench.broker.respondWith(
-        (ctx, seen) -> {
-          if (seen.body().length < large.length() / 2) {
-            aheadOfSmall.set(arrived.get());
-          } else {
-            arrived.incrementAndGet();
-            over.await();
-          }
-          RecordingBroker.json(ctx, 201, "[]");
-        });
+    bench.broker.respondWith((ctx, seen) -> {
+      if (seen.body().length < large.length() / 2) {
+        aheadOfSmall.set(arrived.get());
+      } else {
+        arrived.incrementAndGet();
+        over.await();
+      }
+      RecordingBroker.json(ctx, 201, "[]");
+    });
     var pushes = atOnce(count, n -> () -> push(busy.get(n % busy.size()), large));
     try {
       Await.until(
@@ -126,12 +125,11 @@ class FullCellIT extends EdgeFixture {
     int count = 6 * CPUS;
     var arrived = new AtomicInteger();
     var over = new CountDownLatch(1);
-    bench.broker.respondWith(
-        (ctx, _) -> {
-          arrived.incrementAndGet();
-          over.await();
-          RecordingBroker.json(ctx, 201, "[]");
-        });
+    bench.broker.respondWith((ctx, _) -> {
+      arrived.incrementAndGet();
+      over.await();
+      RecordingBroker.json(ctx, 201, "[]");
+    });
     var ahead = atOnce(count, _ -> () -> push(tenant, pushOf(1_000_000)));
     Await.until("the window is full", () -> arrived.get() > CPUS);
     try (var socket = call("POST", "/api/v1/push").body(body).open()) {
@@ -157,12 +155,11 @@ class FullCellIT extends EdgeFixture {
   private static void burst(Supplier<EdgeClient.Response> call) {
     int count = 3 * CPUS;
     var arrived = new CountDownLatch(count);
-    bench.broker.respondWith(
-        (ctx, _) -> {
-          arrived.countDown();
-          arrived.await();
-          RecordingBroker.json(ctx.header("x-amzn-RequestId", "1"), 200, "{}");
-        });
+    bench.broker.respondWith((ctx, _) -> {
+      arrived.countDown();
+      arrived.await();
+      RecordingBroker.json(ctx.header("x-amzn-RequestId", "1"), 200, "{}");
+    });
     atOnce(count, _ -> call).forEach(sent -> assertEquals(200, sent.join().status()));
   }
 

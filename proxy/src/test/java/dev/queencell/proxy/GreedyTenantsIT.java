@@ -241,10 +241,9 @@ class GreedyTenantsIT {
                   "push",
                   random
                       .longs(500)
-                      .mapToObj(
-                          name ->
-                              "{'queue':'q%d','partition':'%0200d','payload':1}"
-                                  .formatted(items.getAndIncrement() / 250, name))
+                      .mapToObj(name ->
+                          "{'queue':'q%d','partition':'%0200d','payload':1}"
+                              .formatted(items.getAndIncrement() / 250, name))
                       .collect(Collectors.joining(",", "{'items':[", "]}")));
           assertTrue(Set.of(201, 503, 507).contains(pushed.status()), pushed::text);
           modestTenantIsServed();

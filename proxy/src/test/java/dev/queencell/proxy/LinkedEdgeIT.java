@@ -73,11 +73,10 @@ class LinkedEdgeIT extends EdgeFixture {
         "the requests of every selector go over a link",
         () -> {
           sent.set(broker.linked.get());
-          EdgeClient.onEverySelector(
-              () -> {
-                call("GET", POP + "empty").send();
-                sent.incrementAndGet();
-              });
+          EdgeClient.onEverySelector(() -> {
+            call("GET", POP + "empty").send();
+            sent.incrementAndGet();
+          });
           return broker.linked.get() == sent.get();
         });
     broker.heads.clear();

@@ -156,11 +156,10 @@ class MeteringIT {
   @Test
   void theStoredBytesThatASearchHasReadAreBilled() {
     port = bench.proxy(QUICK).port();
-    bench.broker.respondWith(
-        (ctx, _) -> {
-          ctx.header(InternalHeader.SCANNED_BYTES.field, "70000");
-          RecordingBroker.json(ctx, 200, "{\"messages\":[]}");
-        });
+    bench.broker.respondWith((ctx, _) -> {
+      ctx.header(InternalHeader.SCANNED_BYTES.field, "70000");
+      RecordingBroker.json(ctx, 200, "{\"messages\":[]}");
+    });
     assertEquals(200, send("GET", "/api/v1/messages?queue=q", null).status());
 
     assertMetered("read", 1, 0);
@@ -172,15 +171,14 @@ class MeteringIT {
   void aLongResponseIsCountedWhileItStreams() {
     port = bench.proxy(QUICK).port();
     var message = "{\"data\":\"" + "x".repeat(1000) + "\"}";
-    bench.broker.respondWith(
-        (ctx, seen) -> {
-          var out = ctx.res().getOutputStream();
-          out.print("{\"messages\":[");
-          for (int i = 0; i < 999; i++) {
-            out.print(message + ",");
-          }
-          out.print(message + "]}");
-        });
+    bench.broker.respondWith((ctx, seen) -> {
+      var out = ctx.res().getOutputStream();
+      out.print("{\"messages\":[");
+      for (int i = 0; i < 999; i++) {
+        out.print(message + ",");
+      }
+      out.print(message + "]}");
+    });
     assertEquals(200, send("GET", "/api/v1/pop/queue/q", null).status());
     assertMetered("delivery", 1, 1000);
     assertEquals(
@@ -247,12 +245,11 @@ class MeteringIT {
         int mine = t;
         threads.add(
             Thread.ofVirtual()
-                .start(
-                    () -> {
-                      for (int i = 0; pushOnce(target, "k" + mine + "-" + i); i++) {
-                        told.incrementAndGet();
-                      }
-                    }));
+                .start(() -> {
+                  for (int i = 0; pushOnce(target, "k" + mine + "-" + i); i++) {
+                    told.incrementAndGet();
+                  }
+                }));
       }
       Await.until("many were told", () -> told.get() > 500);
       process.kill9();
@@ -309,14 +306,13 @@ class MeteringIT {
       var prefix = "c" + System.nanoTime() + "-" + c + "-";
       threads.add(
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    for (int i = 0; i < each; i++) {
-                      if (pushOnce(target, prefix + i)) {
-                        told.incrementAndGet();
-                      }
-                    }
-                  }));
+              .start(() -> {
+                for (int i = 0; i < each; i++) {
+                  if (pushOnce(target, prefix + i)) {
+                    told.incrementAndGet();
+                  }
+                }
+              }));
     }
     for (var thread : threads) {
       thread.join();

@@ -79,13 +79,12 @@ final class OddCalls {
 
   private Stream<JsonNode> narrowedProperty(JsonNode schema, String name) {
     return narrowed(name, schema.get("properties").get(name))
-        .map(
-            odd -> {
-              var narrowed = copy(schema);
-              narrowed.withObjectProperty("properties").set(name, odd);
-              narrowed.withArrayProperty("required").add(name);
-              return narrowed;
-            });
+        .map(odd -> {
+          var narrowed = copy(schema);
+          narrowed.withObjectProperty("properties").set(name, odd);
+          narrowed.withArrayProperty("required").add(name);
+          return narrowed;
+        });
   }
 
   private static JsonNode withOneKey(String key, JsonNode value) {

@@ -92,12 +92,11 @@ class OutageIT extends ForwardingFixture {
   @Test
   void aRequestUnderWhichTheBrokerBrokeOffTwiceIsNotSentAgain() {
     start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "25000"));
-    broker.respondWith(
-        (ctx, seen) -> {
-          if (seen.pathAndQuery().equals("/api/v1/ack")) {
-            HttpServer.cut(ctx);
-          }
-        });
+    broker.respondWith((ctx, seen) -> {
+      if (seen.pathAndQuery().equals("/api/v1/ack")) {
+        HttpServer.cut(ctx);
+      }
+    });
 
     assertEquals(502, call("POST", "/api/v1/ack").body("{}").send().status());
 

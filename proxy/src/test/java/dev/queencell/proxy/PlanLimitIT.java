@@ -106,10 +106,9 @@ class PlanLimitIT extends EdgeFixture {
     state.overrides(tenant, "{\"max_msgs_per_sec\": 1, \"msgs_burst\": 10}");
     var three = "{\"items\":[{\"payload\":1},{\"payload\":2},{\"payload\":3}]}";
     assertEquals(201, push(tenant, three).status());
-    broker.respondWith(
-        (ctx, seen) ->
-            RecordingBroker.json(
-                ctx, 200, "{\"messages\":[" + "{\"data\":1},".repeat(29) + "{\"data\":1}]}"));
+    broker.respondWith((ctx, seen) ->
+        RecordingBroker.json(
+            ctx, 200, "{\"messages\":[" + "{\"data\":1},".repeat(29) + "{\"data\":1}]}"));
     assertEquals(200, get(tenant, "/api/v1/pop/queue/q").status());
     var refused = push(tenant, three);
     assertRefused(429, "rate_limited", refused);
@@ -174,12 +173,11 @@ class PlanLimitIT extends EdgeFixture {
     state.overrides(tenant, "{\"max_retention_seconds\": 100}");
     var body = "{\"queue\":\"%s\",\"options\":{\"%s\":%d}}";
     var stored = body.formatted("old", option, 900_000);
-    broker.respondWith(
-        (ctx, seen) ->
-            RecordingBroker.json(
-                ctx,
-                200,
-                seen.pathAndQuery().endsWith("/queues/old?partitionLimit=1") ? stored : "{}"));
+    broker.respondWith((ctx, seen) ->
+        RecordingBroker.json(
+            ctx,
+            200,
+            seen.pathAndQuery().endsWith("/queues/old?partitionLimit=1") ? stored : "{}"));
     assertEquals(200, configure(tenant, stored).status());
     assertEquals(200, configure(tenant, body.formatted("old", option, 800_000)).status());
     assertEquals(403, configure(tenant, body.formatted("old", option, 900_001)).status());

@@ -65,12 +65,11 @@ class QuotaIT extends EdgeFixture {
   void theBrokerIsSentTheStorageQuotaAndItsRefusalIsCounted(boolean enforce) {
     tenant = state.tenant("bench");
     state.overrides(tenant, "{\"max_retained_bytes\": 1000}");
-    bench.broker.respondWith(
-        (ctx, seen) -> {
-          ctx.header(PlanHeaders.LIMITED, "max_retained_bytes");
-          var told = seen.header(PlanHeaders.RETAINED_BYTES_MAX);
-          RecordingBroker.json(ctx, 403, "{\"error\":\"full at %s\"}".formatted(told));
-        });
+    bench.broker.respondWith((ctx, seen) -> {
+      ctx.header(PlanHeaders.LIMITED, "max_retained_bytes");
+      var told = seen.header(PlanHeaders.RETAINED_BYTES_MAX);
+      RecordingBroker.json(ctx, 403, "{\"error\":\"full at %s\"}".formatted(told));
+    });
     var settings = new java.util.TreeMap<>(QUICK);
     settings.put("QUEEN_PROXY_ENFORCE", Boolean.toString(enforce));
     proxy = bench.proxy(settings);

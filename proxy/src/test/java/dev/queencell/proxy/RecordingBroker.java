@@ -135,16 +135,15 @@ final class RecordingBroker implements AutoCloseable {
     parked.incrementAndGet();
     var waker =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  try {
-                    if (latch.await(PARK_MAX_S, TimeUnit.SECONDS)) {
-                      ended.countDown();
-                    }
-                  } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                  }
-                });
+            .start(() -> {
+              try {
+                if (latch.await(PARK_MAX_S, TimeUnit.SECONDS)) {
+                  ended.countDown();
+                }
+              } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+              }
+            });
     var gone = new AtomicBoolean();
     var watch =
         ClientWatch.open(

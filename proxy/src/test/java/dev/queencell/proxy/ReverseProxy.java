@@ -42,7 +42,8 @@ final class ReverseProxy implements AutoCloseable {
   private static final String MAKE_CERTIFICATE =
       """
       openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem \
-      -out cert.pem -subj /CN=%s -addext subjectAltName=DNS:%<s && cat cert.pem key.pem >both.pem"""
+      -out cert.pem -subj /CN=%s -addext subjectAltName=DNS:%<s && cat cert.pem key.pem >both.pem\
+      """
           .formatted(NAME);
 
   private static final String CADDY =
@@ -124,14 +125,14 @@ final class ReverseProxy implements AutoCloseable {
             .formatted(port);
     var site = replaced(blocks("nginx").getLast(), "listen 8080", listen);
     return """
-        daemon off; pid pid; user %s; worker_processes 1;
-        %s
-        http {
-          access_log off; client_body_temp_path body; proxy_temp_path proxy;
-          fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;
-          %s
-        }
-        """
+    daemon off; pid pid; user %s; worker_processes 1;
+    %s
+    http {
+      access_log off; client_body_temp_path body; proxy_temp_path proxy;
+      fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;
+      %s
+    }
+    """
         .formatted(System.getProperty("user.name"), limits, site);
   }
 

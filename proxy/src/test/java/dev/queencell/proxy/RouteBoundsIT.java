@@ -306,12 +306,11 @@ class RouteBoundsIT {
     var senders = new ArrayList<Callable<Integer>>();
     for (var body : LargestCalls.bodies(line.body(stored), bytes)) {
       for (int i = 0; i < Math.clamp(SENT_BYTES / bytes, 1, READERS); i++) {
-        senders.add(
-            () -> {
-              try (var socket = door.send(route.method(), target, body)) {
-                return socket.isClosed() ? 0 : status(socket);
-              }
-            });
+        senders.add(() -> {
+          try (var socket = door.send(route.method(), target, body)) {
+            return socket.isClosed() ? 0 : status(socket);
+          }
+        });
       }
     }
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -66,14 +66,13 @@ class SharedLimitIT {
       var proxy = proxies.get(c % PROXIES);
       threads.add(
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    for (int i = 0; i < each; i++) {
-                      if (request(proxy) == 200) {
-                        admitted.incrementAndGet();
-                      }
-                    }
-                  }));
+              .start(() -> {
+                for (int i = 0; i < each; i++) {
+                  if (request(proxy) == 200) {
+                    admitted.incrementAndGet();
+                  }
+                }
+              }));
     }
     for (var thread : threads) {
       thread.join();
@@ -198,9 +197,8 @@ class SharedLimitIT {
   void whatOneProxyDeliversStopsThePushesOfAnother() {
     bench.state.overrides(tenant, "{\"max_msgs_per_sec\": 1, \"msgs_burst\": 100}");
     startProxies();
-    bench.broker.respondWith(
-        (ctx, seen) ->
-            RecordingBroker.json(ctx, 200, "{\"messages\":[" + "{},".repeat(499) + "{}]}"));
+    bench.broker.respondWith((ctx, seen) ->
+        RecordingBroker.json(ctx, 200, "{\"messages\":[" + "{},".repeat(499) + "{}]}"));
     var pop = new EdgeClient(proxies.get(0).port()).get("/api/v1/pop/queue/q").as(tenant).send();
     assertEquals(200, pop.status());
     Await.until(

@@ -114,10 +114,9 @@ class SqsPlanIT extends EdgeFixture {
 
       assertEquals(direct + 8 * rounds, EdgeBench.metric(proxy, "queencell_proxy_direct_requests"));
       var bytes = calls.medianBytes();
-      bytes.forEach(
-          (name, each) ->
-              assertTrue(
-                  each > 0 && each < (name.startsWith("SQS") ? 12_500 : 4_500), bytes::toString));
+      bytes.forEach((name, each) ->
+          assertTrue(
+              each > 0 && each < (name.startsWith("SQS") ? 12_500 : 4_500), bytes::toString));
     }
   }
 

@@ -110,13 +110,12 @@ class SqsSignatureIT extends EdgeFixture {
   void theSchemeOfQueueUrlsIsThatOfATrustedBalancer() {
     var forwarded = form(LIST).afterSigning(r -> r.putHeader("X-Forwarded-Proto", "https"));
     Map.of("127.0.0.1", "https", "127.0.0.2", "http")
-        .forEach(
-            (trusted, scheme) -> {
-              start(Map.of("QUEENCELL_PROXY_TRUSTED_PROXIES", trusted));
-              assertServed(forwarded.send(client, pair));
-              var origin = bench.broker.last().header("x-queen-sqs-origin");
-              assertEquals(List.of(scheme + "://127.0.0.1:6711"), origin);
-            });
+        .forEach((trusted, scheme) -> {
+          start(Map.of("QUEENCELL_PROXY_TRUSTED_PROXIES", trusted));
+          assertServed(forwarded.send(client, pair));
+          var origin = bench.broker.last().header("x-queen-sqs-origin");
+          assertEquals(List.of(scheme + "://127.0.0.1:6711"), origin);
+        });
   }
 
   @Test
@@ -251,10 +250,9 @@ class SqsSignatureIT extends EdgeFixture {
 
   private static SqsRequest authorization(UnaryOperator<String> change) {
     return form(LIST)
-        .afterSigning(
-            r ->
-                r.putHeader(
-                    "Authorization", change.apply(r.headers().get("Authorization").getFirst())));
+        .afterSigning(r ->
+            r.putHeader(
+                "Authorization", change.apply(r.headers().get("Authorization").getFirst())));
   }
 
   @Test
@@ -293,18 +291,17 @@ class SqsSignatureIT extends EdgeFixture {
             "produce", "CreateQueue|Send.*",
             "consume", "CreateQueue|Receive.*|DeleteMessage.*|Change.*",
             "admin", ".*Queue|Set.*|.*MoveTask");
-    byScope.forEach(
-        (scope, own) -> {
-          var scoped = Pair.of(client, state.key(tenant, scope));
-          for (var action : SqsAction.values()) {
-            var name = action.wireName();
-            boolean allowed = name.matches(own + "|Get.*|List.*|.*Permission");
-            for (var request : List.of(json(name, "{}"), form("Action=" + name))) {
-              int status = request.send(client, scoped).status();
-              assertEquals(allowed ? 200 : 403, status, scope + " " + name);
-            }
-          }
-        });
+    byScope.forEach((scope, own) -> {
+      var scoped = Pair.of(client, state.key(tenant, scope));
+      for (var action : SqsAction.values()) {
+        var name = action.wireName();
+        boolean allowed = name.matches(own + "|Get.*|List.*|.*Permission");
+        for (var request : List.of(json(name, "{}"), form("Action=" + name))) {
+          int status = request.send(client, scoped).status();
+          assertEquals(allowed ? 200 : 403, status, scope + " " + name);
+        }
+      }
+    });
   }
 
   @Test
@@ -423,17 +420,16 @@ class SqsSignatureIT extends EdgeFixture {
   private List<RecordingBroker.Seen> triesAfterABreak(String action, int status) {
     EdgeClient.onEverySelector(() -> assertServed(form(LIST).send(client, pair)));
     var tries = new CopyOnWriteArrayList<RecordingBroker.Seen>();
-    bench.broker.respondWith(
-        (ctx, seen) -> {
-          if (seen.pathAndQuery().endsWith(action) && tries.add(seen) && tries.size() == 1) {
-            var request = ServletContextRequest.getServletContextRequest(ctx.req());
-            request.getConnectionMetaData().getConnection().getEndPoint().close();
-          } else if (seen.pathAndQuery().equals("/health")) {
-            RecordingBroker.json(ctx, 200, health);
-          } else {
-            served(ctx, seen);
-          }
-        });
+    bench.broker.respondWith((ctx, seen) -> {
+      if (seen.pathAndQuery().endsWith(action) && tries.add(seen) && tries.size() == 1) {
+        var request = ServletContextRequest.getServletContextRequest(ctx.req());
+        request.getConnectionMetaData().getConnection().getEndPoint().close();
+      } else if (seen.pathAndQuery().equals("/health")) {
+        RecordingBroker.json(ctx, 200, health);
+      } else {
+        served(ctx, seen);
+      }
+    });
     var get = SqsRequest.get("http://127.0.0.1:6711/000000000000/q?Action=" + action);
     assertEquals(status, get.send(client, pair).status(), action);
     return tries;

@@ -127,10 +127,9 @@ class TargetsIT extends EdgeFixture {
   private void pushNumbers(String queue, int count, int partitions) {
     var items =
         IntStream.range(0, count)
-            .mapToObj(
-                n ->
-                    "{'queue':'%s','partition':'p%d','payload':%d}"
-                        .formatted(queue, n % partitions, n));
+            .mapToObj(n ->
+                "{'queue':'%s','partition':'p%d','payload':%d}"
+                    .formatted(queue, n % partitions, n));
     done(send("POST", "push", "{'items':" + items.toList() + "}"));
   }
 
@@ -220,15 +219,14 @@ class TargetsIT extends EdgeFixture {
   @Test
   void aFailureIsRetriedUnderItsIdAndADeadLetterHasTheResponseWithoutSecrets() {
     restart(settings("trusted"));
-    endpoint.handle(
-        (call, out) ->
-            out.write(
-                call.header("queen-attempt").equals("1")
-                    ? response(500, "", "queen-retry-after: 0")
-                    : response(
-                        422,
-                        "no\n" + call.line() + " " + call.header("authorization"),
-                        "webhook-delivery: abort-message")));
+    endpoint.handle((call, out) ->
+        out.write(
+            call.header("queen-attempt").equals("1")
+                ? response(500, "", "queen-retry-after: 0")
+                : response(
+                    422,
+                    "no\n" + call.line() + " " + call.header("authorization"),
+                    "webhook-delivery: abort-message")));
     configure("q", "'retryLimit':1,'retryDelay':3600000,'retryDelayMax':3600000");
     done(
         put(
@@ -253,12 +251,11 @@ class TargetsIT extends EdgeFixture {
   void aPostponedJobComesAgainWithItsAttemptAndSetsNoError() {
     restart(settings("trusted"));
     var isFirst = new AtomicBoolean(true);
-    endpoint.handle(
-        (_, out) ->
-            out.write(
-                isFirst.getAndSet(false)
-                    ? response(500, "not now", "queen-postpone: 0", "queen-retry-after: 3600")
-                    : response(204, "")));
+    endpoint.handle((_, out) ->
+        out.write(
+            isFirst.getAndSet(false)
+                ? response(500, "not now", "queen-postpone: 0", "queen-retry-after: 3600")
+                : response(204, "")));
     configure("q", "'retryLimit':0,'retryLimitCounts':'deliveries'");
     done(put("q", endpoint.url("/q"), ""));
     pushNumbers("q", 1, 1);
@@ -271,16 +268,15 @@ class TargetsIT extends EdgeFixture {
   @Test
   void eachKindOfResponseReachesTheTargetsState() {
     restart(settings("trusted"));
-    endpoint.handle(
-        (call, out) -> {
-          switch (call.header("queen-queue")) {
-            case "busy" -> out.write(response(503, "", "Retry-After: 600"));
-            case "gone" -> out.write(response(410, ""));
-            case "gateway" -> out.write(response(503, ""));
-            case "failed" -> out.write(response(302, "", "Location: " + endpoint.url("/")));
-            default -> released.join();
-          }
-        });
+    endpoint.handle((call, out) -> {
+      switch (call.header("queen-queue")) {
+        case "busy" -> out.write(response(503, "", "Retry-After: 600"));
+        case "gone" -> out.write(response(410, ""));
+        case "gateway" -> out.write(response(503, ""));
+        case "failed" -> out.write(response(302, "", "Location: " + endpoint.url("/")));
+        default -> released.join();
+      }
+    });
     var kinds = List.of("busy", "gone", "gateway", "failed", "timeout", "unsent");
     for (var kind : kinds) {
       configure(kind, "'retryLimit':0");
@@ -303,18 +299,17 @@ class TargetsIT extends EdgeFixture {
     restart(settings("trusted"));
     bench.plainProxy(settings("trusted"));
     var completed = new ConcurrentHashMap<String, List<Integer>>();
-    endpoint.handle(
-        (call, out) -> {
-          int n = Integer.parseInt(call.body());
-          if (n % 7 == 0 && call.header("queen-attempt").equals("1")) {
-            out.write(response(500, "", "queen-retry-after: 0"));
-          } else {
-            completed
-                .computeIfAbsent(call.header("queen-partition"), _ -> new CopyOnWriteArrayList<>())
-                .add(n);
-            out.write(response(200, ""));
-          }
-        });
+    endpoint.handle((call, out) -> {
+      int n = Integer.parseInt(call.body());
+      if (n % 7 == 0 && call.header("queen-attempt").equals("1")) {
+        out.write(response(500, "", "queen-retry-after: 0"));
+      } else {
+        completed
+            .computeIfAbsent(call.header("queen-partition"), _ -> new CopyOnWriteArrayList<>())
+            .add(n);
+        out.write(response(200, ""));
+      }
+    });
     configure("q", "'delivery':'ordered'");
     setTarget("q", ",'concurrency':3");
     pushNumbers("q", 100, 5);
@@ -331,13 +326,12 @@ class TargetsIT extends EdgeFixture {
   void aTenantWhoseEndpointHangsHoldsItsPlansCallsAndOneForItsNextQueueAndDelaysNoOther() {
     use("free");
     restart(settings("trusted"));
-    endpoint.handle(
-        (call, out) -> {
-          if (!call.header("queen-queue").equals("light")) {
-            released.join();
-          }
-          out.write(response(204, ""));
-        });
+    endpoint.handle((call, out) -> {
+      if (!call.header("queen-queue").equals("light")) {
+        released.join();
+      }
+      out.write(response(204, ""));
+    });
     setTarget("first", ",'concurrency':100");
     pushNumbers("first", 15, 1);
     awaitCalls(10);
@@ -375,11 +369,10 @@ class TargetsIT extends EdgeFixture {
     restart(settings);
     var both = List.of(proxy, bench.plainProxy(settings));
     EdgeBench.awaitCount(2, both);
-    endpoint.handle(
-        (_, out) -> {
-          released.join();
-          out.write(response(204, ""));
-        });
+    endpoint.handle((_, out) -> {
+      released.join();
+      out.write(response(204, ""));
+    });
     setTarget("q", ",'concurrency':100");
     pushNumbers("q", 40, 1);
 
@@ -419,13 +412,12 @@ class TargetsIT extends EdgeFixture {
   @Test
   void aPutCutsNoCallAndAfterARestartTheOtherJobsDoNotWaitForTheCutOnes() {
     restart(settings("trusted"));
-    endpoint.handle(
-        (call, out) -> {
-          if (Integer.parseInt(call.body()) < 2) {
-            released.join();
-          }
-          out.write(response(204, ""));
-        });
+    endpoint.handle((call, out) -> {
+      if (Integer.parseInt(call.body()) < 2) {
+        released.join();
+      }
+      out.write(response(204, ""));
+    });
     setTarget("q", ",'concurrency':2,'timeoutSeconds':900");
     pushNumbers("q", 5, 1);
     awaitCalls(2);
@@ -483,11 +475,10 @@ class TargetsIT extends EdgeFixture {
   @Test
   void aCallThatOutlastsTheFeatureStillCompletesItsMessage() {
     restart(settings("trusted"));
-    endpoint.handle(
-        (_, out) -> {
-          released.join();
-          out.write(response(204, ""));
-        });
+    endpoint.handle((_, out) -> {
+      released.join();
+      out.write(response(204, ""));
+    });
     setTarget("q", ",'concurrency':1");
     pushNumbers("q", 2, 1);
     awaitCalls(1);
@@ -522,23 +513,16 @@ class TargetsIT extends EdgeFixture {
   @Test
   void aRefusedChallengeNamesItsLikelyCause() {
     startPublic();
-    endpoint.handle(
-        (call, out) ->
-            out.write(
-                response(Integer.parseInt(call.header("x-status")), "", "Location: /private")));
+    endpoint.handle((call, out) ->
+        out.write(response(Integer.parseInt(call.header("x-status")), "", "Location: /private")));
     Map.of("401", "another secret", "404", "POST route", "307", "final URL")
-        .forEach(
-            (status, cause) -> {
-              done(
-                  put(
-                      status,
-                      "https://localhost/jobs",
-                      ",'headers':{'x-status':'" + status + "'}"));
-              pushNumbers(status, 1, 1);
-              var error = awaitError(status, "no_consent").at("/lastError/message").asString();
-              assertTrue(error.contains(status) && error.contains(cause), error);
-              assertFalse(error.contains("private"), error);
-            });
+        .forEach((status, cause) -> {
+          done(put(status, "https://localhost/jobs", ",'headers':{'x-status':'" + status + "'}"));
+          pushNumbers(status, 1, 1);
+          var error = awaitError(status, "no_consent").at("/lastError/message").asString();
+          assertTrue(error.contains(status) && error.contains(cause), error);
+          assertFalse(error.contains("private"), error);
+        });
   }
 
   /** The endpoint is the egress proxy too, so nothing connects to port 443. */
@@ -562,9 +546,8 @@ class TargetsIT extends EdgeFixture {
       verify(SECRET, call);
     }
 
-    endpoint.handle(
-        (call, out) ->
-            out.write(response(204, "", "queen-challenge: " + call.header("queen-challenge"))));
+    endpoint.handle((call, out) ->
+        out.write(response(204, "", "queen-challenge: " + call.header("queen-challenge"))));
     done(send("PUT", "resources/queues/q/target", "{'resume':true}"));
     awaitOutcomes("completed", 2);
     assertTrue(read("resources/queues/q/target").path("consented").asBoolean());

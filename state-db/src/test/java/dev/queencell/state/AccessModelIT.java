@@ -355,9 +355,8 @@ class AccessModelIT extends FrontFixture {
         .body()
         .get("members")
         .valueStream()
-        .anyMatch(
-            one ->
-                one.get("role").asString().equals("admin") && one.get("has_password").asBoolean());
+        .anyMatch(one ->
+            one.get("role").asString().equals("admin") && one.get("has_password").asBoolean());
   }
 
   /** The holder of a kept link removes all other admins but the link's account, and leaves. */
@@ -485,9 +484,8 @@ class AccessModelIT extends FrontFixture {
   }
 
   private void makeClusters() {
-    CLUSTERS.forEach(
-        cluster ->
-            plane("POST", "/bootstrap", "tenant_slug", tenantOf(cluster), "cluster_slug", cluster));
+    CLUSTERS.forEach(cluster ->
+        plane("POST", "/bootstrap", "tenant_slug", tenantOf(cluster), "cluster_slug", cluster));
   }
 
   private String story() {

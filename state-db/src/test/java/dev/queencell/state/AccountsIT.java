@@ -41,14 +41,13 @@ class AccountsIT extends FrontFixture {
     assertEquals(401, login("ann@acme.test", "password of ann").status());
 
     var third = "{\"email\": \"ann@acme.test\", \"password\": \"a third password\"}";
-    state.withLedger(
-        transactions -> {
-          var sessions = sessions(transactions);
-          var underWay = sessions.person(Optional.of(fresh), "not signed in");
-          assertEquals("true", state.client().put("/api/cp/users/password", third).text("changed"));
-          var refusal = assertThrows(HttpProblem.class, () -> sessions.account(underWay));
-          assertEquals(401, refusal.status(), "also amid a request");
-        });
+    state.withLedger(transactions -> {
+      var sessions = sessions(transactions);
+      var underWay = sessions.person(Optional.of(fresh), "not signed in");
+      assertEquals("true", state.client().put("/api/cp/users/password", third).text("changed"));
+      var refusal = assertThrows(HttpProblem.class, () -> sessions.account(underWay));
+      assertEquals(401, refusal.status(), "also amid a request");
+    });
     assertEquals("false", state.client().put("/api/cp/users/password", third).text("changed"));
     assertEquals(401, verify(fresh, acme, null).status());
     assertEquals(200, login("ann@acme.test", "a third password").status());

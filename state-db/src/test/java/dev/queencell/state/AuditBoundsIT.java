@@ -49,7 +49,8 @@ class AuditBoundsIT extends FrontFixture {
     state.execute(
         """
         INSERT INTO queen_proxy.api_keys (cluster_id, name, key_hash, scopes)
-        SELECT '%s', n, repeat(md5(n::text), 2), '{read}' FROM generate_series(1, 998) AS n"""
+        SELECT '%s', n, repeat(md5(n::text), 2), '{read}' FROM generate_series(1, 998) AS n\
+        """
             .formatted(acme));
     var last = console("POST", "/keys", KEY, ann).json().get("id").stringValue();
     assertEquals(409, console("POST", "/keys", KEY, ann).status());
@@ -72,7 +73,8 @@ class AuditBoundsIT extends FrontFixture {
         """
         INSERT INTO queen_proxy.operations (at, tenant_id, actor, action)
         SELECT now() - interval '%s', id, 'user', 'made_up'
-        FROM queen_proxy.tenants, generate_series(1, %d) WHERE slug = 'acme'"""
+        FROM queen_proxy.tenants, generate_series(1, %d) WHERE slug = 'acme'\
+        """
             .formatted(age, rows));
   }
 }

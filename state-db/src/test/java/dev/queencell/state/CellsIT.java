@@ -73,14 +73,16 @@ class CellsIT {
     state.execute(
         """
         INSERT INTO queen_proxy.storage_states (cluster_id, retained_bytes)
-        SELECT id, 1 << 30 FROM queen_proxy.clusters WHERE slug = 'hoarder'""");
+        SELECT id, 1 << 30 FROM queen_proxy.clusters WHERE slug = 'hoarder'\
+        """);
     assertEquals("small", create("busy", "free").text("cell"));
 
     var traffic =
         """
         INSERT INTO queen_proxy.usage_days (cluster_id, day, op_class, msgs)
         SELECT id, (now() AT TIME ZONE 'UTC')::date - %d, 'push', 100 * 86400
-        FROM queen_proxy.clusters WHERE slug = 'busy'""";
+        FROM queen_proxy.clusters WHERE slug = 'busy'\
+        """;
     state.execute(traffic.formatted(2));
     assertEquals("small", create("beside-old-traffic", "free").text("cell"));
     state.execute(traffic.formatted(0));
@@ -105,7 +107,8 @@ class CellsIT {
         """
         INSERT INTO queen_proxy.moves (id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target,
           max_seconds, drop_ephemeral, state, copied, next_attempt_at)
-        SELECT 1, id, slug, id, id, '%s', '%s', 1, false, '%s', '{}', 'infinity' FROM queen_proxy.clusters"""
+        SELECT 1, id, slug, id, id, '%s', '%s', 1, false, '%s', '{}', 'infinity' FROM queen_proxy.clusters\
+        """
             .formatted(source, target, before));
     assertEquals(status, remove("old").status());
     assertEquals(after, state.text("SELECT state FROM queen_proxy.moves"));

@@ -301,7 +301,8 @@ class EdgeSharingIT {
     return state.count(
         """
         SELECT floor(micro_tokens / 1000000)::bigint FROM queen_proxy.quota_buckets
-        WHERE cluster_id = '%s' AND bucket = 'messages'"""
+        WHERE cluster_id = '%s' AND bucket = 'messages'\
+        """
             .formatted(cluster));
   }
 

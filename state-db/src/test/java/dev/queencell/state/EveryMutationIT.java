@@ -83,7 +83,8 @@ class EveryMutationIT {
             post(
                 "/bootstrap",
                 """
-                {"tenant_slug": "acme", "cell": "c2", "admin_email": "ann@acme.test"}"""));
+                {"tenant_slug": "acme", "cell": "c2", "admin_email": "ann@acme.test"}\
+                """));
     check(
         1,
         2,
@@ -93,7 +94,8 @@ class EveryMutationIT {
                 "/provision",
                 """
                 {"tenant_slug": "acme", "cluster_slug": "a2", "cell": "c2", "key_hash": "%s",
-                 "scopes": ["read"]}"""
+                 "scopes": ["read"]}\
+                """
                     .formatted(Sha256.hex("one"))));
   }
 

@@ -151,13 +151,12 @@ class IncidentsIT extends FrontFixture {
   private long store(Incidents.Check check, String... groups) {
     var found =
         Stream.of(groups)
-            .map(
-                name ->
-                    Json.object()
-                        .put("kind", "stalled_group")
-                        .put("queue", "q")
-                        .put("name", name)
-                        .put("reason", reason))
+            .map(name ->
+                Json.object()
+                    .put("kind", "stalled_group")
+                    .put("queue", "q")
+                    .put("name", name)
+                    .put("reason", reason))
             .toList();
     transactions.change(tx -> Incidents.store(tx, check, found, null));
     return state.count("SELECT notices FROM queen_proxy.incident_watches");

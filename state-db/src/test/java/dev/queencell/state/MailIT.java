@@ -111,12 +111,10 @@ class MailIT {
             "provision", "{'tenant_slug':'acme','cluster_slug':'queues'}",
             "clusters", "{'tenant_slug':'acme','slug':'queues'}",
             "bootstrap/batch", "{'tenant_slugs':['queues'],'cell':'bench'}")
-        .forEach(
-            (path, body) -> {
-              var response = state.client().post("/api/cp/" + path, body.replace('\'', '"'));
-              assertTrue(
-                  response.text("error").contains("queues.example.test"), response::toString);
-            });
+        .forEach((path, body) -> {
+          var response = state.client().post("/api/cp/" + path, body.replace('\'', '"'));
+          assertTrue(response.text("error").contains("queues.example.test"), response::toString);
+        });
   }
 
   private static void anInvitationsSubjectHasNoTenantsName(RunningState state, GreenMail server)

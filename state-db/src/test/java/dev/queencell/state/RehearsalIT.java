@@ -108,7 +108,8 @@ class RehearsalIT {
         SET search_path = queen_proxy;
         INSERT INTO moves (id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target, max_seconds, drop_ephemeral, state)
         SELECT 1, id, slug, id, id, 'bench', 'second', 1, false, 'discarding' FROM clusters WHERE slug = 'near';
-        INSERT INTO purges (cluster_id, removes_cluster) SELECT id, true FROM clusters""");
+        INSERT INTO purges (cluster_id, removes_cluster) SELECT id, true FROM clusters\
+        """);
     var attempts = "SELECT attempts FROM queen_proxy.purges WHERE cluster_id = '%s'";
     var failedMoves = "SELECT count(last_error) FROM queen_proxy.moves";
     Await.until("its own purge is retried", () -> state.count(attempts.formatted(near)) > 1);
@@ -124,7 +125,8 @@ class RehearsalIT {
     var makeOverdue =
         """
         UPDATE queen_proxy.tenants SET status = 'suspended', closed_at = now(), deletion_at = now()
-        WHERE slug = 'near'""";
+        WHERE slug = 'near'\
+        """;
     var postponed =
         "SELECT count(*) FROM queen_proxy.tenants WHERE deletion_at > now() + interval '6 days'";
     state.execute(makeOverdue);
@@ -157,7 +159,8 @@ class RehearsalIT {
       var mail =
           """
           INSERT INTO queen_proxy.outbox (kind, payload, recipient, mail_at)
-          VALUES ('tenant_reopened', '{"slug": "near", "by": "the operator"}', '%s', %s)""";
+          VALUES ('tenant_reopened', '{"slug": "near", "by": "the operator"}', '%s', %s)\
+          """;
       state.execute(mail.formatted("first@example.test", "now()"));
       Await.until("the mail is dropped", () -> state.count(WAITING_MAILS) == 0);
       state.execute(mail.formatted("last@example.test", "'infinity'"));

@@ -76,7 +76,8 @@ class RollUpIT {
         """
         SET search_path = queen_proxy; SET queencell.announces = 'on';
         TRUNCATE usage_minutes, usage_hours, usage_days, usage_batches, refusal_minutes, tally_days;
-        DELETE FROM usage_months""");
+        DELETE FROM usage_months\
+        """);
     clock.set(START.plus(3, HOURS));
     state.usage(UUID.randomUUID(), minutes(START, 180));
   }
@@ -212,7 +213,8 @@ class RollUpIT {
         INSERT INTO usage_batches
         SELECT gen_random_uuid(), '', now() - n * interval '24 hours' FROM generate_series(1, 70) AS n;
         INSERT INTO usage_days (cluster_id, day, op_class)
-        SELECT '%1$s', date '2031-03-10' - n, 'read' FROM generate_series(1, 3670) AS n"""
+        SELECT '%1$s', date '2031-03-10' - n, 'read' FROM generate_series(1, 3670) AS n\
+        """
             .formatted(cluster));
     rollUpAt(START.plus(3, HOURS), 1);
     assertEquals(2 + 60, state.count(ROWS + "usage_batches"));
@@ -267,7 +269,8 @@ class RollUpIT {
           SELECT cluster_id, minute::date, op_class, sum(msgs) FROM usage_minutes
           WHERE minute < '2031-03-08 12:00' GROUP BY 1, 2, 3;
           INSERT INTO usage_open_days VALUES ('2031-03-08'), ('2031-03-09');
-          INSERT INTO usage_months (cluster_id, month) VALUES (md5('a')::uuid, '2031-02-01')""");
+          INSERT INTO usage_months (cluster_id, month) VALUES (md5('a')::uuid, '2031-02-01')\
+          """);
       try (var upgraded = open(OLD)) {
         RollUp.run(upgraded, 1, _ -> true);
       }
@@ -275,7 +278,8 @@ class RollUpIT {
           statement.executeQuery(
               """
               SELECT concat_ws(' ', (SELECT sum(msgs) FROM usage_days), (SELECT sum(msgs) FROM usage_minutes),
-                (SELECT sum(msgs) FROM usage_hours), (SELECT first_push_at FROM usage_months))""")) {
+                (SELECT sum(msgs) FROM usage_hours), (SELECT first_push_at FROM usage_months))\
+              """)) {
         row.next();
         assertEquals("43190 1440 10080 2031-02-08 00:10:00+00", row.getString(1));
       }

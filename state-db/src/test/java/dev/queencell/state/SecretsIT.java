@@ -95,12 +95,11 @@ class SecretsIT {
     var dump = dump();
     assertTrue(dump.contains("acme"), "the dump is one");
     assertTrue(logged.contains("HikariPool") || logged.contains("hikari"), "the log is one");
-    hidden.forEach(
-        (what, secret) -> {
-          assertFalse(dump.contains(secret), what + " in the database");
-          assertFalse(logged.contains(secret), what + " in the log");
-          assertFalse(refusals.toString().contains(secret), () -> what + " in " + refusals);
-        });
+    hidden.forEach((what, secret) -> {
+      assertFalse(dump.contains(secret), what + " in the database");
+      assertFalse(logged.contains(secret), what + " in the log");
+      assertFalse(refusals.toString().contains(secret), () -> what + " in " + refusals);
+    });
     assertFalse(logged.contains(CELL_SECRET), "the cell's secret is kept, and never logged");
     assertFalse(refusals.toString().contains(CELL_SECRET));
   }

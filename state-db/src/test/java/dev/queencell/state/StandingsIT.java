@@ -74,11 +74,10 @@ class StandingsIT {
     var all = new Standings(tx, query("t", sort, false, 200, 0), samples).read().rows();
     var troubled =
         all.stream()
-            .filter(
-                row ->
-                    row.hasNonNull("push_block")
-                        || List.of("troubled_groups", "refusals", "dead_letters").stream()
-                            .anyMatch(column -> row.get(column).asLong(0) > 0))
+            .filter(row ->
+                row.hasNonNull("push_block")
+                    || List.of("troubled_groups", "refusals", "dead_letters").stream()
+                        .anyMatch(column -> row.get(column).asLong(0) > 0))
             .toList();
     for (var expected : List.of(all, troubled)) {
       for (int offset = 0; offset <= expected.size() + 3; offset += 4) {

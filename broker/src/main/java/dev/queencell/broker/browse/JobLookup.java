@@ -38,10 +38,9 @@ record JobLookup(WriterCalls calls, JobRows rows) {
     var job =
         search
             .find(sentAt)
-            .flatMap(
-                stored ->
-                    JobStates.read(logs, rows, tenant, log.partition(), stored)
-                        .map(states -> new Job(log.partition(), stored, states)))
+            .flatMap(stored ->
+                JobStates.read(logs, rows, tenant, log.partition(), stored)
+                    .map(states -> new Job(log.partition(), stored, states)))
             .orElse(null);
     return new Result(job, job != null || search.isComplete(), search.searchedBytes());
   }

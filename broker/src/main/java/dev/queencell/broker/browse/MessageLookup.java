@@ -37,11 +37,9 @@ record MessageLookup(
     return search
         .newestUpTo(lastOffset)
         .or(() -> search.copyUpTo(lastOffset, Long.MAX_VALUE))
-        .flatMap(
-            alone ->
-                JobStates.read(
-                        new LogCalls(calls), rows, tenant, partition, JobState.Stored.of(alone))
-                    .map(states -> detail(alone, states)));
+        .flatMap(alone ->
+            JobStates.read(new LogCalls(calls), rows, tenant, partition, JobState.Stored.of(alone))
+                .map(states -> detail(alone, states)));
   }
 
   private Document detail(Segment alone, JobStates states) {

@@ -92,11 +92,8 @@ record PartitionScan(
         var rows = read(queue, after, range);
         var inRange =
             rows.stream()
-                .filter(
-                    row ->
-                        isOpen
-                            || compare(new PartitionKey(queue.name(), row.name), range.last())
-                                <= 0);
+                .filter(row ->
+                    isOpen || compare(new PartitionKey(queue.name(), row.name), range.last()) <= 0);
         found.addAll(candidates(queue, inRange.filter(this::isWanted).toList()));
         last = rows.isEmpty() ? last : new PartitionKey(queue.name(), rows.getLast().name);
         after = !rows.isEmpty() && rows.getLast().isLast ? last.partition() : null;

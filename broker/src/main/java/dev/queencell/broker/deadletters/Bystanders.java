@@ -58,20 +58,19 @@ record Bystanders(SearchBudget budget) {
       Mark first,
       Mark last,
       String partition) {
-    return budget.read(
-        tx ->
-            tx.list(
-                "replay_bystanders",
-                row -> row.getString("name"),
-                queueId,
-                group,
-                signature,
-                first.failedAt(),
-                first.id(),
-                last.failedAt(),
-                last.id(),
-                partition,
-                ids));
+    return budget.read(tx ->
+        tx.list(
+            "replay_bystanders",
+            row -> row.getString("name"),
+            queueId,
+            group,
+            signature,
+            first.failedAt(),
+            first.id(),
+            last.failedAt(),
+            last.id(),
+            partition,
+            ids));
   }
 
   private static void refuse(List<String> groups) {

@@ -80,21 +80,20 @@ public record DeadLetterList(
   }
 
   private List<Candidate> window(SearchBudget budget, Mark passed, int offset, int limit) {
-    return budget.read(
-        tx ->
-            tx.list(
-                "dead_letters_page",
-                Candidate::of,
-                tenant,
-                queue,
-                group,
-                signature,
-                limit,
-                offset,
-                errorContains,
-                fromMicros,
-                toMicros,
-                passed.failedAt(),
-                passed.id()));
+    return budget.read(tx ->
+        tx.list(
+            "dead_letters_page",
+            Candidate::of,
+            tenant,
+            queue,
+            group,
+            signature,
+            limit,
+            offset,
+            errorContains,
+            fromMicros,
+            toMicros,
+            passed.failedAt(),
+            passed.id()));
   }
 }

@@ -159,11 +159,10 @@ public record DeadLetterRoutes(
     }
     var destination =
         destination(
-            request.body(
-                body ->
-                    Slice.of(body).text().isBlank()
-                        ? Json.object()
-                        : ApiRequest.agreed(body, Json.readObject(body))));
+            request.body(body ->
+                Slice.of(body).text().isBlank()
+                    ? Json.object()
+                    : ApiRequest.agreed(body, Json.readObject(body))));
     var text = request.path("id");
     return Optional.ofNullable(Uuids.parse(text))
         .flatMap(id -> deadLetters.replay(tenant, id, destination, request.exchange.caps()))

@@ -236,10 +236,9 @@ record ReplayJobs(WriterCalls calls) {
   }
 
   private <T> T inTurn(UUID tenant, Function<DeadLetterCalls, T> change) {
-    return calls.inOneTerm(
-        term -> {
-          var writer = new DeadLetterCalls(term);
-          return writer.inTurn(tenant, () -> change.apply(writer));
-        });
+    return calls.inOneTerm(term -> {
+      var writer = new DeadLetterCalls(term);
+      return writer.inTurn(tenant, () -> change.apply(writer));
+    });
   }
 }

@@ -223,15 +223,14 @@ public final class DueEntries implements AutoCloseable {
         .filter(entry -> !failed.contains(entry.key().tenant()))
         .collect(Collectors.groupingBy(entry -> entry.key().tenant()))
         .forEach((tenant, own) -> started.put(tenant, start(term, tenant, own)));
-    started.forEach(
-        (tenant, done) -> {
-          try {
-            WriterCalls.joined(done);
-          } catch (RuntimeException e) {
-            logFailure(e);
-            failed.add(tenant);
-          }
-        });
+    started.forEach((tenant, done) -> {
+      try {
+        WriterCalls.joined(done);
+      } catch (RuntimeException e) {
+        logFailure(e);
+        failed.add(tenant);
+      }
+    });
     var timeline = term.timeline();
     due.stream()
         .filter(entry -> !entry.on(timeline).isDue(now))

@@ -76,13 +76,12 @@ final class Declarations {
   /** Replaces a tenant's queues by empty ones, as its rows declare them. */
   void reload(UUID tenant) {
     serving();
-    alone(
-        () -> {
-          var rows = calls.read(SQL, tx -> tx.list("tenant_declarations", Declaration::of, tenant));
-          queues.names(tenant).forEach(name -> queues.delete(tenant, name));
-          rows.forEach(row -> queues.declare(tenant, row.name(), row.options()));
-          return null;
-        });
+    alone(() -> {
+      var rows = calls.read(SQL, tx -> tx.list("tenant_declarations", Declaration::of, tenant));
+      queues.names(tenant).forEach(name -> queues.delete(tenant, name));
+      rows.forEach(row -> queues.declare(tenant, row.name(), row.options()));
+      return null;
+    });
   }
 
   private void endWaitsWith(Term term) {
@@ -96,33 +95,31 @@ final class Declarations {
   }
 
   void declare(UUID tenant, String name, Options options) {
-    alone(
-        () -> {
-          // Creating the queue first refuses a tenant that has no capacity for it.
-          boolean same =
-              queues.use(
-                  tenant,
-                  name,
-                  (queue, now, capacity) -> queue.declared && queue.options.equals(options));
-          if (!same) {
-            calls.store(
-                tenant, SQL, "declare", tenant, name, Json.mapper().writeValueAsString(options));
-            queues.declare(tenant, name, options);
-          }
-          return null;
-        });
+    alone(() -> {
+      // Creating the queue first refuses a tenant that has no capacity for it.
+      boolean same =
+          queues.use(
+              tenant,
+              name,
+              (queue, now, capacity) -> queue.declared && queue.options.equals(options));
+      if (!same) {
+        calls.store(
+            tenant, SQL, "declare", tenant, name, Json.mapper().writeValueAsString(options));
+        queues.declare(tenant, name, options);
+      }
+      return null;
+    });
   }
 
   Deleted delete(UUID tenant, String name) {
-    return alone(
-        () -> {
-          boolean declared =
-              queues.find(tenant, name, (queue, now, capacity) -> queue.declared).orElse(false);
-          if (declared) {
-            calls.store(tenant, SQL, "undeclare", tenant, name);
-          }
-          return new Deleted(name, queues.delete(tenant, name), declared);
-        });
+    return alone(() -> {
+      boolean declared =
+          queues.find(tenant, name, (queue, now, capacity) -> queue.declared).orElse(false);
+      if (declared) {
+        calls.store(tenant, SQL, "undeclare", tenant, name);
+      }
+      return new Deleted(name, queues.delete(tenant, name), declared);
+    });
   }
 
   private <T> T alone(Supplier<T> change) {

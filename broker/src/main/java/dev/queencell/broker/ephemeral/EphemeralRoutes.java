@@ -211,10 +211,8 @@ public final class EphemeralRoutes implements AutoCloseable {
             request.tenant(),
             name,
             (queue, now, capacity) -> EphemeralDocuments.depth(name, queue, group))
-        .orElseThrow(
-            () ->
-                new HttpProblem(
-                    404, "there is no such ephemeral queue", "ephemeral_queue_not_found"));
+        .orElseThrow(() ->
+            new HttpProblem(404, "there is no such ephemeral queue", "ephemeral_queue_not_found"));
   }
 
   /**

@@ -102,9 +102,8 @@ final class FetchResponse {
       return view;
     }
     calls
-        .readSegments(
-            reader ->
-                reader.forward(view.source(), next, view.end(), COLD_SEGMENTS_MAX, wantedBytes))
+        .readSegments(reader ->
+            reader.forward(view.source(), next, view.end(), COLD_SEGMENTS_MAX, wantedBytes))
         .forEach(this::writeSegment);
     if (next > view.entry().offset()) {
       return view;

@@ -289,13 +289,12 @@ public final class CursorView {
   Stream<RunningJob> runningJobs() {
     return Stream.of(new GroupState.Oldest(state.nextOffset(), dueAt, delivery), oldest)
         .filter(job -> job != null && job.delivery().leasedAt() != null)
-        .map(
-            job ->
-                new RunningJob(
-                    state.partition(),
-                    job.offset(),
-                    group.secondsSince(job.delivery().leasedAt()),
-                    job.delivery().holder()));
+        .map(job ->
+            new RunningJob(
+                state.partition(),
+                job.offset(),
+                group.secondsSince(job.delivery().leasedAt()),
+                job.delivery().holder()));
   }
 
   /** Null when no error is known. */

@@ -62,11 +62,9 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
     return StoredPage.object(
         found
             .filter(group -> group.cursorCount() > 0)
-            .map(
-                group ->
-                    Document.of(
-                        group.queue,
-                        group.detail(groups.cursors(request.tenant(), group, filter)))));
+            .map(group ->
+                Document.of(
+                    group.queue, group.detail(groups.cursors(request.tenant(), group, filter)))));
   }
 
   private Document resubscribe(ApiRequest request) {

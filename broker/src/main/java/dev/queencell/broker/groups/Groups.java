@@ -81,22 +81,20 @@ public record Groups(WriterCalls calls) {
     var oldest = new PriorityQueue<>(byLag);
     listBacklogs(tenant, null)
         // The omitted cursors lag less than the listed ones.
-        .flatMap(
-            group ->
-                group.pagedOut().omitted() > 0 && group.lagSeconds() >= minLagSeconds
-                    ? list(tenant, group.name).filter(whole -> whole.queue.equals(group.queue))
-                    : Stream.of(group))
+        .flatMap(group ->
+            group.pagedOut().omitted() > 0 && group.lagSeconds() >= minLagSeconds
+                ? list(tenant, group.name).filter(whole -> whole.queue.equals(group.queue))
+                : Stream.of(group))
         .flatMap(group -> lagging(tenant, group))
         .filter(cursor -> cursor.lagSeconds() >= minLagSeconds)
-        .forEach(
-            cursor -> {
-              if (oldest.size() < Limits.LAGGING_PLACES_MAX) {
-                oldest.add(cursor.alone());
-              } else if (byLag.compare(cursor, oldest.element()) > 0) {
-                oldest.remove();
-                oldest.add(cursor.alone());
-              }
-            });
+        .forEach(cursor -> {
+          if (oldest.size() < Limits.LAGGING_PLACES_MAX) {
+            oldest.add(cursor.alone());
+          } else if (byLag.compare(cursor, oldest.element()) > 0) {
+            oldest.remove();
+            oldest.add(cursor.alone());
+          }
+        });
     return oldest.stream()
         .sorted(
             byLag
@@ -127,13 +125,12 @@ public record Groups(WriterCalls calls) {
     var delayed =
         groups.stream()
             .filter(group -> group.options.delaysMessages())
-            .flatMap(
-                group ->
-                    group
-                        .lagging()
-                        .flatMap(CursorView::unknownTimes)
-                        .distinct()
-                        .limit(DELAYS_PER_GROUP))
+            .flatMap(group ->
+                group
+                    .lagging()
+                    .flatMap(CursorView::unknownTimes)
+                    .distinct()
+                    .limit(DELAYS_PER_GROUP))
             .distinct()
             .map(place -> new Address(place.partitionId(), place.offset()))
             .toList();
@@ -150,11 +147,10 @@ public record Groups(WriterCalls calls) {
         unknown.keySet().stream().gather(Gatherers.windowFixed(TIMES_PER_READ)).toList()) {
       calls
           .readSegments(reader -> reader.times(some))
-          .forEach(
-              (place, micros) ->
-                  unknown
-                      .get(place)
-                      .forEach(one -> one.takeDueTime(place.offset(), micros, calls.timeline())));
+          .forEach((place, micros) ->
+              unknown
+                  .get(place)
+                  .forEach(one -> one.takeDueTime(place.offset(), micros, calls.timeline())));
     }
   }
 }

@@ -23,11 +23,8 @@ public record Stall(Alarm cause, Instant since) {
           .lagging()
           .filter(cursor -> cursor.alarm() != null)
           .map(CursorView::oldestDueAt)
-          .filter(
-              dueAt ->
-                  dueAt != null
-                      && group.secondsSince(dueAt) >= seconds
-                      && !dueAt.isAfter(group.now))
+          .filter(dueAt ->
+              dueAt != null && group.secondsSince(dueAt) >= seconds && !dueAt.isAfter(group.now))
           .min(Comparator.naturalOrder())
           .map(since -> new Stall(Alarm.FAILING, since));
     }
@@ -36,11 +33,10 @@ public record Stall(Alarm cause, Instant since) {
     return group
         .lagging()
         .filter(one -> one.alarm() != null && one.hasWaited(seconds))
-        .flatMap(
-            one ->
-                causeAt(one, isSilent, isGone)
-                    .map(cause -> new Stall(cause, one.alarmDueAt()))
-                    .stream())
+        .flatMap(one ->
+            causeAt(one, isSilent, isGone)
+                .map(cause -> new Stall(cause, one.alarmDueAt()))
+                .stream())
         .min(Comparator.comparing(Stall::cause).thenComparing(Stall::since));
   }
 

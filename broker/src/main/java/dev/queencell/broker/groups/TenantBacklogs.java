@@ -67,9 +67,8 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
         .forEach((tenant, unloaded) -> byTenant.put(tenant, sum(term, tenant, unloaded)));
     lastSkipMicros
         .apply(term.nowMicros())
-        .forEach(
-            (tenant, micros) ->
-                byTenant.merge(tenant, new Sum(tenant, 0, 0, 0, 0, false, micros), Sum::plus));
+        .forEach((tenant, micros) ->
+            byTenant.merge(tenant, new Sum(tenant, 0, 0, 0, 0, false, micros), Sum::plus));
     return byTenant.values().stream()
         .filter(sum -> sum.backlog > 0 || sum.deadLetters > 0 || sum.lastSkipMicros > 0)
         .toList();

@@ -123,12 +123,11 @@ public final class Analytics implements AutoCloseable {
     history
         .backlogChart(scope)
         .byMinute()
-        .forEach(
-            (minute, total) -> {
-              if (window.holds(minute)) {
-                largest.merge(Times.ofMinute(window.bucketOf(minute)), total, Math::max);
-              }
-            });
+        .forEach((minute, total) -> {
+          if (window.holds(minute)) {
+            largest.merge(Times.ofMinute(window.bucketOf(minute)), total, Math::max);
+          }
+        });
     return largest;
   }
 

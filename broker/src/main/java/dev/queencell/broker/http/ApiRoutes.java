@@ -61,12 +61,11 @@ public record ApiRoutes(
 
   /** Returns a copy that runs a check before each handler. */
   public ApiRoutes guarded(Handler check) {
-    return wrapped(
-        handler ->
-            ctx -> {
-              check.handle(ctx);
-              handler.handle(ctx);
-            });
+    return wrapped(handler ->
+        ctx -> {
+          check.handle(ctx);
+          handler.handle(ctx);
+        });
   }
 
   public void get(String path, Function<ApiRequest, ?> handler) {

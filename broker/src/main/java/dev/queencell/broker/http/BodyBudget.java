@@ -137,11 +137,10 @@ public final class BodyBudget {
   private Share take(Context ctx, long bytes) {
     var tenant = tenancy.named(ctx.header(Tenancy.HEADER));
     return await(tenant, bytes, 0)
-        .or(
-            () -> {
-              uploads.awaited();
-              return await(tenant, bytes, WAIT_MS_MAX);
-            })
+        .or(() -> {
+          uploads.awaited();
+          return await(tenant, bytes, WAIT_MS_MAX);
+        })
         .orElseThrow(BodyBudget::usedUp);
   }
 

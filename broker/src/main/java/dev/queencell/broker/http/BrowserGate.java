@@ -47,10 +47,9 @@ public record BrowserGate(String corsOrigin, Set<String> hosts, boolean checksTo
    */
   public AsyncRoutes<AsyncExchange> before(AsyncRoutes<AsyncExchange> routes) {
     return withCors(routes)
-        .onlyIf(
-            exchange ->
-                !new BrowserHeaders(exchange::header).isPresent()
-                    || isAllowed(exchange.header("Origin")));
+        .onlyIf(exchange ->
+            !new BrowserHeaders(exchange::header).isPresent()
+                || isAllowed(exchange.header("Origin")));
   }
 
   /** Only adds the CORS header to responses. For links, where the proxy has checked the origin. */
@@ -58,11 +57,10 @@ public record BrowserGate(String corsOrigin, Set<String> hosts, boolean checksTo
     if (corsOrigin == null) {
       return routes;
     }
-    return routes.onlyIf(
-        exchange -> {
-          exchange.responseHeader(ALLOW_ORIGIN, corsOrigin);
-          return true;
-        });
+    return routes.onlyIf(exchange -> {
+      exchange.responseHeader(ALLOW_ORIGIN, corsOrigin);
+      return true;
+    });
   }
 
   private void admit(Context ctx) {

@@ -154,14 +154,13 @@ public final class Fields {
 
   /** Reports the {@link #unread} fields, also of nested objects, and releases those objects. */
   public void reportUnread(IgnoredFields ignored) {
-    values.forEach(
-        (name, value) -> {
-          if (!value.read && !value.isNull()) {
-            ignored.add(prefix, name);
-          }
-          value.objects.forEach(object -> object.reportUnread(ignored));
-          value.objects = List.of();
-        });
+    values.forEach((name, value) -> {
+      if (!value.read && !value.isNull()) {
+        ignored.add(prefix, name);
+      }
+      value.objects.forEach(object -> object.reportUnread(ignored));
+      value.objects = List.of();
+    });
   }
 
   private List<Fields> nested(String name, List<Fields> objects) {

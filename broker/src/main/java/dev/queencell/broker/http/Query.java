@@ -98,12 +98,11 @@ public final class Query {
 
   /** Reports the parameters that were never read, except {@code again}, which marks a retry. */
   public void reportUnread(IgnoredFields ignored) {
-    values.forEach(
-        (name, parameter) -> {
-          if (!parameter.read && !"".equals(parameter.value) && !name.equals("again")) {
-            ignored.add("?", name);
-          }
-        });
+    values.forEach((name, parameter) -> {
+      if (!parameter.read && !"".equals(parameter.value) && !name.equals("again")) {
+        ignored.add("?", name);
+      }
+    });
   }
 
   /** A whole number, clamped into an int. */

@@ -36,12 +36,11 @@ public final class Routing {
 
   /** Responds with 404 to every request without a row, except a CORS preflight. */
   public static void refuseUnlisted(RoutesConfig routes) {
-    routes.before(
-        ctx -> {
-          if (of(ctx) == null && !ctx.req().getMethod().equals("OPTIONS")) {
-            throw new NotFoundResponse();
-          }
-        });
+    routes.before(ctx -> {
+      if (of(ctx) == null && !ctx.req().getMethod().equals("OPTIONS")) {
+        throw new NotFoundResponse();
+      }
+    });
   }
 
   /**

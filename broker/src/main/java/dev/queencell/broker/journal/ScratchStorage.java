@@ -42,12 +42,11 @@ public final class ScratchStorage implements Storage, Journal {
         new ThreadPoolExecutor.DiscardPolicy()) {
       @Override
       public void execute(Runnable read) {
-        super.execute(
-            () -> {
-              synchronized (journal) {
-                read.run();
-              }
-            });
+        super.execute(() -> {
+          synchronized (journal) {
+            read.run();
+          }
+        });
       }
     };
   }

@@ -101,9 +101,8 @@ public final class KvRoutes {
 
   private void singleOnThread(Context ctx) {
     new ThreadExchange(ctx, bodies)
-        .serve(
-            exchange ->
-                single(exchange, Routing.of(ctx), ctx.pathParam("ns"), ctx.pathParam("key")));
+        .serve(exchange ->
+            single(exchange, Routing.of(ctx), ctx.pathParam("ns"), ctx.pathParam("key")));
   }
 
   /** Begins a call on the selector's thread; false for another route, or when it needs a thread. */
@@ -142,12 +141,11 @@ public final class KvRoutes {
 
   private void batch(BrokerExchange exchange) {
     var call = new Call(exchange, BATCH);
-    call.read(
-        body ->
-            call.run(
-                call.operationsOf(body),
-                results ->
-                    Json.object().set("results", Json.mapper().createArrayNode().addAll(results))));
+    call.read(body ->
+        call.run(
+            call.operationsOf(body),
+            results ->
+                Json.object().set("results", Json.mapper().createArrayNode().addAll(results))));
   }
 
   private void locks(BrokerExchange exchange) {

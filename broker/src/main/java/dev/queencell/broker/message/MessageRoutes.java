@@ -237,18 +237,17 @@ public record MessageRoutes(
 
   private void ack(BrokerExchange exchange, boolean batch) {
     var access = tenancy.access(exchange);
-    exchange.readBody(
-        body -> {
-          exchange.ignored.addQuery(exchange.query());
-          var ack =
-              batch
-                  ? AckBody.parseBatch(body, exchange.ignored)
-                  : AckBody.parseSingle(body, exchange.ignored);
-          exchange.then(
-              engine.startAck(
-                  access.tenant(), access.grants(), ack.group(), ack.sentIn(exchange).items()),
-              outcomes -> exchange.send(200, AckResponse.write(ack.items(), outcomes)));
-        });
+    exchange.readBody(body -> {
+      exchange.ignored.addQuery(exchange.query());
+      var ack =
+          batch
+              ? AckBody.parseBatch(body, exchange.ignored)
+              : AckBody.parseSingle(body, exchange.ignored);
+      exchange.then(
+          engine.startAck(
+              access.tenant(), access.grants(), ack.group(), ack.sentIn(exchange).items()),
+          outcomes -> exchange.send(200, AckResponse.write(ack.items(), outcomes)));
+    });
   }
 
   private void renew(BrokerExchange exchange, String leaseId) {
@@ -257,11 +256,10 @@ public record MessageRoutes(
     var access = tenancy.access(exchange);
     access.grants().requireConsumer();
     var tenant = access.tenant();
-    exchange.readBody(
-        body ->
-            exchange.then(
-                engine.startExtend(tenant, leaseId, extendSeconds(body, exchange.ignored)),
-                outcome -> respondToRenewal(exchange, leaseId, outcome)));
+    exchange.readBody(body ->
+        exchange.then(
+            engine.startExtend(tenant, leaseId, extendSeconds(body, exchange.ignored)),
+            outcome -> respondToRenewal(exchange, leaseId, outcome)));
   }
 
   /** The seconds of a lease renewal; 0 for the default, also if the body can't be parsed. */

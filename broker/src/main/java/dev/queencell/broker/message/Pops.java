@@ -91,13 +91,12 @@ public final class Pops implements AutoCloseable {
         return;
       }
       long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(deadlineMs);
-      deadlines.add(
-          nanoTime -> {
-            if (isWaiting() && nanoTime - deadlineNanos >= 0) {
-              ticket.endWait();
-            }
-            return !isWaiting();
-          });
+      deadlines.add(nanoTime -> {
+        if (isWaiting() && nanoTime - deadlineNanos >= 0) {
+          ticket.endWait();
+        }
+        return !isWaiting();
+      });
     }
 
     /** Lets the engine briefly hold a pop without {@code wait}, for the next messages. */

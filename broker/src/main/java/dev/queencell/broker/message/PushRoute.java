@@ -113,10 +113,9 @@ public record PushRoute(Engine engine, Pushes pushes) {
   private List<PushItem> notDeduplicated(UUID tenant, List<PushItem> items) {
     var windows = new HashMap<String, Boolean>();
     return items.stream()
-        .filter(
-            item ->
-                item.transactionId() == null
-                    || !windows.computeIfAbsent(item.queue(), queue -> deduplicates(tenant, queue)))
+        .filter(item ->
+            item.transactionId() == null
+                || !windows.computeIfAbsent(item.queue(), queue -> deduplicates(tenant, queue)))
         .toList();
   }
 

@@ -55,12 +55,11 @@ public record TenantMetrics(Engine engine, Groups groups) {
     var all =
         groups
             .listBacklogs(tenant, null)
-            .map(
-                group ->
-                    new GroupSample(
-                        List.of("group", group.name, "queue", group.queue),
-                        group.lag(),
-                        group.lagSeconds()))
+            .map(group ->
+                new GroupSample(
+                    List.of("group", group.name, "queue", group.queue),
+                    group.lag(),
+                    group.lagSeconds()))
             .toList();
     var shown = largest(all, GroupSample::backlog);
     series.gauge("queencell_group_backlog_messages", "Messages that a group has not completed");

@@ -166,10 +166,8 @@ public final class MoveRoutes {
   private static long sinceMicros(Context ctx) {
     var since = Objects.requireNonNullElse(ctx.queryParam("since"), "0");
     return Numbers.parse(since, 0, Long.MAX_VALUE)
-        .orElseThrow(
-            () ->
-                HttpProblem.badRequest(
-                    "since must be the clockMicros from a cluster's description"));
+        .orElseThrow(() ->
+            HttpProblem.badRequest("since must be the clockMicros from a cluster's description"));
   }
 
   private void requireFit(ObjectNode source, Move move) throws SQLException {

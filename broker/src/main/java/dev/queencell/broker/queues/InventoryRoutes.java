@@ -45,13 +45,12 @@ public final class InventoryRoutes {
 
   public void register(ApiRoutes routes) {
     var cellWide =
-        routes.guarded(
-            ctx -> {
-              var tenancy = routes.tenancy();
-              if (!tenancy.isEnabled() || !tenancy.of(ctx).equals(Tenancy.DEFAULT_TENANT)) {
-                throw Refusals.notFound("Inventory");
-              }
-            });
+        routes.guarded(ctx -> {
+          var tenancy = routes.tenancy();
+          if (!tenancy.isEnabled() || !tenancy.of(ctx).equals(Tenancy.DEFAULT_TENANT)) {
+            throw Refusals.notFound("Inventory");
+          }
+        });
     cellWide.get(PATH + "/changes", request -> changes.since(request.query().text("since")));
     cellWide.post(PATH, this::inventories);
   }

@@ -133,17 +133,16 @@ final class Compaction {
       tables.add(new TableCompaction(table));
       round.add(tables.getLast()::step);
     }
-    round.add(
-        last -> {
-          boolean isHeldBack =
-              tables.stream().anyMatch(TableCompaction::isHeldBack)
-                  || new Tx(last, SQL).holds("slots/older_snapshot", firstXid);
-          if (tables.stream().anyMatch(TableCompaction::isWorthRepeating)) {
-            // The next round is due without a further fall of the free space.
-            freeBytesMax = Long.MAX_VALUE;
-          }
-          disk.usage.compactionEnded(keyBytes, isComplete && !isHeldBack);
-          return false;
-        });
+    round.add(last -> {
+      boolean isHeldBack =
+          tables.stream().anyMatch(TableCompaction::isHeldBack)
+              || new Tx(last, SQL).holds("slots/older_snapshot", firstXid);
+      if (tables.stream().anyMatch(TableCompaction::isWorthRepeating)) {
+        // The next round is due without a further fall of the free space.
+        freeBytesMax = Long.MAX_VALUE;
+      }
+      disk.usage.compactionEnded(keyBytes, isComplete && !isHeldBack);
+      return false;
+    });
   }
 }

@@ -75,11 +75,10 @@ final class JsonResult implements Result {
   private <T> Result map(Plural name, Map<String, T> map, Consumer<T> writeValue) {
     if (!map.isEmpty()) {
       out.field(name.json()).raw('{');
-      map.forEach(
-          (key, value) -> {
-            out.comma().string(key).raw(':');
-            writeValue.accept(value);
-          });
+      map.forEach((key, value) -> {
+        out.comma().string(key).raw(':');
+        writeValue.accept(value);
+      });
       out.raw('}');
     }
     return this;

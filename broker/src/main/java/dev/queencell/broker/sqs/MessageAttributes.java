@@ -172,13 +172,12 @@ record MessageAttributes(SortedMap<String, Value> byName) {
       return null;
     }
     var digest = Digests.md5();
-    byName.forEach(
-        (name, value) -> {
-          updateWithLength(digest, Slice.utf8(name));
-          updateWithLength(digest, Slice.utf8(value.type));
-          digest.update((byte) (value.isBinary() ? 2 : 1));
-          updateWithLength(digest, value.bytes);
-        });
+    byName.forEach((name, value) -> {
+      updateWithLength(digest, Slice.utf8(name));
+      updateWithLength(digest, Slice.utf8(value.type));
+      digest.update((byte) (value.isBinary() ? 2 : 1));
+      updateWithLength(digest, value.bytes);
+    });
     return Digests.hex(digest);
   }
 

@@ -152,9 +152,8 @@ record MoveTasks(SqsCalls calls, Queues queues, MoveRunner runner) {
     }
     return queues
         .find(call, name)
-        .orElseThrow(
-            () ->
-                RESOURCE_NOT_FOUND.because(
-                    "The queue %s of %s does not exist.".formatted(Texts.quoted(name), parameter)));
+        .orElseThrow(() ->
+            RESOURCE_NOT_FOUND.because(
+                "The queue %s of %s does not exist.".formatted(Texts.quoted(name), parameter)));
   }
 }

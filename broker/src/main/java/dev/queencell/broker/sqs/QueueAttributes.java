@@ -60,11 +60,10 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
   Map<Attribute, String> checked(
       ActionCall call, Map<String, String> sent, boolean fifo, Supplier<Optional<SqsQueue>> queue) {
     var checked = new EnumMap<Attribute, String>(Attribute.class);
-    sent.forEach(
-        (name, value) -> {
-          var attribute = Attribute.named(name, fifo).orElseThrow(() -> unknown(name, "set"));
-          checked.put(attribute, checked(call, attribute, value, queue));
-        });
+    sent.forEach((name, value) -> {
+      var attribute = Attribute.named(name, fifo).orElseThrow(() -> unknown(name, "set"));
+      checked.put(attribute, checked(call, attribute, value, queue));
+    });
     if ("false".equals(checked.get(Attribute.FIFO_QUEUE))) {
       throw bad(Attribute.FIFO_QUEUE, "can't be changed");
     }
@@ -244,14 +243,13 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
     var options = Json.object();
     var kept = new HashMap<>(before.attributes());
     var redrive = before.redrive();
-    set.forEach(
-        (attribute, value) -> {
-          if (value.isEmpty()) {
-            kept.remove(attribute.wireName);
-          } else if (!putNative(options, attribute, value)) {
-            kept.put(attribute.wireName, value);
-          }
-        });
+    set.forEach((attribute, value) -> {
+      if (value.isEmpty()) {
+        kept.remove(attribute.wireName);
+      } else if (!putNative(options, attribute, value)) {
+        kept.put(attribute.wireName, value);
+      }
+    });
     // A new delay applies to a FIFO queue's stored messages too, but not to a standard queue's.
     if (SqsCommands.isFifo(name) && set.containsKey(Attribute.DELAY_SECONDS)) {
       options.put("delayedProcessing", set.get(Attribute.DELAY_SECONDS));

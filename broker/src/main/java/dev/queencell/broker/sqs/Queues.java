@@ -212,19 +212,18 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     if (tags.size() > TAGS_MAX) {
       throw INVALID_PARAMETER_VALUE.because("A queue has at most " + TAGS_MAX + " tags.");
     }
-    tags.forEach(
-        (key, value) -> {
-          if (key.isEmpty()
-              || Texts.length(key) > TAG_KEY_CHARS_MAX
-              || Texts.length(value) > TAG_VALUE_CHARS_MAX
-              || !Texts.isAllowed(key)
-              || !Texts.isAllowed(value)) {
-            throw INVALID_PARAMETER_VALUE.because(
-                ("The tag %s needs a key of 1 to 128 and a value of up to 256 characters, of those"
-                        + " that XML allows.")
-                    .formatted(Texts.quoted(key)));
-          }
-        });
+    tags.forEach((key, value) -> {
+      if (key.isEmpty()
+          || Texts.length(key) > TAG_KEY_CHARS_MAX
+          || Texts.length(value) > TAG_VALUE_CHARS_MAX
+          || !Texts.isAllowed(key)
+          || !Texts.isAllowed(value)) {
+        throw INVALID_PARAMETER_VALUE.because(
+            ("The tag %s needs a key of 1 to 128 and a value of up to 256 characters, of those"
+                    + " that XML allows.")
+                .formatted(Texts.quoted(key)));
+      }
+    });
     return tags;
   }
 

@@ -120,15 +120,14 @@ public record SqsFront(
 
   /** Serves the SQS requests that need a thread, ahead of the native API's routes. */
   public void register(RoutesConfig routes) {
-    routes.before(
-        ctx -> {
-          var request = ctx.req();
-          if (SqsProtocol.claims(
-              request.getMethod(), request.getRequestURI(), request.getQueryString())) {
-            ctx.skipRemainingHandlers();
-            new ThreadExchange(ctx, bodies).serve(exchange -> beginOnThread(ctx, exchange));
-          }
-        });
+    routes.before(ctx -> {
+      var request = ctx.req();
+      if (SqsProtocol.claims(
+          request.getMethod(), request.getRequestURI(), request.getQueryString())) {
+        ctx.skipRemainingHandlers();
+        new ThreadExchange(ctx, bodies).serve(exchange -> beginOnThread(ctx, exchange));
+      }
+    });
   }
 
   private void beginOnThread(Context ctx, BrokerExchange exchange) {

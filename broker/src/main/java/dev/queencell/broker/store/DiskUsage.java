@@ -92,21 +92,19 @@ public final class DiskUsage {
 
   /** Updates the accounts with what all tenants store now, and returns their disk usage. */
   public synchronized Map<UUID, Use> measured(Map<UUID, Long> storedBytes) {
-    storedBytes.forEach(
-        (tenant, bytes) -> {
-          if (bytes >= ACCOUNT_BYTES_MIN) {
-            account(tenant);
-          }
-        });
+    storedBytes.forEach((tenant, bytes) -> {
+      if (bytes >= ACCOUNT_BYTES_MIN) {
+        account(tenant);
+      }
+    });
     var uses = new HashMap<UUID, Use>();
-    accounts.forEach(
-        (tenant, account) -> {
-          long stored = storedBytes.getOrDefault(tenant, 0L);
-          if (stored != UNKNOWN_BYTES) {
-            update(account, stored, Math.max(0, account.deadBytes + account.storedBytes - stored));
-          }
-          uses.put(tenant, new Use(account.storedBytes, account.keyBytes, account.deadBytes));
-        });
+    accounts.forEach((tenant, account) -> {
+      long stored = storedBytes.getOrDefault(tenant, 0L);
+      if (stored != UNKNOWN_BYTES) {
+        update(account, stored, Math.max(0, account.deadBytes + account.storedBytes - stored));
+      }
+      uses.put(tenant, new Use(account.storedBytes, account.keyBytes, account.deadBytes));
+    });
     return uses;
   }
 
@@ -145,21 +143,17 @@ public final class DiskUsage {
    * @param complete whether all bytes that were dead at the round's start are reclaimed
    */
   public synchronized void compactionEnded(Map<UUID, Long> keyBytes, boolean complete) {
-    keyBytes.forEach(
-        (tenant, bytes) -> {
-          if (bytes >= ACCOUNT_BYTES_MIN) {
-            account(tenant);
-          }
-        });
-    accounts.forEach(
-        (tenant, account) -> {
-          account.keyBytes = keyBytes.getOrDefault(tenant, 0L);
-          if (complete) {
-            update(
-                account,
-                account.storedBytes,
-                Math.max(0, account.deadBytes - account.compactingBytes));
-          }
-        });
+    keyBytes.forEach((tenant, bytes) -> {
+      if (bytes >= ACCOUNT_BYTES_MIN) {
+        account(tenant);
+      }
+    });
+    accounts.forEach((tenant, account) -> {
+      account.keyBytes = keyBytes.getOrDefault(tenant, 0L);
+      if (complete) {
+        update(
+            account, account.storedBytes, Math.max(0, account.deadBytes - account.compactingBytes));
+      }
+    });
   }
 }

@@ -112,14 +112,13 @@ final class OpenApiViews {
   }
 
   private static void merge(ObjectNode target, ObjectNode additions) {
-    additions.forEachEntry(
-        (name, value) -> {
-          if (target.get(name) instanceof ObjectNode inner && value instanceof ObjectNode added) {
-            merge(inner, added);
-          } else {
-            target.set(name, value);
-          }
-        });
+    additions.forEachEntry((name, value) -> {
+      if (target.get(name) instanceof ObjectNode inner && value instanceof ObjectNode added) {
+        merge(inner, added);
+      } else {
+        target.set(name, value);
+      }
+    });
   }
 
   private static void removeUnusedComponents(ObjectNode document) {

@@ -87,13 +87,11 @@ public final class QueueSeries {
 
   private static void writeMinute(List<Labelled> queues, StringBuilder page) {
     var series = new SeriesText(page);
-    GAUGES.forEach(
-        (count, name) -> {
-          series.gauge(name, "Count per queue in the latest minute");
-          queues.forEach(
-              one ->
-                  series.add((double) one.counts().get(count), labels(one.tenant(), one.queue())));
-        });
+    GAUGES.forEach((count, name) -> {
+      series.gauge(name, "Count per queue in the latest minute");
+      queues.forEach(
+          one -> series.add((double) one.counts().get(count), labels(one.tenant(), one.queue())));
+    });
     series.gauge(
         "queen_queue_pop_lag_milliseconds", "Age of the oldest message that pops returned");
     for (var one : queues) {

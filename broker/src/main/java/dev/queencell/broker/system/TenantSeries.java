@@ -51,21 +51,20 @@ final class TenantSeries {
   void writeChosen(
       Map<String, TenantCounts> tenants, List<QueueMinute> minute, StringBuilder page) {
     var chosen = choose(tenants, minute);
-    COUNTERS.forEach(
-        (name, count) -> {
-          long chosenSum = chosen.values().stream().mapToLong(count).sum();
-          long beforeSum =
-              shown.keySet().stream()
-                  .mapToLong(one -> count.applyAsLong(tenants.getOrDefault(one, shown.get(one))))
-                  .sum();
-          // The offset keeps "other" steady when a tenant gains or loses its series.
-          long offset = offsets.merge(name, shown.isEmpty() ? 0 : chosenSum - beforeSum, Long::sum);
-          var series = write(name, chosen, page);
-          if (chosen.size() < tenants.size()) {
-            long all = tenants.values().stream().mapToLong(count).sum();
-            series.add((double) (all - chosenSum + offset), List.of("tenant", OTHER));
-          }
-        });
+    COUNTERS.forEach((name, count) -> {
+      long chosenSum = chosen.values().stream().mapToLong(count).sum();
+      long beforeSum =
+          shown.keySet().stream()
+              .mapToLong(one -> count.applyAsLong(tenants.getOrDefault(one, shown.get(one))))
+              .sum();
+      // The offset keeps "other" steady when a tenant gains or loses its series.
+      long offset = offsets.merge(name, shown.isEmpty() ? 0 : chosenSum - beforeSum, Long::sum);
+      var series = write(name, chosen, page);
+      if (chosen.size() < tenants.size()) {
+        long all = tenants.values().stream().mapToLong(count).sum();
+        series.add((double) (all - chosenSum + offset), List.of("tenant", OTHER));
+      }
+    });
     shown = chosen;
   }
 
@@ -104,9 +103,8 @@ final class TenantSeries {
     var series =
         new SeriesText(page).counter("queencell_tenant_" + name + "_total", "Total per tenant");
     var count = COUNTERS.get(name);
-    tenants.forEach(
-        (tenant, counts) ->
-            series.add((double) count.applyAsLong(counts), List.of("tenant", tenant)));
+    tenants.forEach((tenant, counts) ->
+        series.add((double) count.applyAsLong(counts), List.of("tenant", tenant)));
     return series;
   }
 }

@@ -158,12 +158,11 @@ public final class RepeatedPushes implements PushCommand.Attempts {
     var unknown = new HashSet<Destination>(); // where a scan may have missed an attempt
     var newest = // reads the last segments of many partitions with one statement
         ReadAhead.of(calls::readSegments, tails.values().stream().map(Tail::last).toList());
-    tails.forEach(
-        (destination, tail) -> {
-          if (!scan(calls, newest, tail, tags.get(destination), found, deadlineNanos)) {
-            unknown.add(destination);
-          }
-        });
+    tails.forEach((destination, tail) -> {
+      if (!scan(calls, newest, tail, tags.get(destination), found, deadlineNanos)) {
+        unknown.add(destination);
+      }
+    });
     for (var search : batch) {
       var unfound = search.items.stream().filter(item -> !found.containsKey(item.tag().value()));
       if (unfound.noneMatch(item -> unknown.contains(destination(item)))) {

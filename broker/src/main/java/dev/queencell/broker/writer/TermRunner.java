@@ -142,11 +142,10 @@ public final class TermRunner {
   public static AutoCloseable serveScratch(Terms terms, EngineConfig config) throws SQLException {
     var term = Term.scratch(terms.counters, config);
     var writing =
-        new FutureTask<Void>(
-            () -> {
-              term.writer.run();
-              return null;
-            });
+        new FutureTask<Void>(() -> {
+          term.writer.run();
+          return null;
+        });
     Thread.ofPlatform().daemon().name("warm-up-writer").start(writing);
     terms.become(Role.OWNER, term, config.ownUrl());
     return () -> {

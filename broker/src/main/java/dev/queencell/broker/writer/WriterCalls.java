@@ -197,11 +197,10 @@ public final class WriterCalls {
         now == null
             ? terms.serving(tenant, deadlineNanos).thenCompose(limited)
             : limited.apply(now);
-    return response.exceptionallyCompose(
-        failure ->
-            cause(failure) instanceof EngineUnavailableException e && e.isForNextTerm()
-                ? start(tenant, body, deadlineNanos) // not done, so again by the same deadline
-                : CompletableFuture.failedFuture(cause(failure)));
+    return response.exceptionallyCompose(failure ->
+        cause(failure) instanceof EngineUnavailableException e && e.isForNextTerm()
+            ? start(tenant, body, deadlineNanos) // not done, so again by the same deadline
+            : CompletableFuture.failedFuture(cause(failure)));
   }
 
   /** Runs a function on the writer's thread, in a tenant's turn, and waits for the commit. */

@@ -41,9 +41,8 @@ final class WriterMetering implements Metering {
           depths.add(new QueueDepth(queue.key.tenant(), queue.key.name(), queue.deadLetters.get()));
         }
       }
-      unloaded.forEach(
-          (tenant, summary) ->
-              depths.addAll(term.parts.backlogs.deadLetters(tenant, summary.deadLetters())));
+      unloaded.forEach((tenant, summary) ->
+          depths.addAll(term.parts.backlogs.deadLetters(tenant, summary.deadLetters())));
     }
     return depths;
   }

@@ -48,10 +48,9 @@ record MemoryJobRows(MemoryStorage storage, Runnable beforeOpenRows) implements 
   private Optional<Segment> newestCopy(Stream<OpenRow> rows, TransactionKey key, long lastOffset) {
     return rows.filter(row -> key.equals(new TransactionKey(row.keyHigh(), row.keyLow())))
         .filter(row -> row.offset() <= lastOffset)
-        .flatMap(
-            row ->
-                segments(stored -> stored.copy(row.partitionId(), row.groupId(), row.offset()))
-                    .stream())
+        .flatMap(row ->
+            segments(stored -> stored.copy(row.partitionId(), row.groupId(), row.offset()))
+                .stream())
         .max(Comparator.comparingLong(Segment::base));
   }
 
@@ -68,14 +67,13 @@ record MemoryJobRows(MemoryStorage storage, Runnable beforeOpenRows) implements 
     beforeOpenRows.run();
     return storage.openMessagesOf(partitionId).stream()
         .filter(row -> row.offset() == offset && groupIds.contains(row.groupId()))
-        .map(
-            row ->
-                new Open(
-                    row.groupId(),
-                    row.leased(),
-                    row.deliveries(),
-                    row.firstDeliveredMicros(),
-                    row.dueAtMicros()))
+        .map(row ->
+            new Open(
+                row.groupId(),
+                row.leased(),
+                row.deliveries(),
+                row.firstDeliveredMicros(),
+                row.dueAtMicros()))
         .toList();
   }
 

@@ -68,11 +68,10 @@ class PayloadSearchIT {
     List.of("a", "b ", "c").forEach(id -> push(id, "1"));
     var messageId = client.get("messages?transactionId=c").json().at("/messages/0/id").asString();
     Map.of("id=a+", "a", "id=b+", "b ", "id=+" + messageId, "c")
-        .forEach(
-            (query, id) ->
-                assertEquals(
-                    List.of(id),
-                    client.get("messages?" + query).json().findValuesAsString("transactionId")));
+        .forEach((query, id) ->
+            assertEquals(
+                List.of(id),
+                client.get("messages?" + query).json().findValuesAsString("transactionId")));
     assertEquals(0, client.get("messages?transactionId=a+").json().get("messages").size());
     assertEquals(400, client.get("messages?transactionId=a&id=a").status());
   }

@@ -107,10 +107,9 @@ class ReplayCrashIT {
                 DEADLINE,
                 () -> {
                   var got = pop(TENANT);
-                  got.forEach(
-                      message ->
-                          delivered.put(
-                              message.get("id").stringValue(), message.get("data").intValue()));
+                  got.forEach(message ->
+                      delivered.put(
+                          message.get("id").stringValue(), message.get("data").intValue()));
                   acknowledge(TENANT, got, "completed");
                   return delivered.size() >= messages;
                 });

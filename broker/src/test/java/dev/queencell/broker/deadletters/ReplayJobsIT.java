@@ -218,12 +218,11 @@ class ReplayJobsIT extends BrokerCase {
             order().put("signature", "\0"),
             "consumerGroup",
             order().put("consumerGroup", 1))
-        .forEach(
-            (field, order) -> {
-              var response = client.post(JOBS, order);
-              assertEquals(400, response.status(), field);
-              assertTrue(response.body().contains(field), response.body());
-            });
+        .forEach((field, order) -> {
+          var response = client.post(JOBS, order);
+          assertEquals(400, response.status(), field);
+          assertTrue(response.body().contains(field), response.body());
+        });
     assertEquals(404, client.post(JOBS, order()).status());
     assertEquals(404, client.get(JOBS + "/none").status());
   }
@@ -325,12 +324,10 @@ class ReplayJobsIT extends BrokerCase {
             "{\"status\":500,\"code\":5001}", "{\"status\":500,\"code\":<n>}",
             "upstream: 502 Bad Gateway", "upstream: 502 Bad Gateway",
             "got 200 bytes", "got <n> bytes")
-        .forEach(
-            (error, cause) -> {
-              bury(client, error, error);
-              assertEquals(
-                  cause, client.get("dlq").json().at("/messages/0/signature").stringValue());
-            });
+        .forEach((error, cause) -> {
+          bury(client, error, error);
+          assertEquals(cause, client.get("dlq").json().at("/messages/0/signature").stringValue());
+        });
   }
 
   @Test
@@ -348,12 +345,10 @@ class ReplayJobsIT extends BrokerCase {
                 + frames
                 + "Refused: card 12\n  by the bank",
             "Refused: card <n>\n  by the bank")
-        .forEach(
-            (error, cause) -> {
-              bury(client, error, cause);
-              assertEquals(
-                  cause, client.get("dlq").json().at("/messages/0/signature").stringValue());
-            });
+        .forEach((error, cause) -> {
+          bury(client, error, cause);
+          assertEquals(cause, client.get("dlq").json().at("/messages/0/signature").stringValue());
+        });
   }
 
   @Test

@@ -46,13 +46,12 @@ final class BusyCell implements AutoCloseable {
   BusyCell(int pushHoldMs) {
     var pace = new PaceConfig(1, 0, 0, pushHoldMs);
     simulation = new Simulation(1, 64 << 20, 1 << 20, config -> config.with(pace));
-    simulation.gaugeCpu(
-        () -> {
-          boolean full = busyNanos >= 0.85 * (nowNanos - gaugedAtNanos);
-          busyNanos = 0;
-          gaugedAtNanos = nowNanos;
-          return full;
-        });
+    simulation.gaugeCpu(() -> {
+      boolean full = busyNanos >= 0.85 * (nowNanos - gaugedAtNanos);
+      busyNanos = 0;
+      gaugedAtNanos = nowNanos;
+      return full;
+    });
   }
 
   /** One tenant's producers and consumer. All tenants use the same queue name. */

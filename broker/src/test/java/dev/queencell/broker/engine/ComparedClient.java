@@ -293,11 +293,10 @@ final class ComparedClient {
             "written",
             written.orElseThrow().stream()
                 // Redrives of one step come microseconds apart, in any order.
-                .map(
-                    one ->
-                        since == 0
-                            ? "Micros=" + one.place().micros()
-                            : one.place().name() + one.lastOffset())
+                .map(one ->
+                    since == 0
+                        ? "Micros=" + one.place().micros()
+                        : one.place().name() + one.lastOffset())
                 .toList());
       }
     }
@@ -321,10 +320,9 @@ final class ComparedClient {
       var cursors =
           pages
               .flatMap(page -> page.cursors().stream())
-              .map(
-                  one ->
-                      one.partition()
-                          + Arrays.asList(one.lag(), one.nextOffset(), one.open(), one.delivery()));
+              .map(one ->
+                  one.partition()
+                      + Arrays.asList(one.lag(), one.nextOffset(), one.open(), one.delivery()));
       transcript.accept(
           "group " + group.name(),
           List.of(
@@ -375,14 +373,13 @@ final class ComparedClient {
 
   private static String describe(List<Received> messages) {
     return messages.stream()
-        .map(
-            one ->
-                "%s%d %s #%d"
-                    .formatted(
-                        one.partition(),
-                        one.handle().offset(),
-                        one.frame().transactionId().text(),
-                        one.deliveries()))
+        .map(one ->
+            "%s%d %s #%d"
+                .formatted(
+                    one.partition(),
+                    one.handle().offset(),
+                    one.frame().transactionId().text(),
+                    one.deliveries()))
         .toList()
         .toString();
   }
@@ -408,17 +405,16 @@ final class ComparedClient {
     int retryDelayMs = choices.pick("ackRetryDelay", List.of(-1, -1, -1, 0, 7_000));
     var items =
         some.stream()
-            .map(
-                one ->
-                    new AckItem(
-                        one.frame().transactionId(),
-                        one.handle().partitionId().toString(),
-                        status,
-                        batch.leaseId().toString(),
-                        reportsErrors ? "error" : null,
-                        perMessage,
-                        namesOffset ? one.handle().offset() : -1,
-                        retryDelayMs))
+            .map(one ->
+                new AckItem(
+                    one.frame().transactionId(),
+                    one.handle().partitionId().toString(),
+                    status,
+                    batch.leaseId().toString(),
+                    reportsErrors ? "error" : null,
+                    perMessage,
+                    namesOffset ? one.handle().offset() : -1,
+                    retryDelayMs))
             .toList();
     var subject = " " + group + " " + status + describe(some);
     switch (choices.below("case", 7)) {
@@ -534,10 +530,8 @@ final class ComparedClient {
       case 1 -> {
         var changes =
             handles.stream()
-                .map(
-                    one ->
-                        new Received.VisibilityChange(
-                            one, choices.pick("visibility", List.of(0, 10))))
+                .map(one ->
+                    new Received.VisibilityChange(one, choices.pick("visibility", List.of(0, 10))))
                 .toList();
         call(
             "change visibility " + describe(some),

@@ -130,10 +130,8 @@ final class ComparedHistory {
         history.note(
             "backlogs",
             simulation.engine().queues(ComparedClient.TENANT).stream()
-                .map(
-                    one ->
-                        List.of(
-                            one.partitionCount(), one.retained(), one.pending(), one.deadLetters()))
+                .map(one ->
+                    List.of(one.partitionCount(), one.retained(), one.pending(), one.deadLetters()))
                 .toList());
         simulation.pass(Duration.ofMillis(TICK_MS));
       }

@@ -86,20 +86,16 @@ final class MessageModelHistory {
   /** The same, and compares each job's state with the model after every step and a disturbance. */
   List<String> runWithJobStates(Runnable disturbance) {
     var jobs = new SimulatedJobs(cell.simulation);
-    return run(
-        () -> {
-          disturbance.run();
-          model
-              .states(nowMs)
-              .forEach(
-                  (id, state) ->
-                      expect(
-                          id + " " + state,
-                          id + " " + jobs.state(TENANT, QUEUE, partition, id, null)));
-          // Each commit takes a microsecond of broker time. Lookups that load the tenant make
-          // hundreds, which would put a later deadline behind the model's.
-          passAMillisecond();
-        });
+    return run(() -> {
+      disturbance.run();
+      model
+          .states(nowMs)
+          .forEach((id, state) ->
+              expect(id + " " + state, id + " " + jobs.state(TENANT, QUEUE, partition, id, null)));
+      // Each commit takes a microsecond of broker time. Lookups that load the tenant make
+      // hundreds, which would put a later deadline behind the model's.
+      passAMillisecond();
+    });
   }
 
   private List<String> run(Runnable afterStep) {
@@ -236,11 +232,10 @@ final class MessageModelHistory {
     var tickets = new ArrayList<PopTicket>();
     var got =
         EngineFixture.got(
-            commits.response(
-                () -> {
-                  tickets.add(cell.engine.pop(request));
-                  return tickets.getLast().result();
-                }));
+            commits.response(() -> {
+              tickets.add(cell.engine.pop(request));
+              return tickets.getLast().result();
+            }));
     steps.add("pop %d for %d s, autoAck %b: %s".formatted(batch, seconds, autoAck, got));
     var offer = model.offer(batch, autoAck, options, nowMs, got.stream().map(Got::text).toList());
     expect(

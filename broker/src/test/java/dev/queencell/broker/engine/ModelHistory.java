@@ -299,23 +299,22 @@ final class ModelHistory {
 
   /** Nobody holds anything, and all that was stored until now becomes too old and goes. */
   private void retain() {
-    held.forEach(
-        (where, got) -> {
-          // While the lease lives, its last message is not completed.
-          var message = got.getLast();
-          for (var each : GROUPS) {
-            for (var name : PARTITIONS) {
-              if (where.equals(each + name) && model.isHeld(each, name, message.leaseId())) {
-                var item = EngineFixture.item(message, AckStatus.RETRY, message.leaseId());
-                assertTrue(
-                    EngineResults.await(cell.engine.startAck(TENANT, each, List.of(item)))
-                        .getFirst()
-                        .success());
-                model.ack(each, name, List.of(item));
-              }
-            }
+    held.forEach((where, got) -> {
+      // While the lease lives, its last message is not completed.
+      var message = got.getLast();
+      for (var each : GROUPS) {
+        for (var name : PARTITIONS) {
+          if (where.equals(each + name) && model.isHeld(each, name, message.leaseId())) {
+            var item = EngineFixture.item(message, AckStatus.RETRY, message.leaseId());
+            assertTrue(
+                EngineResults.await(cell.engine.startAck(TENANT, each, List.of(item)))
+                    .getFirst()
+                    .success());
+            model.ack(each, name, List.of(item));
           }
-        });
+        }
+      }
+    });
     held.clear();
     var options = Json.object().put("retentionEnabled", true).put("retentionSeconds", 1);
     cell.engine.configure(TENANT, queue, null, null, options, false);

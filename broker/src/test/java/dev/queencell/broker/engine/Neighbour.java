@@ -46,12 +46,11 @@ public final class Neighbour {
   synchronized Neighbour at(Supplier<Engine> other) {
     var copy = new Neighbour(other);
     partitions.forEach((queue, names) -> copy.partitions.put(queue, new LinkedHashSet<>(names)));
-    seen.forEach(
-        (queue, groups) -> {
-          Map<String, List<String>> copied = new LinkedHashMap<>();
-          groups.forEach((group, got) -> copied.put(group, new ArrayList<>(got)));
-          copy.seen.put(queue, copied);
-        });
+    seen.forEach((queue, groups) -> {
+      Map<String, List<String>> copied = new LinkedHashMap<>();
+      groups.forEach((group, got) -> copied.put(group, new ArrayList<>(got)));
+      copy.seen.put(queue, copied);
+    });
     copy.worked = worked;
     return copy;
   }
@@ -84,11 +83,10 @@ public final class Neighbour {
   /** Everything it has pushed comes to each group, once and in order, and nothing else. */
   public synchronized void check() {
     assertTrue(worked, "the neighbour had nothing to do: give it the same names");
-    partitions.forEach(
-        (queue, names) -> {
-          pop(queue, PopRequest.QUEUE_MODE);
-          seen.get(queue).forEach((group, got) -> checkGroup(queue, names, group, got));
-        });
+    partitions.forEach((queue, names) -> {
+      pop(queue, PopRequest.QUEUE_MODE);
+      seen.get(queue).forEach((group, got) -> checkGroup(queue, names, group, got));
+    });
     partitions.clear();
     seen.clear();
   }
@@ -117,17 +115,16 @@ public final class Neighbour {
 
   private List<String> popped(String queue, String group, int batch) {
     var got =
-        awaited(
-            () ->
-                EngineFixture.read(
-                    engine
-                        .get()
-                        .pop(
-                            PopRequests.plain(
-                                TENANT, queue, null, null, null, group, batch, BATCH, false, 0, 0,
-                                false, null))
-                        .result()
-                        .get(20, TimeUnit.SECONDS)));
+        awaited(() ->
+            EngineFixture.read(
+                engine
+                    .get()
+                    .pop(
+                        PopRequests.plain(
+                            TENANT, queue, null, null, null, group, batch, BATCH, false, 0, 0,
+                            false, null))
+                    .result()
+                    .get(20, TimeUnit.SECONDS)));
     var items = got.stream().map(m -> EngineFixture.item(m, AckStatus.COMPLETED, m.leaseId()));
     if (!got.isEmpty()) {
       var acks = items.toList();

@@ -85,7 +85,8 @@ class OptionsMigrationIT {
       DATABASE.rows(
           """
           INSERT INTO queen.queues (id, tenant, name, namespace, task, options)
-          VALUES (%d, gen_random_uuid(), 'q', '', '', '%s') RETURNING 1"""
+          VALUES (%d, gen_random_uuid(), 'q', '', '', '%s') RETURNING 1\
+          """
               .formatted(id, CASES.get(id).stored()));
     }
     migrateTo("latest");

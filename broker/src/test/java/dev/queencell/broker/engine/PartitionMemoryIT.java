@@ -201,10 +201,9 @@ class PartitionMemoryIT {
           .toList()
           .forEach(EngineResults::await);
       tenants.stream()
-          .map(
-              tenant ->
-                  PopRequests.plain(
-                      tenant, "orders", null, null, null, "g", 1, 1, true, 0, 0, false, null))
+          .map(tenant ->
+              PopRequests.plain(
+                  tenant, "orders", null, null, null, "g", 1, 1, true, 0, 0, false, null))
           .map(pop -> cell.engine.pop(pop).result())
           .toList()
           .forEach(EngineResults::await);
@@ -279,11 +278,10 @@ class PartitionMemoryIT {
       var checked = new AtomicBoolean();
       Host.system()
           .clock()
-          .poll(
-              _ -> {
-                checked.set(true);
-                return true;
-              });
+          .poll(_ -> {
+            checked.set(true);
+            return true;
+          });
       Await.until("the clock has checked its deadlines", checked::get);
     }
   }

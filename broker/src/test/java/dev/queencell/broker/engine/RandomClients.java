@@ -227,24 +227,22 @@ final class RandomClients {
     var byPartition = new LinkedHashMap<String, List<Got>>();
     for (var claim : result.claims()) {
       var got = EngineFixture.read(new PopResult(result.leaseId(), List.of(claim)));
-      got.forEach(
-          message ->
-              assertTrue(message.text().startsWith(prefix(claim.partition())), message.text()));
+      got.forEach(message ->
+          assertTrue(message.text().startsWith(prefix(claim.partition())), message.text()));
       byPartition.computeIfAbsent(claim.partition(), _ -> new ArrayList<>()).addAll(got);
     }
     boolean undelivered = history.hasFaults() && random.nextInt(15) == 0;
-    byPartition.forEach(
-        (partition, got) -> {
-          history.note(group + " " + got);
-          var accounting = ledgers.get(group + partition);
-          var modeThere = modeIn(partition, result.claims().getFirst().delivery());
-          accounting.delivered(got, !modeThere.equals("shared"), history.lastCommitMs(), LEASE_MS);
-          if (undelivered) {
-            got.forEach(accounting::givenBack);
-          } else {
-            batches.add(new Batch(group, accounting, modeThere, got));
-          }
-        });
+    byPartition.forEach((partition, got) -> {
+      history.note(group + " " + got);
+      var accounting = ledgers.get(group + partition);
+      var modeThere = modeIn(partition, result.claims().getFirst().delivery());
+      accounting.delivered(got, !modeThere.equals("shared"), history.lastCommitMs(), LEASE_MS);
+      if (undelivered) {
+        got.forEach(accounting::givenBack);
+      } else {
+        batches.add(new Batch(group, accounting, modeThere, got));
+      }
+    });
     if (undelivered) {
       ticket.cancel();
     }
@@ -377,9 +375,8 @@ final class RandomClients {
   /** Every confirmed push has reached every group that reads its partition. */
   void checkDrained() {
     assertEquals(0, pending(), "left in the queue");
-    stored.forEach(
-        (partition, texts) ->
-            GROUPS.forEach(group -> ledgers.get(group + partition).checkDrained(texts)));
+    stored.forEach((partition, texts) ->
+        GROUPS.forEach(group -> ledgers.get(group + partition).checkDrained(texts)));
     if (devicePartition != null) {
       ledgers.get(DEVICE + devicePartition).checkDrained(stored.get(devicePartition));
     }

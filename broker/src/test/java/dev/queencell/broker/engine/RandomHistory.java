@@ -207,12 +207,11 @@ final class RandomHistory implements Simulation.Listener {
     open.put(response, true);
     var _ =
         response
-            .whenComplete(
-                (value, refusal) -> {
-                  if (open.remove(response) != null && refusal == null) {
-                    responded.accept(value);
-                  }
-                })
+            .whenComplete((value, refusal) -> {
+              if (open.remove(response) != null && refusal == null) {
+                responded.accept(value);
+              }
+            })
             .whenComplete((_, thrown) -> keep(thrown));
   }
 

@@ -100,10 +100,8 @@ class UnloadingTest {
    */
   @Test
   void memoryAccountingIsExactWhileAPopWaitsForARead() {
-    assertDoesNotThrow(
-        () ->
-            ComparedHistory.run(
-                122, pinned(122).get(), ComparedHistory.Interruption.UNLOADING, false));
+    assertDoesNotThrow(() ->
+        ComparedHistory.run(122, pinned(122).get(), ComparedHistory.Interruption.UNLOADING, false));
   }
 
   @Test

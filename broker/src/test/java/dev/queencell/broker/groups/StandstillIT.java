@@ -103,12 +103,10 @@ class StandstillIT extends BrokerCase {
   void groupsInOnePartitionKeepTheirOwnAgesThroughARestart() {
     List.of("a", "b", "c").forEach(text -> client.push("q", "p", text));
     var read = Map.of("slow", 1, "twin", 1, "fast", 2);
-    read.forEach(
-        (group, batch) ->
-            client.pop(
-                "q",
-                "subscriptionMode=all&autoAck=true&consumerGroup=%s&batch=%d"
-                    .formatted(group, batch)));
+    read.forEach((group, batch) ->
+        client.pop(
+            "q",
+            "subscriptionMode=all&autoAck=true&consumerGroup=%s&batch=%d".formatted(group, batch)));
     var fromMemory = oldestUnconsumed();
     assertEquals(read.keySet(), fromMemory.keySet());
     assertNotEquals(fromMemory.get("slow"), fromMemory.get("fast"));
@@ -175,13 +173,10 @@ class StandstillIT extends BrokerCase {
     client.push("q", "p", "a");
     // Unloaded tenants of other tests may be in "other" before these groups have a backlog.
     var page =
-        pageWith(
-            text ->
-                text.contains("group=\"other\"")
-                    && text.lines()
-                            .filter(line -> line.startsWith("queencell_group_backlog"))
-                            .count()
-                        > 100);
+        pageWith(text ->
+            text.contains("group=\"other\"")
+                && text.lines().filter(line -> line.startsWith("queencell_group_backlog")).count()
+                    > 100);
     assertEquals(
         GroupCommands.ListedBacklogs.GROUPS_MAX + 1,
         page.lines().filter(line -> line.startsWith("queencell_group_backlog")).count());

@@ -164,7 +164,8 @@ class HistoryTiersIT {
         OLD,
         """
         INSERT INTO queen.queue_minutes SELECT 1, %1$d - n, %2$s FROM generate_series(1, 43200) AS n;
-        INSERT INTO queen.cell_minutes SELECT %1$d - n * 1440, 1, 1, 1, 1, 1 FROM unnest('{89,114}'::int[]) AS n"""
+        INSERT INTO queen.cell_minutes SELECT %1$d - n * 1440, 1, 1, 1, 1, 1 FROM unnest('{89,114}'::int[]) AS n\
+        """
             .formatted(now, COUNTS));
     BrokerDatabase.migrate(OLD.dataSource());
     age(OLD);
@@ -189,7 +190,8 @@ class HistoryTiersIT {
     number(
         """
         INSERT INTO queen.queue_minutes
-        SELECT id, %d + n, %s FROM queen.queues, generate_series(0, %d) AS n WHERE tenant = '%s'"""
+        SELECT id, %d + n, %s FROM queen.queues, generate_series(0, %d) AS n WHERE tenant = '%s'\
+        """
             .formatted(from.getEpochSecond() / 60, COUNTS, count - 1, who.tenant()));
   }
 

@@ -61,23 +61,20 @@ record MemoryDeferredRows(MemoryTables tables, long partitionId, long groupId)
       List<Long> highs, List<Long> lows, List<Long> firsts, List<Long> lasts) {
     var ranged =
         ofCursor()
-            .filter(
-                row ->
-                    IntStream.range(0, firsts.size())
-                        .anyMatch(
-                            i -> firsts.get(i) <= row.offset() && row.offset() <= lasts.get(i)));
+            .filter(row ->
+                IntStream.range(0, firsts.size())
+                    .anyMatch(i -> firsts.get(i) <= row.offset() && row.offset() <= lasts.get(i)));
     return firstOfEach(ranged.toList(), highs, lows);
   }
 
   private List<OpenRow> firstOfEach(List<OpenRow> rows, List<Long> highs, List<Long> lows) {
     return IntStream.range(0, highs.size())
         .boxed()
-        .flatMap(
-            i ->
-                rows.stream()
-                    .filter(row -> row.keyHigh() == highs.get(i) && row.keyLow() == lows.get(i))
-                    .min(BY_OFFSET)
-                    .stream())
+        .flatMap(i ->
+            rows.stream()
+                .filter(row -> row.keyHigh() == highs.get(i) && row.keyLow() == lows.get(i))
+                .min(BY_OFFSET)
+                .stream())
         .sorted(BY_OFFSET)
         .map(tables::withCopyBytes)
         .toList();
@@ -87,13 +84,12 @@ record MemoryDeferredRows(MemoryTables tables, long partitionId, long groupId)
   public List<Segment> copies(List<Long> offsets) {
     return byOffsets(offsets).stream()
         .filter(row -> row.copyBytes() > 0)
-        .map(
-            row ->
-                new Segment(
-                    row.offset(),
-                    1,
-                    row.createdAtMicros(),
-                    tables.copies.get(new OpenKey(partitionId, groupId, row.offset()))))
+        .map(row ->
+            new Segment(
+                row.offset(),
+                1,
+                row.createdAtMicros(),
+                tables.copies.get(new OpenKey(partitionId, groupId, row.offset()))))
         .toList();
   }
 }

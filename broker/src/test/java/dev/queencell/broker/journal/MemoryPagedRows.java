@@ -45,10 +45,9 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
             .collect(Collectors.groupingBy(PartitionRow::name));
     return IntStream.range(0, queueIds.length)
         .boxed()
-        .flatMap(
-            i ->
-                byName.getOrDefault(names.get(i), List.of()).stream()
-                    .filter(one -> one.queueId() == queueIds[i]))
+        .flatMap(i ->
+            byName.getOrDefault(names.get(i), List.of()).stream()
+                .filter(one -> one.queueId() == queueIds[i]))
         .map(this::row)
         .toList();
   }
@@ -89,12 +88,11 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
             .map(this::row)
             .toList();
     return IntStream.range(0, scanned.size())
-        .filter(
-            i ->
-                i + 1 == wanted.scannedMax()
-                    || (scanned.get(i).positionIn(PagedRows.Order.LAST_WRITE).micros()
-                            >= wanted.sinceMicros()
-                        && !isFinished(scanned.get(i), wanted)))
+        .filter(i ->
+            i + 1 == wanted.scannedMax()
+                || (scanned.get(i).positionIn(PagedRows.Order.LAST_WRITE).micros()
+                        >= wanted.sinceMicros()
+                    && !isFinished(scanned.get(i), wanted)))
         .mapToObj(scanned::get)
         .limit(wanted.rowsMax())
         .toList();
@@ -179,10 +177,9 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
   @Override
   public Map<Long, Long> deadLetters(long queueId, long[] partitionIds) {
     return tables.deadLetters.values().stream()
-        .filter(
-            row ->
-                row.queueId() == queueId
-                    && LongStream.of(partitionIds).anyMatch(id -> id == row.partitionId()))
+        .filter(row ->
+            row.queueId() == queueId
+                && LongStream.of(partitionIds).anyMatch(id -> id == row.partitionId()))
         .collect(Collectors.groupingBy(row -> row.partitionId(), Collectors.counting()));
   }
 

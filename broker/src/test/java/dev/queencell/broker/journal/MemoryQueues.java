@@ -35,11 +35,10 @@ record MemoryQueues(MemoryTables tables) implements StoredQueues {
       List<UUID> tenants, BiConsumer<QueueRow, byte[]> each, Consumer<PagingRow> paging) {
     tables.queues.values().stream()
         .filter(row -> tenants.contains(row.tenant()))
-        .forEach(
-            row -> {
-              each.accept(row, tables.savedQueues.get(row.id()));
-              Optional.ofNullable(tables.pagingStates.get(row.id())).ifPresent(paging);
-            });
+        .forEach(row -> {
+          each.accept(row, tables.savedQueues.get(row.id()));
+          Optional.ofNullable(tables.pagingStates.get(row.id())).ifPresent(paging);
+        });
   }
 
   @Override
@@ -90,13 +89,12 @@ record MemoryQueues(MemoryTables tables) implements StoredQueues {
   @Override
   public Map<Long, Long> messageTimes(Map<Long, Long> offsets) {
     var times = new HashMap<Long, Long>();
-    offsets.forEach(
-        (id, offset) ->
-            new MemorySegments(tables)
-                .forward(Source.of(id), offset, Long.MAX_VALUE, 2, Long.MAX_VALUE).stream()
-                    .filter(segment -> segment.end() > offset)
-                    .findFirst()
-                    .ifPresent(segment -> times.put(id, segment.createdAtMicros())));
+    offsets.forEach((id, offset) ->
+        new MemorySegments(tables)
+            .forward(Source.of(id), offset, Long.MAX_VALUE, 2, Long.MAX_VALUE).stream()
+                .filter(segment -> segment.end() > offset)
+                .findFirst()
+                .ifPresent(segment -> times.put(id, segment.createdAtMicros())));
     return times;
   }
 

@@ -40,9 +40,8 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
     tables.queues.values().stream()
         .map(QueueRow::tenant)
         .distinct()
-        .forEach(
-            tenant ->
-                each.accept(tenant, tables.summaries.getOrDefault(tenant, TenantSummary.UNKNOWN)));
+        .forEach(tenant ->
+            each.accept(tenant, tables.summaries.getOrDefault(tenant, TenantSummary.UNKNOWN)));
   }
 
   @Override
@@ -100,18 +99,13 @@ record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot 
   @Override
   public List<EntrySum> entrySums() {
     var sums = new TreeMap<EntryKey, EntryRows.Growth>();
-    tables.entrySpaces.forEach(
-        (space, sum) ->
-            sums.merge(
-                new EntryKey(space.tenant(), space.kind(), "", ""), sum, EntryRows.Growth::plus));
+    tables.entrySpaces.forEach((space, sum) ->
+        sums.merge(
+            new EntryKey(space.tenant(), space.kind(), "", ""), sum, EntryRows.Growth::plus));
     return sums.keySet().stream()
-        .map(
-            key ->
-                new EntrySum(
-                    key.tenant(),
-                    key.kind().word(),
-                    sums.get(key).entries(),
-                    sums.get(key).bytes()))
+        .map(key ->
+            new EntrySum(
+                key.tenant(), key.kind().word(), sums.get(key).entries(), sums.get(key).bytes()))
         .toList();
   }
 

@@ -115,13 +115,12 @@ public final class MemoryStorage implements Storage {
   public void plantPaging(PagingRow state, LongStream partitionIds) {
     tables.pagingStates.put(state.queueId(), state);
     tables.savedQueues.remove(state.queueId());
-    partitionIds.forEach(
-        id -> {
-          var contents = tables.checkpoints.get(id);
-          long used = contents.newestAtMicros();
-          tables.pagedOut.put(
-              id, new PagedRow(id, contents, 1, used, 0, 0, DeferredTotals.NONE, false));
-        });
+    partitionIds.forEach(id -> {
+      var contents = tables.checkpoints.get(id);
+      long used = contents.newestAtMicros();
+      tables.pagedOut.put(
+          id, new PagedRow(id, contents, 1, used, 0, 0, DeferredTotals.NONE, false));
+    });
   }
 
   /** Replaces the saved state of an unloaded queue. */

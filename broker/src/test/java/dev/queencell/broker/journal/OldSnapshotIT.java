@@ -158,12 +158,11 @@ class OldSnapshotIT {
     var blocks = new AtomicLong();
     var pid = new AtomicLong();
     onJournalSession(session -> number(session, "SELECT 0 FROM pg_stat_force_next_flush()"));
-    onJournalSession(
-        session -> {
-          var sql = "SELECT pg_stat_get_blocks_fetched('queen.%s'::regclass)".formatted(table);
-          blocks.set(number(session, sql));
-          pid.set(number(session, "SELECT pg_backend_pid()"));
-        });
+    onJournalSession(session -> {
+      var sql = "SELECT pg_stat_get_blocks_fetched('queen.%s'::regclass)".formatted(table);
+      blocks.set(number(session, sql));
+      pid.set(number(session, "SELECT pg_backend_pid()"));
+    });
     var cpu = ProcessHandle.of(pid.get()).flatMap(process -> process.info().totalCpuDuration());
     return new Cost(blocks.doubleValue(), cpu.map(time -> time.toNanos() / 1e3).orElse(0.0));
   }

@@ -502,10 +502,9 @@ abstract class StorageContract extends StorageFixture {
     var contents = new Contents(0, (long) size * count, count, 1, start, start + count - 1, false);
     for (boolean isPagedOut : List.of(false, true)) {
       if (isPagedOut) {
-        write(
-            commit ->
-                commit.paging.pagedOut.add(
-                    new PagedRow(id, contents, 1, start, 0, 0, DeferredTotals.NONE, true)));
+        write(commit ->
+            commit.paging.pagedOut.add(
+                new PagedRow(id, contents, 1, start, 0, 0, DeferredTotals.NONE, true)));
       }
       for (long age = 0; age <= count; age++) {
         assertEquals(
@@ -521,10 +520,8 @@ abstract class StorageContract extends StorageFixture {
     try (var codec = new SegmentCodec()) {
       var packed = codec.pack(frames);
       assertEquals(SegmentCodec.ZSTD, packed.codec());
-      write(
-          commit ->
-              commit.segment(
-                  new SegmentRow(id, 0, 3, packed.codec(), SLOT, start, packed.bytes())));
+      write(commit ->
+          commit.segment(new SegmentRow(id, 0, 3, packed.codec(), SLOT, start, packed.bytes())));
     }
     var read = reader.segments().forward(Source.of(id), 0, 3, 1, 1).getFirst();
     assertEquals(List.of(3L, start), List.of(read.end(), read.createdAtMicros()));

@@ -72,15 +72,14 @@ class JsonGrammarTest {
             Arbitraries.integers().between(0, 200),
             Arbitraries.integers().between(0, 2),
             Arbitraries.of(pieces))
-        .as(
-            (text, place, kind, piece) -> {
-              int at = place % text.length();
-              return switch (kind) {
-                case 0 -> text.substring(0, at) + text.substring(at + 1);
-                case 1 -> text.substring(0, at) + piece + text.substring(at);
-                default -> text.substring(0, at) + piece + text.substring(at + 1);
-              };
-            })
+        .as((text, place, kind, piece) -> {
+          int at = place % text.length();
+          return switch (kind) {
+            case 0 -> text.substring(0, at) + text.substring(at + 1);
+            case 1 -> text.substring(0, at) + piece + text.substring(at);
+            default -> text.substring(0, at) + piece + text.substring(at + 1);
+          };
+        })
         .filter(text -> Utf8.encodedLength(text) >= 0 && !text.isBlank());
   }
 

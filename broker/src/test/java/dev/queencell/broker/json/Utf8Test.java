@@ -53,16 +53,15 @@ class Utf8Test {
             .ofMaxSize(3);
     var noise = Arbitraries.bytes().array(byte[].class).ofMaxSize(1);
     return net.jqwik.api.Combinators.combine(plain, wide, noise, plain)
-        .as(
-            (head, middle, bad, tail) -> {
-              var buffer = ByteBuffer.allocate(64);
-              buffer.put(head);
-              middle.forEach(buffer::put);
-              buffer.put(bad).put(tail).flip();
-              var bytes = new byte[buffer.remaining()];
-              buffer.get(bytes);
-              return bytes;
-            });
+        .as((head, middle, bad, tail) -> {
+          var buffer = ByteBuffer.allocate(64);
+          buffer.put(head);
+          middle.forEach(buffer::put);
+          buffer.put(bad).put(tail).flip();
+          var bytes = new byte[buffer.remaining()];
+          buffer.get(bytes);
+          return bytes;
+        });
   }
 
   /** Encodes surrogates and too large numbers as well, by the same scheme. */

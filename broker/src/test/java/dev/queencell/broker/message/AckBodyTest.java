@@ -64,15 +64,14 @@ class AckBodyTest {
         String.join(
             " ",
             ack.items().stream()
-                .map(
-                    i ->
-                        i.transactionId().text()
-                            + "/"
-                            + i.partitionId()
-                            + "/"
-                            + i.leaseId()
-                            + "/"
-                            + i.status())
+                .map(i ->
+                    i.transactionId().text()
+                        + "/"
+                        + i.partitionId()
+                        + "/"
+                        + i.leaseId()
+                        + "/"
+                        + i.status())
                 .toList()));
   }
 

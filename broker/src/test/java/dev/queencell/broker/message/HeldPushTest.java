@@ -29,7 +29,8 @@ class HeldPushTest {
     var body =
         """
         {"items":[{"queue":"free","payload":"%s"},
-        {"queue":"slowed","transactionId":"t","payload":1},{"queue":"slowed","payload":2}]}"""
+        {"queue":"slowed","transactionId":"t","payload":1},{"queue":"slowed","payload":2}]}\
+        """
             .formatted("x".repeat(payloadBytes));
     try (var api = new ApiFixture(engine, true, 1 << 20, BODY_BUDGET_BYTES, null)) {
       var first = CompletableFuture.supplyAsync(() -> api.as(TENANT).post("push", body));

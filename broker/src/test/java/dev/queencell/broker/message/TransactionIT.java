@@ -376,23 +376,22 @@ class TransactionIT {
       int thread = t;
       threads.add(
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    for (int round = 0; round < 10; round++) {
-                      var operations = ops();
-                      for (int i = 0; i < QUEUES; i++) {
-                        // Half of them in the other direction.
-                        int target = thread % 2 == 0 ? i : QUEUES - 1 - i;
-                        operations.add(push(queue + target, thread + "-" + round));
-                      }
-                      var response = execute(operations);
-                      if (!response.get("success").booleanValue()) {
-                        synchronized (failed) {
-                          failed.add(response.toString());
-                        }
-                      }
+              .start(() -> {
+                for (int round = 0; round < 10; round++) {
+                  var operations = ops();
+                  for (int i = 0; i < QUEUES; i++) {
+                    // Half of them in the other direction.
+                    int target = thread % 2 == 0 ? i : QUEUES - 1 - i;
+                    operations.add(push(queue + target, thread + "-" + round));
+                  }
+                  var response = execute(operations);
+                  if (!response.get("success").booleanValue()) {
+                    synchronized (failed) {
+                      failed.add(response.toString());
                     }
-                  }));
+                  }
+                }
+              }));
     }
     for (var thread : threads) {
       thread.join();

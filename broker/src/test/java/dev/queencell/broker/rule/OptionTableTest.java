@@ -73,9 +73,8 @@ class OptionTableTest {
         .dropWhile(line -> !line.startsWith("| `"))
         .takeWhile(line -> line.startsWith("| `"))
         .map(line -> line.split("\\|"))
-        .forEach(
-            cells ->
-                words(cells[1].replace("`", "")).forEach(name -> cellsByName.put(name, cells)));
+        .forEach(cells ->
+            words(cells[1].replace("`", "")).forEach(name -> cellsByName.put(name, cells)));
     assertNamesEveryOption(cellsByName.keySet());
     for (var row : OptionTable.ROWS) {
       var cells = cellsByName.get(row.name());

@@ -315,21 +315,20 @@ class SpoolIT {
       int number = producer;
       threads.add(
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    for (int i = 0; producing.get(); i++) {
-                      var text = "%d-%06d".formatted(number, i);
-                      var status = status(ann.push("q", "p" + number, text));
-                      if (status.equals("failed")) {
-                        failed.incrementAndGet();
-                      } else {
-                        responded.add(text);
-                      }
-                      if (status.equals("buffered")) {
-                        bufferedBy.add(number);
-                      }
-                    }
-                  }));
+              .start(() -> {
+                for (int i = 0; producing.get(); i++) {
+                  var text = "%d-%06d".formatted(number, i);
+                  var status = status(ann.push("q", "p" + number, text));
+                  if (status.equals("failed")) {
+                    failed.incrementAndGet();
+                  } else {
+                    responded.add(text);
+                  }
+                  if (status.equals("buffered")) {
+                    bufferedBy.add(number);
+                  }
+                }
+              }));
     }
     Await.until("some are stored", () -> responded.size() > 500);
     crash();

@@ -344,14 +344,13 @@ class SpoolTest {
       var tasks = new ArrayList<Callable<Boolean>>();
       for (int thread = 0; thread < threads; thread++) {
         int number = thread;
-        tasks.add(
-            () -> {
-              boolean all = true;
-              for (int i = 0; i < each; i++) {
-                all &= append(spool, "%02d-%03d".formatted(number, i));
-              }
-              return all;
-            });
+        tasks.add(() -> {
+          boolean all = true;
+          for (int i = 0; i < each; i++) {
+            all &= append(spool, "%02d-%03d".formatted(number, i));
+          }
+          return all;
+        });
       }
       for (var future : pool.invokeAll(tasks)) {
         assertTrue(future.get());

@@ -70,13 +70,12 @@ class HotStatementsIT {
         explainAll(statement, backlog);
       }
     }
-    TOUCHED.forEach(
-        (name, at) ->
-            System.out.printf(
-                "%-22s blocks %s rows %s%n",
-                name,
-                at.stream().map(Touched::blocks).toList(),
-                at.stream().map(Touched::rows).toList()));
+    TOUCHED.forEach((name, at) ->
+        System.out.printf(
+            "%-22s blocks %s rows %s%n",
+            name,
+            at.stream().map(Touched::blocks).toList(),
+            at.stream().map(Touched::rows).toList()));
   }
 
   @AfterAll
@@ -310,16 +309,14 @@ class HotStatementsIT {
   @Test
   void rowsTouchedFollowTheBatchNotTheBacklog() {
     assertEquals(17, TOUCHED.size());
-    TOUCHED.forEach(
-        (name, at) -> {
-          for (int i = 0; i < BACKLOGS.length; i++) {
-            var touched = at.get(i);
-            assertTrue(
-                touched.rows() <= 3 * BATCH,
-                "%s over %d: %d rows\n%s"
-                    .formatted(name, BACKLOGS[i], touched.rows(), touched.plan()));
-          }
-        });
+    TOUCHED.forEach((name, at) -> {
+      for (int i = 0; i < BACKLOGS.length; i++) {
+        var touched = at.get(i);
+        assertTrue(
+            touched.rows() <= 3 * BATCH,
+            "%s over %d: %d rows\n%s".formatted(name, BACKLOGS[i], touched.rows(), touched.plan()));
+      }
+    });
   }
 
   @Test
@@ -336,15 +333,14 @@ class HotStatementsIT {
 
   @Test
   void blocksTouchedGrowWithTheTreesOnly() {
-    TOUCHED.forEach(
-        (name, at) -> {
-          for (int i = 1; i < BACKLOGS.length; i++) {
-            long grown = at.get(i).blocks() - at.get(i - 1).blocks();
-            assertTrue(
-                grown <= BLOCKS_GROWTH_MAX && at.get(i).blocks() <= BLOCKS_MAX,
-                "%s over %d: %d blocks, %d more\n%s"
-                    .formatted(name, BACKLOGS[i], at.get(i).blocks(), grown, at.get(i).plan()));
-          }
-        });
+    TOUCHED.forEach((name, at) -> {
+      for (int i = 1; i < BACKLOGS.length; i++) {
+        long grown = at.get(i).blocks() - at.get(i - 1).blocks();
+        assertTrue(
+            grown <= BLOCKS_GROWTH_MAX && at.get(i).blocks() <= BLOCKS_MAX,
+            "%s over %d: %d blocks, %d more\n%s"
+                .formatted(name, BACKLOGS[i], at.get(i).blocks(), grown, at.get(i).plan()));
+      }
+    });
   }
 }

@@ -21,7 +21,8 @@ class StoredPayloadsIT {
   private static final String VALUES =
       """
       SELECT n, NULL::smallint AS codec, repeat('x', CASE n WHEN 0 THEN 1 ELSE %d END)::bytea AS bytes
-      FROM generate_series(0, 8) n;"""
+      FROM generate_series(0, 8) n;\
+      """
           .formatted(LARGE_BYTES);
 
   @Test

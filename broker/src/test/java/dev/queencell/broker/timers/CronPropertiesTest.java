@@ -107,11 +107,10 @@ class CronPropertiesTest {
             Arbitraries.longs().between(0, 2 * 86_400),
             Arbitraries.longs().between(0, 180 * 86_400));
     return Combinators.combine(zones, days, leads)
-        .as(
-            (zone, day, leadSeconds) -> {
-              var change = zone.getRules().nextTransition(Instant.ofEpochSecond(day * 86_400));
-              return new Start(zone, change.toEpochSecond() - leadSeconds);
-            });
+        .as((zone, day, leadSeconds) -> {
+          var change = zone.getRules().nextTransition(Instant.ofEpochSecond(day * 86_400));
+          return new Start(zone, change.toEpochSecond() - leadSeconds);
+        });
   }
 
   /** Without this, few expressions would have a run within the span. */

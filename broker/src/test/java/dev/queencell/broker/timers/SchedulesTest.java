@@ -263,12 +263,11 @@ class SchedulesTest {
     cell.set("s", MINUTELY);
     var prints =
         IntStream.range(0, 4)
-            .mapToLong(
-                _ -> {
-                  cell.pass(MINUTE);
-                  new QueueCalls(simulation.engine().calls()).purge(cell.tenant(), "s", null);
-                  return fingerprint();
-                });
+            .mapToLong(_ -> {
+              cell.pass(MINUTE);
+              new QueueCalls(simulation.engine().calls()).purge(cell.tenant(), "s", null);
+              return fingerprint();
+            });
     assertEquals(4, prints.distinct().count());
   }
 

@@ -111,11 +111,9 @@ record SimulatedSchedules(Simulation simulation, UUID tenant) {
     long steppedAt = timeline().steppedAtMicros();
     long now = store().nowMicros();
     return stored().stream()
-        .filter(
-            entry ->
-                entry.isDue(now)
-                    || (PendingTimer.scheduleOf(entry) != null
-                        && entry.updatedAtMicros() < steppedAt))
+        .filter(entry ->
+            entry.isDue(now)
+                || (PendingTimer.scheduleOf(entry) != null && entry.updatedAtMicros() < steppedAt))
         .toList();
   }
 

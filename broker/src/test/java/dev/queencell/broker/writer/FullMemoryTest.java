@@ -152,11 +152,10 @@ class FullMemoryTest {
             new Transactions.Push(item("jobs", "a new one"), null));
     var transactions = new TransactionCalls(calls());
 
-    assertRefused(
-        () ->
-            WriterCalls.joined(
-                transactions.submit(
-                    new Transactions.Request(tenant, operations, List.of()), List.of())));
+    assertRefused(() ->
+        WriterCalls.joined(
+            transactions.submit(
+                new Transactions.Request(tenant, operations, List.of()), List.of())));
 
     var rest = new Transactions.Request(tenant, operations.subList(0, 2), List.of());
     assertNull(WriterCalls.joined(transactions.submit(rest, List.of())).reason());

@@ -62,10 +62,9 @@ final class Invariants {
                 .put(row.offset(), row));
     durable
         .deadLetterSums(queueIds)
-        .forEach(
-            sum ->
-                storedDeadLetters.put(
-                    sum.partitionId() == 0 ? -sum.queueId() : sum.partitionId(), sum.count()));
+        .forEach(sum ->
+            storedDeadLetters.put(
+                sum.partitionId() == 0 ? -sum.queueId() : sum.partitionId(), sum.count()));
   }
 
   /** Checks the memory in itself, and against what the next term would load. */

@@ -43,10 +43,9 @@ class OpenMessagesCallsTest extends SharedQueueCase {
     // The digit of the version is not read.
     var acks =
         Stream.of(id, id.substring(0, 14) + "4" + id.substring(15))
-            .map(
-                text ->
-                    new AckItem(
-                        message.frame().transactionId(), text, COMPLETED, null, null, false, -1))
+            .map(text ->
+                new AckItem(
+                    message.frame().transactionId(), text, COMPLETED, null, null, false, -1))
             .<Transactions.Operation>map(item -> new Transactions.Ack(PopRequest.QUEUE_MODE, item))
             .toList();
     var request = new Transactions.Request(queue.tenant(), acks, List.of());
@@ -121,10 +120,9 @@ class OpenMessagesCallsTest extends SharedQueueCase {
       var id = got.getFirst().handle().partitionId();
       var items =
           got.stream()
-              .map(
-                  m ->
-                      new AckItem(
-                          m.frame().transactionId(), id.toString(), DLQ, null, null, false, -1));
+              .map(m ->
+                  new AckItem(
+                      m.frame().transactionId(), id.toString(), DLQ, null, null, false, -1));
       commands.add(
           new AckCommand(
               queue.tenant(),
@@ -144,10 +142,9 @@ class OpenMessagesCallsTest extends SharedQueueCase {
         });
 
     simulation.hold();
-    commands.forEach(
-        command -> {
-          var _ = simulation.engine().calls().start(queue.tenant(), term -> term.start(command));
-        });
+    commands.forEach(command -> {
+      var _ = simulation.engine().calls().start(queue.tenant(), term -> term.start(command));
+    });
     simulation.release();
 
     assertEquals(Set.of(1_000, 2_000, 3_000), filed);

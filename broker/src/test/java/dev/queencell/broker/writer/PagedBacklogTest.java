@@ -270,11 +270,10 @@ class PagedBacklogTest {
 
     var refusal =
         IntStream.range(0, 1_000)
-            .mapToObj(
-                entity -> {
-                  push(entity, 0);
-                  return queue.startOn("e" + entity, 0);
-                })
+            .mapToObj(entity -> {
+              push(entity, 0);
+              return queue.startOn("e" + entity, 0);
+            })
             .filter(CompletableFuture::isCompletedExceptionally)
             .findFirst();
 

@@ -128,12 +128,11 @@ class PagedDeferredTest extends PagingFixture {
 
   private long storedRows() {
     var rows = new ArrayList<OpenRow>();
-    assertDoesNotThrow(
-        () ->
-            simulation
-                .storage
-                .queues()
-                .openMessages(LongStream.rangeClosed(0, 2 * JOBS).toArray(), rows::add));
+    assertDoesNotThrow(() ->
+        simulation
+            .storage
+            .queues()
+            .openMessages(LongStream.rangeClosed(0, 2 * JOBS).toArray(), rows::add));
     return rows.size();
   }
 
@@ -483,10 +482,9 @@ class PagedDeferredTest extends PagingFixture {
     simulation.skipInvariants();
     skipJobs();
     IntStream.range(0, 6)
-        .forEach(
-            n ->
-                queue.pushTo(
-                    "order-" + n, 3_600, Collections.nCopies(jobs, "0").toArray(String[]::new)));
+        .forEach(n ->
+            queue.pushTo(
+                "order-" + n, 3_600, Collections.nCopies(jobs, "0").toArray(String[]::new)));
     simulation.seek(all("billing"), Long.MAX_VALUE);
     simulation.seek(all("billing"), 0);
     simulation.pass(Duration.ofSeconds(20));

@@ -35,10 +35,9 @@ class PagedDelaysTest extends PagingFixture {
   private List<PushOutcome> schedule(int from, int to) {
     var items =
         IntStream.range(from, to)
-            .mapToObj(
-                n ->
-                    new PushItem(
-                        "orders", "order-" + n, null, null, Slice.utf8("" + n), null, 360, null));
+            .mapToObj(n ->
+                new PushItem(
+                    "orders", "order-" + n, null, null, Slice.utf8("" + n), null, 360, null));
     return simulation.engine().push(TENANT, items.toList());
   }
 

@@ -37,10 +37,9 @@ class PagedReadsTest extends PagingFixture {
     handle(BATCH, ORDERS);
     simulation.kill();
 
-    assertReadsByPage(
-        () ->
-            assertEquals(
-                ids, push(0, ORDERS).stream().limit(BATCH).map(PushOutcome::messageId).toList()));
+    assertReadsByPage(() ->
+        assertEquals(
+            ids, push(0, ORDERS).stream().limit(BATCH).map(PushOutcome::messageId).toList()));
     assertEquals(0, lag("billing"));
   }
 
@@ -79,12 +78,11 @@ class PagedReadsTest extends PagingFixture {
     handle(0, ORDERS);
     simulation.kill();
 
-    assertReadsByPage(
-        () -> {
-          for (int delivered = 0; delivered < ORDERS * 3 / 4; delivered += 10) {
-            assertEquals(10, queue.pop(10).size());
-          }
-        });
+    assertReadsByPage(() -> {
+      for (int delivered = 0; delivered < ORDERS * 3 / 4; delivered += 10) {
+        assertEquals(10, queue.pop(10).size());
+      }
+    });
   }
 
   @ParameterizedTest
@@ -97,12 +95,11 @@ class PagedReadsTest extends PagingFixture {
     range(0, ORDERS).forEach(n -> queue.pushTo("order-" + n, 3_600, "" + n));
     simulation.kill();
 
-    assertReadsByPage(
-        () -> {
-          assertEquals(List.of(), drain("billing"));
-          IntStream.range(0, 3).forEach(_ -> simulation.pass(Duration.ofMinutes(21)));
-          assertEquals(range(0, ORDERS), drain("billing"));
-        });
+    assertReadsByPage(() -> {
+      assertEquals(List.of(), drain("billing"));
+      IntStream.range(0, 3).forEach(_ -> simulation.pass(Duration.ofMinutes(21)));
+      assertEquals(range(0, ORDERS), drain("billing"));
+    });
   }
 
   @Test

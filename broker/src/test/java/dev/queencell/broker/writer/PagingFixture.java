@@ -49,10 +49,9 @@ abstract class PagingFixture {
   List<PushOutcome> push(int from, int to) {
     var items =
         IntStream.range(from, to)
-            .mapToObj(
-                n ->
-                    new PushItem(
-                        "orders", "order-" + n, Slice.utf8("paid-" + n), null, Slice.utf8("" + n)));
+            .mapToObj(n ->
+                new PushItem(
+                    "orders", "order-" + n, Slice.utf8("paid-" + n), null, Slice.utf8("" + n)));
     return simulation.engine().push(TENANT, items.toList());
   }
 

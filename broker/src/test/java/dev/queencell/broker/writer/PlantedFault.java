@@ -27,10 +27,8 @@ public enum PlantedFault {
                 writer ->
                     cursors(writer).stream()
                         .filter(PlantedFault::skips)
-                        .forEach(
-                            cursor ->
-                                writer.cursors.move(
-                                    cursor, cursor.committed() + 1, Seek.TO_THE_END)));
+                        .forEach(cursor ->
+                            writer.cursors.move(cursor, cursor.committed() + 1, Seek.TO_THE_END)));
       }
     }
   },

@@ -289,10 +289,9 @@ class ReturningTurnsTest {
   static Stream<Arguments> waysAndSeeds() {
     var ways =
         Stream.concat(Stream.of(Way.values()).map(List::of), Stream.of(List.of(Way.values())));
-    return ways.flatMap(
-        some ->
-            LongStream.range(0, TestSize.of(1, 10))
-                .mapToObj(i -> Arguments.of(some, TestSeed.get() + i)));
+    return ways.flatMap(some ->
+        LongStream.range(0, TestSize.of(1, 10))
+            .mapToObj(i -> Arguments.of(some, TestSeed.get() + i)));
   }
 
   /**

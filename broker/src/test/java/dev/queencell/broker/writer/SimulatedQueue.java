@@ -49,10 +49,9 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
   void pushTo(String partition, int delaySeconds, String... texts) {
     var items =
         Stream.of(texts)
-            .map(
-                text ->
-                    new PushItem(
-                        name, partition, null, null, Slice.utf8(text), null, delaySeconds, null));
+            .map(text ->
+                new PushItem(
+                    name, partition, null, null, Slice.utf8(text), null, delaySeconds, null));
     simulation.engine().push(tenant, items.toList());
   }
 

@@ -210,12 +210,11 @@ abstract class TotalsFixture {
                 found -> found.groups.values().stream().map(group -> group.id).toList())
             .orElseThrow();
     var rows = new ArrayList<OpenRow>();
-    assertDoesNotThrow(
-        () ->
-            simulation
-                .storage
-                .queues()
-                .openMessages(LongStream.rangeClosed(1, ORDERS).toArray(), rows::add));
+    assertDoesNotThrow(() ->
+        simulation
+            .storage
+            .queues()
+            .openMessages(LongStream.rangeClosed(1, ORDERS).toArray(), rows::add));
 
     return rows.stream()
         .filter(row -> groupIds.contains(row.groupId()))

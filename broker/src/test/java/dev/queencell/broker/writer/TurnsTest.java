@@ -79,13 +79,12 @@ class TurnsTest {
 
   private void push(IntStream entities) {
     var items = new ArrayList<PushItem>();
-    entities.forEach(
-        entity -> {
-          var text = entity + "/" + pushes++;
-          items.add(new PushItem("orders", "e" + entity, null, null, Slice.utf8(text)));
-          pending.computeIfAbsent(entity, _ -> new ArrayDeque<>()).add(text);
-          waitingSince.putIfAbsent(entity, turns);
-        });
+    entities.forEach(entity -> {
+      var text = entity + "/" + pushes++;
+      items.add(new PushItem("orders", "e" + entity, null, null, Slice.utf8(text)));
+      pending.computeIfAbsent(entity, _ -> new ArrayDeque<>()).add(text);
+      waitingSince.putIfAbsent(entity, turns);
+    });
     simulation.engine().push(TENANT, items);
   }
 
@@ -116,11 +115,10 @@ class TurnsTest {
       waitingSince.compute(entity, (_, _) -> pending.get(entity).isEmpty() ? null : turns);
     }
     assertTrue(failing > 0 || !messages.isEmpty(), "a pop finds the backlog");
-    waitingSince.forEach(
-        (entity, since) ->
-            assertTrue(
-                turns - since <= 2 * pending.size(),
-                () -> "entity %d has waited since turn %d of %d".formatted(entity, since, turns)));
+    waitingSince.forEach((entity, since) ->
+        assertTrue(
+            turns - since <= 2 * pending.size(),
+            () -> "entity %d has waited since turn %d of %d".formatted(entity, since, turns)));
   }
 
   @ParameterizedTest

@@ -219,14 +219,13 @@ class WriterPartsTest {
     var taken = new ArrayList<Command>();
     var writer =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  try {
-                    inbox.gather(taken, Long.MAX_VALUE, 100, 1 << 20);
-                  } catch (InterruptedException e) {
-                    throw new IllegalStateException(e);
-                  }
-                });
+            .start(() -> {
+              try {
+                inbox.gather(taken, Long.MAX_VALUE, 100, 1 << 20);
+              } catch (InterruptedException e) {
+                throw new IllegalStateException(e);
+              }
+            });
     Await.until("the writer waits", () -> writer.getState() == Thread.State.TIMED_WAITING);
     inbox.beginBurst();
     inbox.put(new Item(UUID.randomUUID(), "first"));

@@ -186,11 +186,10 @@ public final class ArchiveFolder {
   /** The earlier segments, with their notes and unfinished copies. */
   List<Path> filesBefore(WalName segment) {
     return names.stream()
-        .filter(
-            name ->
-                WalName.parse(name.replaceFirst("\\..*", ""))
-                    .filter(one -> one.isBefore(segment))
-                    .isPresent())
+        .filter(name ->
+            WalName.parse(name.replaceFirst("\\..*", ""))
+                .filter(one -> one.isBefore(segment))
+                .isPresent())
         .map(path::resolve)
         .toList();
   }

@@ -147,10 +147,9 @@ public record Backup(Path folder, Map<String, String> facts) {
 
   public Optional<Base> base(Server server) {
     return WalName.parse(fact(server.name() + "_FIRST_WAL"))
-        .flatMap(
-            first ->
-                WalName.parse(fact(server.name() + "_LAST_WAL"))
-                    .map(last -> new Base(baseFolder(folder, server), first, last)));
+        .flatMap(first ->
+            WalName.parse(fact(server.name() + "_LAST_WAL"))
+                .map(last -> new Base(baseFolder(folder, server), first, last)));
   }
 
   static Path baseFolder(Path backup, Server server) {

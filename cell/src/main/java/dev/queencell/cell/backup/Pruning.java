@@ -82,22 +82,20 @@ record Pruning(CellHome home, Share share, Consumer<String> report) {
   List<String> complaints(List<Backup> kept) {
     Map<Path, List<Marker>> claims = new TreeMap<>();
     ArchiveFolder.of(home)
-        .forEach(
-            (server, path) -> {
-              var needed =
-                  kept.stream()
-                      .filter(
-                          backup -> backup.archiveFolder(server).filter(path::equals).isPresent())
-                      .flatMap(backup -> backup.base(server).stream())
-                      .map(Backup.Base::firstWal)
-                      .min(Comparator.naturalOrder());
-              for (var marker : ArchiveFolder.read(share, path).markers()) {
-                if (needed.filter(marker.firstWal()::isBefore).isPresent()
-                    || share.isGone(marker.backup())) {
-                  claims.computeIfAbsent(marker.backup(), _ -> new ArrayList<>()).add(marker);
-                }
-              }
-            });
+        .forEach((server, path) -> {
+          var needed =
+              kept.stream()
+                  .filter(backup -> backup.archiveFolder(server).filter(path::equals).isPresent())
+                  .flatMap(backup -> backup.base(server).stream())
+                  .map(Backup.Base::firstWal)
+                  .min(Comparator.naturalOrder());
+          for (var marker : ArchiveFolder.read(share, path).markers()) {
+            if (needed.filter(marker.firstWal()::isBefore).isPresent()
+                || share.isGone(marker.backup())) {
+              claims.computeIfAbsent(marker.backup(), _ -> new ArrayList<>()).add(marker);
+            }
+          }
+        });
     return claims.values().stream().map(this::complaint).toList();
   }
 

@@ -42,13 +42,12 @@ final class Archives {
     try {
       return path(backup, server)
           .map(path -> listed.computeIfAbsent(path, one -> ArchiveFolder.read(share, one)))
-          .flatMap(
-              folder ->
-                  backup
-                      .base(server)
-                      .map(base -> folder.newestOn(base.firstWal().timeline()))
-                      .orElseGet(folder::newest)
-                      .map(newest -> new End(folder, newest, folder.writtenAt(newest))));
+          .flatMap(folder ->
+              backup
+                  .base(server)
+                  .map(base -> folder.newestOn(base.firstWal().timeline()))
+                  .orElseGet(folder::newest)
+                  .map(newest -> new End(folder, newest, folder.writtenAt(newest))));
     } catch (Share.Unreachable e) {
       return Optional.empty();
     }

@@ -90,16 +90,14 @@ record BackupChoice(Backup backup, Optional<String> doubt) {
     return earlier.stream()
         .filter(newestByHome::containsValue)
         .filter(one -> one.homeBorn().filter(born::isBefore).isEmpty())
-        .flatMap(
-            one ->
-                archives
-                    .endTime(one)
-                    .filter(end -> !end.isBefore(born))
-                    .map(
-                        end ->
-                            "the home of %s has archived until %s, when the home of %s existed already, so that one may be a rehearsal"
-                                .formatted(one.folder(), Until.text(end), chosen.folder()))
-                    .stream())
+        .flatMap(one ->
+            archives
+                .endTime(one)
+                .filter(end -> !end.isBefore(born))
+                .map(end ->
+                    "the home of %s has archived until %s, when the home of %s existed already, so that one may be a rehearsal"
+                        .formatted(one.folder(), Until.text(end), chosen.folder()))
+                .stream())
         .findFirst();
   }
 

@@ -57,14 +57,13 @@ record Original(CellHome cell) {
    * @param options of {@code up}, by name; {@code port-base} also if the home remembers it
    */
   Map<String, String> rehearse(Map<String, String> options) {
-    options.forEach(
-        (name, value) -> {
-          if (!value.matches(REHEARSED.getOrDefault(name, ".*"))) {
-            throw Refusal.ofOptions(
-                "--%s would reach beyond the home of a rehearsal; leave it out, or add --take-over if this cell replaces its original"
-                    .formatted(name));
-          }
-        });
+    options.forEach((name, value) -> {
+      if (!value.matches(REHEARSED.getOrDefault(name, ".*"))) {
+        throw Refusal.ofOptions(
+            "--%s would reach beyond the home of a rehearsal; leave it out, or add --take-over if this cell replaces its original"
+                .formatted(name));
+      }
+    });
     int base = Integer.parseInt(options.getOrDefault("port-base", "0"));
     var taken = PORTS.stream().map(cell::port).toList();
     boolean overlaps =

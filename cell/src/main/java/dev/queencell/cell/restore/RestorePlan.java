@@ -139,14 +139,13 @@ record RestorePlan(Map<Server, Source> sources, Optional<Instant> at, List<Strin
         .end(backup, server)
         .filter(end -> !end.newest().isBefore(base.lastWal()))
         .map(end -> new Archived(base, end))
-        .orElseThrow(
-            () ->
-                Refusal.of(
-                    """
-                    the archive %s can't be read, or lacks this backup's WAL. Is the share mounted, and may the services' user read it? If the archive has moved, name it with --from-archive DIR
-                      --until backup restores the backup's dumps, and all that came after them is lost\
-                    """
-                        .formatted(archives.path(backup, server).orElse(backup.folder()))));
+        .orElseThrow(() ->
+            Refusal.of(
+                """
+                the archive %s can't be read, or lacks this backup's WAL. Is the share mounted, and may the services' user read it? If the archive has moved, name it with --from-archive DIR
+                  --until backup restores the backup's dumps, and all that came after them is lost\
+                """
+                    .formatted(archives.path(backup, server).orElse(backup.folder()))));
   }
 
   /** What the archive knows, and a sound replay does not show. */
@@ -167,11 +166,10 @@ record RestorePlan(Map<Server, Source> sources, Optional<Instant> at, List<Strin
         .findFirst()
         .filter(one -> !one.secretsDigest().isEmpty())
         .filter(one -> !one.secretsDigest().equals(backup.secretsDigest()))
-        .ifPresent(
-            newest ->
-                limits.add(
-                    "this cell gets the keys of %s, and a key or a secret has changed before the newest backup: %s"
-                        .formatted(backup.folder(), newest.backup())));
+        .ifPresent(newest ->
+            limits.add(
+                "this cell gets the keys of %s, and a key or a secret has changed before the newest backup: %s"
+                    .formatted(backup.folder(), newest.backup())));
   }
 
   /** A copy of an archive may lack them, and still has all that a replay needs. */

@@ -49,11 +49,10 @@ sealed interface Until {
       default ->
           timeOf(text)
               .map(Time::new)
-              .orElseThrow(
-                  () ->
-                      Refusal.ofOptions(
-                          "--until is '%s'; it takes latest, backup, or a time with its zone, such as 2027-01-02T14:30:00Z or '2027-01-02 15:30:00+01'"
-                              .formatted(text)));
+              .orElseThrow(() ->
+                  Refusal.ofOptions(
+                      "--until is '%s'; it takes latest, backup, or a time with its zone, such as 2027-01-02T14:30:00Z or '2027-01-02 15:30:00+01'"
+                          .formatted(text)));
     };
   }
 

@@ -70,11 +70,10 @@ final class ArchiveReader {
     Stream.of("conf/%s.local.env", "%s/postgresql.auto.conf", "%s/postgresql.conf")
         .map(file -> file.replace("%s", unit))
         .filter(file -> hasSwitchedOffSetting(home.folder().resolve(file)))
-        .map(
-            file ->
-                ("WAL archiving of %s is off since the restore; switch it on with a new directory,"
-                        + " or delete the commented archive settings in %s")
-                    .formatted(unit, file))
+        .map(file ->
+            ("WAL archiving of %s is off since the restore; switch it on with a new directory,"
+                    + " or delete the commented archive settings in %s")
+                .formatted(unit, file))
         .forEach(warnings::add);
   }
 

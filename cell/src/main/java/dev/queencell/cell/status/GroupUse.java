@@ -22,9 +22,8 @@ record GroupUse(Caps caps, Caps tightest, GroupUsage usage) {
   static GroupUse read(Optional<Cgroups> cgroups, String name) {
     return cgroups
         .filter(groups -> !name.isEmpty() && groups.exists(name))
-        .map(
-            groups ->
-                new GroupUse(groups.caps(name), groups.tightestCaps(name), groups.usage(name)))
+        .map(groups ->
+            new GroupUse(groups.caps(name), groups.tightestCaps(name), groups.usage(name)))
         .orElse(NONE);
   }
 

@@ -83,9 +83,8 @@ record UnitRuns(CellHome home) {
   /** A record counts only while its process is alive: same pid, same start time. */
   private static boolean isAlive(Path proc, String[] pidAndTicks) {
     return ProcessStat.read(proc, number(pidAndTicks[0]))
-        .filter(
-            stat ->
-                pidAndTicks.length > 1 && pidAndTicks[1].equals(Long.toString(stat.startTicks())))
+        .filter(stat ->
+            pidAndTicks.length > 1 && pidAndTicks[1].equals(Long.toString(stat.startTicks())))
         .isPresent();
   }
 

@@ -49,13 +49,11 @@ class ArchiveSetupTest {
   void eachServerGetsAPrivateFolderThatCanBeRead() {
     var folders = setup.createFolders(folder.resolve("wal"), List.of(Server.values()));
     assertEquals(2, folders.size());
-    folders.forEach(
-        (server, path) -> {
-          assertTrue(
-              ArchiveFolder.named(folder, server, path.getFileName().toString()).isPresent());
-          assertTrue(SHARE.isPrivate(path));
-          assertEquals(List.of(), ArchiveFolder.read(SHARE, path).markers());
-        });
+    folders.forEach((server, path) -> {
+      assertTrue(ArchiveFolder.named(folder, server, path.getFileName().toString()).isPresent());
+      assertTrue(SHARE.isPrivate(path));
+      assertEquals(List.of(), ArchiveFolder.read(SHARE, path).markers());
+    });
   }
 
   @Test

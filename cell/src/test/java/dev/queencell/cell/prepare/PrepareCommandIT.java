@@ -115,11 +115,10 @@ class PrepareCommandIT {
     var command =
         new CommandLine(new PrepareCommand())
             .setOut(new PrintWriter(out))
-            .setExecutionExceptionHandler(
-                (e, line, parsed) -> {
-                  out.write(e.getMessage());
-                  return 1;
-                });
+            .setExecutionExceptionHandler((e, line, parsed) -> {
+              out.write(e.getMessage());
+              return 1;
+            });
     assertEquals(expectedExitCode, command.execute("--home=" + home), out::toString);
     return out.toString();
   }

@@ -45,12 +45,11 @@ class OriginalTest {
             "archive", "/mnt/wal",
             "pg", "postgres",
             "state-pg", "postgres")
-        .forEach(
-            (name, value) -> {
-              var options = Map.of("port-base", "7000", name, value);
-              var refusal = assertThrows(Refusal.class, () -> original("").rehearse(options));
-              assertTrue(refusal.getMessage().startsWith("--" + name + " "), refusal.getMessage());
-            });
+        .forEach((name, value) -> {
+          var options = Map.of("port-base", "7000", name, value);
+          var refusal = assertThrows(Refusal.class, () -> original("").rehearse(options));
+          assertTrue(refusal.getMessage().startsWith("--" + name + " "), refusal.getMessage());
+        });
     var harmless = Map.of("port-base", "7000", "listen", "127.0.0.2", "targets", "off");
     assertEquals("1", original("").rehearse(harmless).get("REHEARSAL"));
   }

@@ -208,12 +208,9 @@ class StatusOutputTest {
       node.forEach(one -> collect(one, path + "[]", keys));
     } else if (node.isObject() && !path.equals("ports") && !path.endsWith(".settings")) {
       node.properties()
-          .forEach(
-              one ->
-                  collect(
-                      one.getValue(),
-                      path.isEmpty() ? one.getKey() : path + "." + one.getKey(),
-                      keys));
+          .forEach(one ->
+              collect(
+                  one.getValue(), path.isEmpty() ? one.getKey() : path + "." + one.getKey(), keys));
     } else {
       keys.add(path);
     }

@@ -68,12 +68,11 @@ final class LibraryPackages {
         info + "WHEEL",
         "Wheel-Version: 1.0\nGenerator: queencell\nRoot-Is-Purelib: true\nTag: py3-none-any\n");
     var record = new StringBuilder();
-    files.forEach(
-        (path, text) -> {
-          var bytes = text.getBytes(UTF_8);
-          var hash = Base64.getUrlEncoder().withoutPadding().encodeToString(Sha256.of(bytes));
-          record.append(path + ",sha256=" + hash + "," + bytes.length + "\n");
-        });
+    files.forEach((path, text) -> {
+      var bytes = text.getBytes(UTF_8);
+      var hash = Base64.getUrlEncoder().withoutPadding().encodeToString(Sha256.of(bytes));
+      record.append(path + ",sha256=" + hash + "," + bytes.length + "\n");
+    });
     files.put(info + "RECORD", record + info + "RECORD,,\n");
 
     var packed = new ByteArrayOutputStream();

@@ -47,9 +47,8 @@ final class Manual {
   static String index() {
     var links =
         pages().stream()
-            .map(
-                page ->
-                    "- [%s](%s): %s\n".formatted(page.title(), FOLDER + page.file, page.purpose))
+            .map(page ->
+                "- [%s](%s): %s\n".formatted(page.title(), FOLDER + page.file, page.purpose))
             .collect(Collectors.joining());
     return PREFACE
         + "\n## Pages\n\n"

@@ -25,10 +25,9 @@ public final class Interrupts {
 
   /** Sleeps; false after an interrupt. */
   public static boolean sleep(long ms) {
-    return await(
-        () -> {
-          Thread.sleep(ms);
-          return true;
-        });
+    return await(() -> {
+      Thread.sleep(ms);
+      return true;
+    });
   }
 }

@@ -47,15 +47,13 @@ class HousekeepingTest {
   void aDeadlineWhoseCheckDiesLeavesTheOthersChecked() throws InterruptedException {
     var checks = new CountDownLatch(2);
     try (var waits = new Waits("test")) {
-      waits.add(
-          _ -> {
-            throw new StackOverflowError();
-          });
-      waits.add(
-          _ -> {
-            checks.countDown();
-            return false;
-          });
+      waits.add(_ -> {
+        throw new StackOverflowError();
+      });
+      waits.add(_ -> {
+        checks.countDown();
+        return false;
+      });
       assertTrue(checks.await(60, TimeUnit.SECONDS));
     }
   }

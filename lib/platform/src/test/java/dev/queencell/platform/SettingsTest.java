@@ -31,7 +31,8 @@ class SettingsTest {
           ENFORCE is 'perhaps'; it takes true or false
           MODE is 'fast'; it takes one of slow, steady
           SIZE is '1k'; it takes a whole number from 0 to 10
-          TOKEN is not set; it takes the admin token""",
+          TOKEN is not set; it takes the admin token\
+        """,
         refusal.getMessage());
   }
 
@@ -98,7 +99,8 @@ class SettingsTest {
         """
         bad settings:
           PORT is 'x'; it takes a whole number from 0 to 9 (conf/broker.local.env line 7)
-          INTERVALL is not a setting of this service (conf/broker.local.env line 4)""",
+          INTERVALL is not a setting of this service (conf/broker.local.env line 4)\
+        """,
         refusal.getMessage());
   }
 

@@ -14,16 +14,14 @@ class WaitsTest {
     var failures = new AtomicInteger();
     var checks = new CountDownLatch(2);
     try (var waits = new Waits("waits")) {
-      waits.add(
-          _ -> {
-            failures.incrementAndGet();
-            throw new IllegalStateException("a planted failure");
-          });
-      waits.add(
-          _ -> {
-            checks.countDown();
-            return false;
-          });
+      waits.add(_ -> {
+        failures.incrementAndGet();
+        throw new IllegalStateException("a planted failure");
+      });
+      waits.add(_ -> {
+        checks.countDown();
+        return false;
+      });
 
       checks.await();
     }

@@ -33,14 +33,12 @@ public final class Slices {
     sliceNanos = TimeUnit.SECONDS.toNanos(seconds);
     slices =
         LongStream.range(0, seconds == 0 ? 0 : (long) window.seconds() / seconds)
-            .mapToObj(
-                i ->
-                    new Slice(
-                        window.startNanos + i * sliceNanos,
-                        new LongAdder(),
-                        new LongAdder(),
-                        new AtomicHistogram(
-                            Latencies.HIGHEST_MICROS, Latencies.SIGNIFICANT_DIGITS)))
+            .mapToObj(i ->
+                new Slice(
+                    window.startNanos + i * sliceNanos,
+                    new LongAdder(),
+                    new LongAdder(),
+                    new AtomicHistogram(Latencies.HIGHEST_MICROS, Latencies.SIGNIFICANT_DIGITS)))
             .toList();
   }
 

@@ -140,41 +140,36 @@ final class BadClients {
   private static Runnable parkedWithAcks(Trial trial) {
     var tenant = trial.tenant("pro");
     var pop = "/api/v1/pop/queue/jobs";
-    tenant.withoutRateLimits(
-        () -> {
-          Leavers.fillWorkQueue(tenant, 400);
-          for (var job : tenant.api.must("GET", pop + "?batch=400", null).json().path("messages")) {
-            var acks = "{\"acknowledgments\":[" + Leavers.ackOf(job, "completed") + "]}";
-            var body = (acks + " ".repeat(60 * KIB)).getBytes(UTF_8);
-            Trial.Upload whole = socket -> socket.getOutputStream().write(body);
-            trial.leaveOpen(
-                tenant.api, "POST", pop + "?wait=true&timeout=60000", body.length, whole);
-          }
-        });
+    tenant.withoutRateLimits(() -> {
+      Leavers.fillWorkQueue(tenant, 400);
+      for (var job : tenant.api.must("GET", pop + "?batch=400", null).json().path("messages")) {
+        var acks = "{\"acknowledgments\":[" + Leavers.ackOf(job, "completed") + "]}";
+        var body = (acks + " ".repeat(60 * KIB)).getBytes(UTF_8);
+        Trial.Upload whole = socket -> socket.getOutputStream().write(body);
+        trial.leaveOpen(tenant.api, "POST", pop + "?wait=true&timeout=60000", body.length, whole);
+      }
+    });
     return otherTenantsLargePush(trial);
   }
 
   private static Runnable missingNames(Trial trial) {
     var tenant = trial.tenant("free");
-    tenant.withoutRateLimits(
-        () -> {
-          for (int name = 0; name < 1000; name++) {
-            tenant.api.must("GET", "/api/v1/pop/queue/earlier" + name, null);
-          }
-        });
+    tenant.withoutRateLimits(() -> {
+      for (int name = 0; name < 1000; name++) {
+        tenant.api.must("GET", "/api/v1/pop/queue/earlier" + name, null);
+      }
+    });
     return trial.repeat(5, 5, n -> tenant.api.get("/api/v1/pop/queue/later" + n));
   }
 
   private static Runnable parked(Trial trial) {
     var tenant = trial.tenant("pro");
-    tenant.withoutRateLimits(
-        () -> {
-          for (int n = 0; n < 1000; n++) {
-            trial.leaveOpen(
-                tenant.api, "GET", POP + n % 50 + "?wait=true&timeout=60000", 0, _ -> {});
-          }
-          Interrupts.sleep(1000);
-        });
+    tenant.withoutRateLimits(() -> {
+      for (int n = 0; n < 1000; n++) {
+        trial.leaveOpen(tenant.api, "GET", POP + n % 50 + "?wait=true&timeout=60000", 0, _ -> {});
+      }
+      Interrupts.sleep(1000);
+    });
     return () -> {};
   }
 

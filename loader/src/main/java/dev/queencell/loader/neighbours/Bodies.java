@@ -60,8 +60,8 @@ final class Bodies {
             count,
             n ->
                 """
-        {"op":"schedule","queue":"%s","timerKey":"%2$s","txn":"%2$s","delayMs":%3$d,"payload":"%4$s"}\
-        """
+                {"op":"schedule","queue":"%s","timerKey":"%2$s","txn":"%2$s","delayMs":%3$d,"payload":"%4$s"}\
+                """
                     .formatted(queue, keyPrefix + "-" + n, delayMs, encoded));
     return "{\"operations\":" + timers + "}";
   }
@@ -73,8 +73,8 @@ final class Bodies {
             count,
             n ->
                 """
-        {"op":"schedule","queue":"%s","timerKey":"%d","cron":"%s","payload":"e30="}\
-        """
+                {"op":"schedule","queue":"%s","timerKey":"%d","cron":"%s","payload":"e30="}\
+                """
                     .formatted(queue, n, cron));
     return "{\"operations\":" + schedules + "}";
   }

@@ -101,15 +101,14 @@ final class HeavyReaders {
   private static Runnable groups(Trial trial) {
     var tenant = trial.tenant("free");
     var push = Bodies.push("backlog", "1", 8, 8);
-    tenant.withoutRateLimits(
-        () -> {
-          tenant.store(1, push);
-          int made = 0;
-          var pop = POP + "?subscriptionMode=new&consumerGroup=g";
-          while (made < 3000 && tenant.api.get(pop + made).isOk()) {
-            made++;
-          }
-        });
+    tenant.withoutRateLimits(() -> {
+      tenant.store(1, push);
+      int made = 0;
+      var pop = POP + "?subscriptionMode=new&consumerGroup=g";
+      while (made < 3000 && tenant.api.get(pop + made).isOk()) {
+        made++;
+      }
+    });
     return trial.repeat(
         4,
         25,

@@ -61,15 +61,14 @@ final class HeavyWriters {
   private static Runnable timers(Trial trial) {
     var tenant = trial.tenant("free", "timers");
     long[] dueEpochMs = new long[1];
-    tenant.withoutRateLimits(
-        () -> {
-          // A tenth of the timers, due much later, measures how long the scheduling will take.
-          long began = System.currentTimeMillis();
-          schedule(tenant, "later", TIMERS / 10, began + DAY_MS);
-          long now = System.currentTimeMillis();
-          dueEpochMs[0] = now + 10 * (now - began) + 4000;
-          schedule(tenant, "soon", TIMERS, dueEpochMs[0]);
-        });
+    tenant.withoutRateLimits(() -> {
+      // A tenth of the timers, due much later, measures how long the scheduling will take.
+      long began = System.currentTimeMillis();
+      schedule(tenant, "later", TIMERS / 10, began + DAY_MS);
+      long now = System.currentTimeMillis();
+      dueEpochMs[0] = now + 10 * (now - began) + 4000;
+      schedule(tenant, "soon", TIMERS, dueEpochMs[0]);
+    });
     Interrupts.sleep(Math.max(0, dueEpochMs[0] - 1000 - System.currentTimeMillis()));
     return () -> {};
   }
@@ -101,12 +100,11 @@ final class HeavyWriters {
   private static Runnable largeValues(Trial trial) {
     var tenant = trial.tenant("free", "kv");
     var value = ",\"forever\":true,\"value\":" + Bodies.random(63 * KIB);
-    tenant.withoutRateLimits(
-        () -> {
-          for (int first = 0; first < LARGE_VALUES; first += 16) {
-            tenant.api.must("POST", "/api/v1/kv", onLargeValues("put", first, 16, value));
-          }
-        });
+    tenant.withoutRateLimits(() -> {
+      for (int first = 0; first < LARGE_VALUES; first += 16) {
+        tenant.api.must("POST", "/api/v1/kv", onLargeValues("put", first, 16, value));
+      }
+    });
     return trial.repeat(
         5, 25, call -> tenant.api.post("/api/v1/kv", onLargeValues("get", call * 256, 256, "")));
   }
@@ -149,18 +147,17 @@ final class HeavyWriters {
 
   private static Runnable replay(Trial trial) {
     var tenant = trial.tenant("free");
-    tenant.withoutRateLimits(
-        () -> {
-          tenant.store(125, Bodies.push("jobs", Bodies.compressible(64 * KIB), 8, 8));
-          for (int letter = 0; letter < 1000; letter++) {
-            var popped = tenant.api.must("GET", "/api/v1/pop/queue/jobs?batch=1", null).json();
-            var ack = Json.object().put("status", "dlq").put("error", "unreadable");
-            for (var field : List.of("transactionId", "partitionId", "leaseId")) {
-              ack.set(field, popped.path("messages").path(0).get(field));
-            }
-            tenant.api.must("POST", "/api/v1/ack", ack.toString());
-          }
-        });
+    tenant.withoutRateLimits(() -> {
+      tenant.store(125, Bodies.push("jobs", Bodies.compressible(64 * KIB), 8, 8));
+      for (int letter = 0; letter < 1000; letter++) {
+        var popped = tenant.api.must("GET", "/api/v1/pop/queue/jobs?batch=1", null).json();
+        var ack = Json.object().put("status", "dlq").put("error", "unreadable");
+        for (var field : List.of("transactionId", "partitionId", "leaseId")) {
+          ack.set(field, popped.path("messages").path(0).get(field));
+        }
+        tenant.api.must("POST", "/api/v1/ack", ack.toString());
+      }
+    });
     var all = "{\"queue\":\"jobs\",\"perSecond\":10000}";
     return trial.together(1, _ -> tenant.api.post("/api/v1/dlq/replay", all));
   }

@@ -37,19 +37,18 @@ final class Leavers {
   private static Runnable giveUp(Trial trial) {
     var tenant = trial.tenant("free");
     var batches = new String[GROUPS];
-    tenant.withoutRateLimits(
-        () -> {
-          var payload = Bodies.compressible(250 * Bodies.KIB);
-          for (int partition = 0; partition < PARTITIONS; partition++) {
-            tenant.store(
-                1,
-                "{\"items\":[{\"queue\":\"jobs\",\"partition\":\"%d\",\"payload\":%s}]}"
-                    .formatted(partition, payload));
-          }
-          for (int group = 0; group < GROUPS; group++) {
-            batches[group] = deadLettersOf(tenant.api, "g" + group);
-          }
-        });
+    tenant.withoutRateLimits(() -> {
+      var payload = Bodies.compressible(250 * Bodies.KIB);
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        tenant.store(
+            1,
+            "{\"items\":[{\"queue\":\"jobs\",\"partition\":\"%d\",\"payload\":%s}]}"
+                .formatted(partition, payload));
+      }
+      for (int group = 0; group < GROUPS; group++) {
+        batches[group] = deadLettersOf(tenant.api, "g" + group);
+      }
+    });
     return trial.together(GROUPS, n -> tenant.api.post("/api/v1/ack/batch", batches[n]));
   }
 
@@ -69,11 +68,10 @@ final class Leavers {
   private static Runnable leftJobs(Trial trial) {
     for (int i = 0; i < LEAVERS; i++) {
       var tenant = trial.tenant("free");
-      tenant.withoutRateLimits(
-          () -> {
-            fillWorkQueue(tenant, JOBS);
-            tenant.api.must("GET", POP + "?leaseSeconds=1&batch=" + JOBS, null);
-          });
+      tenant.withoutRateLimits(() -> {
+        fillWorkQueue(tenant, JOBS);
+        tenant.api.must("GET", POP + "?leaseSeconds=1&batch=" + JOBS, null);
+      });
     }
     var worker = trial.tenant("pro");
     fillWorkQueue(worker, WORKER_BATCH);

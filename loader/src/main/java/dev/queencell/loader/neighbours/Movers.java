@@ -35,13 +35,12 @@ final class Movers {
 
   private static Runnable move(Trial trial, String source, String target) {
     var tenant = trial.tenantOn(source, "pro");
-    tenant.withoutRateLimits(
-        () -> {
-          for (int mib = 0; mib < STORED_MIB; mib++) {
-            // Random text compresses to three quarters.
-            tenant.store(1, Bodies.push("files", Bodies.random(Bodies.MIB / 3), 4, 1));
-          }
-        });
+    tenant.withoutRateLimits(() -> {
+      for (int mib = 0; mib < STORED_MIB; mib++) {
+        // Random text compresses to three quarters.
+        tenant.store(1, Bodies.push("files", Bodies.random(Bodies.MIB / 3), 4, 1));
+      }
+    });
     return () -> {
       var state = tenant.moveTo(target);
       while (!Set.of("done", "undone").contains(state) && Interrupts.sleep(POLL_MS)) {

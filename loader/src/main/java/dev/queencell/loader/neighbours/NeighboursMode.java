@@ -133,10 +133,9 @@ public final class NeighboursMode {
     return Kind.all().stream()
         .filter(kind -> kind.name().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new BadOptionException(
-                    "-kinds has '%s'; -list prints the valid names".formatted(name)));
+        .orElseThrow(() ->
+            new BadOptionException(
+                "-kinds has '%s'; -list prints the valid names".formatted(name)));
   }
 
   private int run(List<Kind> kinds) throws IOException, InterruptedException {
@@ -190,12 +189,11 @@ public final class NeighboursMode {
       var heavy =
           Thread.ofPlatform()
               .daemon()
-              .start(
-                  () -> {
-                    if (Interrupts.sleep(300)) {
-                      load.run();
-                    }
-                  });
+              .start(() -> {
+                if (Interrupts.sleep(300)) {
+                  load.run();
+                }
+              });
       var results = runQuiet(quietTenants, options.get(SECONDS));
       heavy.join();
       return Outcome.of(kind, results, trial, options.get(P99_MS));

@@ -94,10 +94,9 @@ record Outcome(
         outcomes.stream()
             .filter(one -> one.worstP99Ms != null)
             .max(Comparator.comparing(Outcome::worstP99Ms))
-            .map(
-                one ->
-                    "; the worst quiet tenant's p99 was %s ms, beside %s"
-                        .formatted(ms(one.worstP99Ms), one.name))
+            .map(one ->
+                "; the worst quiet tenant's p99 was %s ms, beside %s"
+                    .formatted(ms(one.worstP99Ms), one.name))
             .orElse("");
     var bound = "no error and a p99 within %s ms".formatted(ms(p99LimitMs));
     return failed.isEmpty()

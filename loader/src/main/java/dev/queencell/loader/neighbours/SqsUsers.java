@@ -88,18 +88,17 @@ final class SqsUsers {
     var tenant = trial.tenant("free");
     var sqs = Sqs.of(tenant);
     var pop = "/api/v1/pop/queue/" + FIFO + "?subscriptionMode=all&batch=1&autoAck=true";
-    tenant.withoutRateLimits(
-        () -> {
-          sqs.createChain(List.of(FIFO), 0);
-          for (int batch = 0; batch < 200; batch++) {
-            int first = 10 * batch;
-            sqs.send(FIFO, 10, n -> inGroup(first + n, "\"order\""));
-          }
-          int made = 0;
-          while (made < 500 && tenant.api.get(pop + "&consumerGroup=g" + made).isOk()) {
-            made++;
-          }
-        });
+    tenant.withoutRateLimits(() -> {
+      sqs.createChain(List.of(FIFO), 0);
+      for (int batch = 0; batch < 200; batch++) {
+        int first = 10 * batch;
+        sqs.send(FIFO, 10, n -> inGroup(first + n, "\"order\""));
+      }
+      int made = 0;
+      while (made < 500 && tenant.api.get(pop + "&consumerGroup=g" + made).isOk()) {
+        made++;
+      }
+    });
     return trial.repeat(1, 2, _ -> tenant.api.get("/api/v1/consumer-groups"));
   }
 
@@ -108,13 +107,12 @@ final class SqsUsers {
     var sqs = Sqs.of(tenant);
     // Only a dead-letter queue can be the source of a move task.
     var queues = List.of("failed", "retried", "jobs");
-    tenant.withoutRateLimits(
-        () -> {
-          sqs.createChain(queues, 5);
-          for (int batch = 0; batch < 10; batch++) {
-            sqs.send("failed", 4, _ -> "\"MessageBody\":" + Bodies.random(250 * KIB));
-          }
-        });
+    tenant.withoutRateLimits(() -> {
+      sqs.createChain(queues, 5);
+      for (int batch = 0; batch < 10; batch++) {
+        sqs.send("failed", 4, _ -> "\"MessageBody\":" + Bodies.random(250 * KIB));
+      }
+    });
     tenant.limit("max_retained_bytes", 4 * MIB);
     var starts =
         trial.repeat(
@@ -168,14 +166,13 @@ final class SqsUsers {
     var tenant = trial.tenant("free");
     tenant.limit("max_partitions_per_queue", 200);
     var sqs = Sqs.of(tenant);
-    tenant.withoutRateLimits(
-        () -> {
-          sqs.createChain(List.of("later"), 0);
-          for (int batch = 0; batch < 90; batch++) {
-            int first = 10 * batch + 1;
-            sqs.send("later", 10, n -> "\"MessageBody\":\"m\",\"DelaySeconds\":" + (first + n));
-          }
-        });
+    tenant.withoutRateLimits(() -> {
+      sqs.createChain(List.of("later"), 0);
+      for (int batch = 0; batch < 90; batch++) {
+        int first = 10 * batch + 1;
+        sqs.send("later", 10, n -> "\"MessageBody\":\"m\",\"DelaySeconds\":" + (first + n));
+      }
+    });
     var receives = trial.repeat(4, 2, _ -> sqs.call("ReceiveMessage", "{\"QueueUrl\":\"later\"}"));
     return within(200, trial, tenant, receives);
   }

@@ -111,11 +111,10 @@ final class Trial implements AutoCloseable {
       for (int next = 0; next < count && !isOver(); ) {
         if (Interrupts.await(() -> places.tryAcquire(POLL_MS, TimeUnit.MILLISECONDS))) {
           int number = next++;
-          threads.execute(
-              () -> {
-                count(call.apply(number));
-                places.release();
-              });
+          threads.execute(() -> {
+            count(call.apply(number));
+            places.release();
+          });
           long due = start + (long) (next * 1e9 / perSecond);
           LockSupport.parkNanos(Math.min(due, endNanos) - System.nanoTime());
         }

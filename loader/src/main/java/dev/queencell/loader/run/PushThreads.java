@@ -86,14 +86,13 @@ final class PushThreads implements Executor {
 
   private void start(Runnable push) {
     starting.incrementAndGet();
-    Thread.startVirtualThread(
-        () -> {
-          starting.decrementAndGet();
-          // The next push finds this one's connection before the pool closes it as a surplus.
-          for (var next = push; next != null; next = takeWaiting()) {
-            next.run();
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      starting.decrementAndGet();
+      // The next push finds this one's connection before the pool closes it as a surplus.
+      for (var next = push; next != null; next = takeWaiting()) {
+        next.run();
+      }
+    });
   }
 
   private synchronized Runnable takeWaiting() {

@@ -444,14 +444,13 @@ class CloudModeTest {
   @Test
   void anInterruptedRunIsJudgedAfterItsLastPushHasItsResponse() throws Exception {
     var first = new AtomicBoolean(true);
-    server.onPush(
-        () -> {
-          if (first.getAndSet(false)) {
-            interruption.raise();
-            // A slow response is the subject here.
-            new CompletableFuture<>().completeOnTimeout(true, 1, TimeUnit.SECONDS).join();
-          }
-        });
+    server.onPush(() -> {
+      if (first.getAndSet(false)) {
+        interruption.raise();
+        // A slow response is the subject here.
+        new CompletableFuture<>().completeOnTimeout(true, 1, TimeUnit.SECONDS).join();
+      }
+    });
     var record = run("-duration 600 -rate 5");
     assertEquals(130, exit);
     assertEquals(record.at("/totals/offered"), record.at("/totals/accepted"), this::report);

@@ -64,9 +64,8 @@ class SidesModeTest {
         run.record()
             .path("slices")
             .valueStream()
-            .map(
-                one ->
-                    one.path("side") + " " + one.path("target") + " " + one.at("/latencyMs/count"));
+            .map(one ->
+                one.path("side") + " " + one.path("target") + " " + one.at("/latencyMs/count"));
     int seed = Integer.parseInt(run.said().replaceFirst("(?s).* seed=(\\d+).*", "$1"));
     var ofSide = List.of("\"a\" \"broker\" 20", "\"b\" \"proxy\" 20");
     assertEquals(

@@ -35,12 +35,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ClientTlsIT {
   private static final String CERTIFICATES =
       """
-    new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes'
-    $new -subj /CN=other -keyout other-key -out other
-    $new -subj /CN=authority -keyout ca-key -out ca
-    $new -subj /CN=cell.example -CA ca -CAkey ca-key -keyout key -out cert
-    openssl pkcs12 -export -inkey key -in cert -name test -passout pass:test -out store
-    """;
+      new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes'
+      $new -subj /CN=other -keyout other-key -out other
+      $new -subj /CN=authority -keyout ca-key -out ca
+      $new -subj /CN=cell.example -CA ca -CAkey ca-key -keyout key -out cert
+      openssl pkcs12 -export -inkey key -in cert -name test -passout pass:test -out store
+      """;
 
   private static final List<Integer> BODY_SIZES =
       List.of(1, 2_047, 2_048, 2_049, 9_000, 16_384, 16_385, 1 << 20, 1);

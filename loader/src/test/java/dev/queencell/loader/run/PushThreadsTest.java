@@ -19,12 +19,11 @@ class PushThreadsTest {
     var begun = new AtomicInteger();
     var ended = new AtomicInteger();
     for (int i = 0; i < PUSHES; i++) {
-      threads.execute(
-          () -> {
-            begun.incrementAndGet();
-            responses.acquireUninterruptibly();
-            ended.incrementAndGet();
-          });
+      threads.execute(() -> {
+        begun.incrementAndGet();
+        responses.acquireUninterruptibly();
+        ended.incrementAndGet();
+      });
     }
     threads.shutdown();
 

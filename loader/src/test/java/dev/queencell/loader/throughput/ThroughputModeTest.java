@@ -235,11 +235,10 @@ class ThroughputModeTest {
   @Test
   void largePushesBeyondThePlatformThreadsLeaveWithoutWaitingForAResponse() throws Exception {
     var allUnderWay = new CountDownLatch(140);
-    server.onPush(
-        () -> {
-          allUnderWay.countDown();
-          Interrupts.await(() -> allUnderWay.await(50, TimeUnit.SECONDS));
-        });
+    server.onPush(() -> {
+      allUnderWay.countDown();
+      Interrupts.await(() -> allUnderWay.await(50, TimeUnit.SECONDS));
+    });
     var run = openLoop("-verify -push-batch 50 -rate 7000 -payload 1");
     assertEquals(0, run.exit(), run::said);
     assertEquals(7000, run.record().at("/totals/accepted").asInt(), run::said);

@@ -288,11 +288,10 @@ public final class Directory {
   /** Drops the sessions on some clusters, the refused ones with them, and some ended sessions. */
   void forgetSessions(Set<String> clusterIds, Set<String> jtis) {
     if (!clusterIds.isEmpty() || !jtis.isEmpty()) {
-      sessions.forgetWhere(
-          view ->
-              view.cluster() == null
-                  ? !clusterIds.isEmpty()
-                  : clusterIds.contains(view.cluster().id()) || jtis.contains(view.jti()));
+      sessions.forgetWhere(view ->
+          view.cluster() == null
+              ? !clusterIds.isEmpty()
+              : clusterIds.contains(view.cluster().id()) || jtis.contains(view.jti()));
     }
   }
 

@@ -29,9 +29,8 @@ public final class KeptLibraries implements LibraryArchive {
     list =
         Caffeine.newBuilder()
             .expireAfterWrite(LIST_AGE_MAX)
-            .build(
-                path ->
-                    get(path).json().path("names").valueStream().map(JsonNode::asString).toList());
+            .build(path ->
+                get(path).json().path("names").valueStream().map(JsonNode::asString).toList());
     files = Caffeine.newBuilder().softValues().build(name -> get(PATH + "/" + name).body());
   }
 

@@ -17,13 +17,12 @@ public record QuotaUse(String cluster, String tenant, String limit, double ratio
     return view.path("used")
         .propertyStream()
         .filter(used -> limits.path(used.getKey()).isNumber())
-        .map(
-            used ->
-                new QuotaUse(
-                    view.get("slug").stringValue(),
-                    view.get("broker_tenant_uuid").stringValue(),
-                    used.getKey(),
-                    ratio(used.getValue().longValue(), limits.get(used.getKey()).longValue())));
+        .map(used ->
+            new QuotaUse(
+                view.get("slug").stringValue(),
+                view.get("broker_tenant_uuid").stringValue(),
+                used.getKey(),
+                ratio(used.getValue().longValue(), limits.get(used.getKey()).longValue())));
   }
 
   /** A row of the fullest quotas. */

@@ -159,12 +159,11 @@ final class Replica<V> {
   synchronized void forgetOutdated() {
     entries
         .asMap()
-        .forEach(
-            (name, entry) -> {
-              if (!freshness.isCurrent(entry.stamp())) {
-                forget(name);
-              }
-            });
+        .forEach((name, entry) -> {
+          if (!freshness.isCurrent(entry.stamp())) {
+            forget(name);
+          }
+        });
   }
 
   /** The cached value of a name, fresh or not; null for none. */

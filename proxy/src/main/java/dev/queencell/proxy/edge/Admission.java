@@ -74,16 +74,15 @@ public final class Admission {
       return false;
     }
     edge.directRequests.increment();
-    guarded(
-        () -> {
-          claimConnection();
-          long delayMs = applyLimits(false);
-          if (delayMs > 0) {
-            exchange.after(delayMs, () -> guarded(this::inspectAndForward));
-          } else {
-            inspectAndForward();
-          }
-        });
+    guarded(() -> {
+      claimConnection();
+      long delayMs = applyLimits(false);
+      if (delayMs > 0) {
+        exchange.after(delayMs, () -> guarded(this::inspectAndForward));
+      } else {
+        inspectAndForward();
+      }
+    });
     return true;
   }
 

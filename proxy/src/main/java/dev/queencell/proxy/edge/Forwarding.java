@@ -409,19 +409,18 @@ final class Forwarding implements ResponseReceiver {
       reply.breakOff(response);
       return;
     }
-    guarded(
-        () -> {
-          switch (failure) {
-            case CANCELLED -> cancel(null);
-            case UNREACHABLE -> failed(Trouble.UNREACHABLE, Refusals.brokerUnreachable());
-            case BROKEN -> brokeOff();
-            case CUT_SHORT ->
-                throw exchange.http.hasBodyTimedOut()
-                    ? HttpServer.bodyTimedOut()
-                    : Refusals.bodyCutShort();
-            case TIMED_OUT -> failed(Trouble.SILENT, Refusals.brokerTimedOut());
-          }
-        });
+    guarded(() -> {
+      switch (failure) {
+        case CANCELLED -> cancel(null);
+        case UNREACHABLE -> failed(Trouble.UNREACHABLE, Refusals.brokerUnreachable());
+        case BROKEN -> brokeOff();
+        case CUT_SHORT ->
+            throw exchange.http.hasBodyTimedOut()
+                ? HttpServer.bodyTimedOut()
+                : Refusals.bodyCutShort();
+        case TIMED_OUT -> failed(Trouble.SILENT, Refusals.brokerTimedOut());
+      }
+    });
   }
 
   private void brokeOff() {
@@ -450,11 +449,10 @@ final class Forwarding implements ResponseReceiver {
 
   private void watchClient() {
     watch =
-        exchange.http.watch(
-            () -> {
-              clientEnded = true;
-              onSelector(this::passOnClientEnd);
-            });
+        exchange.http.watch(() -> {
+          clientEnded = true;
+          onSelector(this::passOnClientEnd);
+        });
   }
 
   /** A request that is queued for the window handles the disconnect when it gets its place. */

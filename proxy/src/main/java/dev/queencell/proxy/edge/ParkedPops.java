@@ -87,18 +87,17 @@ public final class ParkedPops {
     Interrupts.sleep(GATHER_MS);
     var clusterIds = takeChanged();
     boolean all = clusterIds.contains("");
-    pops.forEach(
-        (exchange, cut) -> {
-          if (!all && !clusterIds.contains(exchange.cluster().id())) {
-            return;
-          }
-          try {
-            gatekeeper.admit(exchange, true);
-          } catch (HttpProblem e) {
-            if (e.status() != STATE_UNAVAILABLE) {
-              cut.accept(e);
-            }
-          }
-        });
+    pops.forEach((exchange, cut) -> {
+      if (!all && !clusterIds.contains(exchange.cluster().id())) {
+        return;
+      }
+      try {
+        gatekeeper.admit(exchange, true);
+      } catch (HttpProblem e) {
+        if (e.status() != STATE_UNAVAILABLE) {
+          cut.accept(e);
+        }
+      }
+    });
   }
 }

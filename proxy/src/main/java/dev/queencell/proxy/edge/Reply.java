@@ -71,11 +71,10 @@ public final class Reply {
     }
 
     count(response.status());
-    response.end(
-        () -> {
-          edge.metrics.clientGone();
-          onUnwritten.run();
-        });
+    response.end(() -> {
+      edge.metrics.clientGone();
+      onUnwritten.run();
+    });
   }
 
   /** Bills a request that no broker saw, and sends the proxy's own response, by default as JSON. */

@@ -68,11 +68,8 @@ record Reports(StateClient state) {
     found.partitionsByQueue().keySet().stream()
         .filter(Reports::isStorable)
         .limit(queuesMax)
-        .forEach(
-            queue ->
-                list.addObject()
-                    .put("name", queue)
-                    .put("partitions", found.countedPartitions(queue)));
+        .forEach(queue ->
+            list.addObject().put("name", queue).put("partitions", found.countedPartitions(queue)));
     return report;
   }
 

@@ -163,12 +163,11 @@ public final class EdgeMetrics implements AutoCloseable {
             "Failed attempts to send mail",
             "dropped",
             "Mails that were rejected permanently, or failed for a day")
-        .forEach(
-            (name, help) ->
-                FunctionCounter.builder(
-                        "queencell_mail_" + name, this, _ -> (double) counts.applyAsLong(name))
-                    .description(help)
-                    .register(registry));
+        .forEach((name, help) ->
+            FunctionCounter.builder(
+                    "queencell_mail_" + name, this, _ -> (double) counts.applyAsLong(name))
+                .description(help)
+                .register(registry));
   }
 
   /**

@@ -38,10 +38,11 @@ final class CallerIdentity {
   /** The response in XML. The id is that of valid credentials, and so needs no escapes. */
   static byte[] response(String accessKeyId, String requestId) {
     return """
-        <GetCallerIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/">\
-        <GetCallerIdentityResult><Arn>arn:aws:iam::000000000000:user/%s</Arn><UserId>%s</UserId>\
-        <Account>000000000000</Account></GetCallerIdentityResult>\
-        <ResponseMetadata><RequestId>%s</RequestId></ResponseMetadata></GetCallerIdentityResponse>"""
+    <GetCallerIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/">\
+    <GetCallerIdentityResult><Arn>arn:aws:iam::000000000000:user/%s</Arn><UserId>%s</UserId>\
+    <Account>000000000000</Account></GetCallerIdentityResult>\
+    <ResponseMetadata><RequestId>%s</RequestId></ResponseMetadata></GetCallerIdentityResponse>\
+    """
         .formatted(accessKeyId, accessKeyId, requestId)
         .getBytes(StandardCharsets.UTF_8);
   }

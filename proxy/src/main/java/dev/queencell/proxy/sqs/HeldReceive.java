@@ -85,8 +85,9 @@ final class HeldReceive {
 
   private static String emptyXml(String requestId) {
     return """
-        <?xml version="1.0"?><ReceiveMessageResponse xmlns="%s"><ReceiveMessageResult/>\
-        <ResponseMetadata><RequestId>%s</RequestId></ResponseMetadata></ReceiveMessageResponse>"""
+    <?xml version="1.0"?><ReceiveMessageResponse xmlns="%s"><ReceiveMessageResult/>\
+    <ResponseMetadata><RequestId>%s</RequestId></ResponseMetadata></ReceiveMessageResponse>\
+    """
         .formatted(SqsProtocol.XML_NAMESPACE, requestId);
   }
 }

@@ -73,11 +73,10 @@ final class Tenants {
     var cells = new HashSet<>(index != null && directory.isFull() ? index.cells : Set.<Cell>of());
     directory
         .allClusters()
-        .forEach(
-            cluster -> {
-              clusters.put(UUID.fromString(cluster.brokerTenantUuid()), cluster);
-              cells.add(Cell.of(cluster));
-            });
+        .forEach(cluster -> {
+          clusters.put(UUID.fromString(cluster.brokerTenantUuid()), cluster);
+          cells.add(Cell.of(cluster));
+        });
     return new Index(clusters, cells, revision, System.nanoTime());
   }
 }

@@ -38,11 +38,10 @@ public final class HttpCalls implements AutoCloseable {
           .setConnectionManager(
               PoolingHttpClientConnectionManagerBuilder.create()
                   // The default strategy would read the JDK's trust store at each start.
-                  .setTlsSocketStrategy(
-                      (_, host, _, _, _) -> {
-                        throw new UnsupportedSchemeException(
-                            "the proxy calls " + host + " by plain HTTP only");
-                      })
+                  .setTlsSocketStrategy((_, host, _, _, _) -> {
+                    throw new UnsupportedSchemeException(
+                        "the proxy calls " + host + " by plain HTTP only");
+                  })
                   .setMaxConnTotal(CONNECTIONS_MAX)
                   .setMaxConnPerRoute(CONNECTIONS_PER_SERVER_MAX)
                   .setDefaultConnectionConfig(

@@ -12,10 +12,8 @@ public final class ParsedEphemeral {
   public static List<PushItem> messages(byte[] body) {
     var push = new EphemeralBody(Fields.of(body));
     return push.payloads().stream()
-        .map(
-            bytes ->
-                new PushItem(
-                    push.queue, push.partition, null, null, Slice.of(bytes), null, 0, null))
+        .map(bytes ->
+            new PushItem(push.queue, push.partition, null, null, Slice.of(bytes), null, 0, null))
         .toList();
   }
 }

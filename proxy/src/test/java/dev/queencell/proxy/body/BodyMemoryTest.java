@@ -100,14 +100,13 @@ class BodyMemoryTest {
       var whole = bytes(16 * 1024 * 1024);
       var read = new CompletableFuture<byte[]>();
       Thread.ofVirtual()
-          .start(
-              () -> {
-                try {
-                  read.complete(memory.read(in, whole.length, whole.length, share));
-                } catch (Exception e) {
-                  read.completeExceptionally(e);
-                }
-              });
+          .start(() -> {
+            try {
+              read.complete(memory.read(in, whole.length, whole.length, share));
+            } catch (Exception e) {
+              read.completeExceptionally(e);
+            }
+          });
       out.write(whole, 0, 17_000);
       out.flush();
       try (var other = memory.share("b")) {
@@ -130,15 +129,14 @@ class BodyMemoryTest {
       assertArrayEquals(body, memory.read(in, body.length, body.length, first));
       var waiting = new CompletableFuture<byte[]>();
       Thread.ofVirtual()
-          .start(
-              () -> {
-                try {
-                  var again = new ByteArrayInputStream(body);
-                  waiting.complete(memory.read(again, body.length, body.length, second));
-                } catch (Exception e) {
-                  waiting.completeExceptionally(e);
-                }
-              });
+          .start(() -> {
+            try {
+              var again = new ByteArrayInputStream(body);
+              waiting.complete(memory.read(again, body.length, body.length, second));
+            } catch (Exception e) {
+              waiting.completeExceptionally(e);
+            }
+          });
       first.close();
       assertArrayEquals(body, waiting.get());
     }

@@ -105,14 +105,13 @@ class ResponseCountTest {
       @ForAll String transactionId,
       @ForAll @IntRange(min = 1, max = 64) int piece) {
     var response = Json.mapper().createArrayNode();
-    statuses.forEach(
-        status ->
-            response
-                .addObject()
-                .put("index", 1)
-                .put("transaction_id", transactionId)
-                .put("status", status)
-                .put("queueName", transactionId));
+    statuses.forEach(status ->
+        response
+            .addObject()
+            .put("index", 1)
+            .put("transaction_id", transactionId)
+            .put("status", status)
+            .put("queueName", transactionId));
     long expected =
         statuses.stream().filter(s -> s.equals("queued") || s.equals("buffered")).count();
     assertEquals(expected, count(new MemberCount(Operation.PUSH), response.toString(), piece));

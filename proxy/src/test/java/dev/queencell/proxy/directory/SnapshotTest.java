@@ -24,7 +24,8 @@ class SnapshotTest {
   private static final String CLUSTER =
       """
       {"id":"c1","slug":"acme","broker_tenant_uuid":"t1","status":"suspended",
-       "limits":{"max_queues":3},"cell":{"slug":"one","base_url":"http://127.0.0.1:1"}}""";
+       "limits":{"max_queues":3},"cell":{"slug":"one","base_url":"http://127.0.0.1:1"}}\
+      """;
   private static final KeyView KEY =
       new KeyView("k1", "c1", Set.of(), "Z3JhbnRz", "loader", "5ec2e7");
   private static final Directory.Times TIMES = new Directory.Times(30_000, 600_000, 0);

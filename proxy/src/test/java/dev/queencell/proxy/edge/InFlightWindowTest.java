@@ -319,16 +319,15 @@ class InFlightWindowTest {
       for (int i = 0; i < 3_000; i++) {
         var place = shared.place("t" + i % 7, kinds.get(i % kinds.size()));
         long bytes = 1L << (i % 23);
-        callers.execute(
-            () -> {
-              var entered = new CompletableFuture<Void>();
-              if (!place.tryEnter(Step.CALL, bytes)) {
-                place.await(Long.MAX_VALUE >> 22, () -> entered.complete(null), () -> {});
-                entered.join();
-              }
-              LockSupport.parkNanos(1);
-              place.leave(bytes, bytes);
-            });
+        callers.execute(() -> {
+          var entered = new CompletableFuture<Void>();
+          if (!place.tryEnter(Step.CALL, bytes)) {
+            place.await(Long.MAX_VALUE >> 22, () -> entered.complete(null), () -> {});
+            entered.join();
+          }
+          LockSupport.parkNanos(1);
+          place.leave(bytes, bytes);
+        });
       }
     }
     assertEquals(0, shared.callUse().used() + shared.waiting());

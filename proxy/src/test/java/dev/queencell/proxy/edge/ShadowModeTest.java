@@ -166,10 +166,9 @@ class ShadowModeTest {
   @Test
   void aSwitchThatCouldNotBeReadIsReadAgainAndThenNoMore() {
     var enforcement = new Enforcement(false);
-    enforcement.read(
-        () -> {
-          throw new StateUnavailableException("away", null);
-        });
+    enforcement.read(() -> {
+      throw new StateUnavailableException("away", null);
+    });
     enforcement.repeatMissedRead(() -> Optional.of(true));
     assertTrue(enforcement.isOn());
     enforcement.repeatMissedRead(() -> Optional.of(false));

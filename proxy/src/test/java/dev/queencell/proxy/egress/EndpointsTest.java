@@ -285,14 +285,13 @@ class EndpointsTest {
   void theDeadlineEndsAResponseThatDrips() {
     start();
     responded("a", url("https"));
-    endpoint.handle(
-        (_, out) -> {
-          out.write("HTTP/1.1 200 OK\r\nX: ".getBytes(UTF_8));
-          while (true) {
-            out.write('x');
-            Thread.sleep(20);
-          }
-        });
+    endpoint.handle((_, out) -> {
+      out.write("HTTP/1.1 200 OK\r\nX: ".getBytes(UTF_8));
+      while (true) {
+        out.write('x');
+        Thread.sleep(20);
+      }
+    });
     assertEquals(
         new Unanswered("no response within the time limit"), post("a", url("https"), SHORT_MS));
   }
@@ -343,12 +342,11 @@ class EndpointsTest {
   @ValueSource(strings = {"HTTP/1.1 100 Continue\r\n\r\n", "\r\n", "HTTP/1.1 200 OK\r\n "})
   void aHeadWithoutEndIsCutOffBeforeTheDeadline(String repeated) {
     start();
-    endpoint.handle(
-        (_, out) -> {
-          while (true) {
-            out.write(repeated.repeat(100).getBytes(UTF_8));
-          }
-        });
+    endpoint.handle((_, out) -> {
+      while (true) {
+        out.write(repeated.repeat(100).getBytes(UTF_8));
+      }
+    });
     assertEquals(
         new Dropped("the connection ended without a valid HTTP response"),
         post("a", url("http"), LONG_MS));
@@ -357,13 +355,12 @@ class EndpointsTest {
   @Test
   void onlyTheStartOfABodyWithoutEndIsRead() {
     start();
-    endpoint.handle(
-        (_, out) -> {
-          out.write("HTTP/1.1 200 OK\r\n\r\n".getBytes(UTF_8));
-          while (true) {
-            out.write("x".repeat(20_000).getBytes(UTF_8));
-          }
-        });
+    endpoint.handle((_, out) -> {
+      out.write("HTTP/1.1 200 OK\r\n\r\n".getBytes(UTF_8));
+      while (true) {
+        out.write("x".repeat(20_000).getBytes(UTF_8));
+      }
+    });
     assertEquals("x".repeat(4_096), responded("a", url("https")).text());
   }
 

@@ -93,11 +93,10 @@ class HandshakeTurnsTest {
     try (var first = turns.compute()) {
       var second =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    turns.compute().close();
-                    done.complete(null);
-                  });
+              .start(() -> {
+                turns.compute().close();
+                done.complete(null);
+              });
       Await.until("the second is held", () -> second.getState() == Thread.State.WAITING);
       assertFalse(done.isDone());
       first.waitBegins();

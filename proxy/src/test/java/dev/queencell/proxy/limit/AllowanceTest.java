@@ -228,21 +228,19 @@ class AllowanceTest implements Allowance.Notes {
     var receiveWaitMs = new AtomicLong(60_000);
     var receiveAsks = new Semaphore(0);
     var receive = request();
-    receive.waitForTokens(
-        () -> {
-          receiveAsks.release();
-          return receiveWaitMs.get();
-        });
+    receive.waitForTokens(() -> {
+      receiveAsks.release();
+      return receiveWaitMs.get();
+    });
     var receiving =
         Thread.startVirtualThread(new FutureTask<>(() -> receive.takeRequest(Purpose.CONSUME)));
     // By its third look at the time left, the receive is first in its queue.
     receiveAsks.acquire(3);
     var send = request();
-    send.waitForTokens(
-        () -> {
-          clock.pass(Duration.ofMillis(400));
-          return 5_000;
-        });
+    send.waitForTokens(() -> {
+      clock.pass(Duration.ofMillis(400));
+      return 5_000;
+    });
 
     try {
       assertEquals(0, send.takeRequest(Purpose.PRODUCE));

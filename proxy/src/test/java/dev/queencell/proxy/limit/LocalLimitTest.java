@@ -140,15 +140,14 @@ class LocalLimitTest {
     for (int i = 0; i < 64; i++) {
       threads.add(
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    awaitQuietly(start);
-                    for (int k = 0; k < 100; k++) {
-                      if (limit.take(1) == Limit.GRANTED) {
-                        granted.incrementAndGet();
-                      }
-                    }
-                  }));
+              .start(() -> {
+                awaitQuietly(start);
+                for (int k = 0; k < 100; k++) {
+                  if (limit.take(1) == Limit.GRANTED) {
+                    granted.incrementAndGet();
+                  }
+                }
+              }));
     }
     start.countDown();
     for (var thread : threads) {

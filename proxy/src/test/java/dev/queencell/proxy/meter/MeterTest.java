@@ -331,21 +331,20 @@ class MeterTest {
         int mine = t;
         threads.add(
             Thread.ofVirtual()
-                .start(
-                    () -> {
-                      var random = new Random(seed + mine);
-                      for (int i = 0; i < 5_000; i++) {
-                        int messages = random.nextInt(100);
-                        sums[mine] += messages;
-                        meter.add(
-                            new UUID(0, random.nextInt(50)),
-                            random.nextBoolean() ? UsageClass.PUSH : UsageClass.TXN,
-                            1,
-                            messages,
-                            0,
-                            0);
-                      }
-                    }));
+                .start(() -> {
+                  var random = new Random(seed + mine);
+                  for (int i = 0; i < 5_000; i++) {
+                    int messages = random.nextInt(100);
+                    sums[mine] += messages;
+                    meter.add(
+                        new UUID(0, random.nextInt(50)),
+                        random.nextBoolean() ? UsageClass.PUSH : UsageClass.TXN,
+                        1,
+                        messages,
+                        0,
+                        0);
+                  }
+                }));
       }
       for (var thread : threads) {
         thread.join();

@@ -65,12 +65,11 @@ class RouteWalkTest {
     }
     for (var walk : byPath.entrySet()) {
       // A name may equal a route's path segment: the group "lagging" can be deleted.
-      byPath.forEach(
-          (template, classes) -> {
-            if (walk.getKey().matches(template.replaceAll("\\{\\w+}", "[^/]+"))) {
-              classes.forEach(walk.getValue()::putIfAbsent);
-            }
-          });
+      byPath.forEach((template, classes) -> {
+        if (walk.getKey().matches(template.replaceAll("\\{\\w+}", "[^/]+"))) {
+          classes.forEach(walk.getValue()::putIfAbsent);
+        }
+      });
     }
     return byPath.entrySet().stream().map(e -> new Walk(e.getKey(), e.getValue())).toList();
   }

@@ -96,9 +96,8 @@ class CallVerdictTest {
     "/next/ab%2Fcd+ef%3D%3D, /next/[hidden]"
   })
   void aRedirectsErrorHasItsLocationWithoutSecrets(String location, String shown) {
-    endpoint.handle(
-        (_, out) ->
-            out.write(TestEndpoint.response(308, "See " + location, "Location: " + location)));
+    endpoint.handle((_, out) ->
+        out.write(TestEndpoint.response(308, "See " + location, "Location: " + location)));
     assertEquals("HTTP 308: redirects to " + shown, call().error());
   }
 

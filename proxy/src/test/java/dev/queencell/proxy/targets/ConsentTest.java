@@ -66,10 +66,9 @@ class ConsentTest {
   }
 
   private void respond(int status) {
-    endpoint.handle(
-        (call, out) ->
-            out.write(
-                TestEndpoint.response(
-                    status, "", "queen-challenge: " + call.header("queen-challenge"))));
+    endpoint.handle((call, out) ->
+        out.write(
+            TestEndpoint.response(
+                status, "", "queen-challenge: " + call.header("queen-challenge"))));
   }
 }

@@ -464,9 +464,8 @@ final class Commands {
     print(
         Json.object().put("existed", cluster.isPresent()),
         cluster
-            .map(
-                one ->
-                    "%s is deleted; the tenant %s stays".formatted(slug, text(one, "tenant_slug")))
+            .map(one ->
+                "%s is deleted; the tenant %s stays".formatted(slug, text(one, "tenant_slug")))
             .orElse("there is no cluster '%s': already deleted, or never created".formatted(slug)));
   }
 

@@ -142,10 +142,8 @@ final class ListCommands {
     public void run() {
       var response = commands.plane.get("/records?of=" + part(wanted));
       var rows = response.get("records").deepCopy();
-      rows.forEach(
-          row ->
-              ((ObjectNode) row)
-                  .put("terms_accepted_at", row.at("/accepted_terms/at").asString(null)));
+      rows.forEach(row ->
+          ((ObjectNode) row).put("terms_accepted_at", row.at("/accepted_terms/at").asString(null)));
       commands.print(
           response,
           Commands.table(

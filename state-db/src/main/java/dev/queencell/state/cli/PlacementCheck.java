@@ -62,10 +62,8 @@ record PlacementCheck(Commands commands) {
 
   private static void add(List<String> lines, JsonNode rows, String format, String... fields) {
     rows.valueStream()
-        .map(
-            row ->
-                format.formatted(
-                    Stream.of(fields).map(field -> row.get(field).asString()).toArray()))
+        .map(row ->
+            format.formatted(Stream.of(fields).map(field -> row.get(field).asString()).toArray()))
         .sorted()
         .forEach(lines::add);
   }

@@ -34,25 +34,23 @@ public final class TenantCommand {
         .setExpandAtFiles(false)
         .setOverwrittenOptionsAllowed(true)
         .registerConverter(Long.class, TenantCommand::number)
-        .setParameterExceptionHandler(
-            (e, _) -> {
-              // The parser's own message counts arguments that the script adds.
-              var text =
-                  e instanceof UnmatchedArgumentException unmatched
-                      ? unknown(unmatched)
-                      : e.getMessage();
-              err.println("tenant.sh: " + text);
-              err.println("  look further: tools/tenant.sh -h");
-              return BAD_USAGE;
-            })
-        .setExecutionExceptionHandler(
-            (e, _, _) -> {
-              if (e instanceof CommandException) {
-                err.println("tenant.sh: " + e.getMessage());
-                return FAILED;
-              }
-              throw e;
-            })
+        .setParameterExceptionHandler((e, _) -> {
+          // The parser's own message counts arguments that the script adds.
+          var text =
+              e instanceof UnmatchedArgumentException unmatched
+                  ? unknown(unmatched)
+                  : e.getMessage();
+          err.println("tenant.sh: " + text);
+          err.println("  look further: tools/tenant.sh -h");
+          return BAD_USAGE;
+        })
+        .setExecutionExceptionHandler((e, _, _) -> {
+          if (e instanceof CommandException) {
+            err.println("tenant.sh: " + e.getMessage());
+            return FAILED;
+          }
+          throw e;
+        })
         .execute(words);
   }
 

@@ -176,11 +176,10 @@ public final class Cells {
   /** The slug of the cell that would get a cluster if it were new, apart from its present cell. */
   public static String nextFor(Tx tx, Clusters.Cluster cluster) throws SQLException {
     return roomiest(tx, Clusters.planId(tx, cluster.planCode()), cluster.cell())
-        .orElseThrow(
-            () ->
-                Refusal.conflict(
-                    "no other cell for the plan %s responds and has room; raise a capacity or name a cell"
-                        .formatted(cluster.planCode())));
+        .orElseThrow(() ->
+            Refusal.conflict(
+                "no other cell for the plan %s responds and has room; raise a capacity or name a cell"
+                    .formatted(cluster.planCode())));
   }
 
   /** The cell of a slug or an id. */

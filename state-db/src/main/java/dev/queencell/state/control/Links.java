@@ -211,12 +211,9 @@ public record Links(String address, boolean mails) {
   public static Link find(Tx tx, String token) throws SQLException {
     var id = tx.one("links/by_hash", UUID.class, Sha256.hex(token));
     return (id.isPresent() ? live(tx, id.get()) : Optional.<Link>empty())
-        .orElseThrow(
-            () ->
-                new HttpProblem(
-                    404,
-                    "this link is used, expired or withdrawn; ask for a new one",
-                    "link_unknown"));
+        .orElseThrow(() ->
+            new HttpProblem(
+                404, "this link is used, expired or withdrawn; ask for a new one", "link_unknown"));
   }
 
   /** Returns the link of a pending sign-up, which the operator sends to its address. */

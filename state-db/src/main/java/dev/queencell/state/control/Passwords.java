@@ -56,12 +56,11 @@ public final class Passwords {
       return false;
     }
     var hash = Users.hash(password);
-    transactions.change(
-        tx -> {
-          var account = account(tx, email, tenantSlug, bySession);
-          reset(tx, account, hash, Origin.ofOperator(tx.person()));
-          tx.audit(account.target(), "password_set", Json.object());
-        });
+    transactions.change(tx -> {
+      var account = account(tx, email, tenantSlug, bySession);
+      reset(tx, account, hash, Origin.ofOperator(tx.person()));
+      tx.audit(account.target(), "password_set", Json.object());
+    });
     return true;
   }
 

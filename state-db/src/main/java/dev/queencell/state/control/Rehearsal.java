@@ -27,15 +27,14 @@ public final class Rehearsal {
   public static void enter(TransactionRunner transactions, String brokerUrl) {
     var stored = transactions.read(tx -> tx.one("rehearsal/broker_url", String.class)).orElse(null);
     if (!Objects.equals(stored, brokerUrl)) {
-      transactions.change(
-          tx -> {
-            tx.change("rehearsal/set_broker_url", brokerUrl);
-            dropMail(tx);
-            if (brokerUrl == null) {
-              Postponement.ofAll(tx);
-            }
-            tx.everythingChanged();
-          });
+      transactions.change(tx -> {
+        tx.change("rehearsal/set_broker_url", brokerUrl);
+        dropMail(tx);
+        if (brokerUrl == null) {
+          Postponement.ofAll(tx);
+        }
+        tx.everythingChanged();
+      });
     }
   }
 

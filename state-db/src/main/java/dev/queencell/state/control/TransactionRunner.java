@@ -67,13 +67,12 @@ public final class TransactionRunner {
   public <T> T write(Work<T> work) {
     database.requireWritable();
     var outcome =
-        database.transaction(
-            tx -> {
-              var operator = OPERATOR.isBound() ? OPERATOR.get() : null;
-              var mutation = new Mutation(tx, operator, consoleUser);
-              var value = work.run(mutation);
-              return new Outcome<>(value, mutation.conclude(), mutation.changesKnown());
-            });
+        database.transaction(tx -> {
+          var operator = OPERATOR.isBound() ? OPERATOR.get() : null;
+          var mutation = new Mutation(tx, operator, consoleUser);
+          var value = work.run(mutation);
+          return new Outcome<>(value, mutation.conclude(), mutation.changesKnown());
+        });
     if (outcome.lastSeq() > 0) {
       afterChange.accept(outcome.changesKnown() ? outcome.lastSeq() : 0);
     }
@@ -82,11 +81,10 @@ public final class TransactionRunner {
 
   /** Runs one change that has no result. */
   public void change(Change change) {
-    write(
-        mutation -> {
-          change.run(mutation);
-          return true;
-        });
+    write(mutation -> {
+      change.run(mutation);
+      return true;
+    });
   }
 
   /** Reads in a transaction that changes nothing. */

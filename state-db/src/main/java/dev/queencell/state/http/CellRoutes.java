@@ -112,11 +112,10 @@ record CellRoutes(TransactionRunner transactions, CellProbes probes) {
         body.optional("max_seconds").or(COPY_SECONDS_DEFAULT).number(1, COPY_SECONDS_MAX);
     boolean dropEphemeral = body.optional("drop_ephemeral").or(false).flag();
     return shown(
-        transactions.write(
-            tx ->
-                leaves
-                    ? Moves.beginLeaving(tx, id, cell, seconds, dropEphemeral)
-                    : Moves.begin(tx, id, cell, seconds, dropEphemeral)));
+        transactions.write(tx ->
+            leaves
+                ? Moves.beginLeaving(tx, id, cell, seconds, dropEphemeral)
+                : Moves.begin(tx, id, cell, seconds, dropEphemeral)));
   }
 
   private Object lastMove(Context ctx) {

@@ -43,10 +43,9 @@ record ClosingRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   }
 
   private Object reopen(String slug, String by) {
-    return transactions.write(
-        tx ->
-            JsonResponses.ok()
-                .put("reopened", Closings.reopen(tx, slug, by))
-                .put("status", Tenants.bySlug(tx, slug).status()));
+    return transactions.write(tx ->
+        JsonResponses.ok()
+            .put("reopened", Closings.reopen(tx, slug, by))
+            .put("status", Tenants.bySlug(tx, slug).status()));
   }
 }

@@ -100,12 +100,11 @@ record ConsoleRoutes(
 
   /** A leaked key may be the reason for a suspension, and must be revoked before that ends. */
   private Handler adminsEvenIfSuspended(BiFunction<Context, Visit, Object> route) {
-    return json(
-        ctx -> {
-          var visit = enterEvenIfSuspended(ctx);
-          visit.requireAdmin();
-          return route.apply(ctx, visit);
-        });
+    return json(ctx -> {
+      var visit = enterEvenIfSuspended(ctx);
+      visit.requireAdmin();
+      return route.apply(ctx, visit);
+    });
   }
 
   /** Any member may leave, also a suspended cluster. */
@@ -255,27 +254,26 @@ record ConsoleRoutes(
     var clusterId = body.optional("cluster").uuid();
     var call = body.required("call").require("a method and a path").anyText();
     var meta = Json.object().put("body", body.optional("body").anyText());
-    transactions.change(
-        tx -> {
-          var target =
-              clusterId == null
-                  ? AuditSubject.inCell(call)
-                  : AuditSubject.in(Clusters.get(tx, clusterId), call);
-          if (person != null) {
-            if (!person.operator()) {
-              tx.requireAuditCapacity(target);
-            }
-            tx.auditUser(person.id(), target, "broker_called", meta);
-          } else if (tx.number("ledger/calls_of_keys", clusterId) < KEY_CALLS_PER_DAY_MAX) {
-            tx.auditKey(keyId, target, "broker_called", meta);
-          } else {
-            throw new HttpProblem(
-                429,
-                "a cluster's API keys can release a lease or dead-letter a message at most %d times in 24 hours"
-                    .formatted(KEY_CALLS_PER_DAY_MAX),
-                "rate_limited");
-          }
-        });
+    transactions.change(tx -> {
+      var target =
+          clusterId == null
+              ? AuditSubject.inCell(call)
+              : AuditSubject.in(Clusters.get(tx, clusterId), call);
+      if (person != null) {
+        if (!person.operator()) {
+          tx.requireAuditCapacity(target);
+        }
+        tx.auditUser(person.id(), target, "broker_called", meta);
+      } else if (tx.number("ledger/calls_of_keys", clusterId) < KEY_CALLS_PER_DAY_MAX) {
+        tx.auditKey(keyId, target, "broker_called", meta);
+      } else {
+        throw new HttpProblem(
+            429,
+            "a cluster's API keys can release a lease or dead-letter a message at most %d times in 24 hours"
+                .formatted(KEY_CALLS_PER_DAY_MAX),
+            "rate_limited");
+      }
+    });
     return JsonResponses.ok();
   }
 

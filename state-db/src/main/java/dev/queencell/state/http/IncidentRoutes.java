@@ -41,16 +41,15 @@ record IncidentRoutes(TransactionRunner transactions, ConsoleRoutes console) {
     var queue = muted == null ? null : body.required("queue").shortText(QUEUE_CHARS_MAX);
     var enabled =
         (muted == null ? body.required("mail_enabled") : body.optional("mail_enabled")).flag();
-    return transactions.write(
-        tx -> {
-          if (enabled != null) {
-            Incidents.setMail(tx, clusterId, enabled);
-          }
-          if (muted != null) {
-            Incidents.setMuted(tx, clusterId, queue, muted);
-          }
-          return Incidents.of(tx, clusterId);
-        });
+    return transactions.write(tx -> {
+      if (enabled != null) {
+        Incidents.setMail(tx, clusterId, enabled);
+      }
+      if (muted != null) {
+        Incidents.setMuted(tx, clusterId, queue, muted);
+      }
+      return Incidents.of(tx, clusterId);
+    });
   }
 
   private UUID clusterId(Context ctx) {

@@ -36,17 +36,16 @@ final class JsonResponses {
    * status and body.
    */
   static Handler json(JsonHandler responding) {
-    return withEdgeErrorCodes(
-        ctx -> {
-          UUID operator = ctx.attribute(OPERATOR);
-          var response = TransactionRunner.asOperator(operator, () -> responding.respond(ctx));
-          if (response instanceof BrokerNamespace.Response(int status, byte[] body)) {
-            HttpServer.json(ctx, status, body);
-          } else {
-            UnreadInputs.of(ctx).report(ctx);
-            HttpServer.json(ctx, ctx.statusCode(), Json.snakeCase().writeValueAsBytes(response));
-          }
-        });
+    return withEdgeErrorCodes(ctx -> {
+      UUID operator = ctx.attribute(OPERATOR);
+      var response = TransactionRunner.asOperator(operator, () -> responding.respond(ctx));
+      if (response instanceof BrokerNamespace.Response(int status, byte[] body)) {
+        HttpServer.json(ctx, status, body);
+      } else {
+        UnreadInputs.of(ctx).report(ctx);
+        HttpServer.json(ctx, ctx.statusCode(), Json.snakeCase().writeValueAsBytes(response));
+      }
+    });
   }
 
   /** Renames the code {@code invalid} to {@code invalid_request} on routes behind the proxy. */

@@ -69,11 +69,10 @@ record SecurityRoutes(TransactionRunner transactions, Sessions sessions, FrontRo
       var code = Field.body(ctx).optional("code").anyText();
       sessions.credentials().requireCode(Caller.of(ctx).client(), account, code);
       var changed =
-          transactions.write(
-              tx -> {
-                tx.auditUserIfCapacity(account.id(), account.target(), "second_factor_removed");
-                return SecondFactors.remove(tx, account);
-              });
+          transactions.write(tx -> {
+            tx.auditUserIfCapacity(account.id(), account.target(), "second_factor_removed");
+            return SecondFactors.remove(tx, account);
+          });
       renewSession(ctx, changed);
     }
     return JsonResponses.ok();
@@ -86,16 +85,14 @@ record SecurityRoutes(TransactionRunner transactions, Sessions sessions, FrontRo
     var body = Field.body(ctx);
     var email = body.required("email").email();
     var tenant = body.optional("tenant_slug").slug();
-    return transactions.write(
-        tx -> {
-          var account =
-              Accounts.named(tx, email, tenant).orElseThrow(() -> Accounts.unknown(email));
-          if (account.hasSecondFactor()) {
-            SecondFactors.remove(tx, account);
-            tx.audit(account.target(), "second_factor_reset", Json.object());
-          }
-          return JsonResponses.of("existed", account.hasSecondFactor());
-        });
+    return transactions.write(tx -> {
+      var account = Accounts.named(tx, email, tenant).orElseThrow(() -> Accounts.unknown(email));
+      if (account.hasSecondFactor()) {
+        SecondFactors.remove(tx, account);
+        tx.audit(account.target(), "second_factor_reset", Json.object());
+      }
+      return JsonResponses.of("existed", account.hasSecondFactor());
+    });
   }
 
   private Sessions.Person person(Context ctx) {

@@ -86,38 +86,35 @@ record SignUpRoutes(
 
   private Object copyLink(Context ctx) {
     var id = Field.path(ctx, "id", "request id").uuid();
-    return transactions.write(
-        tx -> {
-          if (Links.live(tx, id).filter(Links.Link::signsUp).isEmpty()) {
-            throw Refusal.notFound("no such request, or sign-up is closed");
-          }
-          tx.audit(AuditSubject.inCell(id.toString()), "sign_up_link_issued", Json.object());
-          return JsonResponses.of("link", links.showToOperator(tx, id));
-        });
+    return transactions.write(tx -> {
+      if (Links.live(tx, id).filter(Links.Link::signsUp).isEmpty()) {
+        throw Refusal.notFound("no such request, or sign-up is closed");
+      }
+      tx.audit(AuditSubject.inCell(id.toString()), "sign_up_link_issued", Json.object());
+      return JsonResponses.of("link", links.showToOperator(tx, id));
+    });
   }
 
   private Object decline(Context ctx) {
     var id = Field.path(ctx, "id", "request id").uuid();
-    return transactions.write(
-        tx -> {
-          boolean existed = tx.change("sign_up/decline", id) > 0;
-          if (existed) {
-            tx.audit(AuditSubject.inCell(id.toString()), "sign_up_declined", Json.object());
-          }
-          return JsonResponses.of("existed", existed);
-        });
+    return transactions.write(tx -> {
+      boolean existed = tx.change("sign_up/decline", id) > 0;
+      if (existed) {
+        tx.audit(AuditSubject.inCell(id.toString()), "sign_up_declined", Json.object());
+      }
+      return JsonResponses.of("existed", existed);
+    });
   }
 
   private Object deleteAccount(Context ctx) {
     var email = Field.body(ctx).required("email").email();
     var tenant = Field.body(ctx).optional("tenant_slug").slug();
-    return transactions.write(
-        tx -> {
-          var account = Accounts.named(tx, email, tenant);
-          var removal =
-              account.isPresent() ? Leaving.deleteAccount(tx, account.get()) : AdminRemoval.NONE;
-          return JsonResponses.tree(removal).put("existed", account.isPresent());
-        });
+    return transactions.write(tx -> {
+      var account = Accounts.named(tx, email, tenant);
+      var removal =
+          account.isPresent() ? Leaving.deleteAccount(tx, account.get()) : AdminRemoval.NONE;
+      return JsonResponses.tree(removal).put("existed", account.isPresent());
+    });
   }
 
   private Object leave(Context ctx) throws InterruptedException {

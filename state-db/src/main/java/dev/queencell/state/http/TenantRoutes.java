@@ -74,16 +74,15 @@ record TenantRoutes(
     var keyName = keyName(body);
     var hash = Users.hash(password);
     var made =
-        transactions.write(
-            tx -> {
-              var done = Provisioning.bootstrap(tx, cluster, email, hash, keyName);
-              boolean bySession = ctx.attribute(JsonResponses.OPERATOR) != null;
-              if (bySession && done.user().isOperator() && done.user().passwordSet()) {
-                throw Refusal.forbidden(
-                    "setting an operator's password needs the admin token, not a session");
-              }
-              return done;
-            });
+        transactions.write(tx -> {
+          var done = Provisioning.bootstrap(tx, cluster, email, hash, keyName);
+          boolean bySession = ctx.attribute(JsonResponses.OPERATOR) != null;
+          if (bySession && done.user().isOperator() && done.user().passwordSet()) {
+            throw Refusal.forbidden(
+                "setting an operator's password needs the admin token, not a session");
+          }
+          return done;
+        });
     return sqsPairs
         .withPair(JsonResponses.warnIfCommon(response(made), password, email), made.key())
         .put("api_key", made.key().text())
@@ -169,24 +168,23 @@ record TenantRoutes(
   }
 
   private Object showTenant(Context ctx) {
-    return transactions.read(
-        tx -> {
-          tx.change("directory/one_snapshot");
-          var tenant = Tenants.bySlug(tx, slug(ctx));
-          var id = tenant.tenantId();
-          var reasons = tx.one("tenants/status_reasons", ObjectNode.class, id).orElseThrow();
-          var response =
-              tree(tenant)
-                  .set("status_reason", reasons.get("of_tenant"))
-                  .putPOJO("dormant", Dormancy.warning(tx, id).orElse(null))
-                  .putPOJO("closing", Closings.of(tx, id).orElse(null));
-          var clusters = response.putArray("clusters");
-          for (var cluster : tx.list("clusters/whole_of_tenant", Clusters.Cluster.class, id)) {
-            var reason = reasons.get("of_clusters").get(cluster.slug());
-            clusters.add(ClusterRoutes.withTerms(tx, cluster).set("status_reason", reason));
-          }
-          return response;
-        });
+    return transactions.read(tx -> {
+      tx.change("directory/one_snapshot");
+      var tenant = Tenants.bySlug(tx, slug(ctx));
+      var id = tenant.tenantId();
+      var reasons = tx.one("tenants/status_reasons", ObjectNode.class, id).orElseThrow();
+      var response =
+          tree(tenant)
+              .set("status_reason", reasons.get("of_tenant"))
+              .putPOJO("dormant", Dormancy.warning(tx, id).orElse(null))
+              .putPOJO("closing", Closings.of(tx, id).orElse(null));
+      var clusters = response.putArray("clusters");
+      for (var cluster : tx.list("clusters/whole_of_tenant", Clusters.Cluster.class, id)) {
+        var reason = reasons.get("of_clusters").get(cluster.slug());
+        clusters.add(ClusterRoutes.withTerms(tx, cluster).set("status_reason", reason));
+      }
+      return response;
+    });
   }
 
   private Object setStatus(Context ctx) {
@@ -260,12 +258,11 @@ record TenantRoutes(
     var email = body.required("email").email();
     boolean keepPasswords = body.optional("keep_passwords").or(false).flag();
     var removal =
-        transactions.write(
-            tx -> {
-              var outcome = Members.setOperator(tx, email, enabled, keepPasswords);
-              FirstOperator.disableIfRetired(tx, email);
-              return outcome;
-            });
+        transactions.write(tx -> {
+          var outcome = Members.setOperator(tx, email, enabled, keepPasswords);
+          FirstOperator.disableIfRetired(tx, email);
+          return outcome;
+        });
     return enabled ? ok() : ok().setAll(JsonResponses.tree(removal));
   }
 

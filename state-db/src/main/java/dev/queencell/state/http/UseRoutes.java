@@ -92,16 +92,15 @@ record UseRoutes(TransactionRunner transactions, int warnPercent) {
   private Object account(Context ctx) {
     var caller = Caller.of(ctx);
     var key = caller.key().orElseThrow(UseRoutes::unauthorized);
-    return transactions.read(
-        tx -> {
-          var cluster = clusterOf(tx, key);
-          var id = UUID.fromString(cluster.get("id").stringValue());
-          if (!caller.hostCluster().orElse(id).equals(id)) {
-            throw Refusal.forbidden("key/cluster mismatch");
-          }
-          ctx.header("Cache-Control", "no-store");
-          return describe(tx, id, cluster);
-        });
+    return transactions.read(tx -> {
+      var cluster = clusterOf(tx, key);
+      var id = UUID.fromString(cluster.get("id").stringValue());
+      if (!caller.hostCluster().orElse(id).equals(id)) {
+        throw Refusal.forbidden("key/cluster mismatch");
+      }
+      ctx.header("Cache-Control", "no-store");
+      return describe(tx, id, cluster);
+    });
   }
 
   private static JsonNode clusterOf(Tx tx, String key) throws SQLException {

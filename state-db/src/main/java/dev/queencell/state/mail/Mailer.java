@@ -136,12 +136,11 @@ public final class Mailer {
             row.text("tenant_id"),
             row.text("cluster_id"),
             row.recipient())
-        .ifPresent(
-            of ->
-                payload
-                    .put("tenant_name", of.tenantName)
-                    .put("tenant_slug", of.tenantSlug)
-                    .put("cluster_slug", of.clusterSlug));
+        .ifPresent(of ->
+            payload
+                .put("tenant_name", of.tenantName)
+                .put("tenant_slug", of.tenantSlug)
+                .put("cluster_slug", of.clusterSlug));
     return Notices.of(row.kind(), payload)
         .map(mail -> mail.withConsole(links.address(), ConsoleLink.of(row.kind(), payload)));
   }

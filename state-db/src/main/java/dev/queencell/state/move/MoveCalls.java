@@ -72,14 +72,13 @@ final class MoveCalls implements AutoCloseable {
     return json(send(request(url)))
         .path("copies")
         .valueStream()
-        .map(
-            row ->
-                new Copy(
-                    cell.slug(),
-                    UUID.fromString(row.get("tenant").asString()),
-                    row.get("move").asLong(),
-                    row.get("state").asString(),
-                    row.get("hasData").asBoolean()))
+        .map(row ->
+            new Copy(
+                cell.slug(),
+                UUID.fromString(row.get("tenant").asString()),
+                row.get("move").asLong(),
+                row.get("state").asString(),
+                row.get("hasData").asBoolean()))
         .toList();
   }
 

@@ -63,13 +63,12 @@ public final class Mover {
    */
   public void run() {
     var due =
-        transactions.write(
-            tx -> {
-              for (var id : running) {
-                tx.change("moves/keep", CLAIM_SECONDS, id);
-              }
-              return tx.list("moves/claim", Move.class, CLAIM_SECONDS);
-            });
+        transactions.write(tx -> {
+          for (var id : running) {
+            tx.change("moves/keep", CLAIM_SECONDS, id);
+          }
+          return tx.list("moves/claim", Move.class, CLAIM_SECONDS);
+        });
     for (var move : due) {
       if (running.add(move.id())) {
         Thread.ofVirtual().name("move").start(() -> carry(move));
@@ -218,9 +217,8 @@ public final class Mover {
     var copied = ((ObjectNode) move.copied()).deepCopy().put(HISTORY_TABLE, 0);
     add(copied, source.copyHistory(target));
     var state = move.state();
-    return transactions.write(
-        tx ->
-            tx.one("moves/advance", Move.class, state, copied.toString(), null, move.id(), state));
+    return transactions.write(tx ->
+        tx.one("moves/advance", Move.class, state, copied.toString(), null, move.id(), state));
   }
 
   /** Adds numbers of rows by table. */

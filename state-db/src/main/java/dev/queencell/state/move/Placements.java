@@ -107,21 +107,20 @@ public record Placements(TransactionRunner transactions) {
           .filter(Copy::isServed)
           .forEach(copy -> take(copy, "close"));
     }
-    return transactions.write(
-        tx -> {
-          tx.change("moves/take_turn");
-          var known = Clusters.lock(tx, cluster.id());
-          if (!known.cell().equals(cluster.cell()) || tx.holds("moves/is_unfinished", known.id())) {
-            throw moving(cluster);
-          }
-          if (!known.cell().equals(target)) {
-            tx.change("moves/switch", target, known.id());
-            tx.clusterChanged(known);
-            var meta = Json.object().put("from", known.cell()).put("to", target);
-            tx.audit(AuditSubject.of(known), "cluster_repointed", meta);
-          }
-          return Clusters.get(tx, known.id());
-        });
+    return transactions.write(tx -> {
+      tx.change("moves/take_turn");
+      var known = Clusters.lock(tx, cluster.id());
+      if (!known.cell().equals(cluster.cell()) || tx.holds("moves/is_unfinished", known.id())) {
+        throw moving(cluster);
+      }
+      if (!known.cell().equals(target)) {
+        tx.change("moves/switch", target, known.id());
+        tx.clusterChanged(known);
+        var meta = Json.object().put("from", known.cell()).put("to", target);
+        tx.audit(AuditSubject.of(known), "cluster_repointed", meta);
+      }
+      return Clusters.get(tx, known.id());
+    });
   }
 
   private static void requirePresentData(Cluster cluster, Placement placement, String target) {

@@ -43,15 +43,14 @@ record Survey(Map<UUID, List<Copy>> copies, Map<String, String> failures, UUID n
         if (transactions.read(tx -> tx.holds("rehearsal/is_out_of_reach", cell.slug()))) {
           failures.put(cell.slug(), Rehearsal.refusal(cell.slug()).getMessage());
         } else if (!skipped.contains(cell.slug())) {
-          threads.execute(
-              () -> {
-                try (var calls = new MoveCalls(cell, from, 0, 0)) {
-                  pages.put(cell.slug(), calls.copies(rows + 1));
-                  failures.remove(cell.slug());
-                } catch (IOException e) {
-                  failures.put(cell.slug(), e.getMessage());
-                }
-              });
+          threads.execute(() -> {
+            try (var calls = new MoveCalls(cell, from, 0, 0)) {
+              pages.put(cell.slug(), calls.copies(rows + 1));
+              failures.remove(cell.slug());
+            } catch (IOException e) {
+              failures.put(cell.slug(), e.getMessage());
+            }
+          });
         }
       }
     }

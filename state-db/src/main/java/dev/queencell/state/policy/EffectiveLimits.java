@@ -70,13 +70,12 @@ public final class EffectiveLimits {
    * @param inForce the limits that {@code wanted} would give
    */
   public static void keepBursts(JsonNode former, ObjectNode wanted, Map<PlanLimit, Long> inForce) {
-    inForce.forEach(
-        (limit, value) -> {
-          var number = former.path(limit.column());
-          if (wanted.path(limit.column()).isNull() && number.asLong(0) > value) {
-            wanted.set(limit.column(), number);
-          }
-        });
+    inForce.forEach((limit, value) -> {
+      var number = former.path(limit.column());
+      if (wanted.path(limit.column()).isNull() && number.asLong(0) > value) {
+        wanted.set(limit.column(), number);
+      }
+    });
   }
 
   /** Every limit under its name; null for an unlimited one. */

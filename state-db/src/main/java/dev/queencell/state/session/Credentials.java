@@ -143,15 +143,13 @@ public final class Credentials {
   void recordSignIn(String client, Account account) {
     LOG.info("signed in: client={} account={}", client, account.id());
     try {
-      transactions.change(
-          tx -> {
-            tx.change("sessions/record", client, LoginThrottle.counted(client), account.id());
-            if (tx.number("ledger/sign_ins_of_day", account.tenantId())
-                < DAILY_AUDITED_SIGN_INS_MAX) {
-              var meta = Json.object().put("client", client);
-              tx.auditUser(account.id(), account.target(), "signed_in", meta);
-            }
-          });
+      transactions.change(tx -> {
+        tx.change("sessions/record", client, LoginThrottle.counted(client), account.id());
+        if (tx.number("ledger/sign_ins_of_day", account.tenantId()) < DAILY_AUDITED_SIGN_INS_MAX) {
+          var meta = Json.object().put("client", client);
+          tx.auditUser(account.id(), account.target(), "signed_in", meta);
+        }
+      });
     } catch (HttpProblem e) {
       LOG.warn("the sign-in of account {} is not stored: {}", account.id(), e.getMessage());
     }

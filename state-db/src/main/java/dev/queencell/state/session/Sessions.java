@@ -217,14 +217,13 @@ public final class Sessions {
   public void end(Person person) {
     var claims = person.claims();
     var jti = claims.jti();
-    transactions.change(
-        tx -> {
-          if (tx.change("sessions/revoke", jti, claims.expiresAt().toString()) > 0) {
-            var session = AuditSubject.inTenant(person.account().tenantId(), jti);
-            tx.auditUserIfCapacity(person.id(), session, "session_ended");
-            tx.sessionEnded(claims.sessionId());
-          }
-        });
+    transactions.change(tx -> {
+      if (tx.change("sessions/revoke", jti, claims.expiresAt().toString()) > 0) {
+        var session = AuditSubject.inTenant(person.account().tenantId(), jti);
+        tx.auditUserIfCapacity(person.id(), session, "session_ended");
+        tx.sessionEnded(claims.sessionId());
+      }
+    });
   }
 
   /**

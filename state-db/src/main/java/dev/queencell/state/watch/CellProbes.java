@@ -38,12 +38,11 @@ public final class CellProbes implements AutoCloseable {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (var cell : cells) {
         for (var url : cell.brokerUrls()) {
-          threads.execute(
-              () -> {
-                if (isHealthy(url)) {
-                  responding.add(cell.slug());
-                }
-              });
+          threads.execute(() -> {
+            if (isHealthy(url)) {
+              responding.add(cell.slug());
+            }
+          });
         }
       }
     }

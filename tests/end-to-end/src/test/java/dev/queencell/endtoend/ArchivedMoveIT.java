@@ -94,7 +94,8 @@ class ArchivedMoveIT {
         CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql
         AS $$ BEGIN COPY (SELECT WHERE false) TO PROGRAM 'touch %s'; RETURN NEW; END $$;
         CREATE TRIGGER fail BEFORE UPDATE ON queen.tenant_moves FOR EACH ROW
-        WHEN (NEW.state = 'arrived') EXECUTE FUNCTION fail()"""
+        WHEN (NEW.state = 'arrived') EXECUTE FUNCTION fail()\
+        """
             .formatted(fault));
     cell.control("POST", "/api/cp/clusters/%s/move".formatted(cluster), "{\"cell\":\"second\"}");
     awaitMove(cluster, "last_error", "cell second: its archive");

@@ -97,17 +97,16 @@ class CellCrashIT {
       assertTrue(bare.contains("\"dedupWindowSeconds\":0"), bare);
       try (var producers = Executors.newVirtualThreadPerTaskExecutor()) {
         for (int i = 0; i < PRODUCERS; i++) {
-          producers.execute(
-              () -> {
-                while (goesOn.get() && failures.isEmpty()) {
-                  var response = tenant.post("push", push).body();
-                  if (response.matches("(.*\"status\":\"(queued|buffered)\"){2}.*")) {
-                    stored.incrementAndGet();
-                  } else {
-                    failures.add(response);
-                  }
-                }
-              });
+          producers.execute(() -> {
+            while (goesOn.get() && failures.isEmpty()) {
+              var response = tenant.post("push", push).body();
+              if (response.matches("(.*\"status\":\"(queued|buffered)\"){2}.*")) {
+                stored.incrementAndGet();
+              } else {
+                failures.add(response);
+              }
+            }
+          });
         }
         try {
           Await.until("pushes flow", () -> stored.get() > 10 * PRODUCERS || !failures.isEmpty());

@@ -37,7 +37,8 @@ abstract class ConsoleFixture {
   private static final String SCROLLING_SIDEWAYS =
       """
       [...document.querySelectorAll('html, dialog, .table, .json')]
-        .filter(box => box.scrollWidth > box.clientWidth).map(box => box.className || box.tagName)""";
+        .filter(box => box.scrollWidth > box.clientWidth).map(box => box.className || box.tagName)\
+      """;
 
   ConsoleCell cell;
   ConsoleCluster cluster;
@@ -77,12 +78,11 @@ abstract class ConsoleFixture {
             .newPage();
     page.setDefaultTimeout(ConsoleCell.DEADLINE_MS);
     page.onPageError(complaints::add);
-    page.onConsoleMessage(
-        message -> {
-          if (message.type().equals("error")) {
-            complaints.add(message.text() + " " + message.location());
-          }
-        });
+    page.onConsoleMessage(message -> {
+      if (message.type().equals("error")) {
+        complaints.add(message.text() + " " + message.location());
+      }
+    });
   }
 
   void closeBrowser() {

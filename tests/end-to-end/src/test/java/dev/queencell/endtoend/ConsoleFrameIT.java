@@ -109,12 +109,11 @@ class ConsoleFrameIT extends ConsoleFixture {
             "<artifactId>client</artifactId><version>3.",
             "SQS",
             "aws sqs");
-    expected.forEach(
-        (client, text) -> {
-          follow(client);
-          assertThat(panel).containsText(text);
-          look("connect-" + client);
-        });
+    expected.forEach((client, text) -> {
+      follow(client);
+      assertThat(panel).containsText(text);
+      look("connect-" + client);
+    });
   }
 
   @Test

@@ -366,11 +366,10 @@ class ConsoleQueuesIT extends ConsoleFixture {
     cell.newCluster().push("orders", "eu", 1);
     cell.processes.client(cell.processes.brokerUrl()).post("stats/refresh", "");
     Map.of("groupBy=all", 3, "queue=orders", 2)
-        .forEach(
-            (query, pending) -> {
-              var samples = cluster.get("/api/v1/analytics/workload?" + query).get("backlog");
-              assertEquals(pending, samples.findValues("pending").getLast().intValue(), query);
-            });
+        .forEach((query, pending) -> {
+          var samples = cluster.get("/api/v1/analytics/workload?" + query).get("backlog");
+          assertEquals(pending, samples.findValues("pending").getLast().intValue(), query);
+        });
   }
 
   private void confirm(String name, String action) {

@@ -85,9 +85,8 @@ class ConsoleStateIT extends ConsoleFixture {
   private void put(List<String> keys, Object value) {
     var puts =
         keys.stream()
-            .map(
-                key ->
-                    Map.of("op", "put", "ns", "shop", "key", key, "value", value, "forever", true));
+            .map(key ->
+                Map.of("op", "put", "ns", "shop", "key", key, "value", value, "forever", true));
     cluster.post("/api/v1/kv", Map.of("operations", puts.toList()));
   }
 

@@ -135,10 +135,11 @@ class IncidentNoticesIT {
         DATABASE
             .rows(
                 """
-      WITH tenant AS (INSERT INTO queen_proxy.tenants (slug, name) VALUES ('%1$s', '%1$s') RETURNING id)
-      INSERT INTO queen_proxy.clusters (tenant_id, cell_id, plan_id, slug)
-      SELECT tenant.id, c.id, p.id, '%1$s' FROM tenant, queen_proxy.cells c, queen_proxy.plans p WHERE p.code = 'free'
-      RETURNING broker_tenant_uuid"""
+                WITH tenant AS (INSERT INTO queen_proxy.tenants (slug, name) VALUES ('%1$s', '%1$s') RETURNING id)
+                INSERT INTO queen_proxy.clusters (tenant_id, cell_id, plan_id, slug)
+                SELECT tenant.id, c.id, p.id, '%1$s' FROM tenant, queen_proxy.cells c, queen_proxy.plans p WHERE p.code = 'free'
+                RETURNING broker_tenant_uuid\
+                """
                     .formatted(slug))
             .getFirst();
     return new DrawnWorker(habit, random, client.as(UUID.fromString(tenant)));
@@ -148,9 +149,10 @@ class IncidentNoticesIT {
     return DATABASE
         .rows(
             """
-      SELECT coalesce(incident ->> 'reason', incident ->> 'kind') || ' ' || round(extract(epoch FROM created_at - '%s') / 60)
-      FROM queen_proxy.outbox, jsonb_array_elements(payload -> 'incidents') incident
-      WHERE payload ->> 'slug' = '%s' ORDER BY created_at"""
+            SELECT coalesce(incident ->> 'reason', incident ->> 'kind') || ' ' || round(extract(epoch FROM created_at - '%s') / 60)
+            FROM queen_proxy.outbox, jsonb_array_elements(payload -> 'incidents') incident
+            WHERE payload ->> 'slug' = '%s' ORDER BY created_at\
+            """
                 .formatted(start, slug))
         .stream()
         .map(row -> row.split(" ", -1))

@@ -237,13 +237,12 @@ class MoveIT {
               JsonMapper.shared().writeValueAsString(target))
           .ok();
       var pushing =
-          CompletableFuture.runAsync(
-              () -> {
-                while (!hasMoved.get()) {
-                  pushed.add("job" + pushed.size());
-                  tenant.push("jobs", "p", pushed.getLast());
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            while (!hasMoved.get()) {
+              pushed.add("job" + pushed.size());
+              tenant.push("jobs", "p", pushed.getLast());
+            }
+          });
       for (var to : List.of("right", "left", "right")) {
         int before = called.size();
         Await.until("the target is called", () -> called.size() > before + MESSAGES_BETWEEN_MOVES);
@@ -361,11 +360,10 @@ class MoveIT {
     var beside = cell.newTenant("beside", "right");
     beside.push("orders", "p", "kept");
     var create = "CREATE TABLE queen.%s AS %s WHERE tenant = '%s'";
-    scratch.forEach(
-        (table, rows) -> {
-          sql("left", create.formatted(table, rows, tenantOf("wide")));
-          sql("right", create.formatted(table, rows, tenantOf("beside")));
-        });
+    scratch.forEach((table, rows) -> {
+      sql("left", create.formatted(table, rows, tenantOf("wide")));
+      sql("right", create.formatted(table, rows, tenantOf("beside")));
+    });
     try {
       move("wide", "right");
 
@@ -375,11 +373,10 @@ class MoveIT {
           wide.postOk("push", "{'items':[" + item.formatted(998) + "]}")
               .findValue("status")
               .asString());
-      scratch.forEach(
-          (table, rows) -> {
-            awaitRows("right", table, rows, tenantOf("wide"), tenantOf("beside"));
-            awaitRows("left", table, rows);
-          });
+      scratch.forEach((table, rows) -> {
+        awaitRows("right", table, rows, tenantOf("wide"), tenantOf("beside"));
+        awaitRows("left", table, rows);
+      });
 
       var entries = "SELECT count(*)" + rowsOf("wide", "entries");
       var said = cell.tenantCommand("purge wide --yes");

@@ -39,7 +39,8 @@ final class SkippingCell implements AutoCloseable {
   private static final String SIZES =
       """
       SELECT coalesce(pg_partition_root(oid), oid::regclass)::text, sum(pg_total_relation_size(oid))
-      FROM pg_class WHERE relkind = 'r' AND relnamespace::regnamespace::text LIKE 'queen%' GROUP BY 1""";
+      FROM pg_class WHERE relkind = 'r' AND relnamespace::regnamespace::text LIKE 'queen%' GROUP BY 1\
+      """;
 
   private final TestDatabase broker;
   private final Connection brokerSession;
@@ -106,11 +107,10 @@ final class SkippingCell implements AutoCloseable {
   /** Stores a minute of some queues, with each queue's number for all its counts. */
   void addHistory(Instant minute, Map<Long, Long> byQueue) throws SQLException {
     var rows = LongStream.builder();
-    byQueue.forEach(
-        (queue, number) -> {
-          rows.add(queue).add(minute.getEpochSecond() / 60);
-          LongStream.range(0, QueueCount.SIZE).forEach(_ -> rows.add(number));
-        });
+    byQueue.forEach((queue, number) -> {
+      rows.add(queue).add(minute.getEpochSecond() / 60);
+      LongStream.range(0, QueueCount.SIZE).forEach(_ -> rows.add(number));
+    });
     new Tx(brokerSession, JOURNAL).change("add_queue_minutes", rows.build().toArray());
   }
 
@@ -121,7 +121,8 @@ final class SkippingCell implements AutoCloseable {
             """
             SELECT queue_id, sum(push_messages)
             FROM (TABLE queen.queue_minutes UNION ALL TABLE queen.queue_hours UNION ALL TABLE queen.queue_days) t
-            GROUP BY 1""")
+            GROUP BY 1\
+            """)
         .forEach((queue, messages) -> pushed.put(Long.valueOf(queue), messages));
     return pushed;
   }

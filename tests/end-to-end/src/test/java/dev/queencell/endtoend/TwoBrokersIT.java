@@ -34,17 +34,16 @@ class TwoBrokersIT {
         var pushing = new AtomicBoolean(true);
         var producer =
             Thread.ofVirtual()
-                .start(
-                    () -> {
-                      for (int i = 0; pushing.get(); i++) {
-                        if (first.push(TENANT, "p" + i % 4, "m" + i)) {
-                          accepted.add("m" + i);
-                        }
-                        if (first.push(NEIGHBOUR, "p" + i % 4, "n" + i)) {
-                          neighbours.add("n" + i);
-                        }
-                      }
-                    });
+                .start(() -> {
+                  for (int i = 0; pushing.get(); i++) {
+                    if (first.push(TENANT, "p" + i % 4, "m" + i)) {
+                      accepted.add("m" + i);
+                    }
+                    if (first.push(NEIGHBOUR, "p" + i % 4, "n" + i)) {
+                      neighbours.add("n" + i);
+                    }
+                  }
+                });
         Await.until("messages flow", () -> accepted.size() + neighbours.size() >= MESSAGES);
         long killedNanos = System.nanoTime();
         first.process.kill9();

@@ -92,11 +92,10 @@ record Case(String statement, Map<String, String> options, Growth growth, String
   private String filled(String sql, String option, Sources sources) {
     var texts =
         substitutes(option).stream()
-            .map(
-                one ->
-                    one.startsWith("@")
-                        ? filled(sources.statements().get(sibling(one)), option + "%", sources)
-                        : one)
+            .map(one ->
+                one.startsWith("@")
+                    ? filled(sources.statements().get(sibling(one)), option + "%", sources)
+                    : one)
             .map(one -> one.matches("\\d+") ? Integer.valueOf(one) : one)
             .toArray();
     return texts.length == 0 ? sql : sql.formatted(texts);

@@ -75,12 +75,11 @@ class StatementCostIT {
     var wrong = new TreeSet<String>();
     sources
         .inJava()
-        .forEach(
-            (file, sql) ->
-                Pattern.compile(";")
-                    .splitAsStream(sql)
-                    .filter(harmless.asMatchPredicate().negate())
-                    .forEach(one -> wrong.add(file + ": move into a resource: " + one)));
+        .forEach((file, sql) ->
+            Pattern.compile(";")
+                .splitAsStream(sql)
+                .filter(harmless.asMatchPredicate().negate())
+                .forEach(one -> wrong.add(file + ": move into a resource: " + one)));
     assertEquals("", String.join("\n", wrong));
   }
 

@@ -84,13 +84,12 @@ final class ErrorCodes extends TreeScanner<Void, Void> {
   private Stream<Tree> argumentsFor(String parameter) {
     return signatures.stream()
         .filter(signature -> signature.parameters().contains(parameter))
-        .flatMap(
-            signature ->
-                calls.stream()
-                    .filter(call -> call.name().equals(signature.name()))
-                    .map(Call::arguments)
-                    .filter(arguments -> arguments.size() == signature.parameters().size())
-                    .map(arguments -> arguments.get(signature.parameters().indexOf(parameter))));
+        .flatMap(signature ->
+            calls.stream()
+                .filter(call -> call.name().equals(signature.name()))
+                .map(Call::arguments)
+                .filter(arguments -> arguments.size() == signature.parameters().size())
+                .map(arguments -> arguments.get(signature.parameters().indexOf(parameter))));
   }
 
   private Stream<String> values(Tree tree) {

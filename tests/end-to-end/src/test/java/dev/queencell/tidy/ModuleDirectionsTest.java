@@ -71,21 +71,20 @@ class ModuleDirectionsTest {
 
   @Test
   void everyModuleUsesOnlyThoseItMayKnow() {
-    ALLOWED.forEach(
-        (module, others) -> {
-          var own = CLASSES.that(isIn(module));
-          assertFalse(own.isEmpty(), () -> "no classes of " + module + " on the class path");
-          classes()
-              .should()
-              .onlyDependOnClassesThat(
-                  DescribedPredicate.describe(
-                      "are in %s or %s".formatted(module, others),
-                      target ->
-                          !target.getPackageName().startsWith(ROOT)
-                              || isIn(module).test(target)
-                              || others.stream().anyMatch(other -> isIn(other).test(target))))
-              .check(own);
-        });
+    ALLOWED.forEach((module, others) -> {
+      var own = CLASSES.that(isIn(module));
+      assertFalse(own.isEmpty(), () -> "no classes of " + module + " on the class path");
+      classes()
+          .should()
+          .onlyDependOnClassesThat(
+              DescribedPredicate.describe(
+                  "are in %s or %s".formatted(module, others),
+                  target ->
+                      !target.getPackageName().startsWith(ROOT)
+                          || isIn(module).test(target)
+                          || others.stream().anyMatch(other -> isIn(other).test(target))))
+          .check(own);
+    });
   }
 
   /** {@code BudgetUse} reports the heap in the metrics, and {@code measure} is no service. */

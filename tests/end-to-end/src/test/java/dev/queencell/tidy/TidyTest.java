@@ -52,11 +52,8 @@ class TidyTest {
 
   @Test
   void noUnfinishedWorkAndNothingOfOneMachine() {
-    assertNothing(
-        file ->
-            STRAY_WORDS_WITH_REASON.containsKey(file.path())
-                ? List.of()
-                : TextRules.strayWords(file));
+    assertNothing(file ->
+        STRAY_WORDS_WITH_REASON.containsKey(file.path()) ? List.of() : TextRules.strayWords(file));
   }
 
   @Test

@@ -141,14 +141,13 @@ final class TreeRules {
     return prose(file).stream()
         .map(HEADING::matcher)
         .filter(Matcher::matches)
-        .map(
-            heading ->
-                heading
-                    .group(1)
-                    .strip()
-                    .toLowerCase(Locale.ROOT)
-                    .replaceAll("[^\\p{L}\\p{N} _-]", "")
-                    .replace(' ', '-'))
+        .map(heading ->
+            heading
+                .group(1)
+                .strip()
+                .toLowerCase(Locale.ROOT)
+                .replaceAll("[^\\p{L}\\p{N} _-]", "")
+                .replace(' ', '-'))
         .collect(Collectors.toSet());
   }
 

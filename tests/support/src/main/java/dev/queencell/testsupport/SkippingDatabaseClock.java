@@ -28,7 +28,8 @@ public final class SkippingDatabaseClock {
           CREATE FUNCTION public.read_clock() RETURNS timestamptz LANGUAGE sql STABLE
             AS 'SELECT at FROM public.clock';
           CREATE OR REPLACE FUNCTION pg_catalog.now() RETURNS timestamptz LANGUAGE sql STABLE
-            AS 'SELECT public.read_clock()'""");
+            AS 'SELECT public.read_clock()'\
+          """);
     }
     var clock = new SkippingDatabaseClock(database);
     clock.set(start);

@@ -97,14 +97,13 @@ class DurableServerIT {
       server.pause();
       var responded = new java.util.concurrent.CompletableFuture<String>();
       Thread.ofVirtual()
-          .start(
-              () -> {
-                try {
-                  responded.complete(text(open, "SELECT 7"));
-                } catch (SQLException e) {
-                  responded.completeExceptionally(e);
-                }
-              });
+          .start(() -> {
+            try {
+              responded.complete(text(open, "SELECT 7"));
+            } catch (SQLException e) {
+              responded.completeExceptionally(e);
+            }
+          });
       assertThrows(
           java.util.concurrent.TimeoutException.class,
           () -> responded.get(300, java.util.concurrent.TimeUnit.MILLISECONDS));

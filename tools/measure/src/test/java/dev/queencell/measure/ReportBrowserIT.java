@@ -37,7 +37,8 @@ class ReportBrowserIT {
       canvas => {
         const data = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data;
         return new Set(new Uint32Array(data.buffer)).size;
-      }""";
+      }\
+      """;
 
   @TempDir private static Path folder;
   private static Playwright playwright;
@@ -48,14 +49,13 @@ class ReportBrowserIT {
     var chromium = BrowserDriver.chromium();
     Assumptions.assumeTrue(
         chromium.isPresent(), "skipped: no Chromium on the PATH (install the package chromium)");
-    Recorded.RUNS.forEach(
-        run -> {
-          try {
-            Recorded.copy(run, folder);
-          } catch (IOException e) {
-            throw new IllegalStateException(e);
-          }
-        });
+    Recorded.RUNS.forEach(run -> {
+      try {
+        Recorded.copy(run, folder);
+      } catch (IOException e) {
+        throw new IllegalStateException(e);
+      }
+    });
     assertEquals(0, ReportMain.commandLine().execute(folder.toString()));
     playwright =
         Playwright.create(new Playwright.CreateOptions().setEnv(BrowserDriver.environment()));

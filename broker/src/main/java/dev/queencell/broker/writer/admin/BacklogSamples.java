@@ -79,11 +79,10 @@ public final class BacklogSamples {
   }
 
   private void dropGapsBefore(int number) {
-    gaps.forEach(
-        (tenant, own) -> {
-          own.removeIf(gap -> gap.endSample() <= number); // The end is exclusive.
-          gapBudget.giveBack(tenant, gapBudget.held(tenant) - own.size());
-        });
+    gaps.forEach((tenant, own) -> {
+      own.removeIf(gap -> gap.endSample() <= number); // The end is exclusive.
+      gapBudget.giveBack(tenant, gapBudget.held(tenant) - own.size());
+    });
     gaps.values().removeIf(List::isEmpty);
   }
 

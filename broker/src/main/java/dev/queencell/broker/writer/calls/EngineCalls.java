@@ -129,11 +129,10 @@ public abstract class EngineCalls implements Engine {
     var clock = term.clock;
     WriterCalls.whenLate(
         clock, response, WriterCalls.deadlineNanos(clock), () -> response.complete(null));
-    return response.thenApply(
-        outcomes -> {
-          terms.counters.pushMessages.add(items.size());
-          return outcomes == null ? PushCommand.failed(items, PushOutcome.IN_DOUBT) : outcomes;
-        });
+    return response.thenApply(outcomes -> {
+      terms.counters.pushMessages.add(items.size());
+      return outcomes == null ? PushCommand.failed(items, PushOutcome.IN_DOUBT) : outcomes;
+    });
   }
 
   /** Checks queues and partitions against the caps as a push would, and creates none of them. */

@@ -67,11 +67,10 @@ public record MoveCalls(Term term) {
     var limits = tx.one("moved/limits", String.class, tenant).map(TenantLimits::parse);
     long traceBytes = tx.one("moved/trace_bytes", Long.class, tenant).orElse(0L);
     term.tenants.addTraceBytes(tenant, traceBytes - term.totals(tenant).traceBytes());
-    repeat(
-        writer -> {
-          writer.tenants.replaceLimits(tenant, limits.orElse(TenantLimits.UNKNOWN));
-          return writer.entries.replace(tenant, sums);
-        });
+    repeat(writer -> {
+      writer.tenants.replaceLimits(tenant, limits.orElse(TenantLimits.UNKNOWN));
+      return writer.entries.replace(tenant, sums);
+    });
   }
 
   /** The number of a tenant's entries. Does not wait. */

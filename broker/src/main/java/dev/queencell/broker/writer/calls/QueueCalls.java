@@ -126,18 +126,16 @@ public record QueueCalls(WriterCalls calls) {
    * loaded, but awaited only if that is quick; else, or if it moves, its queues are null.
    */
   public List<Inventory> inventories(List<UUID> tenants, int rowsMax) {
-    return calls.inOneTerm(
-        term -> {
-          loadUnknown(term, tenants);
-          var listed = term.call(null, writer -> writer.inventories.list(tenants, rowsMax));
-          var unloaded = // Null queues mean that a tenant is unloaded, or moves.
-              listed.stream()
-                  .filter(
-                      one -> one.queues() == null && term.tenants.moveRefusal(one.tenant()) == null)
-                  .collect(toMap(Inventory::tenant, one -> one, (first, _) -> first));
-          var stored = unloaded.isEmpty() ? Map.<UUID, Inventory>of() : stored(term, unloaded);
-          return listed.stream().map(one -> stored.getOrDefault(one.tenant(), one)).toList();
-        });
+    return calls.inOneTerm(term -> {
+      loadUnknown(term, tenants);
+      var listed = term.call(null, writer -> writer.inventories.list(tenants, rowsMax));
+      var unloaded = // Null queues mean that a tenant is unloaded, or moves.
+          listed.stream()
+              .filter(one -> one.queues() == null && term.tenants.moveRefusal(one.tenant()) == null)
+              .collect(toMap(Inventory::tenant, one -> one, (first, _) -> first));
+      var stored = unloaded.isEmpty() ? Map.<UUID, Inventory>of() : stored(term, unloaded);
+      return listed.stream().map(one -> stored.getOrDefault(one.tenant(), one)).toList();
+    });
   }
 
   /** Starts to load the tenants whose totals are unknown, and waits for those with little data. */

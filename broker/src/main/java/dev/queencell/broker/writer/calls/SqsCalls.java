@@ -198,11 +198,10 @@ public record SqsCalls(WriterCalls calls) {
     }
     // A held send keeps its body and the messages that were made of it.
     long bytes = 2 * sends.stream().mapToLong(send -> send.item().contentBytes()).sum();
-    return sent.thenCompose(
-        outcomes -> {
-          var turn = holds.hold(queue.tenant(), queue.name(), sends.size(), bytes);
-          return turn == null ? sent : turn.thenApply(_ -> outcomes); // Null: respond now.
-        });
+    return sent.thenCompose(outcomes -> {
+      var turn = holds.hold(queue.tenant(), queue.name(), sends.size(), bytes);
+      return turn == null ? sent : turn.thenApply(_ -> outcomes); // Null: respond now.
+    });
   }
 
   /** Deletes received messages; one outcome for each, in order. */

@@ -85,16 +85,15 @@ public record TransactionCalls(WriterCalls calls) {
     var _ = // Acknowledgements may name partitions by their ids from before the tenant moved here.
         term.presentIds(command.tenant)
             .thenApply(presentId -> addAcks(request, presentId, command))
-            .whenComplete(
-                (refusal, failure) -> {
-                  if (failure != null) {
-                    command.future.completeExceptionally(WriterCalls.cause(failure));
-                  } else if (refusal != null) {
-                    command.future.complete(refusal);
-                  } else if (!command.future.isDone()) { // Else the caller's deadline has passed.
-                    term.post(command);
-                  }
-                });
+            .whenComplete((refusal, failure) -> {
+              if (failure != null) {
+                command.future.completeExceptionally(WriterCalls.cause(failure));
+              } else if (refusal != null) {
+                command.future.complete(refusal);
+              } else if (!command.future.isDone()) { // Else the caller's deadline has passed.
+                term.post(command);
+              }
+            });
     return command.future; // It must be this very future, so that a timeout is seen above.
   }
 

@@ -72,11 +72,10 @@ public final class JournalStage implements AutoCloseable {
     var writing = new FutureTask<>(() -> write(commit));
     sent = new Sent(commit, writing, overlaps && executor != null);
     if (sent.overlaps) {
-      executor.execute(
-          () -> {
-            writing.run();
-            onWritten.run();
-          });
+      executor.execute(() -> {
+        writing.run();
+        onWritten.run();
+      });
     }
   }
 

@@ -154,10 +154,9 @@ final class DedupRead {
     }
     var tooShort = stored.keyTails(tails); // Fills the windows, and names the incomplete ones.
     return IntStream.range(0, reads.size())
-        .mapToObj(
-            i ->
-                Optional.of(windows.get(i))
-                    .filter(_ -> !tooShort.contains(reads.get(i).keySource.partitionId())))
+        .mapToObj(i ->
+            Optional.of(windows.get(i))
+                .filter(_ -> !tooShort.contains(reads.get(i).keySource.partitionId())))
         .toList();
   }
 
@@ -228,18 +227,17 @@ final class DedupRead {
       survey(ranges);
     }
     // A step of its own, so that it follows the survey's pages.
-    steps.add(
-        () -> {
-          for (var range : ranges.candidates(asked)) {
-            planPages(
-                Math.max(range.from(), mark.nextOffset()),
-                Math.min(range.to(), below),
-                (from, to) -> keys.each(from, to, match));
-          }
-          for (int i = growsIndex ? steps.size() / PAGES_PER_INDEX_STEP : 0; i > 0; i--) {
-            steps.add(() -> indexStep(below)); // In proportion to the pages just planned.
-          }
-        });
+    steps.add(() -> {
+      for (var range : ranges.candidates(asked)) {
+        planPages(
+            Math.max(range.from(), mark.nextOffset()),
+            Math.min(range.to(), below),
+            (from, to) -> keys.each(from, to, match));
+      }
+      for (int i = growsIndex ? steps.size() / PAGES_PER_INDEX_STEP : 0; i > 0; i--) {
+        steps.add(() -> indexStep(below)); // In proportion to the pages just planned.
+      }
+    });
   }
 
   /** Puts some more keys into the index, unless it has all below an offset; returns its mark. */

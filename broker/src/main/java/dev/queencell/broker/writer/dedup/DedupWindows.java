@@ -204,17 +204,16 @@ public final class DedupWindows {
       lookup.keys().forEach(key -> asked.put(key, resultOf(partition, key)));
     }
     var forgotten = new HashSet<TransactionKey>();
-    asked.forEach(
-        (key, result) -> {
-          result.saw(window.recent(key));
-          boolean undecided = result.offset(since) == DedupWindow.UNREAD;
-          if (undecided && window.mayHaveForgotten(key, since)) {
-            forgotten.add(key);
-          }
-          if (undecided && IdMint.isMinted(key)) {
-            read.planMinted(key);
-          }
-        });
+    asked.forEach((key, result) -> {
+      result.saw(window.recent(key));
+      boolean undecided = result.offset(since) == DedupWindow.UNREAD;
+      if (undecided && window.mayHaveForgotten(key, since)) {
+        forgotten.add(key);
+      }
+      if (undecided && IdMint.isMinted(key)) {
+        read.planMinted(key);
+      }
+    });
     if (!forgotten.isEmpty()) {
       boolean retry = // A few UUIDv7 ids are just clients' retries; the ranges find those cheaply.
           forgotten.stream().allMatch(KeySummary::hasTime) && window.searches++ < RETRIES_MAX;

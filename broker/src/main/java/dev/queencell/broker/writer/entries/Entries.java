@@ -228,9 +228,8 @@ public final class Entries {
   /** Trims the cache, and schedules the entries of the closed commit once that is durable. */
   public void closed(Executor whenDurable) {
     if (!dueInCommit.isEmpty()) {
-      dueInCommit.forEach(
-          (holder, micros) ->
-              whenDurable.execute(() -> schedule(holder.kind).notAfter(holder.tenant, micros)));
+      dueInCommit.forEach((holder, micros) ->
+          whenDurable.execute(() -> schedule(holder.kind).notAfter(holder.tenant, micros)));
       dueInCommit.clear();
     }
     cache.betweenCommits();

@@ -56,12 +56,11 @@ public record JobHandover(
           one ->
               BuiltPartition.rowOf(one).epoch() < placedEpoch
                   || (one.cursor(group) != null && one.cursor(group).stored().hasRow());
-      walk.addPagedOut(
-          one ->
-              !(isFirstTry && wasPlaced.test(one))
-                  && (needsBackfillSince(group, one, sinceMicros)
-                      || (queue.defersJobsIn(one.name)
-                          && new DueTimes(one).hasOrphanedJobs(commit.timeline()))));
+      walk.addPagedOut(one ->
+          !(isFirstTry && wasPlaced.test(one))
+              && (needsBackfillSince(group, one, sinceMicros)
+                  || (queue.defersJobsIn(one.name)
+                      && new DueTimes(one).hasOrphanedJobs(commit.timeline()))));
     }
     return new Plan() { // The caller runs it once the cursors are placed, or closes it.
       @Override

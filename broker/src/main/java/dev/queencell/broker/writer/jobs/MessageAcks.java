@@ -150,13 +150,12 @@ final class MessageAcks implements Acks {
     }
     firstUnfinished = Long.MAX_VALUE;
     hasUnblamed = false;
-    deciding.forEach(
-        (message, index) -> {
-          hasUnblamed |= message.failures == 0;
-          if (cursor.keepsOrder() && status(index).isUnfinished()) { // Failed or postponed.
-            firstUnfinished = Math.min(firstUnfinished, message.offset);
-          }
-        });
+    deciding.forEach((message, index) -> {
+      hasUnblamed |= message.failures == 0;
+      if (cursor.keepsOrder() && status(index).isUnfinished()) { // Failed or postponed.
+        firstUnfinished = Math.min(firstUnfinished, message.offset);
+      }
+    });
     if (readsLetters(waiter) || waitsForNextCommit(waiter) || looksUpRedrive(waiter)) {
       return Step.READING;
     }
@@ -436,21 +435,20 @@ final class MessageAcks implements Acks {
       heldBy[i] =
           messages[i] != null && messages[i].state() == State.LEASED ? messages[i].leaseId : null;
     }
-    deciding.forEach(
-        (message, index) -> {
-          var item = batch.items.get(index);
-          if (item.status() == AckStatus.COMPLETED) {
-            cursor.close(message);
-          } else if (fate(message) == AckStatus.GIVE_BACK) {
-            giveBack(message, item);
-          } else if (status(index) == AckStatus.POSTPONE) {
-            // The delivery still counts towards partitionRate.
-            message.uncountAttempt();
-            cursor.place(message, State.WAITING, null, now + item.retryDelayMs() * 1_000L);
-          } else if (verdicts[index] == AckVerdict.DONE) {
-            fail(message, item);
-          }
-        });
+    deciding.forEach((message, index) -> {
+      var item = batch.items.get(index);
+      if (item.status() == AckStatus.COMPLETED) {
+        cursor.close(message);
+      } else if (fate(message) == AckStatus.GIVE_BACK) {
+        giveBack(message, item);
+      } else if (status(index) == AckStatus.POSTPONE) {
+        // The delivery still counts towards partitionRate.
+        message.uncountAttempt();
+        cursor.place(message, State.WAITING, null, now + item.retryDelayMs() * 1_000L);
+      } else if (verdicts[index] == AckVerdict.DONE) {
+        fail(message, item);
+      }
+    });
     cursor.group.acknowledged(); // Notes that the group has an active consumer.
     cursor.settle();
     var outcomes = new AckOutcome[messages.length];

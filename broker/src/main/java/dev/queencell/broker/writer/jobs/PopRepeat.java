@@ -115,17 +115,16 @@ public final class PopRepeat extends WriterCommand<Repeated> {
   private PopResult renew(Map<MessageCursor, List<OpenMessage>> held, long now) {
     long due = now + leaseSeconds * MessageCursor.MICROS;
     var claims = new ArrayList<Claim>();
-    held.forEach(
-        (cursor, messages) -> {
-          var runs = new ArrayList<Run>();
-          for (var message : messages) {
-            cursor.place(message, OpenMessage.State.LEASED, leaseId, due);
-            MessageOffer.extend(
-                runs, message, read.get(message), /* suspect= */ false, /* isLast= */ false);
-          }
-          cursor.settle();
-          claims.add(Basket.claimOf(cursor, runs));
-        });
+    held.forEach((cursor, messages) -> {
+      var runs = new ArrayList<Run>();
+      for (var message : messages) {
+        cursor.place(message, OpenMessage.State.LEASED, leaseId, due);
+        MessageOffer.extend(
+            runs, message, read.get(message), /* suspect= */ false, /* isLast= */ false);
+      }
+      cursor.settle();
+      claims.add(Basket.claimOf(cursor, runs));
+    });
     long bytes = held.values().stream().flatMap(List::stream).mapToLong(this::responseBytes).sum();
     return new PopResult(leaseId, claims, PopResult.Policy.PLAIN, /* width= */ 0, bytes);
   }

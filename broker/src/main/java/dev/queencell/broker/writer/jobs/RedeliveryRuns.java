@@ -100,12 +100,11 @@ final class RedeliveryRuns {
   }
 
   void restore(StateInput in) {
-    in.each(
-        () -> {
-          long first = in.number();
-          long last = in.number();
-          int kind = in.integer();
-          put(new Run(first, last, (kind & COPIED) != 0, (kind & RETURNED) != 0));
-        });
+    in.each(() -> {
+      long first = in.number();
+      long last = in.number();
+      int kind = in.integer();
+      put(new Run(first, last, (kind & COPIED) != 0, (kind & RETURNED) != 0));
+    });
   }
 }

@@ -177,17 +177,16 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
   public void restore(StateInput in) {
     StoredCursor.super.restore(in);
     var holders = new HashMap<Caller, Caller>(); // Equal holders share one object.
-    in.each(
-        () -> {
-          var holder = in.optional(() -> holders.computeIfAbsent(in.caller(), same -> same));
-          var message = new OpenMessage(in.row());
-          message.holder = holder;
-          message.popNumber = in.number();
-          if (in.flag()) {
-            message.become(State.VISIBLE);
-          }
-          cursor.keep(message);
-        });
+    in.each(() -> {
+      var holder = in.optional(() -> holders.computeIfAbsent(in.caller(), same -> same));
+      var message = new OpenMessage(in.row());
+      message.holder = holder;
+      message.popNumber = in.number();
+      if (in.flag()) {
+        message.become(State.VISIBLE);
+      }
+      cursor.keep(message);
+    });
     if (in.flag()) { // The save() of each of these two begins with a flag.
       cursor.deferred().restore(in);
     }

@@ -269,10 +269,9 @@ public final class IdlePartitions implements Activity {
         queue.charge.admitsExtraPartitions() ? few : Math.min(few, RESIDENT_PER_GROUP_MIN);
     return Stream.of(partition.cursors())
         .map(cursor -> cursor.group)
-        .anyMatch(
-            group ->
-                !group.subscribes()
-                    && new QueueTotals(queue).partitionsReadByName(group) <= partitionsMax);
+        .anyMatch(group ->
+            !group.subscribes()
+                && new QueueTotals(queue).partitionsReadByName(group) <= partitionsMax);
   }
 
   @Override

@@ -208,9 +208,8 @@ final class PagedSums implements PagedOut.Totals {
     stored = scope == Recount.Scope.BACKLOGS ? stored : stored.withBytes(counted.stored.bytes());
     if (scope == Recount.Scope.READERS) { // An upgrade: release 0.7 overcounted readByGroup.
       // The scan leaves out the empty partitions, so their number stays.
-      readByGroup.replaceAll(
-          (group, read) ->
-              readsAll(group) ? read : counted.readBy(group).withPartitions(read.partitions()));
+      readByGroup.replaceAll((group, read) ->
+          readsAll(group) ? read : counted.readBy(group).withPartitions(read.partitions()));
     }
     backlog = counted.backlog;
     outliving = counted.outliving;

@@ -118,11 +118,10 @@ final class PagingState {
             ::nextLong;
     paged.purgedAtMicros = times.getAsLong();
     paged.newestMicros = times.getAsLong();
-    paged.expiresAfter.replaceAll(
-        (rule, _) ->
-            rule == Expiry.LONG_DISUSE && format != FORMAT
-                ? Position.END // The earlier format has no time for this rule.
-                : Position.before(times.getAsLong()));
+    paged.expiresAfter.replaceAll((rule, _) ->
+        rule == Expiry.LONG_DISUSE && format != FORMAT
+            ? Position.END // The earlier format has no time for this rule.
+            : Position.before(times.getAsLong()));
     paged.epoch = in.number();
     paged.purgedEpoch = in.number();
     paged.lastName = in.text();
@@ -228,9 +227,8 @@ final class PagingState {
     paged.sums.backlogByGroup.put(group, Tally.restore(in));
     own.addReady(times.getAsLong(), /* afterId= */ 0, /* isUnready= */ false);
     own.hasConsumed = in.flag();
-    in.each(
-        () ->
-            own.placements.add(
-                new Placement(Placement.Kind.valueOf(in.text()), in.number(), times.getAsLong())));
+    in.each(() ->
+        own.placements.add(
+            new Placement(Placement.Kind.valueOf(in.text()), in.number(), times.getAsLong())));
   }
 }

@@ -95,15 +95,14 @@ final class PartitionRead {
     paged = PagedQueue.of(queue);
     readsCursors = withCursors && !queue.groups.isEmpty();
     countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
-    paged.groups.forEach(
-        (group, own) -> {
-          groupsById.put(group.id, group);
-          if (!own.placements.isEmpty()) {
-            groupsWithPlacements.add(group);
-          }
-          own.placements.forEach(
-              one -> lastEpochByStartTime.merge(one.sinceMicros(), one.epoch(), Math::max));
-        });
+    paged.groups.forEach((group, own) -> {
+      groupsById.put(group.id, group);
+      if (!own.placements.isEmpty()) {
+        groupsWithPlacements.add(group);
+      }
+      own.placements.forEach(
+          one -> lastEpochByStartTime.merge(one.sinceMicros(), one.epoch(), Math::max));
+    });
   }
 
   /** Begins a queue's one read. Without cursors, it reads only the partitions' own rows. */
@@ -186,11 +185,10 @@ final class PartitionRead {
         long since = placed.getKey();
         // Only a partition with messages on both sides of that time needs a search for the offset.
         var straddling =
-            pagedOutIds(
-                row ->
-                    row.epoch() < placed.getValue()
-                        && row.contents().oldestAtMicros() < since
-                        && since <= row.contents().newestAtMicros());
+            pagedOutIds(row ->
+                row.epoch() < placed.getValue()
+                    && row.contents().oldestAtMicros() < since
+                    && since <= row.contents().newestAtMicros());
         if (straddling.length > 0) {
           offsetsByStartTime.put(since, stored.segments().firstOffsetsSince(straddling, since));
         }
@@ -259,11 +257,8 @@ final class PartitionRead {
   /** The partitions of the {@link #rows}: those in memory as they are, the others newly built. */
   List<Partition> partitions(Cursors cursors) {
     return rows.stream()
-        .map(
-            row ->
-                isPagedOut(row)
-                    ? build(row, cursors)
-                    : queue.partitionsById.get(row.identity().id()))
+        .map(row ->
+            isPagedOut(row) ? build(row, cursors) : queue.partitionsById.get(row.identity().id()))
         .filter(Objects::nonNull) // One in memory may have been deleted during the read.
         .toList();
   }

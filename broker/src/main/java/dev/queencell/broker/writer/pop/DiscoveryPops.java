@@ -201,14 +201,13 @@ public final class DiscoveryPops {
     }
     var taken = new TreeMap<>(marked); // Serving may set new marks, for the next match.
     marked.clear();
-    taken.forEach(
-        (tenant, changes) -> {
-          for (var pop : List.copyOf(waiting.getOrDefault(tenant, Set.of()))) {
-            if (!pop.reads.areUnderWay() && changes.concerns(pop)) {
-              serve(pop, parked, server, nanoTime);
-            }
-          }
-        });
+    taken.forEach((tenant, changes) -> {
+      for (var pop : List.copyOf(waiting.getOrDefault(tenant, Set.of()))) {
+        if (!pop.reads.areUnderWay() && changes.concerns(pop)) {
+          serve(pop, parked, server, nanoTime);
+        }
+      }
+    });
   }
 
   private void serve(PopCommand pop, ParkedPops parked, PopServer server, long nanoTime) {

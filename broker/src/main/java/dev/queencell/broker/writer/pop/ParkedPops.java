@@ -253,17 +253,16 @@ public final class ParkedPops {
   }
 
   private void checkCapacity() {
-    withoutCapacity.forEach(
-        (tenant, pops) -> {
-          if (responses.allowance(tenant) > 0) { // There is room for a response.
-            pops.forEach(this::markForMatch);
-            pops.clear();
-          } else if (responses.popAllowance(tenant) > 0) { // Only for a very small one.
-            // Another try for a large message would only read its segment again.
-            pops.stream().filter(pop -> !pop.metLargeMessage).forEach(this::markForMatch);
-            pops.removeIf(pop -> !pop.metLargeMessage);
-          }
-        });
+    withoutCapacity.forEach((tenant, pops) -> {
+      if (responses.allowance(tenant) > 0) { // There is room for a response.
+        pops.forEach(this::markForMatch);
+        pops.clear();
+      } else if (responses.popAllowance(tenant) > 0) { // Only for a very small one.
+        // Another try for a large message would only read its segment again.
+        pops.stream().filter(pop -> !pop.metLargeMessage).forEach(this::markForMatch);
+        pops.removeIf(pop -> !pop.metLargeMessage);
+      }
+    });
     withoutCapacity.values().removeIf(Set::isEmpty);
     countWithoutCapacity = withoutCapacity.values().stream().mapToInt(Set::size).sum();
     checkScheduled = false;

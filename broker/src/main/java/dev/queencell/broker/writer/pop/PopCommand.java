@@ -157,19 +157,18 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
       nextTerm = next;
     }
     var _ =
-        next.whenComplete(
-            (term, refusal) -> {
-              synchronized (this) {
-                nextTerm = null;
-              }
-              if (refusal == null) {
-                calls.enter(this);
-              } else if (waits) {
-                endEmpty();
-              } else {
-                reject(refusal);
-              }
-            });
+        next.whenComplete((term, refusal) -> {
+          synchronized (this) {
+            nextTerm = null;
+          }
+          if (refusal == null) {
+            calls.enter(this);
+          } else if (waits) {
+            endEmpty();
+          } else {
+            reject(refusal);
+          }
+        });
   }
 
   public void stopWaitingForTerm() {

@@ -130,17 +130,16 @@ public final class Overload {
     var heavy = heavyQueues(weights);
     weights = new HashMap<>();
     var freed = new ArrayList<CompletableFuture<Void>>(); // Responses to let go now.
-    watched.forEach(
-        (queue, flow) -> {
-          boolean wasSlowed = flow.isSlowed();
-          boolean holding = wasSlowed && holds.isHolding(queue.key.tenant(), queue.key.name());
-          flow.review(seconds, now, full, heavy.contains(queue), holding);
-          if (flow.isSlowed()) {
-            holds.slow(queue.key.tenant(), queue.key.name(), flow.limit, holdNanosMax, now);
-          } else if (wasSlowed) {
-            freed.addAll(holds.free(queue.key.tenant(), queue.key.name()));
-          }
-        });
+    watched.forEach((queue, flow) -> {
+      boolean wasSlowed = flow.isSlowed();
+      boolean holding = wasSlowed && holds.isHolding(queue.key.tenant(), queue.key.name());
+      flow.review(seconds, now, full, heavy.contains(queue), holding);
+      if (flow.isSlowed()) {
+        holds.slow(queue.key.tenant(), queue.key.name(), flow.limit, holdNanosMax, now);
+      } else if (wasSlowed) {
+        freed.addAll(holds.free(queue.key.tenant(), queue.key.name()));
+      }
+    });
     respond(freed);
     watched.values().removeIf(QueueFlow::isCalm); // No late group, and no limit.
     if (!watched.isEmpty()) {
@@ -177,11 +176,10 @@ public final class Overload {
   private static Set<Queue> heavyQueues(Map<Queue, Long> weights) {
     var heaviestQueue = new HashMap<UUID, Long>();
     var ofTenant = new HashMap<UUID, Long>();
-    weights.forEach(
-        (queue, weight) -> {
-          heaviestQueue.merge(queue.key.tenant(), weight, Math::max);
-          ofTenant.merge(queue.key.tenant(), weight, Long::sum);
-        });
+    weights.forEach((queue, weight) -> {
+      heaviestQueue.merge(queue.key.tenant(), weight, Math::max);
+      ofTenant.merge(queue.key.tenant(), weight, Long::sum);
+    });
     long heaviestTenant = ofTenant.values().stream().reduce(0L, Math::max);
     return weights.keySet().stream()
         .filter(one -> weights.get(one) >= QUEUE_SHARE_MIN * heaviestQueue.get(one.key.tenant()))

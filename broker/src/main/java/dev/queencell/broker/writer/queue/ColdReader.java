@@ -445,12 +445,11 @@ public final class ColdReader {
   public void close() {
     respond(List.copyOf(unansweredIds), PushOutcome.UNKNOWN_ID);
     fetchedShares.values().forEach(Share::close);
-    executor.execute(
-        () -> {
-          if (session != null) {
-            session.close();
-          }
-        });
+    executor.execute(() -> {
+      if (session != null) {
+        session.close();
+      }
+    });
     executor.shutdown();
   }
 }

@@ -198,12 +198,11 @@ public final class QueueMinutes {
   /** The counts of some queues that no commit has written yet. */
   public Unwritten snapshot(Predicate<Queue> wanted) {
     var counted = new ArrayList<Counted>();
-    closed.forEach(
-        (queue, row) -> {
-          if (wanted.test(queue)) {
-            counted.add(new Counted(named(queue), row.minute(), row.counts().copy()));
-          }
-        });
+    closed.forEach((queue, row) -> {
+      if (wanted.test(queue)) {
+        counted.add(new Counted(named(queue), row.minute(), row.counts().copy()));
+      }
+    });
     int closedRows = counted.size();
     for (var queue : touched) {
       if (wanted.test(queue)) {

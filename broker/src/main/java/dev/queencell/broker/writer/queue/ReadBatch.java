@@ -48,12 +48,11 @@ public final class ReadBatch<K, V> {
 
   void start(ColdReader reader) { // Called once in each pass.
     if (!byTenant.isEmpty()) {
-      byTenant.forEach(
-          (tenant, reads) -> {
-            for (int from = 0; from < reads.size(); from += READS_MAX) {
-              start(reader, tenant, reads.subList(from, Math.min(reads.size(), from + READS_MAX)));
-            }
-          });
+      byTenant.forEach((tenant, reads) -> {
+        for (int from = 0; from < reads.size(); from += READS_MAX) {
+          start(reader, tenant, reads.subList(from, Math.min(reads.size(), from + READS_MAX)));
+        }
+      });
       byTenant.clear();
     }
   }

@@ -287,20 +287,19 @@ public final class Eviction {
   private boolean unloadSome(long wakeAtMicrosMin) {
     var queues = new LinkedHashSet<Queue>();
     var summaries = new LinkedHashMap<UUID, TenantSummary>();
-    leaving.forEach(
-        (tenant, sizes) -> {
-          var next = unloader.nextQueues(tenant, STEP_BYTES);
-          var before = tenants.summary(tenant); // Of the earlier steps; null in the first.
-          // Since the last step, retention or a wakeup may have started a task.
-          if (before == null || !unloader.isAtWork(tenant, next)) {
-            var summary = unloader.summarize(tenant, next, wakeAtMicrosMin);
-            // The steps add up to one summary, which is null for a tenant without queues.
-            summaries.put(
-                tenant, before != null ? before.plus(summary) : next.isEmpty() ? null : summary);
-            next.stream().filter(queue -> !queue.awaited()).map(Size::of).forEach(sizes::add);
-            queues.addAll(next);
-          }
-        });
+    leaving.forEach((tenant, sizes) -> {
+      var next = unloader.nextQueues(tenant, STEP_BYTES);
+      var before = tenants.summary(tenant); // Of the earlier steps; null in the first.
+      // Since the last step, retention or a wakeup may have started a task.
+      if (before == null || !unloader.isAtWork(tenant, next)) {
+        var summary = unloader.summarize(tenant, next, wakeAtMicrosMin);
+        // The steps add up to one summary, which is null for a tenant without queues.
+        summaries.put(
+            tenant, before != null ? before.plus(summary) : next.isEmpty() ? null : summary);
+        next.stream().filter(queue -> !queue.awaited()).map(Size::of).forEach(sizes::add);
+        queues.addAll(next);
+      }
+    });
     if (summaries.isEmpty()) {
       return false;
     }

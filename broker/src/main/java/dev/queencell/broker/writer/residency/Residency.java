@@ -176,14 +176,13 @@ public final class Residency {
    */
   public void begin(Snapshot snapshot) throws SQLException {
     long now = clock.now();
-    snapshot.tenants(
-        (tenant, summary) -> {
-          var lag = summary.lag();
-          boolean isTroubled = lag.troubledGroups() > 0 && now < lag.dormantAtMicros();
-          tenants.become(tenant, State.UNLOADED, summary);
-          wakeAt(tenant, isTroubled ? 0 : summary.wakeAtMicros());
-          hooks.unloaded(tenant, summary);
-        });
+    snapshot.tenants((tenant, summary) -> {
+      var lag = summary.lag();
+      boolean isTroubled = lag.troubledGroups() > 0 && now < lag.dormantAtMicros();
+      tenants.become(tenant, State.UNLOADED, summary);
+      wakeAt(tenant, isTroubled ? 0 : summary.wakeAtMicros());
+      hooks.unloaded(tenant, summary);
+    });
   }
 
   /** Marks a tenant as partly unloaded; the summary covers the queues that have left memory. */

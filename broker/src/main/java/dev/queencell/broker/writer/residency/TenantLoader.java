@@ -130,9 +130,8 @@ public final class TenantLoader {
     rows.saved.forEach((id, state) -> state.restoreCursors(queues.get(id), groups));
     rows.deadLetters.forEach(this::addDeadLetters);
     // Partition ids from before a move. A tenant without queues keeps none: it is never unloaded.
-    rows.formerIds.forEach(
-        (tenant, ids) ->
-            directory.formerIds.load(tenant, directory.poppedOf(tenant).isEmpty() ? null : ids));
+    rows.formerIds.forEach((tenant, ids) ->
+        directory.formerIds.load(tenant, directory.poppedOf(tenant).isEmpty() ? null : ids));
     queues.values().forEach(retention::followGrace); // Retention is lenient after an upgrade.
   }
 

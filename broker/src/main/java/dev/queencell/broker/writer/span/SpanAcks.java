@@ -225,17 +225,16 @@ final class SpanAcks implements Acks {
     }
     Map<TransactionKey, List<Long>> inLease =
         cursor.lease == null ? Map.of() : cursor.lease.offsetsOf(itemsByKey.keySet());
-    itemsByKey.forEach(
-        (key, ofKey) -> {
-          var messages = inLease.getOrDefault(key, List.of());
-          if (!messages.contains(offsets[ofKey.getFirst()])) { // It was found by the search.
-            messages = batch.lookedUp().offsetsAbove(key);
-          }
-          var paired = AckRules.pair(ofKey.size(), messages, cursor.committed());
-          for (int i = 0; i < paired.length; i++) {
-            offsets[ofKey.get(i)] = paired[i];
-          }
-        });
+    itemsByKey.forEach((key, ofKey) -> {
+      var messages = inLease.getOrDefault(key, List.of());
+      if (!messages.contains(offsets[ofKey.getFirst()])) { // It was found by the search.
+        messages = batch.lookedUp().offsetsAbove(key);
+      }
+      var paired = AckRules.pair(ofKey.size(), messages, cursor.committed());
+      for (int i = 0; i < paired.length; i++) {
+        offsets[ofKey.get(i)] = paired[i];
+      }
+    });
   }
 
   private Step decide(WriterCommand<?> waiter) {

@@ -255,13 +255,12 @@ final class SpanOffer implements Basket.Offer {
       parts.add(1, first.part(1, first.count()));
     }
     long head = first.firstOffset();
-    parts.replaceAll(
-        run ->
-            run.delivered(
-                cursor.attempts,
-                /* firstMicros= */ 0,
-                suspect,
-                retryLimit == 0 || (isLast && run.firstOffset() == head)));
+    parts.replaceAll(run ->
+        run.delivered(
+            cursor.attempts,
+            /* firstMicros= */ 0,
+            suspect,
+            retryLimit == 0 || (isLast && run.firstOffset() == head)));
     return parts;
   }
 

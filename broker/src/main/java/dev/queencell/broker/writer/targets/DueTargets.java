@@ -116,13 +116,12 @@ public final class DueTargets implements PopHooks, TenantHooks {
    * left them unanswered may be gone. A failing target's own backoff is not kept here, and holds.
    */
   public void relist() {
-    watches.forEach(
-        (key, watch) -> {
-          if (watch.listings > 0 && !tenants.isUnloaded(key.tenant())) {
-            watch.listings = 0;
-            marked.add(key);
-          }
-        });
+    watches.forEach((key, watch) -> {
+      if (watch.listings > 0 && !tenants.isUnloaded(key.tenant())) {
+        watch.listings = 0;
+        marked.add(key);
+      }
+    });
   }
 
   /** Has a group reviewed in this pass, if a target reads as it. */

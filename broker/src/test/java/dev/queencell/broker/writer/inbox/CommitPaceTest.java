@@ -176,11 +176,10 @@ class CommitPaceTest {
     var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0, 0), start);
     endless.committed(start, start + MS, MS, committed, 1);
     var pause =
-        new FutureTask<Void>(
-            () -> {
-              inbox.pause(endless);
-              return null;
-            });
+        new FutureTask<Void>(() -> {
+          inbox.pause(endless);
+          return null;
+        });
     var writer = Thread.ofPlatform().daemon().start(pause);
     while (writer.isAlive() && writer.getState() != Thread.State.TIMED_WAITING) {
       Thread.onSpinWait();

@@ -57,12 +57,11 @@ final class LazyListeners {
     packages.remove("");
     var listeners =
         withListeners(Set.copyOf(declared.values()), packages, beans.getBeanClassLoader());
-    declared.forEach(
-        (name, type) -> {
-          if (listeners.stream().anyMatch(type::isAssignableFrom)) {
-            beans.getBean(name);
-          }
-        });
+    declared.forEach((name, type) -> {
+      if (listeners.stream().anyMatch(type::isAssignableFrom)) {
+        beans.getBean(name);
+      }
+    });
   }
 
   /** The classes in some packages that have a listener and one of the types. */

@@ -117,10 +117,9 @@ record ListenerMethod(
         || AnnotatedElementUtils.hasAnnotation(type, Async.class)
         || (bean instanceof Advised proxy
             && Arrays.stream(proxy.getAdvisors())
-                .anyMatch(
-                    advisor ->
-                        advisor instanceof AsyncAnnotationAdvisor async
-                            && async.getPointcut().getMethodMatcher().matches(method, type)));
+                .anyMatch(advisor ->
+                    advisor instanceof AsyncAnnotationAdvisor async
+                        && async.getPointcut().getMethodMatcher().matches(method, type)));
   }
 
   private static Type payloadOf(Type message) {

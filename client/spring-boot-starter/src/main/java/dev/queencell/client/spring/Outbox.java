@@ -91,13 +91,12 @@ final class Outbox implements SmartLifecycle {
     // Rows of an earlier run may wait for a template that has not sent yet.
     context
         .getBeansOfType(QueenTemplate.class, false, true)
-        .forEach(
-            (bean, template) -> {
-              // A test's mock has no sender.
-              if (template.sender() != null) {
-                relayOf(nameOf(bean, template.sender()), template.sender());
-              }
-            });
+        .forEach((bean, template) -> {
+          // A test's mock has no sender.
+          if (template.sender() != null) {
+            relayOf(nameOf(bean, template.sender()), template.sender());
+          }
+        });
     setRunning(true).forEach(Relay::start);
   }
 

@@ -73,19 +73,18 @@ class OutboxConfiguration {
     @Bean
     MeterBinder queenOutboxMetrics(ObjectProvider<Outbox> outboxes) {
       return registry ->
-          outboxes.ifAvailable(
-              outbox -> {
-                Gauge.builder("queen.outbox.waiting", () -> outbox.backlog().waiting())
-                    .description("Jobs that are committed, and not yet sent")
-                    .register(registry);
-                Gauge.builder("queen.outbox.age", () -> outbox.backlog().ageSeconds())
-                    .description("How long the oldest of the waiting jobs has waited")
-                    .baseUnit("seconds")
-                    .register(registry);
-                Gauge.builder("queen.outbox.set.aside", () -> outbox.backlog().setAside())
-                    .description("Jobs that the cell refuses until they are changed")
-                    .register(registry);
-              });
+          outboxes.ifAvailable(outbox -> {
+            Gauge.builder("queen.outbox.waiting", () -> outbox.backlog().waiting())
+                .description("Jobs that are committed, and not yet sent")
+                .register(registry);
+            Gauge.builder("queen.outbox.age", () -> outbox.backlog().ageSeconds())
+                .description("How long the oldest of the waiting jobs has waited")
+                .baseUnit("seconds")
+                .register(registry);
+            Gauge.builder("queen.outbox.set.aside", () -> outbox.backlog().setAside())
+                .description("Jobs that the cell refuses until they are changed")
+                .register(registry);
+          });
     }
   }
 }

@@ -154,13 +154,12 @@ final class OutboxTable {
   }
 
   void commit() {
-    template.execute(
-        (Connection connection) -> {
-          if (!connection.getAutoCommit()) {
-            connection.commit();
-          }
-          return null;
-        });
+    template.execute((Connection connection) -> {
+      if (!connection.getAutoCommit()) {
+        connection.commit();
+      }
+      return null;
+    });
   }
 
   /** The queues that have waiting rows, and are not held back. */
@@ -174,15 +173,14 @@ final class OutboxTable {
 
   /** Runs the work in a transaction, under the sender's lock; false if another relay has that. */
   boolean tryExclusively(String sender, Runnable work) {
-    return ownTransaction.execute(
-        _ -> {
-          boolean isMine =
-              database.sql(LOCK_RELAY).param("sender", sender).query(Boolean.class).single();
-          if (isMine) {
-            work.run();
-          }
-          return isMine;
-        });
+    return ownTransaction.execute(_ -> {
+      boolean isMine =
+          database.sql(LOCK_RELAY).param("sender", sender).query(Boolean.class).single();
+      if (isMine) {
+        work.run();
+      }
+      return isMine;
+    });
   }
 
   /** The oldest waiting rows of a queue; none while it is held back. */

@@ -84,15 +84,14 @@ public final class QueenListeners implements SmartLifecycle {
       var type = AutoProxyUtils.determineTargetClass(beans, name);
       if (type != null) {
         ListenerMethod.declaredIn(ClassUtils.getUserClass(type))
-            .forEach(
-                (method, listener) ->
-                    found.add(
-                        ListenerMethod.of(
-                            beans.getBean(name),
-                            method,
-                            listener,
-                            codecs,
-                            beans::resolveEmbeddedValue)));
+            .forEach((method, listener) ->
+                found.add(
+                    ListenerMethod.of(
+                        beans.getBean(name),
+                        method,
+                        listener,
+                        codecs,
+                        beans::resolveEmbeddedValue)));
       }
     }
     return found;
@@ -120,11 +119,10 @@ public final class QueenListeners implements SmartLifecycle {
     Thread.ofPlatform()
         .daemon()
         .name("queen-stop")
-        .start(
-            () -> {
-              await(stopping);
-              whenStopped.run();
-            });
+        .start(() -> {
+          await(stopping);
+          whenStopped.run();
+        });
   }
 
   private synchronized List<Consumption> beginToStop() {

@@ -187,11 +187,10 @@ class OutboxIT {
     var cutOff = shop();
     cutOff.properties.put("queen.url", "http://127.0.0.1:" + Ports.free());
     cutOff.start();
-    cutOff.inTransaction(
-        _ -> {
-          cutOff.queen().send("orders", "in the transaction");
-          cutOff.afterCommit(() -> cutOff.queen().send("orders", "in an event listener"));
-        });
+    cutOff.inTransaction(_ -> {
+      cutOff.queen().send("orders", "in the transaction");
+      cutOff.afterCommit(() -> cutOff.queen().send("orders", "in an event listener"));
+    });
     awaitError(cutOff, "not delivered");
     cutOff.close();
     assertEquals(

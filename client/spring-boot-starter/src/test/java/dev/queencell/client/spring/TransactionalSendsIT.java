@@ -101,15 +101,14 @@ class TransactionalSendsIT {
   void aJobIsSentAtTheCommitUnderTheIdOfItsReceipt() {
     var receipt =
         shop.transaction(PROPAGATION_REQUIRED)
-            .execute(
-                _ -> {
-                  var deferred = queen.send("orders", "first");
-                  queen.sendAll(List.of(NewMessage.of("orders", "second")));
-                  queen.send(NewMessage.of("orders", "third"), Duration.ofMinutes(1));
-                  shop.context.getBean(QueenClient.class).send("orders", "at once");
-                  assertEquals(List.of("at once"), shop.relayed("orders"));
-                  return deferred;
-                });
+            .execute(_ -> {
+              var deferred = queen.send("orders", "first");
+              queen.sendAll(List.of(NewMessage.of("orders", "second")));
+              queen.send(NewMessage.of("orders", "third"), Duration.ofMinutes(1));
+              shop.context.getBean(QueenClient.class).send("orders", "at once");
+              assertEquals(List.of("at once"), shop.relayed("orders"));
+              return deferred;
+            });
     assertEquals(PushStatus.DEFERRED, receipt.status());
     assertEquals(List.of("first", "second", "third"), shop.relayed("orders"));
     var again = NewMessage.of("orders", "first").transactionId(receipt.transactionId());
@@ -118,37 +117,33 @@ class TransactionalSendsIT {
 
   @Test
   void aRollbackAndAFailedCommitSendNothing() {
-    shop.inTransaction(
-        transaction -> {
-          queen.send("orders", "rolled back");
-          transaction.setRollbackOnly();
-        });
+    shop.inTransaction(transaction -> {
+      queen.send("orders", "rolled back");
+      transaction.setRollbackOnly();
+    });
     assertThrows(
         RuntimeException.class,
         () ->
-            shop.inTransaction(
-                _ -> {
-                  queen.send("orders", "refused");
-                  charge("twice");
-                  charge("twice");
-                }));
+            shop.inTransaction(_ -> {
+              queen.send("orders", "refused");
+              charge("twice");
+              charge("twice");
+            }));
     assertEquals(List.of(), shop.relayed("orders"));
   }
 
   @Test
   void aNewTransactionInsideAnotherDecidesForItself() {
     for (boolean innerCommits : List.of(true, false)) {
-      shop.inTransaction(
-          outer -> {
-            queen.send("orders", "before");
-            shop.transaction(PROPAGATION_REQUIRES_NEW)
-                .executeWithoutResult(
-                    inner -> {
-                      queen.send("orders", "inner");
-                      (innerCommits ? outer : inner).setRollbackOnly();
-                    });
-            queen.send("orders", "after");
-          });
+      shop.inTransaction(outer -> {
+        queen.send("orders", "before");
+        shop.transaction(PROPAGATION_REQUIRES_NEW)
+            .executeWithoutResult(inner -> {
+              queen.send("orders", "inner");
+              (innerCommits ? outer : inner).setRollbackOnly();
+            });
+        queen.send("orders", "after");
+      });
       assertEquals(
           innerCommits ? List.of("inner") : List.of("before", "after"), shop.relayed("orders"));
     }
@@ -157,19 +152,17 @@ class TransactionalSendsIT {
   @Test
   void aSavepointsRollbackTakesBackOnlyItsOwnSends() {
     var nested = shop.transaction(PROPAGATION_NESTED);
-    shop.inTransaction(
-        _ -> {
-          for (var text : List.of("undone first", "kept", "undone later")) {
-            nested.executeWithoutResult(
-                savepoint -> {
-                  queen.send("orders", text);
-                  if (text.startsWith("undone")) {
-                    savepoint.setRollbackOnly();
-                  }
-                });
+    shop.inTransaction(_ -> {
+      for (var text : List.of("undone first", "kept", "undone later")) {
+        nested.executeWithoutResult(savepoint -> {
+          queen.send("orders", text);
+          if (text.startsWith("undone")) {
+            savepoint.setRollbackOnly();
           }
-          queen.send("orders", "last");
         });
+      }
+      queen.send("orders", "last");
+    });
     assertEquals(List.of("kept", "last"), shop.relayed("orders"));
   }
 
@@ -177,13 +170,12 @@ class TransactionalSendsIT {
   void aTransactionOfAnotherDatabaseSendsAtItsCommit() {
     var other = new TransactionTemplate(new JdbcTransactionManager(DATABASE.dataSource()));
     for (boolean commits : List.of(false, true)) {
-      other.executeWithoutResult(
-          transaction -> {
-            queen.send("orders", "commits: " + commits);
-            if (!commits) {
-              transaction.setRollbackOnly();
-            }
-          });
+      other.executeWithoutResult(transaction -> {
+        queen.send("orders", "commits: " + commits);
+        if (!commits) {
+          transaction.setRollbackOnly();
+        }
+      });
     }
     assertEquals(List.of("commits: true"), shop.relayed("orders"));
   }
@@ -197,12 +189,11 @@ class TransactionalSendsIT {
 
   @Test
   void aNameThatNoCellTakesFailsInsideTheTransaction() {
-    shop.inTransaction(
-        _ -> {
-          var batch =
-              List.of(NewMessage.of("orders", "good"), NewMessage.of("orders", "").partition("\t"));
-          assertThrows(IllegalArgumentException.class, () -> queen.sendAll(batch));
-        });
+    shop.inTransaction(_ -> {
+      var batch =
+          List.of(NewMessage.of("orders", "good"), NewMessage.of("orders", "").partition("\t"));
+      assertThrows(IllegalArgumentException.class, () -> queen.sendAll(batch));
+    });
     assertEquals(List.of(), shop.relayed("orders"));
   }
 
@@ -220,11 +211,10 @@ class TransactionalSendsIT {
       for (var late : sends) {
         shop.inTransaction(_ -> callback.accept(late));
         assertEquals(List.of("late"), shop.relayed("orders"));
-        shop.inTransaction(
-            _ -> {
-              queen.send("mails", "in time");
-              callback.accept(late);
-            });
+        shop.inTransaction(_ -> {
+          queen.send("mails", "in time");
+          callback.accept(late);
+        });
         assertEquals(List.of("in time"), shop.relayed("mails"));
         assertEquals(List.of("late"), shop.relayed("orders"));
       }
@@ -268,14 +258,13 @@ class TransactionalSendsIT {
   @Test
   void aListenerWhoseCommitFailsRunsAgainAndShipsOnce() {
     awaitFinished(
-        bill(
-            job -> {
-              charge("bill");
-              if (job.attempt() == 1) {
-                charge("bill");
-              }
-              job.complete(NewMessage.of("shipments", "attempt " + job.attempt()));
-            }));
+        bill(job -> {
+          charge("bill");
+          if (job.attempt() == 1) {
+            charge("bill");
+          }
+          job.complete(NewMessage.of("shipments", "attempt " + job.attempt()));
+        }));
     assertEquals(List.of("bill"), DATABASE.rows("TABLE charges"));
     assertEquals(List.of("attempt 2"), shop.relayed("shipments"));
   }
@@ -285,12 +274,11 @@ class TransactionalSendsIT {
     shop.pausePushes("shipments", true);
     var ended = new CountDownLatch(1);
     var receipt =
-        bill(
-            job -> {
-              charge("attempt " + job.attempt());
-              job.complete(NewMessage.of("shipments", "parcel"));
-              shop.afterCommit(ended::countDown);
-            });
+        bill(job -> {
+          charge("attempt " + job.attempt());
+          job.complete(NewMessage.of("shipments", "parcel"));
+          shop.afterCommit(ended::countDown);
+        });
     ended.await();
     shop.pausePushes("shipments", false);
     awaitFinished(receipt);
@@ -302,12 +290,11 @@ class TransactionalSendsIT {
   void completeInATransactionTakesNoKeyValueOperationAndNoSecondCall() {
     var write = KvOperation.delete("bills", "open");
     awaitFinished(
-        bill(
-            job -> {
-              assertThrows(IllegalStateException.class, () -> job.complete(List.of(), write));
-              job.complete(NewMessage.of("shipments", "parcel"));
-              assertThrows(IllegalStateException.class, job::complete);
-            }));
+        bill(job -> {
+          assertThrows(IllegalStateException.class, () -> job.complete(List.of(), write));
+          job.complete(NewMessage.of("shipments", "parcel"));
+          assertThrows(IllegalStateException.class, job::complete);
+        }));
     assertEquals(List.of("parcel"), shop.relayed("shipments"));
   }
 }

@@ -213,9 +213,8 @@ public final class Grants {
   }
 
   private boolean hasForGroup(Op op, String queue, String partition, String group) {
-    return has(
-        grant ->
-            grant.allows(Kind.QUEUE, op, queue, partition) && Grant.fits(grant.group(), group));
+    return has(grant ->
+        grant.allows(Kind.QUEUE, op, queue, partition) && Grant.fits(grant.group(), group));
   }
 
   private boolean has(Predicate<Grant> wanted) {

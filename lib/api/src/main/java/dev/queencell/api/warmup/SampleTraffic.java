@@ -35,7 +35,8 @@ public final class SampleTraffic {
   /** A payload of the usual size, with every kind of JSON value. */
   public static final String PAYLOAD =
       """
-   {"order":1234567,"price":-12.5,"paid":true,"note":null,"tags":["a",{}],"text":"%s\\n"}"""
+      {"order":1234567,"price":-12.5,"paid":true,"note":null,"tags":["a",{}],"text":"%s\\n"}\
+      """
           .formatted("sample text ".repeat(14));
 
   /** Many clients share commits and wake-ups, which makes a round cheap. */

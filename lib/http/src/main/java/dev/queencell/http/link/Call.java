@@ -268,12 +268,11 @@ public final class Call {
       return true;
     }
     if (!held && nanoTime - deadlineNanos >= 0) {
-      selectorClient.later(
-          () -> {
-            if (!held && System.nanoTime() - deadlineNanos >= 0) {
-              fail(ResponseReceiver.Failure.TIMED_OUT);
-            }
-          });
+      selectorClient.later(() -> {
+        if (!held && System.nanoTime() - deadlineNanos >= 0) {
+          fail(ResponseReceiver.Failure.TIMED_OUT);
+        }
+      });
     }
     return false;
   }

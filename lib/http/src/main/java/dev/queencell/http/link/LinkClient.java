@@ -122,12 +122,11 @@ final class LinkClient extends LinkEnd implements Transport {
 
   @Override
   public void resume(Call call) {
-    selector.later(
-        () -> {
-          if (calls.containsKey(call.number)) {
-            requestMore(call);
-          }
-        });
+    selector.later(() -> {
+      if (calls.containsKey(call.number)) {
+        requestMore(call);
+      }
+    });
   }
 
   @Override

@@ -214,12 +214,11 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public void watchResponse(long stallMsMax, Runnable callback) {
-    link.selector.soonest(
-        () -> {
-          onOver = callback;
-          chunkNanos = System.nanoTime();
-          cutIfStalled(TimeUnit.MILLISECONDS.toNanos(stallMsMax));
-        });
+    link.selector.soonest(() -> {
+      onOver = callback;
+      chunkNanos = System.nanoTime();
+      cutIfStalled(TimeUnit.MILLISECONDS.toNanos(stallMsMax));
+    });
   }
 
   private void cutIfStalled(long stallNanosMax) {
@@ -245,12 +244,11 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public void abandon() {
-    link.selector.soonest(
-        () -> {
-          if (!over) {
-            broken();
-          }
-        });
+    link.selector.soonest(() -> {
+      if (!over) {
+        broken();
+      }
+    });
   }
 
   @Override

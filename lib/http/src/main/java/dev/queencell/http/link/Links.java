@@ -146,11 +146,10 @@ final class Links {
 
     @Override
     public void opened() {
-      selectorClient.later(
-          () -> {
-            link = made;
-            endAttempt(0, this::sendWithoutWaiting);
-          });
+      selectorClient.later(() -> {
+        link = made;
+        endAttempt(0, this::sendWithoutWaiting);
+      });
     }
 
     @Override

@@ -129,16 +129,15 @@ final class SelectorClient {
 
     @Override
     public void opened() {
-      later(
-          () -> {
-            if (call.isOver()) {
-              idle.keep(connection);
-            } else if (call.sendOver(connection)) {
-              connection.fillMore();
-            } else {
-              call.fail(ResponseReceiver.Failure.UNREACHABLE);
-            }
-          });
+      later(() -> {
+        if (call.isOver()) {
+          idle.keep(connection);
+        } else if (call.sendOver(connection)) {
+          connection.fillMore();
+        } else {
+          call.fail(ResponseReceiver.Failure.UNREACHABLE);
+        }
+      });
     }
 
     @Override

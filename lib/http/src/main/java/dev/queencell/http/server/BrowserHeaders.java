@@ -95,10 +95,8 @@ public record BrowserHeaders(UnaryOperator<String> header) {
     var page = withPort(parts.group(2), usualPort);
     var forwardedPort = first("X-Forwarded-Port");
     return Stream.of(value("Host"), first("X-Forwarded-Host"))
-        .anyMatch(
-            host ->
-                page.equals(withPort(host, usualPort))
-                    || page.equals(withPort(host, forwardedPort)));
+        .anyMatch(host ->
+            page.equals(withPort(host, usualPort)) || page.equals(withPort(host, forwardedPort)));
   }
 
   private static String withPort(String host, String port) {

@@ -291,13 +291,12 @@ final class DirectExchange extends ConnectionExchange {
     Consumer<Runnable> then =
         next ->
             selector()
-                .soonest(
-                    () -> {
-                      isWriting = false;
-                      connection.readOn();
-                      selector().addUnwritten(-lentBytes);
-                      next.run();
-                    });
+                .soonest(() -> {
+                  isWriting = false;
+                  connection.readOn();
+                  selector().addUnwritten(-lentBytes);
+                  next.run();
+                });
     var written =
         Callback.from(
             InvocationType.NON_BLOCKING,
@@ -318,13 +317,12 @@ final class DirectExchange extends ConnectionExchange {
   @Override
   public void abandon() {
     selector()
-        .soonest(
-            () -> {
-              if (!isOver) {
-                connection.close();
-                end();
-              }
-            });
+        .soonest(() -> {
+          if (!isOver) {
+            connection.close();
+            end();
+          }
+        });
   }
 
   private void end() {

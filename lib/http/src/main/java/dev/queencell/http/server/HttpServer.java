@@ -146,32 +146,29 @@ public final class HttpServer implements AutoCloseable {
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory());
     var dispatcher = new RequestDispatcher(async, virtualThreads, names);
     var javalin =
-        Javalin.create(
-            config -> {
-              config.startup.showJavalinBanner = false;
-              config.http.compressionStrategy = CompressionStrategy.NONE;
-              // Bodies are capped where they are read, see body().
-              config.http.maxRequestSize = Long.MAX_VALUE;
-              config.router.treatMultipleSlashesAsSingleSlash = false;
-              config.router.ignoreTrailingSlashes = false;
-              config.jetty.threadPool = threadPool(virtualThreads);
-              config.jetty.modifyServer(
-                  server -> {
-                    // See endConnections().
-                    server.setStopTimeout(0);
-                    server.setErrorHandler(HttpServer::writeJettyError);
-                    server.setHandler(dispatcher);
-                  });
-              config.jetty.addConnector(
-                  (server, ignored) ->
-                      listener.connector(server, async.selectors(), dispatcher, async.client));
-              config.routes.exception(HttpProblem.class, HttpServer::write);
-              // Jetty throws this at the reader of a malformed chunk.
-              config.routes.exception(
-                  HttpException.RuntimeException.class, (e, ctx) -> write(brokenBody(), ctx));
-              config.routes.exception(Exception.class, HttpServer::writeUnexpected);
-              routes.accept(config.routes);
-            });
+        Javalin.create(config -> {
+          config.startup.showJavalinBanner = false;
+          config.http.compressionStrategy = CompressionStrategy.NONE;
+          // Bodies are capped where they are read, see body().
+          config.http.maxRequestSize = Long.MAX_VALUE;
+          config.router.treatMultipleSlashesAsSingleSlash = false;
+          config.router.ignoreTrailingSlashes = false;
+          config.jetty.threadPool = threadPool(virtualThreads);
+          config.jetty.modifyServer(server -> {
+            // See endConnections().
+            server.setStopTimeout(0);
+            server.setErrorHandler(HttpServer::writeJettyError);
+            server.setHandler(dispatcher);
+          });
+          config.jetty.addConnector((server, ignored) ->
+              listener.connector(server, async.selectors(), dispatcher, async.client));
+          config.routes.exception(HttpProblem.class, HttpServer::write);
+          // Jetty throws this at the reader of a malformed chunk.
+          config.routes.exception(
+              HttpException.RuntimeException.class, (e, ctx) -> write(brokenBody(), ctx));
+          config.routes.exception(Exception.class, HttpServer::writeUnexpected);
+          routes.accept(config.routes);
+        });
     registerHeads(javalin);
     try {
       javalin.start();

@@ -125,12 +125,11 @@ final class ServerConnection extends AbstractConnection {
   void awaitBytes() {
     if (socket.getConnection() instanceof TlsConnection tls && tls.hasDeferredAlert()) {
       // The alert has left the socket, so the selector would not report it.
-      selector.later(
-          () -> {
-            if (!hasWholeRequest() && tls.releaseAlert()) {
-              read();
-            }
-          });
+      selector.later(() -> {
+        if (!hasWholeRequest() && tls.releaseAlert()) {
+          read();
+        }
+      });
     } else {
       tryFillInterested(fillable);
     }
@@ -423,12 +422,11 @@ final class ServerConnection extends AbstractConnection {
       return false;
     }
     long progress = progress();
-    selector.later(
-        () -> {
-          if (progress == progress() && !awaitsTurn) {
-            onIdle();
-          }
-        });
+    selector.later(() -> {
+      if (progress == progress() && !awaitsTurn) {
+        onIdle();
+      }
+    });
     return false;
   }
 
@@ -457,15 +455,14 @@ final class ServerConnection extends AbstractConnection {
       bridged.disconnect.report();
       bridged.getConnection().close();
     }
-    selector.later(
-        () -> {
-          if (state == State.DIRECT) {
-            exchange.onClosed();
-          } else if (bridge != null && !bridge.equals(bridged)) {
-            bridge.disconnect.report();
-            bridge.getConnection().close();
-          }
-        });
+    selector.later(() -> {
+      if (state == State.DIRECT) {
+        exchange.onClosed();
+      } else if (bridge != null && !bridge.equals(bridged)) {
+        bridge.disconnect.report();
+        bridge.getConnection().close();
+      }
+    });
   }
 
   @Override

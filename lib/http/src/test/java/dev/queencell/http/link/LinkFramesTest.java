@@ -140,13 +140,12 @@ class LinkFramesTest {
   private ByteBuffer written(List<Frame> frames) {
     var socket = new ByteArrayEndPoint(new byte[0], frames.size() * (Integer.BYTES + LENGTH_MAX));
     var writer = new End(socket);
-    inTurn(
-        () -> {
-          for (var frame : frames) {
-            var content = frame.content.duplicate();
-            writer.writeFrame(frame.kind, frame.number, content.remaining()).put(content);
-          }
-        });
+    inTurn(() -> {
+      for (var frame : frames) {
+        var content = frame.content.duplicate();
+        writer.writeFrame(frame.kind, frame.number, content.remaining()).put(content);
+      }
+    });
     while (writer.hasUnwrittenFrames()) {
       inTurn(() -> {});
     }
@@ -172,14 +171,13 @@ class LinkFramesTest {
                 // The loop below takes the place of the selector's notices.
               }
             });
-    inTurn(
-        () -> {
-          while (wire.hasRemaining() && !reader.isClosed()) {
-            int before = wire.position();
-            reader.onFillable();
-            assertTrue(wire.position() > before, "the read buffer has space");
-          }
-        });
+    inTurn(() -> {
+      while (wire.hasRemaining() && !reader.isClosed()) {
+        int before = wire.position();
+        reader.onFillable();
+        assertTrue(wire.position() > before, "the read buffer has space");
+      }
+    });
     return reader;
   }
 

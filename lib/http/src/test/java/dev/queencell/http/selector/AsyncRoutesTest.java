@@ -185,15 +185,13 @@ class AsyncRoutesTest {
       var first = begun.take();
       other.send("GET /later?2 HTTP/1.1\r\nHost: x\r\n\r\n");
       var second = begun.take();
-      HttpServer.together(
-          () -> {
-            first.execute(
-                () -> {
-                  throw new IllegalStateException("meant to fail");
-                });
-            first.execute(() -> respond(first, "1"));
-            HttpServer.together(() -> second.execute(() -> respond(second, "2")));
-          });
+      HttpServer.together(() -> {
+        first.execute(() -> {
+          throw new IllegalStateException("meant to fail");
+        });
+        first.execute(() -> respond(first, "1"));
+        HttpServer.together(() -> second.execute(() -> respond(second, "2")));
+      });
       assertEquals("\"1\"", one.body());
       assertEquals("\"2\"", other.body());
     }
@@ -223,14 +221,13 @@ class AsyncRoutesTest {
       // More than the kernel's buffers take.
       var text = "0123456789abcdef".repeat(1 << 20);
       var unwritten = new CompletableFuture<Integer>();
-      exchange.execute(
-          () -> {
-            var lent = ascii(text);
-            exchange.responseHeader("Content-Length", Integer.toString(lent.length));
-            exchange.writeLent(ByteBuffer.wrap(lent), true, null, () -> {});
-            Arrays.fill(lent, (byte) '!');
-            unwritten.complete(exchange.selector().unwrittenBytes());
-          });
+      exchange.execute(() -> {
+        var lent = ascii(text);
+        exchange.responseHeader("Content-Length", Integer.toString(lent.length));
+        exchange.writeLent(ByteBuffer.wrap(lent), true, null, () -> {});
+        Arrays.fill(lent, (byte) '!');
+        unwritten.complete(exchange.selector().unwrittenBytes());
+      });
       var selector = exchange.selector();
       assertTrue(unwritten.get() > 0);
       assertTrue(text.equals(client.body()), "the answer has changed");
@@ -245,12 +242,11 @@ class AsyncRoutesTest {
       throws Exception {
     var bodies =
         IntStream.of(4_000, 4_096, 16_384, 16_385, 1, 50_000, 200_000, 33_000)
-            .mapToObj(
-                bytes ->
-                    IntStream.range(0, bytes)
-                        .mapToObj(Integer::toString)
-                        .collect(joining())
-                        .substring(0, bytes))
+            .mapToObj(bytes ->
+                IntStream.range(0, bytes)
+                    .mapToObj(Integer::toString)
+                    .collect(joining())
+                    .substring(0, bytes))
             .toList();
     var head = "POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: ";
     var requests = bodies.stream().map(body -> head + body.length() + "\r\n\r\n" + body).toList();
@@ -261,11 +257,10 @@ class AsyncRoutesTest {
         assertEquals(bodies.get(i), client.body());
       }
       var sent =
-          sender.submit(
-              () -> {
-                client.send(String.join("", requests));
-                return null;
-              });
+          sender.submit(() -> {
+            client.send(String.join("", requests));
+            return null;
+          });
       for (var body : bodies) {
         assertEquals(body, client.body());
       }

@@ -57,12 +57,11 @@ class FirstRequestsTest {
     var paused = new FirstRequests(selector::add);
     var isOver = new AtomicBoolean();
     for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
-      Thread.startVirtualThread(
-          () -> {
-            while (!isOver.get()) {
-              Thread.onSpinWait();
-            }
-          });
+      Thread.startVirtualThread(() -> {
+        while (!isOver.get()) {
+          Thread.onSpinWait();
+        }
+      });
     }
     try {
       for (int i = 0; i < 9; i++) {

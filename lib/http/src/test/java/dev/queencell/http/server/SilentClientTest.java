@@ -90,14 +90,11 @@ class SilentClientTest {
     var exchange = begun.take();
     var timedOut = new CompletableFuture<Boolean>();
 
-    exchange.execute(
-        () -> {
-          exchange.shortenIdleTimeout(SILENCE_MS);
-          exchange.readBody(
-              2,
-              _ -> timedOut.complete(false),
-              () -> timedOut.complete(exchange.hasBodyTimedOut()));
-        });
+    exchange.execute(() -> {
+      exchange.shortenIdleTimeout(SILENCE_MS);
+      exchange.readBody(
+          2, _ -> timedOut.complete(false), () -> timedOut.complete(exchange.hasBodyTimedOut()));
+    });
 
     assertTrue(timedOut.get());
     exchange.abandon();

@@ -136,10 +136,9 @@ public final class Primary {
         CompletableFuture.allOf(logins.toArray(CompletableFuture[]::new)).exceptionally(_ -> null);
     for (var login : logins) {
       var _ =
-          login.thenRun(
-              () ->
-                  CompletableFuture.delayedExecutor(OTHER_HOSTS_MS, TimeUnit.MILLISECONDS)
-                      .execute(() -> enough.complete(null)));
+          login.thenRun(() ->
+              CompletableFuture.delayedExecutor(OTHER_HOSTS_MS, TimeUnit.MILLISECONDS)
+                  .execute(() -> enough.complete(null)));
     }
     enough.join();
     var found = new ArrayList<HostSession>();

@@ -21,17 +21,16 @@ class FatalErrorHandlerTest {
       var never = new CountDownLatch(1);
       Thread.ofPlatform()
           .name("owner")
-          .start(
-              () -> {
-                if (arguments[0].equals("owner")) {
-                  throw new UnsatisfiedLinkError("no such library");
-                }
-                try {
-                  never.await();
-                } catch (InterruptedException e) {
-                  Thread.currentThread().interrupt();
-                }
-              });
+          .start(() -> {
+            if (arguments[0].equals("owner")) {
+              throw new UnsatisfiedLinkError("no such library");
+            }
+            try {
+              never.await();
+            } catch (InterruptedException e) {
+              Thread.currentThread().interrupt();
+            }
+          });
       if (arguments[0].equals("main")) {
         throw new IllegalArgumentException("never thought of");
       }

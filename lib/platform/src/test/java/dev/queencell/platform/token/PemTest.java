@@ -103,11 +103,10 @@ class PemTest {
             "damaged",
             leaf.replace("CERTIFICATE", "PRIVATE KEY"),
             "damaged")
-        .forEach(
-            (text, cause) -> {
-              var refusal = assertThrows(KeyException.class, new Pem(text)::privateKey);
-              assertTrue(refusal.getMessage().contains(cause), refusal::getMessage);
-            });
+        .forEach((text, cause) -> {
+          var refusal = assertThrows(KeyException.class, new Pem(text)::privateKey);
+          assertTrue(refusal.getMessage().contains(cause), refusal::getMessage);
+        });
     assertThrows(KeyException.class, new Pem(key)::publicKey);
   }
 }

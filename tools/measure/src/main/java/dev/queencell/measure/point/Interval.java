@@ -46,9 +46,8 @@ public record Interval(double endSeconds, double spanSeconds, Map<String, Double
   /** Merges this interval with the next; a column that is not a count keeps its maximum. */
   private Interval and(Interval next) {
     var both = new HashMap<>(counts);
-    next.counts.forEach(
-        (column, value) ->
-            both.merge(column, value, COUNTS.contains(column) ? Double::sum : Double::max));
+    next.counts.forEach((column, value) ->
+        both.merge(column, value, COUNTS.contains(column) ? Double::sum : Double::max));
     return new Interval(next.endSeconds, spanSeconds + next.spanSeconds, both);
   }
 

@@ -67,12 +67,11 @@ public record Setup(Map<String, String> options, String home, List<JsonNode> cel
     if (!home.equals(other.home)) {
       text.add(home);
     }
-    options.forEach(
-        (name, value) -> {
-          if (!value.equals(other.options.get(name))) {
-            text.add(typed(name, value));
-          }
-        });
+    options.forEach((name, value) -> {
+      if (!value.equals(other.options.get(name))) {
+        text.add(typed(name, value));
+      }
+    });
     return text.toString();
   }
 

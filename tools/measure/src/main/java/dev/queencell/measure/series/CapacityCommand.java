@@ -195,14 +195,11 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     for (var ladder : ladders(folder, plan)) {
       var target = ladder.target();
       next =
-          next.or(
-              () ->
-                  ladder
-                      .next()
-                      .map(
-                          count ->
-                              planned(
-                                  target + "-" + count, target, plan.mix().of(count), setting)));
+          next.or(() ->
+              ladder
+                  .next()
+                  .map(count ->
+                      planned(target + "-" + count, target, plan.mix().of(count), setting)));
     }
     return plan.quick() && next.isPresent()
         ? Optional.of(onCleanQueues(next.get(), folder, plan))

@@ -47,10 +47,9 @@ record CapacityResult(TenantLadder ladder, Optional<TenantCosts> costs) {
   Optional<String> precision() {
     return ladder
         .fit()
-        .map(
-            fit ->
-                "Precision at the %s: %,d fit, %s."
-                    .formatted(ladder.target(), fit.tenants(), gapAbove(fit.tenants())));
+        .map(fit ->
+            "Precision at the %s: %,d fit, %s."
+                .formatted(ladder.target(), fit.tenants(), gapAbove(fit.tenants())));
   }
 
   private String gapAbove(int low) {
@@ -79,10 +78,8 @@ record CapacityResult(TenantLadder ladder, Optional<TenantCosts> costs) {
     var measured =
         ladder
             .limit()
-            .map(
-                step ->
-                    "limited by %s (at %,d: %s)"
-                        .formatted(cause(step), step.tenants(), step.failure()))
+            .map(step ->
+                "limited by %s (at %,d: %s)".formatted(cause(step), step.tenants(), step.failure()))
             .orElse("and no more were tried");
     return costs
         .filter(known -> known.setting().freeDiskBytes() == null)

@@ -116,11 +116,10 @@ final class CapacityText {
     costs
         .nextBound()
         .filter(_ -> !costs.isBoundByDisk())
-        .ifPresent(
-            bound ->
-                lines.add(
-                    "With more CPU, the next limit would be %s, at about %,d tenants."
-                        .formatted(bound.name(), bound.tenants())));
+        .ifPresent(bound ->
+            lines.add(
+                "With more CPU, the next limit would be %s, at about %,d tenants."
+                    .formatted(bound.name(), bound.tenants())));
     lines.add(
         "Limit the cell with 20%% headroom: vm-cell.sh up --capacity %d"
             .formatted(capacity(costs)));

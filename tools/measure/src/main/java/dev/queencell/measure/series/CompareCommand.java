@@ -145,11 +145,10 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
         estimates.put("cellCpuMicrosPerProxyRequest", one.cellCpuPerProxyRequest());
       }
       var metrics = result.putObject("metrics");
-      estimates.forEach(
-          (key, estimate) -> {
-            estimate.writeTo(metrics.putObject(key).putObject("estimate"));
-            csv.append(estimate.csvLine(rate, key));
-          });
+      estimates.forEach((key, estimate) -> {
+        estimate.writeTo(metrics.putObject(key).putObject("estimate"));
+        csv.append(estimate.csvLine(rate, key));
+      });
     }
     folder.write(plan, findings, csv);
   }

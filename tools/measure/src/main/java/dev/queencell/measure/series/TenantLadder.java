@@ -111,11 +111,8 @@ record TenantLadder(CapacityPlan plan, String target, List<Step> steps, Set<Inte
   /** The number of tenants to be measured next; nothing when the ladder is done. */
   Optional<Integer> next() {
     return untried()
-        .or(
-            () ->
-                limit()
-                    .map(Step::tenants)
-                    .filter(count -> plan.quick() && !repeated.contains(count)));
+        .or(() ->
+            limit().map(Step::tenants).filter(count -> plan.quick() && !repeated.contains(count)));
   }
 
   private Optional<Integer> untried() {

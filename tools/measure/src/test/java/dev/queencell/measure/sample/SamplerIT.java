@@ -105,19 +105,17 @@ class SamplerIT {
           probe,
           () ->
               SampleFile.WAITS.read(folder, "r1").stream()
-                  .anyMatch(
-                      line ->
-                          line.label("waitEventType").equals("Lock")
-                              && line.label("waitEvent").equals("relation")
-                              && line.label("database").equals(DATABASE)));
+                  .anyMatch(line ->
+                      line.label("waitEventType").equals("Lock")
+                          && line.label("waitEvent").equals("relation")
+                          && line.label("database").equals(DATABASE)));
       holder.rollback();
       blocked.join();
       assertTrue(
           SampleFile.WAITS.read(folder, "r1").stream()
-              .noneMatch(
-                  line ->
-                      line.label("database").equals("postgres")
-                          && line.label("backendType").equals("client backend")));
+              .noneMatch(line ->
+                  line.label("database").equals("postgres")
+                      && line.label("backendType").equals("client backend")));
     }
   }
 

@@ -106,7 +106,8 @@ class ComparisonsTest {
         .summary(
             """
             {"verdict": "PASS", "target": "%1$s", "cellCpuMicrosPerMessage": %3$d,
-             "config": "config target=%1$s rate=%2$d push-batch=1 run-id=r%3$d url=http://%1$s"%4$s}"""
+             "config": "config target=%1$s rate=%2$d push-batch=1 run-id=r%3$d url=http://%1$s"%4$s}\
+            """
                 .formatted(target, rate, micros, more));
   }
 }

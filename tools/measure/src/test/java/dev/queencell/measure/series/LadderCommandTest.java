@@ -154,11 +154,10 @@ class LadderCommandTest {
     return new CommandLine(new LadderCommand())
         .setOut(new PrintWriter(out, true))
         .setErr(new PrintWriter(err, true))
-        .setExecutionExceptionHandler(
-            (e, command, parsed) -> {
-              command.getErr().println(e.getMessage());
-              return CommandLine.ExitCode.SOFTWARE;
-            })
+        .setExecutionExceptionHandler((e, command, parsed) -> {
+          command.getErr().println(e.getMessage());
+          return CommandLine.ExitCode.SOFTWARE;
+        })
         .execute(words);
   }
 }

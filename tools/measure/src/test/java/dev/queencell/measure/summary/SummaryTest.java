@@ -99,10 +99,8 @@ class SummaryTest {
                 300L,
                 "memoryPeakBytes",
                 1_000L)));
-    CPU_MICROS.forEach(
-        (unit, micros) ->
-            usage.addAll(
-                Recorded.unit(unit, 60, Map.of("cpuMicros", micros, "memoryBytes", 100L))));
+    CPU_MICROS.forEach((unit, micros) ->
+        usage.addAll(Recorded.unit(unit, 60, Map.of("cpuMicros", micros, "memoryBytes", 100L))));
     usage.addAll(Recorded.unit("loader", 60, Map.of("cpuMicros", 310_000L)));
     usage.addAll(Recorded.unit("sampler", 60, Map.of("cpuMicros", 12_000L)));
     usage.addAll(Recorded.unit("samplerSessions", 60, Map.of("cpuMicros", 3_000L)));
