@@ -235,7 +235,10 @@ class ConsoleQueuesIT extends ConsoleFixture {
     press("Delete");
     confirm(name, "Delete");
     sees("No queues yet");
+  }
 
+  @Test
+  void aDialogDoesNotRecreateAQueueThatWasDeletedMeanwhile() {
     // The deletion may overtake a dialog's look at the queue.
     expectRefusal(404);
     for (var buttons :
