@@ -19,8 +19,11 @@ import java.util.regex.Pattern;
  * @param inJava the strings that begin like a statement, joined for each class, by its file's path
  */
 record Sources(Map<String, String> statements, Map<String, String> inJava) {
-  private static final Set<String> NO_PRODUCT =
-      Set.of("target", "tests", "test", "node_modules", "examples");
+
+  /** The starter's statements run in an application's database. */
+  private static final Set<String> OUTSIDE_THE_CELL =
+      Set.of("target", "tests", "test", "node_modules", "examples", "spring-boot-starter");
+
   private static final Pattern RESOURCE =
       Pattern.compile(".*/src/main/resources/(?:dev/queencell/)?(?!.*/V\\d+__)(.*)\\.sql");
   private static final Pattern STRING =
@@ -49,7 +52,7 @@ record Sources(Map<String, String> statements, Map<String, String> inJava) {
           @Override
           public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
             var name = folder.getFileName().toString();
-            return !folder.equals(root) && (NO_PRODUCT.contains(name) || name.startsWith("."))
+            return !folder.equals(root) && (OUTSIDE_THE_CELL.contains(name) || name.startsWith("."))
                 ? FileVisitResult.SKIP_SUBTREE
                 : FileVisitResult.CONTINUE;
           }
