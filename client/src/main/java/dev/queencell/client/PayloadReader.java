@@ -7,6 +7,7 @@ import java.util.IdentityHashMap;
 import java.util.Set;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.deser.DeserializationProblemHandler;
@@ -24,7 +25,10 @@ final class PayloadReader extends DeserializationProblemHandler {
 
   static Object read(JsonMapper mapper, JavaType type, byte[] json) throws IOException {
     var reader = new PayloadReader();
-    Object value = mapper.readerFor(type).withHandler(reader).readValue(json);
+    // Before 3.2, Jackson counts a missing field as null, so a new one would fail all waiting jobs.
+    var lenient =
+        mapper.readerFor(type).without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+    Object value = lenient.withHandler(reader).readValue(json);
     var unknown = reader.unknownNames.get(value);
     // A property that has only a getter is unknown to the reader, and known to the writer.
     if (unknown != null

@@ -45,6 +45,14 @@ class CodecTest {
     return Codec.json(type).decode(json.replace('\'', '"').getBytes(UTF_8));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"{}", "{\"cents\":null}"})
+  void aPrimitiveWithoutAValueIsZeroWithAnApplicationsMapperToo(String json) throws IOException {
+    record Charge(long cents) {}
+    var codec = Codec.json(JsonMapper.shared(), Charge.class);
+    assertEquals(new Charge(0), codec.decode(json.getBytes(UTF_8)));
+  }
+
   @Test
   void timesKeepTheirOffsetsAndZones() throws IOException {
     var sent =
