@@ -218,8 +218,10 @@ final class HttpTransport implements AutoCloseable {
     var reason = "";
     var error = "";
     var differingOptions = new ArrayList<String>();
+    boolean isJson = false;
     try {
       var node = Json.MAPPER.readTree(response.body());
+      isJson = node.isObject();
       code = node.path("code").asString("").toLowerCase(Locale.ROOT);
       reason = node.path("reason").asString("");
       node.path("differingOptions").forEach(name -> differingOptions.add(name.asString("")));
@@ -227,6 +229,10 @@ final class HttpTransport implements AutoCloseable {
       error = node.path(node.has("detail") ? "detail" : "error").asString("");
     } catch (JacksonException e) {
       error = new String(response.body(), StandardCharsets.UTF_8);
+    }
+    // The cell refuses in JSON, so this is a gateway's objection to the HTTP request.
+    if (response.status() == 400 && !isJson) {
+      code = Codes.INVALID_REQUEST;
     }
     if (error.length() > ERROR_TEXT_MAX) {
       error = error.substring(0, ERROR_TEXT_MAX) + "…";

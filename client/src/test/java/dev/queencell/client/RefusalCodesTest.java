@@ -92,6 +92,7 @@ class RefusalCodesTest {
           413 | {'code':'payload_too_large'}               | INVALID
           201 | [{'status':'failed','code':'bad_request'}] | INVALID
           400 | {'code':'invalid_request'}                 | REFUSED
+          400 | <h1>Plain HTTP sent to an HTTPS port</h1>  | REFUSED
           401 | {'code':'unauthorized'}                    | REFUSED
           403 | {'code':'storage_quota_exceeded'}          | REFUSED
           201 | [{'status':'failed','code':'refused'}]     | REFUSED
