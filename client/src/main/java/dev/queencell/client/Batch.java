@@ -1,5 +1,8 @@
 package dev.queencell.client;
 
+import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Function;
 
 /**
@@ -14,7 +17,11 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
 
   private final JsonBytes json = new JsonBytes(CAPACITY_BYTES);
   private final byte[] opening;
+  private final List<Gap> gaps = new ArrayList<>(0);
   private int size;
+
+  /** The place of a payload that awaits its sender's codecs. */
+  private record Gap(int at, NewMessage message) {}
 
   /**
    * Makes an empty batch.
@@ -61,12 +68,38 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
     json.raw(PAYLOAD).raw(payload, offset, length).raw('}');
   }
 
+  /** The same for a message whose payload may still be a value; see {@link #encode}. */
+  final void endMessage(NewMessage message) {
+    var payload = message.isEncoded() ? message.payload() : new byte[0];
+    endMessage(message.transactionId, payload, 0, payload.length);
+    if (!message.isEncoded()) {
+      gaps.add(new Gap(json.length() - 1, message));
+    }
+  }
+
+  /** Writes the payloads that were added as values. The batch stays as it is if a codec fails. */
+  final void encode(Function<Type, Codec<Object>> codecs) {
+    if (gaps.isEmpty()) {
+      return;
+    }
+    var whole = new JsonBytes(json.length());
+    int from = 0;
+    for (var gap : gaps) {
+      whole.raw(json.buffer(), from, gap.at - from).raw(gap.message.encoded(codecs).payload());
+      from = gap.at;
+    }
+    whole.raw(json.buffer(), from, json.length() - from);
+    json.truncate(0).raw(whole);
+    gaps.clear();
+  }
+
   final void reserve(int bytes) {
     json.reserve(bytes);
   }
 
   final void empty() {
     json.truncate(opening.length);
+    gaps.clear();
     size = 0;
   }
 

@@ -72,11 +72,15 @@ public final class NewMessage {
    * @throws IllegalArgumentException when the codec fails, or does not return one JSON value
    */
   public NewMessage encoded(Function<Type, Codec<Object>> codecs) {
-    if (content instanceof byte[]) {
+    if (isEncoded()) {
       return this;
     }
     var json = encode(codecs.apply(content.getClass()), content);
     return new NewMessage(queue, json, partition, transactionId, delaySeconds, headers);
+  }
+
+  boolean isEncoded() {
+    return content instanceof byte[];
   }
 
   /** The JSON; if no sender has encoded the value, as {@link Codec#json(Class)} writes it. */

@@ -50,8 +50,7 @@ public final class PushBatch extends Batch {
   /** Adds a message that may have headers and a delay. */
   public PushBatch add(NewMessage message) {
     begin(message.queue, message.partition).raw(message.optionalFields());
-    var payload = message.payload();
-    endMessage(message.transactionId, payload, 0, payload.length);
+    endMessage(message);
     return this;
   }
 

@@ -303,6 +303,7 @@ public final class QueenClient implements Sender, JobStates {
    * @return a status per item, in the batch's order
    */
   public PushResult push(PushBatch batch) {
+    batch.encode(codecs);
     return PushResult.parse(
         batch.send(body -> sendWatched(PUSH, body.buffer(), body.length())), batch.size());
   }
@@ -321,6 +322,7 @@ public final class QueenClient implements Sender, JobStates {
       free.run();
       return result;
     }
+    batch.encode(codecs);
     int size = batch.size();
     var body = batch.closed();
     var response =
@@ -437,6 +439,7 @@ public final class QueenClient implements Sender, JobStates {
 
   /** Acks and pushes, all or nothing. A rollback is in the result, not thrown. */
   public TransactionResult transaction(TransactionBatch batch) {
+    batch.encode(codecs);
     var result =
         TransactionResult.parse(
             batch.send(body -> sendWatched(TRANSACTION, body.buffer(), body.length())));
@@ -446,6 +449,7 @@ public final class QueenClient implements Sender, JobStates {
 
   /** The same with operations on state and timers, in the same commit. The batch may be empty. */
   public Riders.Result transaction(TransactionBatch batch, Riders riders) {
+    batch.encode(codecs);
     var response =
         batch.send(body -> {
           var whole = riders.addTo(body);

@@ -77,8 +77,7 @@ public final class TransactionBatch extends Batch {
     if (message.partition != null) {
       json.raw(PARTITION).string(message.partition);
     }
-    var payload = message.payload();
-    endMessage(message.transactionId, payload, 0, payload.length);
+    endMessage(message);
     return this;
   }
 
