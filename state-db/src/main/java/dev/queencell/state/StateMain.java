@@ -67,8 +67,8 @@ public final class StateMain implements AutoCloseable {
     feed = new ChangeFeed(database, config.sqsPairs());
     archiving = new PromptArchiving(database);
     var transactions = new TransactionRunner(database, this::committed);
-    Rehearsal.enter(transactions, config.rehearsalBrokerUrl());
-    Postponement.ifMarked(transactions, config.home());
+    boolean endedRehearsal = Rehearsal.enter(transactions, config.rehearsalBrokerUrl());
+    Postponement.ifMarked(transactions, config.home(), endedRehearsal);
     var quotas = new MonthlyQuotas(transactions, config.usage().warnPercent());
     var sessions = new Sessions(transactions, config.sessions(), InstantSource.system());
     var history = new CellHistory(config.history(), transactions);

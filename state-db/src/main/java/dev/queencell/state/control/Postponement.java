@@ -35,12 +35,15 @@ public final class Postponement {
    * Postpones once after a take-over, before the service deletes anything.
    *
    * @param home of the cell, or null
+   * @param isPostponed whether this start has done it already, so that only the mark must go
    */
-  public static void ifMarked(TransactionRunner transactions, Path home) {
+  public static void ifMarked(TransactionRunner transactions, Path home, boolean isPostponed) {
     if (home == null || !Files.exists(home.resolve(MARK))) {
       return;
     }
-    transactions.change(Postponement::ofAll);
+    if (!isPostponed) {
+      transactions.change(Postponement::ofAll);
+    }
     try {
       Files.delete(home.resolve(MARK));
     } catch (IOException e) {

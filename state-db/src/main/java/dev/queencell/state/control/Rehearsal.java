@@ -23,8 +23,9 @@ public final class Rehearsal {
    * it brings a {@link Postponement}.
    *
    * @param brokerUrl of the rehearsal's own broker; null in production
+   * @return whether a rehearsal has ended
    */
-  public static void enter(TransactionRunner transactions, String brokerUrl) {
+  public static boolean enter(TransactionRunner transactions, String brokerUrl) {
     var stored = transactions.read(tx -> tx.one("rehearsal/broker_url", String.class)).orElse(null);
     if (!Objects.equals(stored, brokerUrl)) {
       transactions.change(tx -> {
@@ -36,6 +37,7 @@ public final class Rehearsal {
         tx.everythingChanged();
       });
     }
+    return stored != null && brokerUrl == null;
   }
 
   /** Drops every mail that waits. Notices stay for the operator. */
