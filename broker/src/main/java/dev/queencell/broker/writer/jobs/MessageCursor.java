@@ -90,7 +90,7 @@ final class MessageCursor extends GroupCursor {
 
   private int chargedBytes; // The heldBytes() that the queue's heap account has been charged.
 
-  private boolean ordered; // The option is a text, and pops ask for each message.
+  private boolean ordered; // Cached, since a pop asks it for each message.
 
   private final OpenCommit commit;
   private final ColdReader reader;
