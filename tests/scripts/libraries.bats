@@ -183,6 +183,7 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 @test "the requests of a Cloudflare Worker share one client" { new_tenant && timeout 900 node "$ROOT/tests/scripts/libraries/workers.mjs"; }
 
 @test "in a queue that nobody has declared, only the jobs of a named partition wait for each other" { scenario undeclared_queue; }
+@test "a worker takes no more jobs of a mixed queue than it can run" { scenario mixed_queue; }
 @test "a poison job uses up its own retries, and becomes a dead letter" { scenario poison_job shared ordered span; }
 @test "a job that outlasts its lease time runs once" { scenario long_job; }
 @test "a partition's jobs run in order, and a slow one holds up no other partition" { scenario partition_order ordered; }

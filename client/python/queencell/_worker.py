@@ -57,6 +57,7 @@ class Worker:
         self._pause_seconds = 0.0
         self._stop_requested = options["stop"]
         self._expects_order = False
+        self._saw_unordered = False
         self._fatal: Exception | None = None
         self._lane_ended = asyncio.Event()
         self._stopped = asyncio.Event()
@@ -198,7 +199,9 @@ class Worker:
 
     def _split(self, deliveries: list[Delivery]) -> list[list[Delivery]]:
         """The lanes of a pop, with suspects first."""
-        self._expects_order = all(each.mode != "shared" for each in deliveries)
+        # In a queue with both kinds, a pop for a whole lane could bring only jobs that must go back.
+        self._saw_unordered |= any(each.mode == "shared" for each in deliveries)
+        self._expects_order = not self._saw_unordered
         lanes: dict[object, list[Delivery]] = {}
         for each in deliveries:
             lanes.setdefault(each if each.mode == "shared" else each.ids["partitionId"], []).append(each)

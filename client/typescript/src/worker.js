@@ -91,6 +91,7 @@ class Worker {
   #handlers;
   #jobsLeft;
   #expectsOrder = false;
+  #sawUnordered = false;
   /** @type {Set<Promise<void>>} */
   #lanes = new Set();
   /** @type {Map<Promise<void>, AbortController>} Each parked lane, and how to end its wait. */
@@ -263,7 +264,9 @@ class Worker {
    * @param {Delivery[]} deliveries
    */
   #split(deliveries) {
-    this.#expectsOrder = deliveries.every(({ mode }) => mode !== "shared");
+    // In a queue with both kinds, a pop for a whole lane could bring only jobs that must go back.
+    this.#sawUnordered ||= deliveries.some(({ mode }) => mode === "shared");
+    this.#expectsOrder = !this.#sawUnordered;
     const lanes = Map.groupBy(deliveries, (each) =>
       each.mode === "shared" ? each : each.ids.partitionId,
     );

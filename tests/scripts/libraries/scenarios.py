@@ -133,6 +133,21 @@ def undeclared_queue(trial):
     equal(sorted(once), [*numbers(5), "after", *["hold"] * 3, "ordered"])
 
 
+def mixed_queue(trial):
+    """After a job of a partition, a pop for the rest of that partition would bring those without one."""
+    trial.push("plain")
+    relay = Relay()
+    worker = trial.work(url=relay.url)
+    worker.prints("end plain")
+    trial.push("hold", partition="p")
+    worker.prints("start hold")
+    trial.push(*numbers(5))
+    worker.release()
+    trial.drains()
+    pops = [each.response for each in relay.requests if "/pop/" in each.line and each.response.status_code == 200]
+    equal(sum(len(response.json()["messages"]) for response in pops), 7)
+
+
 def long_job(trial):
     trial.configure(delivery="shared")
     trial.push("hold", "quick")
