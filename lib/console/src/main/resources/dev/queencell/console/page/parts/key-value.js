@@ -46,7 +46,7 @@ export function EditPair({ pair }) {
   async function save({ value }, { changes: { expires = pair.expiresAt } }) {
     if (faultOf(value)) throw new Error("The value is not JSON. Nothing was sent.");
     const lifetime = expires
-      ? { ttlSeconds: Math.max(1, Math.round((Date.parse(expires) - serverNow()) / 1000)) }
+      ? { ttlSeconds: Math.max(1, Math.ceil((Date.parse(expires) - serverNow()) / 1000)) }
       : { forever: true };
     await change(pair, { op: "put", value, ...lifetime });
     return `Saved ${pair.key}.`;
