@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import static java.util.Map.entry;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -21,17 +22,22 @@ import org.junit.jupiter.api.Test;
  */
 class NeighbourRuleTest {
   private static final Map<String, String> ALONE_WITH_REASON =
-      Map.of(
-          "HealthIT", "asks for the health of the whole broker, which no tenant has a part in",
-          "HotStatementsIT", "explains statements on rows of partitions; nobody has them",
-          "ListParametersIT", "binds parameters, and reads no table",
-          "OldSnapshotIT", "counts the blocks that the journal's statements read",
-          "OptionsMigrationIT", "converts each queue's row by itself, whoever has it",
-          "TableCompactionIT", "moves the rows of one table, whoever has them",
-          "StaleStatisticsIT", "explains statements on empty tables",
-          "SchemaHistoryIT", "compares migrations, which belong to no tenant",
-          "StoredPayloadsIT", "searches generated values, and no table",
-          "SilentClientIT", "parks pops at an engine without messages; nobody could see another's");
+      Map.ofEntries(
+          entry(
+              "HealthIT", "asks for the health of the whole broker, which no tenant has a part in"),
+          entry(
+              "HealthProbesIT", "counts the sessions of health checks, which belong to no tenant"),
+          entry("HotStatementsIT", "explains statements on rows of partitions; nobody has them"),
+          entry("ListParametersIT", "binds parameters, and reads no table"),
+          entry("OldSnapshotIT", "counts the blocks that the journal's statements read"),
+          entry("OptionsMigrationIT", "converts each queue's row by itself, whoever has it"),
+          entry("TableCompactionIT", "moves the rows of one table, whoever has them"),
+          entry("StaleStatisticsIT", "explains statements on empty tables"),
+          entry("SchemaHistoryIT", "compares migrations, which belong to no tenant"),
+          entry("StoredPayloadsIT", "searches generated values, and no table"),
+          entry(
+              "SilentClientIT",
+              "parks pops at an engine without messages; nobody could see another's"));
 
   private static final Set<String> FIXTURES = Set.of("EngineFixture", "StateFixture");
 

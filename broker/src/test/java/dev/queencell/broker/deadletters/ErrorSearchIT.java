@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -24,6 +25,7 @@ class ErrorSearchIT extends SkippingBrokerCase {
   private static final String REPLAY = "{\"queue\":\"q\",\"errorContains\":\"NEEDLE\"%s}";
 
   private final ApiClient client = api.asNewTenant();
+  private final ApiClient neighbour = api.asNewTenant();
 
   /** Three needles, and two stretches of hay in which many dead letters share their time. */
   @BeforeEach
@@ -33,6 +35,15 @@ class ErrorSearchIT extends SkippingBrokerCase {
     bury("a needle", "b");
     buryHay(SearchBudget.WINDOW_LETTERS - 1);
     bury("needles", "c");
+    neighbour.push("q", "p", "theirs");
+    var theirs = neighbour.pop("q", "batch=1").getFirst();
+    neighbour.post("ack", theirs.ids().put("status", "dlq").put("error", "needle"));
+  }
+
+  @AfterEach
+  void theNeighbourKeepsItsNeedle() {
+    var found = neighbour.get("dlq?errorContains=needle").json();
+    assertEquals(List.of("theirs"), found.findValuesAsString("data"));
   }
 
   /** Copies one dead letter, since the API would take a call for each. */
