@@ -107,7 +107,9 @@ archived() {
   push lost
   file=$(archived)
   push after && archived
-  cp -a "$SHARE/wal" "$SHARE/moved"
+  # The archivers go on renaming their unfinished files.
+  mkdir "$SHARE/moved"
+  env -C "$SHARE/wal" find . ! -name '*.part' -type f -exec cp -a --parents -t ../moved {} +
   truncate -s 100 "${file/\/wal\//\/moved\/}"
   run recover --from-archive "$SHARE/moved"
   exits 1
