@@ -122,14 +122,13 @@ final class Delivery {
       report(message, AckStatus.COMPLETED, null);
       return true;
     }
-    if (failure instanceof CancelledException) {
-      report(message, AckStatus.RETRY, null);
-    } else if (failure instanceof PostponeException) {
-      report(message, AckStatus.RETRY, failure);
-    } else if (failure instanceof PermanentFailureException) {
-      report(message, AckStatus.DEAD_LETTER, PermanentFailureException.unwrapped(failure));
-    } else {
-      report(message, failure == null ? AckStatus.COMPLETED : AckStatus.FAILED, failure);
+    switch (failure) {
+      case null -> report(message, AckStatus.COMPLETED, null);
+      case CancelledException _ -> report(message, AckStatus.RETRY, null);
+      case PostponeException _ -> report(message, AckStatus.RETRY, failure);
+      case PermanentFailureException _ ->
+          report(message, AckStatus.DEAD_LETTER, PermanentFailureException.unwrapped(failure));
+      default -> report(message, AckStatus.FAILED, failure);
     }
     return failure == null;
   }

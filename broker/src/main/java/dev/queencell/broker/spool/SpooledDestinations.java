@@ -49,7 +49,7 @@ final class SpooledDestinations {
         queue.getValue().forEach(partition -> all.add(new Destination(queue.getKey(), partition)));
       }
     }
-    return all;
+    return List.copyOf(all);
   }
 
   /**

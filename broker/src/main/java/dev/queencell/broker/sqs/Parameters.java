@@ -178,7 +178,7 @@ final class Parameters {
         .filter(number -> wholeNumber(number) >= 0)
         .sorted(BY_NUMBER)
         .forEach(number -> elements.add(list.members.get(number)));
-    return elements;
+    return List.copyOf(elements);
   }
 
   private Map<String, Parameters> container(Plural name) {

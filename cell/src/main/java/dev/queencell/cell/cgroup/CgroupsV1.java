@@ -147,7 +147,7 @@ final class CgroupsV1 extends Cgroups {
       totals.putIfAbsent("Read", 0L);
       totals.putIfAbsent("Write", 0L);
     }
-    return totals;
+    return Map.copyOf(totals);
   }
 
   /** A group that no process joined there says nothing about the cell. */

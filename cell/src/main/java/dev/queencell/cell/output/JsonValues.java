@@ -42,7 +42,7 @@ public final class JsonValues {
           values.add(parser.getValueAsString());
         }
       }
-      return values;
+      return List.copyOf(values);
     } catch (JacksonException e) {
       return List.of();
     }

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -225,7 +226,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
       for (var rows = query.executeQuery(); rows.next(); ) {
         values.add(rows.getObject(1, type));
       }
-      return values;
+      return Collections.unmodifiableList(values);
     } catch (IOException | SQLException e) {
       // The database's health says why.
       return List.of();

@@ -109,15 +109,14 @@ public final class Reply {
 
   /** Sends a refusal, or drops an abandoned request; anything else is logged and becomes a 500. */
   public void refuse(Throwable why) {
-    if (why instanceof Denial denial) {
-      send(Refusals.of(denial), Refusals.usageClass(denial));
-    } else if (why instanceof HttpProblem problem) {
-      send(problem, Refusals.usageClass(problem));
-    } else if (why instanceof AbandonedException) {
-      abandon();
-    } else {
-      LOG.error("{} {} failed", http.method(), http.path(), why);
-      refuse(new HttpProblem(500, "internal error", "internal"));
+    switch (why) {
+      case Denial denial -> send(Refusals.of(denial), Refusals.usageClass(denial));
+      case HttpProblem problem -> send(problem, Refusals.usageClass(problem));
+      case AbandonedException _ -> abandon();
+      case null, default -> {
+        LOG.error("{} {} failed", http.method(), http.path(), why);
+        refuse(new HttpProblem(500, "internal error", "internal"));
+      }
     }
   }
 

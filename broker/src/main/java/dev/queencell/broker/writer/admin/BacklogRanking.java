@@ -228,7 +228,7 @@ public final class BacklogRanking {
     if (rest > 0) {
       depths.add(new QueueDepth(tenant, "", rest));
     }
-    return depths;
+    return List.copyOf(depths);
   }
 
   /** An unloaded tenant's lagging groups; empty unless all have a copy. For any thread. */

@@ -170,7 +170,7 @@ final class OpenMessages {
   /** The messages of a lease, or of all leases for null; a copy. */
   List<OpenMessage> of(UUID leaseId) {
     if (leaseId == null) {
-      return List.copyOf(leased);
+      return new ArrayList<>(leased);
     }
     var messages = new ArrayList<OpenMessage>();
     for (var each = anyOf(leaseId);
