@@ -33,6 +33,12 @@ make_account() {
   if ! getent passwd "$ACCOUNT" >/dev/null; then die "neither '$ACCOUNT_DEFAULT' nor '$ACCOUNT_FALLBACK' exists; name an unprivileged user in QUEENCELL_USER"; fi
 }
 
+# take_service_user: sets ACCOUNT_UID and ACCOUNT_GID, where the caller may look at that user's processes.
+take_service_user() {
+  [[ -n ${QUEENCELL_SERVICE_USER:-} ]] && ACCOUNT_UID=$(id -u "$QUEENCELL_SERVICE_USER" 2>/dev/null) &&
+    ACCOUNT_GID=$(id -g "$QUEENCELL_SERVICE_USER") && ((EUID == 0 || EUID == ACCOUNT_UID))
+}
+
 # as_account COMMAND…: runs it as the services' user, in that user's groups, with none of root's privileges.
 as_account() {
   if ((EUID != 0)); then
@@ -46,6 +52,12 @@ as_account() {
 # own FILE…: hands files to the services' user.
 own() {
   if ((EUID == 0)); then chown -h -- "$ACCOUNT_UID:$ACCOUNT_GID" "$@"; fi
+}
+
+# write_secret FILE < TEXT: a file that only the services' user can read.
+write_secret() {
+  write_file "$1" 0600
+  own "$1"
 }
 
 # check_account_access: the user must reach the home and run the JDK; says which folder stops it.

@@ -1,36 +1,11 @@
-# Ahead-of-time caches: what a JVM learned in one start, kept for the next ones. A service then needs
-# about 40% less processor time to start, which a cell of half a CPU feels at every reset.
-#
-# A cache belongs to one JDK and one jar in one place, which lib/NAME.aot.for names. It is made in a training
-# run: the services start as they will run, before the cell itself does, outside of its cap; they
-# warm up and end, and each JVM writes what it learned. QUEENCELL_AOT=0 leaves it out.
+# The training run that makes the caches of aot-cache.sh: the services start as they will run, before the cell itself
+# does, outside of its cap; they warm up and end, and each JVM writes what it learned.
 
-# Tenants are served while the tenant state restarts, so its cache would not repay the training.
-AOT_UNITS=(broker proxy)
 # Enough for the set-up of a warm-up and its first requests, which load the classes.
 AOT_LOADING_MS=3000
-# JDK-8388703: cached adapters are machine code of the training's processor, and crash on another one.
-AOT_FLAGS=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
 # From the request to end to the written cache.
 AOT_WRITE_DEADLINE_MS=$((120000 * PATIENCE))
 TRAINED_PIDS=()
-
-# aot_cache UNIT: where the unit's cache is or would be.
-aot_cache() { printf '%s/lib/%s.aot' "$QUEENCELL_HOME" "$1"; }
-
-# aot_inputs UNIT: what a cache is made for. A JVM compares the jar's size and time, and a JDK may be updated in place.
-aot_inputs() {
-  local cache
-  cache=$(aot_cache "$1")
-  stat -L -c '%n %s %Y' -- "${cache%.aot}.jar" "$QUEENCELL_JDK"/{release,lib/modules,lib/server/libjvm.so} 2>/dev/null || true
-  cksum 2>/dev/null <"$QUEENCELL_JDK/release" || true
-}
-
-has_aot_cache() { [[ -s $(aot_cache "$1") && -f $(aot_cache "$1").for && $(<"$(aot_cache "$1").for") == "$(aot_inputs "$1")" ]]; }
-aot_wanted() { [[ ${QUEENCELL_AOT:-1} != 0 ]] && { ! all has_aot_cache "${AOT_UNITS[@]}" || aot_lacks_tls; }; }
-
-# aot_lacks_tls: whether the cell has TLS, and the proxy's cache was trained without. That cache serves until the next training.
-aot_lacks_tls() { [[ -n ${QUEENCELL_TLS_CERT:-} && ! -s $(aot_cache proxy).tls ]]; }
 
 # train_aot: makes all caches, and starts the tenant state, which the proxy needs. A service that can't be trained
 # goes without: the cell's own start will tell what is wrong with it.

@@ -12,11 +12,6 @@ SHARE_DEADLINE_S=$((20 * PATIENCE))
 # The folders that this command stops archiving into.
 ENDED_FOLDERS=()
 
-own_servers() {
-  local name
-  for name in $(cell_units); do if [[ $name == *pg ]]; then say "$name"; fi; done
-}
-
 has_archive_folder() { [[ -n $(pg_get "${1^^}" ARCHIVE) ]]; }
 archive_folder() { printf '%s/%s' "$QUEENCELL_ARCHIVE" "$(pg_get "${1^^}" ARCHIVE)"; }
 forget_archive_folders() { QUEENCELL_PG_ARCHIVE='' QUEENCELL_STATEPG_ARCHIVE=''; }
@@ -151,20 +146,6 @@ secrets_digest() {
   printf '%s' "${digest%% *}"
 }
 
-# record_archiving: at the end of an `up`.
-record_archiving() {
-  local name timeout timeouts=''
-  end_archive_folders 'up --archive switched it off, or to a new folder'
-  update_archive_marks
-  if [[ -z ${QUEENCELL_ARCHIVE:-} ]]; then rm -f -- "$(archive_record)" && return; fi
-  for name in $(own_servers); do
-    if ! has_archive_folder "$name"; then continue; fi
-    timeout=$(build_unit "$name" && as_account env "${UNIT_ENV[@]}" "$QUEENCELL_PG_BIN/postgres" -D "$QUEENCELL_HOME/$name" -c "config_file=$(pg_settings_file "$name")" -C archive_timeout 2>/dev/null) || true
-    timeouts+="${timeouts:+,}\"$name\":$(number_or_zero "$timeout")"
-  done
-  write_file "$(archive_record)" 0644 <<<"{\"timeout_seconds\":{$timeouts},$(recovery_needs "$(secrets_digest)")}"
-}
-
 # update_archive_marks: for WalArchive.java, which can ask only a server. Without a base backup, a gap is of former folders.
 update_archive_marks() {
   local name
@@ -181,20 +162,6 @@ end_archive_folders() {
   local -A ended
   if ((${#ENDED_FOLDERS[@]} > 0)); then decide_on_share ended archive end --reason "$1" "${ENDED_FOLDERS[@]}"; fi
   ENDED_FOLDERS=()
-}
-
-# end_archive_by_rollback: the archive has the WAL of the failed upgrade, which the data no longer has. cell.env is the
-# previous release's, so it only gets further lines, which win.
-end_archive_by_rollback() {
-  local name
-  load_cell_env
-  if ! is_archiving; then return 0; fi
-  printf "QUEENCELL_%s_ARCHIVE=''\n" PG STATEPG >>"$QUEENCELL_HOME/cell.env"
-  if ! has_folders_of_original && take_service_user; then
-    for name in $(own_servers); do ENDED_FOLDERS+=("$(archive_folder "$name")"); done
-    (find_jdk && end_archive_folders "the cell was rolled back to its data of $(way_back_time)") || true
-  fi
-  note "WAL archiving is off after a rollback; add $(quoted --archive "$QUEENCELL_ARCHIVE") to the next up, and take a backup"
 }
 
 # note_unarchived_wal: after a `down`, whose next step is often a restore elsewhere.

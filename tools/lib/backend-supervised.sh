@@ -81,28 +81,12 @@ launch() {
 
 supervised_begun() { recorded "$1" started || [[ -e $QUEENCELL_HOME/run/$1.exit ]]; }
 
-# Nothing that outlives the caller may hold its lock, its terminal or its pipes.
-close_descriptors() {
-  local fd
-  for fd in /proc/"$BASHPID"/fd/*; do
-    fd=${fd##*/}
-    if ((fd > 2)); then eval "exec $fd>&-"; fi
-  done
-}
-
 # process_is PID TICKS: whether that very process is alive and belongs to the services' user. The
 # files that say so are written by that user, so that root must not take their word for it.
 process_is() {
   local owner
   if [[ ! $1 =~ ^[0-9]+$ ]] || ! owner=$(stat -c %u "/proc/$1" 2>/dev/null) || [[ $owner != "$ACCOUNT_UID" ]]; then return 1; fi
   read_process_stat "$1" && [[ ${PROCESS_STAT[0]} != Z && ${PROCESS_STAT[19]} == "$2" ]]
-}
-
-# read_process_stat PID: sets PROCESS_STAT to the fields behind the process's name; 0 is its state, 19 its start.
-read_process_stat() {
-  local stat
-  { read -r stat <"/proc/$1/stat"; } 2>/dev/null || return 1
-  read -r -a PROCESS_STAT <<<"${stat##*) }"
 }
 
 # recorded NAME FILE: whether run/NAME.FILE names a live process, which is RECORDED_PID with RECORDED_TICKS.

@@ -57,6 +57,8 @@ systemd_usable() {
   return 1
 }
 
+cell_mem_bytes() { printf '%d' "$((($(thousandths "$QUEENCELL_CELL_MEM") * 1073741824 + 500) / 1000))"; }
+
 # systemd_apply_caps: the caps of the one slice, at once, also while it is in use.
 systemd_apply_caps() {
   local quota='' memory=infinity out

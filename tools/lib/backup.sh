@@ -51,8 +51,6 @@ prune_backups() {
   if [[ -n ${pruned[REPORT]:-} ]]; then say "${pruned[REPORT]}"; fi
 }
 
-home_mark_file() { printf '%s/conf/backup.unit.mark' "$QUEENCELL_HOME"; }
-
 # open_backups DIR: sets BACKUPS, BACKUP_ORIGIN and DRAFT. Each home has one draft, so the next backup removes that of a killed one.
 open_backups() {
   local mark id born
@@ -72,14 +70,6 @@ open_backups() {
   id=$(must_query_database STATEPG cell-id)
   mark=$(secret_text "$(home_mark_file)")
   BACKUP_ORIGIN=("--cell-id=$id" "--home-mark=$mark" "--home-born=$born") DRAFT=$BACKUPS/.unfinished-${mark:0:16}
-}
-
-# refuse_part_of_cell FOLDER: `down --purge` would delete it.
-refuse_part_of_cell() {
-  local one
-  for one in "${PURGED[@]}"; do
-    if [[ $1/ == "$QUEENCELL_HOME/$one"/* ]]; then die "$1 is a part of the cell; choose a folder outside of its home"; fi
-  done
 }
 
 # has_no_move: sets LAST_MOVE.

@@ -6,7 +6,6 @@
 
 declare -gA DATABASE_USER=([pg]=broker [statepg]=state)
 RESTARTED_UNITS=()
-PORT_HELD=''
 
 change_running_cell() {
   local changed=''
@@ -49,9 +48,6 @@ change_running_cell() {
     say "the cell in $QUEENCELL_HOME is up already; nothing differs"
   fi
 }
-
-# is_change GIVEN RUNNING: an option that was not given changes nothing.
-is_change() { [[ -n $1 && $1 != "$2" ]]; }
 
 refuse_what_needs_a_restart() {
   local differs=''

@@ -30,6 +30,17 @@ write_sqs_secret() {
   dev_digest sqs-secret: | write_file "$(secret_file sqs-secret)" 0600
 }
 
+# start_dev_services: the proxy starts after the key exists. Clients wait for a closed port, but give up at a 401.
+start_dev_services() {
+  start_unit broker
+  step 'start queencell-state' start_all state
+  step 'register the cell' register_cell
+  step 'create the tenant dev' make_dev_tenant
+  start_unit proxy
+  step 'create the operator'\''s account' make_operator
+  step 'start queencell-broker and queencell-proxy' await_all broker proxy
+}
+
 make_dev_tenant() {
   local id file body
   id=$(dev_digest key-id:) id=${id:0:8}-${id:8:4}-${id:12:4}-${id:16:4}-${id:20:12}

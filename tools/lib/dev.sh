@@ -2,8 +2,6 @@
 # that time. dev-tenant.sh makes the tenant, dev-archives.sh shortens the start, and dev-command.sh runs a command.
 # shellcheck disable=SC2153 # the other parts set their variables
 
-# DEV is 1 in this command, and DISPOSABLE too if the home is deleted at its end.
-DEV='' DISPOSABLE=''
 DEV_MEM=2
 # Above the ports that Linux gives out.
 DEV_PORT_MIN=61000
@@ -11,7 +9,6 @@ DEV_PORT_MIN=61000
 IMAGE_HOME=/var/lib/queencell
 
 is_dev_image() { [[ -e $QUEENCELL_ROOT/dev-image ]]; }
-is_dev_home() { [[ -e $QUEENCELL_HOME/dev-home ]]; }
 runs_until_stopped() { [[ ${#AFTER[@]} == 0 && -z $OPT_PREPARE ]]; }
 
 cmd_dev() {
@@ -132,17 +129,6 @@ watch_dev() {
     exec setsid bash "$QUEENCELL_ROOT/tools/lib/dev-watch.sh" "$QUEENCELL_HOME" "$DEV_FOLDER" ${DISPOSABLE:+--purge}
   ) </dev/null &
   DEV_WATCHER=$!
-}
-
-# start_dev_services: the proxy starts after the key exists. Clients wait for a closed port, but give up at a 401.
-start_dev_services() {
-  start_unit broker
-  step 'start queencell-state' start_all state
-  step 'register the cell' register_cell
-  step 'create the tenant dev' make_dev_tenant
-  start_unit proxy
-  step 'create the operator'\''s account' make_operator
-  step 'start queencell-broker and queencell-proxy' await_all broker proxy
 }
 
 show_dev_cell() {

@@ -9,6 +9,10 @@ RESERVE_MB=64
 GUARD_MARGIN_MB=128
 GUARD_PAUSE_S=0.1
 GUARDED_PID=''
+# What a start needs.
+DISK_FREE_MIN_MB=512
+# A cell on a full disk must start, so that its tenants can delete.
+DISK_FREE_AGAIN_MB=32
 
 is_on_disk_of_cell() {
   [[ $'\n'$(stat -L -c %d -- "$QUEENCELL_HOME"/{.,pg,statepg} 2>/dev/null || true)$'\n' == *$'\n'$(stat -L -c %d -- "$1")$'\n'* ]]

@@ -1,9 +1,5 @@
 # `vm-cell.sh down`: stops what runs, in reverse order, and removes what only a running cell needs.
 
-# What `--purge` removes; nothing else in the home is ours. The tenants of tenants.json go with statepg. An
-# interrupted initdb leaves what PostgresCluster.java calls .initialising and .initial-password.
-PURGED=({pg,statepg}{,.initialising,.initial-password} {before-upgrade,unfinished-up,unfinished-restore}{,.draft} lib conf log run secrets spool tenants.json cell.env up dev-home .lock)
-
 cmd_down() {
   local name
   resolve_home "$OPT_HOME"
@@ -31,14 +27,15 @@ cmd_down() {
   if [[ -n $OPT_PURGE ]]; then step 'remove the data' purge_home; fi
 }
 
-# adopt_cell: takes a running cell's user, backend and JDK. Only that user and root can signal its processes.
-adopt_cell() {
-  ACCOUNT=$QUEENCELL_SERVICE_USER
-  if ! ACCOUNT_UID=$(id -u "$ACCOUNT" 2>/dev/null) || ! ACCOUNT_GID=$(id -g "$ACCOUNT"); then die "the services' user '$ACCOUNT' does not exist any more"; fi
-  if ((EUID != 0 && EUID != ACCOUNT_UID)); then die "the cell in $QUEENCELL_HOME belongs to '$ACCOUNT'; do this as that user or as root"; fi
+# stop_cell: whatever runs of it.
+stop_cell() {
+  local name
+  if [[ ! -f $QUEENCELL_HOME/cell.env || ! -e $QUEENCELL_HOME/up ]]; then return 0; fi
+  stop_left_training
   set_backend
-  JAVA=$QUEENCELL_JDK/bin/java
-  if [[ ! -x $JAVA ]]; then find_jdk; fi
+  for name in $(cell_units | tac); do stop_unit "$name"; done
+  remove_cap
+  rm -f -- "$QUEENCELL_HOME/up"
 }
 
 stop_unit_noting() {

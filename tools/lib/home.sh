@@ -1,20 +1,27 @@
 # The cell's home: where it is, what it remembers (cell.env), and the lock that lets one command at a
 # time change it.
-#
-#   HOME/cell.env      what every other script takes its defaults from; KEY='VALUE' lines, no secrets
-#   HOME/up            exists from before the first process of an `up` to after the last of a `down`
-#   HOME/unfinished-*  marks of an `up` and of a restore that have not ended, see unfinished.sh and restore.sh
-#   HOME/lib/          the jars that run, copied, so that a build never changes a running cell
-#   HOME/conf/         settings derived from the budget
-#   HOME/secrets/      tokens and passwords, a file each
-#   HOME/pg/ statepg/  the two data directories
-#   HOME/log/ run/     a log, and pids and restart counts, per unit
-#   HOME/points/       the points that `try` measured; `down --purge` leaves them
 
 # A path goes unchanged into unit properties, PostgreSQL settings and a Java class path; these
 # characters mean something in one of them.
 HOME_REFUSED_CHARACTERS=$'[][:cntrl:]\'"`$%:;|&<>*?!\\{}[]'
 HOME_PATH_MAX=200
+
+# The parameters of a URL, as cell.env and the services' settings name them.
+PG_PARAMETERS=(SSLMODE SSLROOTCERT CHANNEL_BINDING)
+# What cell.env says of a cell. No secrets: their files are named instead.
+CELL_ENV_STATE=(
+  CELL_SLUG CELL_CPUS CELL_MEM CAP CAPPED CAP_WANTED CAP_WHY ENFORCE TARGETS PGSS
+  PORT_BASE PORT_PG PORT_STATEPG PORT_STATE PORT_BROKER PORT_PROXY PORT_PROXY_ADMIN
+  BROKER_URL PROXY_URL STATE_URL ADMIN_TOKEN_FILE BROKER_TOKEN_FILE BROKER_AUTH LISTEN LISTEN_BROKER TLS_CERT TLS_KEY
+  PG_MODE PG_BIN PG_HOST PG_DB PG_JDBC_URL PG_USER PG_PASSWORD_FILE
+  STATEPG_MODE STATEPG_HOST STATEPG_DB STATEPG_JDBC_URL STATEPG_USER STATEPG_PASSWORD_FILE
+  "${PG_PARAMETERS[@]/#/PG_}" "${PG_PARAMETERS[@]/#/STATEPG_}"
+  SLICE CGROUP CGROUP_PG CGROUP_STATEPG CGROUP_STATE CGROUP_BROKER CGROUP_PROXY
+  OPERATOR OPERATOR_PASSWORD_FILE
+  PLANNED_CPUS PLANNED_MEM REHEARSAL
+  ARCHIVE ARCHIVE_MOUNT ARCHIVE_CONF_BIRTH PG_ARCHIVE STATEPG_ARCHIVE PG_TOOLS
+)
+CELL_ENV_KEYS=(HOME "${CELL_ENV_STATE[@]}" JDK SERVICE_USER)
 
 # default_home: .cell beside the scripts. Where no cell can live there, a folder among the system's or the
 # user's state, one for each copy of the scripts.
@@ -87,68 +94,23 @@ load_cell_env() {
   HOME_WRITTEN_IN=$QUEENCELL_HOME QUEENCELL_HOME=$home
 }
 
-load_running_cell() { load_cell_env && home_is_up; }
+write_cell_env() {
+  local key variable
+  for key in "${CELL_ENV_KEYS[@]}"; do
+    variable=QUEENCELL_$key
+    print_setting "$variable" "${!variable:-}"
+  done | write_file "$QUEENCELL_HOME/cell.env" 0644
+  sync -d -- "$QUEENCELL_HOME/cell.env"
+}
+
+# is_displaced: whether the home was copied or moved from the folder in which its cell.env was written.
+is_displaced() { [[ -n ${HOME_WRITTEN_IN:-} && ! $HOME_WRITTEN_IN -ef $QUEENCELL_HOME ]]; }
+is_copy() { is_displaced && [[ -f $HOME_WRITTEN_IN/cell.env ]]; }
+
+is_rehearsal() { [[ -n ${QUEENCELL_REHEARSAL:-} ]]; }
 
 # cell_command WORD…: a call of vm-cell.sh on this cell, for a person to paste.
 cell_command() { quoted "$QUEENCELL_ROOT/vm-cell.sh" "$@" --home "$QUEENCELL_HOME"; }
-
-# need_cell: for the scripts that only make sense with one.
-need_cell() {
-  load_cell_env || die "no cell in $QUEENCELL_HOME" "$(cell_command up)"
-  refuse_other_cell
-}
-
-# need_running_cell [DIR]: reads the home, for what only makes sense while its processes run.
-need_running_cell() {
-  resolve_home "$@"
-  need_cell
-  if [[ ! -e $QUEENCELL_HOME/up ]]; then die "the cell in $QUEENCELL_HOME is down" "$(cell_command up)"; fi
-}
-
-# running_point: prints the process of runpt.sh that measures this cell, as run/point.lock has it. Of one
-# that was killed the number may be another program's by now.
-running_point() {
-  local pid=''
-  { read -r pid _ <"$QUEENCELL_HOME/run/point.lock"; } 2>/dev/null || true
-  if [[ $pid =~ ^[0-9]+$ && $(tr '\0' ' ' 2>/dev/null <"/proc/$pid/cmdline") == *runpt.sh* ]]; then printf '%s' "$pid"; fi
-}
-
-refuse_during_point() {
-  local pid
-  if [[ -n ${OPT_FORCE:-} ]]; then return 0; fi
-  pid=$(running_point)
-  if [[ -n $pid ]]; then die "a measured point is running (process $pid) and its results would be invalid; wait for it or use --force" "$(quoted ps -fp "$pid")"; fi
-}
-
-exists() { [[ -e $1 ]]; }
-
-# is_unused PATH: whether there is nothing, or an empty folder, which may be a new disk's.
-is_unused() { [[ ! -e $1 ]] || { [[ -d $1 ]] && [[ -z $(ls -A -I lost+found -- "$1/") ]]; }; }
-
-# empty_folder FOLDER: the folder itself stays, since it may be a mount point.
-empty_folder() {
-  local one
-  for one in "${1:?}"/{*,.[!.]*}; do
-    if [[ $one != */lost+found ]]; then rm -rf -- "$one"; fi
-  done
-}
-
-# write_file FILE MODE < TEXT: replaces the file at once or not at all.
-write_file() {
-  local file=$1 mode=$2 draft=$1.$BASHPID
-  if ! (umask 077 && cat >"$draft") || ! chmod "$mode" "$draft" || ! mv -f -- "$draft" "$file"; then
-    rm -f -- "$draft"
-    die "can't write $file ($(free_space_text "${file%/*}"))"
-  fi
-}
-
-free_space_mb() {
-  local kib
-  read -r _ _ _ kib _ <<<"$(cd -- "$1" && df -Pk . | tail -n 1)"
-  printf '%d' "$((kib / 1024))"
-}
-
-free_space_text() { printf '%s MiB free there' "$(free_space_mb "$1")"; }
 
 # lock_home: one command at a time changes a cell. The lock is held on descriptor 9 until exit;
 # everything that outlives this command must be started with that descriptor closed.

@@ -1,23 +1,11 @@
 # The jars: built when missing or older than the sources, copied into the home to run from there.
 
-# Modules with a fat jar.
-JAR_MODULES=(cell state-db broker proxy loader measure)
-# Those that run inside a home.
-JAR_INSTALLED=(cell state-db broker proxy)
-
 # Flags that make a short-lived JVM start fast; nothing here lives long enough for the optimising compiler.
 CELL_JVM=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xshare:auto)
 
 # How long each process may take to tell that it is well, where the usual time is too short.
 STATUS_OPTIONS=()
 if ((PATIENCE > 1)); then STATUS_OPTIONS=(--answer-seconds "$((5 * PATIENCE))"); fi
-
-# built_jar MODULE: its place in a clone.
-built_jar() { printf '%s/target/%s.jar' "${1/#measure/tools/measure}" "$1"; }
-
-jar_path() {
-  if is_package; then printf '%s/lib/%s.jar' "$QUEENCELL_ROOT" "$1"; else printf '%s/' "$QUEENCELL_ROOT" && built_jar "$1"; fi
-}
 
 # kit_version: the release that these scripts belong to.
 kit_version() {
@@ -28,8 +16,6 @@ kit_version() {
   fi
   printf '%s' "${BASH_REMATCH[1]}"
 }
-
-same_file() { [[ -f $1 && -f $2 && $(cksum <"$1") == "$(cksum <"$2")" ]]; }
 
 # cell_jar SUBCOMMAND…: the part of the kit that computes.
 cell_jar() {
@@ -212,13 +198,6 @@ install_jars() {
   for module in supervise backoff; do install_file "$QUEENCELL_ROOT/tools/lib/$module.sh" "$QUEENCELL_HOME/lib/$module.sh"; done
   if [[ -n $DEV ]]; then choose_dev_archives; fi
   STEP_NOTE="$changed of ${#JAR_INSTALLED[@]} jars copied"
-}
-
-install_file() {
-  if ! cp -- "$1" "$2.draft" 2>/dev/null || ! chmod 0644 "$2.draft" || ! mv -f -- "$2.draft" "$2"; then
-    rm -f -- "$2.draft"
-    die "can't copy ${1##*/} into $QUEENCELL_HOME/lib ($(free_space_text "$QUEENCELL_HOME"))"
-  fi
 }
 
 # newer_jars: the installed modules whose built jar differs from the one that runs.

@@ -1,4 +1,4 @@
-# A cell among other machines: where it listens, its TLS, and its entry in the tenant state.
+# A cell among other machines: where it listens, and its TLS.
 
 LOOPBACK=127.0.0.1
 CELL_SLUG_DEFAULT=bench
@@ -71,79 +71,5 @@ check_network() {
   done
   if ! is_loopback "$QUEENCELL_LISTEN" && [[ -z $QUEENCELL_TLS_CERT$DEV ]]; then
     note "the proxy listens on $QUEENCELL_LISTEN without TLS: API keys and passwords cross the network in plain text"
-  fi
-}
-
-# tell_state METHOD PATH BODY: a call with the admin token. A JVM that has just started gets as long as for its start.
-tell_state() {
-  local HTTP_TIMEOUT_S=$((UNIT_READY_DEADLINE_MS / 1000))
-  http "$1" "$QUEENCELL_PORT_STATE" "$2" "x-queen-cp-token: $(secret_text "$QUEENCELL_ADMIN_TOKEN_FILE")" "$3"
-}
-
-# state_failure: what became of the last tell_state.
-state_failure() {
-  if ((HTTP_STATUS == 0)); then
-    printf 'state-db did not respond (on a slow machine, raise QUEENCELL_PATIENCE)'
-  else
-    printf 'state-db returned %s %s' "$HTTP_STATUS" "${HTTP_BODY:0:200}"
-  fi
-}
-
-# register_cell: other machines may share an external tenant state, so there the broker joins a known cell.
-register_cell() {
-  local alone=${OPT_REPLACE_BROKERS:-}
-  if [[ -e $(restored_mark) ]]; then alone=1; fi
-  if is_removed_cell; then
-    STEP_NOTE=skipped
-    note "the cell $QUEENCELL_CELL_SLUG was removed, and gets no clusters; stop it with down, or register it again with tenant.sh cell $QUEENCELL_CELL_SLUG $QUEENCELL_BROKER_URL"
-    rm -f -- "$(restored_mark)"
-    return
-  fi
-  STEP_NOTE="$QUEENCELL_CELL_SLUG at $QUEENCELL_BROKER_URL" HTTP_STATUS=404
-  if [[ $QUEENCELL_STATEPG_MODE == external && -z $alone ]]; then join_cell; fi
-  if [[ $HTTP_STATUS == 404 ]]; then
-    tell_state POST /api/cp/cells "{\"slug\":\"$QUEENCELL_CELL_SLUG\",\"base_url\":\"$QUEENCELL_BROKER_URL\"$(secret_field)${alone:+,\"standby_urls\":[]}}"
-  fi
-  if [[ $HTTP_STATUS != 20[01] ]]; then
-    die_with_log "$(state_failure)" "$(unit_log state)" "$(cell_command logs state)"
-  fi
-  rm -f -- "$(restored_mark)"
-}
-
-# checks_jwts [SETTINGS]: such a broker ignores its token, and its cell has the secret that the operator has registered.
-# shellcheck disable=SC2120 # another part passes the settings
-checks_jwts() {
-  local enabled
-  enabled=$(fact_in "${1:-$(own_settings broker)}" JWT_ENABLED)
-  [[ ${enabled,,} == *@(true|1|yes|on) ]]
-}
-
-# secret_field: registers the broker's token as the cell's secret, also while the port is open, so that closing it cuts off no proxy.
-secret_field() { checks_jwts || printf ',"cell_secret":%s' "$(json_string "$(secret_text "$(secret_file broker-token)")")"; }
-
-# take_shared_token: the brokers of a cell have one token. It is the registered one, unless the operator has replaced this home's.
-take_shared_token() {
-  local token file
-  file=$(secret_file broker-token)
-  if [[ $QUEENCELL_STATEPG_MODE != external || -n ${OPT_REPLACE_BROKERS:-} || -e $(restored_mark) ]] || checks_jwts; then return 0; fi
-  if [[ -s $file && $(changed_secrets) == *broker-token* ]] && was_applied broker-token; then return 0; fi
-  token=$(must_query_database STATEPG shared-token "SET queencell.broker = '$QUEENCELL_BROKER_URL';") || exit
-  token=$(base64 --decode <<<"$token")
-  if [[ -z $token || $token == "$(secret_text "$file" 2>/dev/null)" ]]; then return 0; fi
-  printf '%s' "$token" | write_secret "$file"
-  say "took the token of the cell's other brokers into $file"
-}
-
-join_cell() {
-  local body="\"url\":\"$QUEENCELL_BROKER_URL\"${FORMER_BROKER_URL:+,\"former_url\":\"$FORMER_BROKER_URL\"}"
-  local -a facts
-  http GET "$(endpoint "$QUEENCELL_BROKER_URL")" /status
-  mapfile -t facts < <(json_at /role /ownerUrl)
-  if [[ ${facts[0]:-} == standby && -n ${facts[1]:-} ]]; then
-    body+=",\"owner_url\":\"${facts[1]}\"" STEP_NOTE+=", standby of ${facts[1]}"
-  fi
-  tell_state POST "/api/cp/cells/$QUEENCELL_CELL_SLUG/brokers" "{$body$(secret_field)}"
-  if [[ $HTTP_STATUS == 409 ]]; then
-    die "$(json_at /error). To join, use that cell's --pg while its owner runs; for a new cell, pass --cell NAME; if those brokers are permanently gone, pass --replace-brokers"
   fi
 }

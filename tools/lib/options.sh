@@ -89,6 +89,9 @@ add_given() {
   done
 }
 
+# is_change GIVEN RUNNING: an option that was not given changes nothing.
+is_change() { [[ -n $1 && $1 != "$2" ]]; }
+
 # check_list LIST CHECK…: runs the check with each word between the commas as its last argument.
 check_list() {
   local word

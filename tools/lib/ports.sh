@@ -5,6 +5,8 @@ PORT_NAMES=(PG STATEPG STATE BROKER PROXY PROXY_ADMIN)
 PORT_DEFAULTS=(5466 5465 6720 6632 6711 6712)
 PORT_BASE_MIN=1024
 PORT_BASE_MAX=65530
+# 1 while a restart keeps the tenants' port open.
+PORT_HELD=''
 
 # set_ports [BASE]: QUEENCELL_PORT_… from the base, or the default ones.
 set_ports() {
@@ -22,6 +24,14 @@ endpoint() {
 }
 
 port_taken() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
+
+# free_ports_from PORT: the first port base from there on whose ports are free.
+free_ports_from() {
+  local base=$1
+  # shellcheck disable=SC2046 # a list of numbers
+  while any port_taken $(seq "$base" $((base + ${#PORT_NAMES[@]} - 1))); do base=$((base + ${#PORT_NAMES[@]})); done
+  printf '%d' "$base"
+}
 
 # port_owner PORT: who listens there, as far as this user may see; empty when unknown.
 port_owner() {

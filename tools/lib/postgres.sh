@@ -12,8 +12,6 @@ PG_MAJOR_MIN=16
 PG_LEFTOVERS_S=$((10 * PATIENCE))
 
 PG_URL_FORM='postgres://USER:PASSWORD@HOST:PORT[,HOST:PORT...]/DATABASE'
-# The parameters of a URL, as cell.env and the services' settings name them.
-PG_PARAMETERS=(SSLMODE SSLROOTCERT CHANNEL_BINDING)
 # The JDBC driver's word for sslrootcert=system.
 PG_SYSTEM_ROOTS=sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory
 

@@ -51,8 +51,24 @@ SCRIPT=$(readlink -f -- "$0")
 SCRIPT=${SCRIPT#"$QUEENCELL_ROOT/"}
 SAY_AS=${SCRIPT##*/}
 
-for part in say options settings home copies unfinished jdk toolchain postgres-tools ports account secrets jars postgres units caps backend-supervised \
-  backend-systemd sandbox logout startup aot loader-jvm network public disk-guard archive backup restore replay rehearsal restore-cluster cells up change down try dev dev-tenant dev-archives dev-command upgrade shapes conductor live-data scratch points; do
+# The layers, lowest first.
+PARTS_IN_ORDER=(
+  # Words, numbers and files. say.sh brings process.sh and progress.sh before it, and needs.sh after it.
+  say options numbers files settings
+  # A home, and the programs that it needs.
+  account jdk layout home unfinished dev-archives jars toolchain postgres-tools
+  # What a cell is configured with.
+  postgres secrets ports network cgroups disk-guard archive restore-plan aot-cache units
+  # Its processes.
+  sandbox backend-supervised backend-systemd caps startup lifecycle aot running copies logout
+  # The steps of commands.
+  queue-key cells public up-options rehearsal replay restore-cluster restore upgrade change dev-command dev-tenant start
+  # The commands.
+  backup down up try dev
+  # Measurements.
+  shapes conductor live-data scratch points loader-jvm
+)
+for part in "${PARTS_IN_ORDER[@]}"; do
   # shellcheck source=/dev/null # each is checked on its own
   source "$QUEENCELL_ROOT/tools/lib/$part.sh"
 done

@@ -3,6 +3,8 @@
 
 PROGRESS_LINE_EVERY_S=10
 PROGRESS_PID='' PROGRESS_IS_OFF=''
+# The step that is running, for the failure text; empty between steps.
+SAY_STEP=''
 
 # tell_progress [FUNCTION ARGUMENT…]: until the step ends, shows its time and what the function prints.
 tell_progress() {

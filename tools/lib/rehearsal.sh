@@ -1,12 +1,9 @@
 # A restored cell is a rehearsal until `up --take-over`. Original.java has the rules, and the services keep theirs by the
 # setting QUEENCELL_REHEARSAL.
 
-# The owner's settings that say where a service listens, connects or writes. They are the original's, so a rehearsal skips them.
-PLACE_SETTINGS='@(*PORT|*BIND_ADDR|*_DIR|QUEEN*_URL|PG_*|PXDB_*|QUEEN_PROXY_@(TLS_*|COOKIE_DOMAIN)|QUEENCELL_@(LOG_FILES|STATE_CELL))'
 # What RoleCommand.java has printed.
 declare -gA ROLE=()
 
-is_rehearsal() { [[ -n ${QUEENCELL_REHEARSAL:-} ]]; }
 takes_over() { [[ -n ${OPT_TAKE_OVER:-} && ${#ROLE[@]} -gt 0 ]]; }
 original_env() { printf '%s/conf/original.unit.env' "$QUEENCELL_HOME"; }
 
@@ -57,17 +54,4 @@ take_over() {
   touch -- "$(restored_mark)"
   # For Postponement.java. A shared tenant state has lost nothing.
   if [[ $QUEENCELL_STATEPG_MODE != external ]]; then touch -- "$QUEENCELL_HOME/run/postpone-deletions"; fi
-}
-
-# skips_setting NAME: of the owner's.
-# shellcheck disable=SC2053 # a pattern
-skips_setting() { is_rehearsal && [[ $1 == $PLACE_SETTINGS ]]; }
-
-# confine_unit NAME: for a rehearsal. A server's command line wins even over ALTER SYSTEM.
-confine_unit() {
-  case $1 in
-    *pg) UNIT_ARGV+=(-c archive_mode=off -c "listen_addresses=$LOOPBACK" -c "port=$(pg_get PORT "${1^^}")" -c logging_collector=off -c synchronous_standby_names=) ;;
-    state) UNIT_ENV+=(QUEENCELL_REHEARSAL=1 "QUEEN_PROXY_PUBLIC_URL=$QUEENCELL_PROXY_URL") ;;
-    *) UNIT_ENV+=(QUEENCELL_REHEARSAL=1) ;;
-  esac
 }

@@ -3,19 +3,12 @@
 # Until the data is whole and checked, the home has the folder unfinished-restore/, and no service has run. The
 # folder holds the call's options and the files that were copied to conf/. Any `up` that finds the folder
 # restores again from the beginning.
+# shellcheck disable=SC2153 # restore-plan.sh sets RESTORE
 
 RESTORE_OPTIONS=(RESTORE UNTIL FROM_ARCHIVE TAKE_OVER ARCHIVE SOURCE_OF WITHOUT_KEY PORT_BASE CELL_CPUS CELL_MEM ENFORCE TARGETS CAP PG STATE_PG
   LISTEN LISTEN_BROKER BROKER_AUTH TLS_CERT TLS_KEY NO_TLS)
-# What RestoreCommand.java has printed.
-declare -gA RESTORE=()
 
 unfinished_restore() { printf '%s/unfinished-restore' "$QUEENCELL_HOME"; }
-
-# Has the options of a restore from its end until the tenant state knows the cell's new broker.
-restored_mark() { printf '%s/run/restored' "$QUEENCELL_HOME"; }
-
-# planned NAME KEY: that part of the plan for a server.
-planned() { printf '%s' "${RESTORE[${1^^}_$2]:-}"; }
 
 check_restore_options() {
   take_archive_path FROM_ARCHIVE
@@ -43,11 +36,6 @@ resume_restore() {
   note "the restore from $OPT_RESTORE is unfinished, and begins again; the backup is only read; to abandon the restore and delete this home: $(cell_command down --purge)"
 }
 
-# choose_backup DIR [OPTION…]: sets RESTORE.
-choose_backup() {
-  decide RESTORE restore --user "$QUEENCELL_SERVICE_USER" --share-seconds "$((3 * SHARE_DEADLINE_S))" ${OPT_FROM_ARCHIVE:+"--from-archive=$OPT_FROM_ARCHIVE"} "$@"
-}
-
 # plan_restore: a restore never replaces data.
 plan_restore() {
   local shares=''
@@ -70,26 +58,6 @@ provide_restore_tools() {
       provide_pg_tool pg_restore "${major##*$'\n'}"
     fi
   done
-}
-
-restore_cell() {
-  provide_restore_tools
-  mark_unfinished_restore
-  check_network
-  begin_start
-  step 'copy the backup' restore_files
-  prepare_home
-  replay_archives
-  start_databases
-  step 'restore the dumps' restore_dumps
-  step 'check what was restored' check_restored
-  end_restore
-  if [[ -n ${OPT_SOURCE_OF:-} ]]; then
-    end_start start_source_broker
-    return
-  fi
-  say "restored the cell $QUEENCELL_CELL_SLUG from ${RESTORE[TEXT]}: $(caps_asked), --enforce $QUEENCELL_ENFORCE, proxy at $QUEENCELL_PROXY_URL"
-  end_start start_services
 }
 
 mark_unfinished_restore() {

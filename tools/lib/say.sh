@@ -6,15 +6,7 @@
 # The name a message starts with.
 : "${SAY_AS:=${0##*/}}"
 
-# Deadlines are written for a usual machine; a slow one (an emulated one, say) multiplies them all.
-PATIENCE=${QUEENCELL_PATIENCE:-1}
-PATIENCE_MAX=100
-POLL_PAUSE_MAX_MS=5000
-
-# The step that is running, for the failure text; empty between steps.
-SAY_STEP=''
-
-for part in needs progress; do
+for part in process progress needs; do
   # shellcheck source=/dev/null # each is checked on its own
   source "${BASH_SOURCE[0]%/*}/$part.sh"
 done
@@ -56,9 +48,6 @@ die_with_log() {
   die "$cause" "$further"
 }
 
-# Milliseconds since some fixed moment; bash's own clock, no process is started.
-now_ms() { printf '%s' "$((${EPOCHREALTIME/[.,]/} / 1000))"; }
-
 seconds_text() { printf '%d.%d s' "$(($1 / 1000))" "$(($1 % 1000 / 100))"; }
 
 # step TITLE FUNCTION [ARGUMENTS…]: runs the function in this shell and prints one line with the
@@ -75,59 +64,6 @@ step() {
   if [[ -t 1 ]]; then printf '\r\033[K'; fi
   printf '%8s  %s%s\n' "$(seconds_text $(($(now_ms) - started)))" "$title" "${STEP_NOTE:+: $STEP_NOTE}"
   SAY_STEP=''
-}
-
-# wait_until DEADLINE-MS FUNCTION [ARGUMENTS…]: asks again and again until it is true.
-# Returns 1 when the deadline passes first.
-wait_until() {
-  local asked_ms=$((${EPOCHREALTIME/[.,]/} / 1000)) deadline answered_ms pause_ms pause_s least_ms=20 tries=0
-  deadline=$((asked_ms + $1))
-  shift
-  until "$@"; do
-    answered_ms=$((${EPOCHREALTIME/[.,]/} / 1000))
-    if ((answered_ms >= deadline)); then return 1; fi
-    # On a slow machine the asking takes CPU from what it waits for, so a costly check is followed by a long pause.
-    pause_ms=$(((answered_ms - asked_ms) * (PATIENCE - 1)))
-    pause_ms=$((pause_ms < least_ms ? least_ms : pause_ms > POLL_PAUSE_MAX_MS ? POLL_PAUSE_MAX_MS : pause_ms))
-    printf -v pause_s '%d.%03d' $((pause_ms / 1000)) $((pause_ms % 1000))
-    sleep "$pause_s"
-    asked_ms=$((${EPOCHREALTIME/[.,]/} / 1000)) least_ms=$((++tries < 10 || PATIENCE == 1 ? 100 : 300))
-  done
-}
-
-# all TEST WORD…, any TEST WORD…: whether the function TEST is true of every word, or of one.
-all() {
-  local word
-  for word in "${@:2}"; do "$1" "$word" || return 1; done
-}
-any() {
-  local word
-  for word in "${@:2}"; do "$1" "$word" && return 0; done
-  return 1
-}
-
-is_gone() { [[ ! -d /proc/$1 ]]; }
-is_alive() { kill -0 "$1" 2>/dev/null; }
-
-# process_tree PID: it and all its descendants, one a line.
-process_tree() {
-  local child
-  local -a children
-  printf '%s\n' "$1"
-  mapfile -t -d ' ' children < <(cat "/proc/$1/task"/*/children 2>/dev/null)
-  for child in "${children[@]}"; do process_tree "$child"; done
-}
-
-# send_signal SIGNAL PID…: -PID is a process group. An empty PID, or one that is gone, is no failure.
-send_signal() { kill -s "$1" -- "${@:2}" 2>/dev/null || true; }
-
-# await_status PID: sets STATUS to the child's. A signal ends `wait` early; its trap sets SIGNALLED.
-await_status() {
-  SIGNALLED=true
-  while $SIGNALLED; do
-    SIGNALLED=false STATUS=0
-    wait "$1" || STATUS=$?
-  done
 }
 
 # quoted TEXT…: the words as a person can paste them into a shell.

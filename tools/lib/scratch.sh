@@ -31,14 +31,6 @@ has_memory_for() {
     [[ $(</proc/meminfo) =~ MemAvailable:\ *([0-9]+) ]] && ((BASH_REMATCH[1] * 1000 / 1048576 >= $(thousandths "$1")))
 }
 
-# free_ports_from PORT: the first port base from there on whose ports are free.
-free_ports_from() {
-  local base=$1
-  # shellcheck disable=SC2046 # a list of numbers
-  while any port_taken $(seq "$base" $((base + ${#PORT_NAMES[@]} - 1))); do base=$((base + ${#PORT_NAMES[@]})); done
-  printf '%d' "$base"
-}
-
 copy_live_plans() {
   local said
   said=$(query_database STATEPG import-plans "SET queencell.plans = '$LIVE_PLANS';" 2>&1) || die "the plans can't be copied: $said"

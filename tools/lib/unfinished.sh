@@ -56,17 +56,6 @@ restore_settings() {
   remove_mark "$(unfinished_up)"
 }
 
-# stop_cell: whatever runs of it.
-stop_cell() {
-  local name
-  if [[ ! -f $QUEENCELL_HOME/cell.env || ! -e $QUEENCELL_HOME/up ]]; then return 0; fi
-  stop_left_training
-  set_backend
-  for name in $(cell_units | tac); do stop_unit "$name"; done
-  remove_cap
-  rm -f -- "$QUEENCELL_HOME/up"
-}
-
 # refuse_missing_data: a data folder that has held a database is empty when its disk is not mounted.
 refuse_missing_data() {
   local name before

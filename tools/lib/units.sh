@@ -1,35 +1,11 @@
-# The five processes of a cell: what each runs, with which settings, how it is asked whether it is well
-# and how it is stopped.
-
-# In the order of their starts; each needs those before it.
-UNITS=(pg statepg state broker proxy)
-# Those that this command has started, and stops again if it fails.
-STARTED_UNITS=()
+# The five processes of a cell: what each runs, with which settings, and with which signals it is stopped.
 
 UNIT_READY_DEADLINE_MS=$((60000 * PATIENCE))
 WARM_UP_MS_DEFAULT=30000
 # With TLS there is more to compile, and the first tenants' handshakes leave no CPU for the compilers.
 WARM_UP_MS_TLS=90000
-
-# The file that a unit's output goes to; what that held before it was full is beside it, in `.1`.
-unit_log() { printf '%s/log/%s.log' "$QUEENCELL_HOME" "$1"; }
-
-# unit_cpu_weight NAME: who runs first while processes compete for a CPU. Every request waits for the proxy and for
-# PostgreSQL, so neither should queue behind the broker's compiler or the tenant state's bookkeeping.
-unit_cpu_weight() {
-  case $1 in
-    proxy | pg) printf 400 ;;
-    broker) printf 100 ;;
-    *) printf 25 ;;
-  esac
-}
-
-# cell_units: the units that this cell has; an existing server is not ours to run.
-cell_units() {
-  if [[ $QUEENCELL_PG_MODE != external ]]; then printf 'pg\n'; fi
-  if [[ ${QUEENCELL_STATEPG_MODE:-} != external ]]; then printf 'statepg\n'; fi
-  printf '%s\n' "${UNITS[@]:2}"
-}
+# The owner's settings that say where a service listens, connects or writes. They are the original's, so a rehearsal skips them.
+PLACE_SETTINGS='@(*PORT|*BIND_ADDR|*_DIR|QUEEN*_URL|PG_*|PXDB_*|QUEEN_PROXY_@(TLS_*|COOKIE_DOMAIN)|QUEENCELL_@(LOG_FILES|STATE_CELL))'
 
 # build_unit NAME: sets
 #   UNIT_ARGV        the program and its arguments
@@ -62,11 +38,6 @@ build_unit() {
   esac
 }
 
-# own_settings NAME: the file that the owner of the home wrote. applied_settings NAME: a private copy of it as the
-# unit last started well with; empty when there was no such file.
-own_settings() { printf '%s/conf/%s.local.env' "$QUEENCELL_HOME" "$1"; }
-applied_settings() { printf '%s/conf/%s.unit.applied' "$QUEENCELL_HOME" "$1"; }
-
 own_settings_text() { if [[ -e $(own_settings "$1") ]]; then cat -- "$(own_settings "$1")"; fi; }
 keep_applied_settings() { own_settings_text "$1" | write_file "$(applied_settings "$1")" 0600; }
 
@@ -96,6 +67,19 @@ add_settings() {
   if is_replaying "$1"; then add_replay_settings "$1"; fi
   if is_rehearsal; then confine_unit "$1"; fi
   if [[ -n $lines && $1 != *pg ]]; then UNIT_ENV+=("QUEENCELL_SETTINGS_FILE=$file" "QUEENCELL_SETTINGS_LINES=${lines% }"); fi
+}
+
+# skips_setting NAME: of the owner's.
+# shellcheck disable=SC2053 # a pattern
+skips_setting() { is_rehearsal && [[ $1 == $PLACE_SETTINGS ]]; }
+
+# confine_unit NAME: for a rehearsal. A server's command line wins even over ALTER SYSTEM.
+confine_unit() {
+  case $1 in
+    *pg) UNIT_ARGV+=(-c archive_mode=off -c "listen_addresses=$LOOPBACK" -c "port=$(pg_get PORT "${1^^}")" -c logging_collector=off -c synchronous_standby_names=) ;;
+    state) UNIT_ENV+=(QUEENCELL_REHEARSAL=1 "QUEEN_PROXY_PUBLIC_URL=$QUEENCELL_PROXY_URL") ;;
+    *) UNIT_ENV+=(QUEENCELL_REHEARSAL=1) ;;
+  esac
 }
 
 # check_settings: every file that the owner of the home wrote, before anything is started.
@@ -178,24 +162,6 @@ build_java_unit() {
   UNIT_ARGV=("$QUEENCELL_JDK/bin/java" "${flags[@]}" -jar "$jar")
 }
 
-# unit_healthy NAME: asks the process itself.
-unit_healthy() {
-  case $1 in
-    pg | statepg) postmaster_ready "$1" ;;
-    state) http_ok "$QUEENCELL_PORT_STATE" /healthz ;;
-    broker) http_ok "$(endpoint "$QUEENCELL_BROKER_URL")" /health ;;
-    # The admin port opens last. The tenants' port may speak TLS, and is open also while no proxy runs.
-    proxy) http_ok "$QUEENCELL_PORT_PROXY_ADMIN" /healthz ;;
-  esac
-}
-
-# The postmaster keeps its state in the eighth line of its pid file; pg_ctl reads it the same way.
-postmaster_ready() {
-  local -a lines=()
-  mapfile -t lines 2>/dev/null <"$QUEENCELL_HOME/$1/postmaster.pid" || return 1
-  [[ ${#lines[@]} -ge 8 && ${lines[7]} == ready* && -d /proc/${lines[0]} ]]
-}
-
 # choose_held_port NAME: sets UNIT_HELD_HOST and UNIT_HELD_PORT to the address that the backend keeps open
 # while the unit restarts: that of the proxy's tenants.
 choose_held_port() {
@@ -219,111 +185,9 @@ held_address() (
   printf '%s' "${UNIT_HELD_PORT:+$UNIT_HELD_HOST:$UNIT_HELD_PORT}"
 )
 
-pause_mark() { printf '%s/run/%s.paused' "$QUEENCELL_HOME" "$1"; }
-unit_paused() { [[ -e $(pause_mark "$1") && $("${BACKEND}_state" "$1") == restarting ]]; }
-
-# pause_unit NAME: ends its process, and leaves its socket open until start_unit or stop_unit. Fails where it can't.
-pause_unit() {
-  if unit_paused "$1"; then return 0; fi
-  build_unit "$1"
-  ! unit_stopped "$1" && rm -f -- "$(pause_mark "$1")" && as_account touch -- "$(pause_mark "$1")" && "${BACKEND}_pause" "$1"
-}
-
-# start_unit NAME: hands it to the backend. The one place where a process of the cell begins.
-start_unit() {
-  local log
-  log=$(unit_log "$1")
-  # The services bound both while they run (LogBound.java); the folder is none of theirs.
-  touch -- "$log" "$log.1" && own "$log" "$log.1"
-  if [[ $1 == pg || $1 == statepg ]]; then
-    clear_stale_pid "$1"
-    install_file "$QUEENCELL_ROOT/tools/lib/postmaster.sh" "$QUEENCELL_HOME/lib/postmaster.sh"
-    install_file "$QUEENCELL_ROOT/tools/lib/archive-wal.sh" "$QUEENCELL_HOME/lib/archive-wal.sh"
-  fi
-  build_unit "$1"
-  add_settings "$1"
-  choose_held_port "$1"
-  STARTED_UNITS+=("$1")
-  "${BACKEND}_start" "$1" || die_with_log "could not start it$(selinux_hint)" "$log" "$(cell_command logs "$1")"
-}
-
-# selinux_hint: the usual policies let systemd neither run programs in a user's folders nor write logs there.
-selinux_hint() {
-  if [[ $BACKEND == systemd && $(getenforce 2>/dev/null || cat /sys/fs/selinux/enforce 2>/dev/null || true) == @(Enforcing|1) ]]; then
-    printf '; SELinux is enforcing, and may deny systemd the files of the home (see ausearch -m avc); --cap cgroup runs the cell without systemd'
-  fi
-}
-
-# await_unit NAME: until it is well; a process that ends or is started again meanwhile has failed.
-await_unit() {
-  local how="it was not healthy after $((UNIT_READY_DEADLINE_MS / 1000)) s without progress" ended=''
-  if wait_while_progressing unit_settled "$1"; then
-    if [[ -z $ended ]]; then return 0; fi
-    wait_until $((2000 * PATIENCE)) exit_is_known "$1" || true
-    how="the process ended ($("${BACKEND}_exit" "$1"))"
-  fi
-  die_with_log "$how$(selinux_hint)" "$(unit_log "$1")" "$(cell_command logs "$1")"
-}
-
-# A supervisor notes how its process ended a moment after the process is gone.
-exit_is_known() { [[ -n $("${BACKEND}_exit" "$1") ]]; }
-
-# unit_settled NAME: whether the unit is well or has ended; an end sets await_unit's `ended`.
-unit_settled() {
-  if unit_healthy "$1"; then return 0; fi
-  if unit_running "$1" && (($("${BACKEND}_restarts" "$1") == 0)); then return 1; fi
-  ended=1
-}
-
-number_or_zero() { if [[ $1 =~ ^[0-9]+$ ]]; then printf '%s' "$1"; else printf 0; fi; }
-
-unit_running() { [[ $("${BACKEND}_state" "$1") == running ]]; }
-unit_stopped() { [[ $("${BACKEND}_state" "$1") == @(down|failed) ]]; }
-
-# of_units all|any TEST
-# shellcheck disable=SC2046 # names hold no blanks
-of_units() { "$1" "$2" $(cell_units); }
-
-# start_all NAME…: starts them together, then waits for each.
-start_all() {
-  local name
-  for name in "$@"; do start_unit "$name"; done
-  await_all "$@"
-}
-
-await_all() {
-  local name
-  for name in "$@"; do
-    await_unit "$name"
-    if [[ -z ${AS_BEFORE:-} ]]; then keep_applied_settings "$name"; fi
-  done
-}
-
 warm_up_ms() {
   local of_tls=${QUEENCELL_TLS_CERT:+$WARM_UP_MS_TLS}
   printf '%s' "${QUEENCELL_WARM_UP_MS:-${of_tls:-$WARM_UP_MS_DEFAULT}}"
-}
-
-# await_warm_up: broker and proxy serve while they warm up, so one that takes too long fails nothing.
-await_warm_up() { wait_until "$((UNIT_READY_DEADLINE_MS + WARM_UP_MS_TLS))" is_warm_or_pause || STEP_NOTE='still running'; }
-
-# await_warm_cell: for the measuring tools, whose load would end the warm-up.
-await_warm_cell() { is_warm || step "wait for the cell's warm-up" await_warm_up >&2; }
-
-is_warm() {
-  local of_proxy
-  http GET "${QUEENCELL_PORT_PROXY_ADMIN:-}" /healthz
-  of_proxy=$HTTP_BODY
-  http GET "$(endpoint "${QUEENCELL_BROKER_URL:-}")" /live
-  HTTP_BODY+=$of_proxy
-  [[ -z $HTTP_BODY || -z $(json_at /warming) ]]
-}
-
-# Each look starts a JVM, which takes CPU time from the warm-up.
-is_warm_or_pause() {
-  if is_warm; then return 0; fi
-  sleep 1
-  return 1
 }
 
 # stop_deadline_ms: the time of all of UNIT_STOP_STEPS.
@@ -331,17 +195,4 @@ stop_deadline_ms() {
   local one deadline_ms=1000
   for one in $UNIT_STOP_STEPS; do deadline_ms=$((deadline_ms + ${one#*:} * 1000)); done
   printf '%d' "$deadline_ms"
-}
-
-stop_unit() {
-  build_unit "$1"
-  "${BACKEND}_stop" "$1"
-}
-
-keep_started_units() { STARTED_UNITS=(); }
-
-# withdraw_unit: stops the unit that this command has started last.
-withdraw_unit() {
-  stop_unit "${STARTED_UNITS[-1]}"
-  unset 'STARTED_UNITS[-1]'
 }

@@ -105,3 +105,17 @@ restore_way_back() {
   sync -f -- "$QUEENCELL_HOME"/{.,lib/}
   remove_mark "$(way_back)"
 }
+
+# end_archive_by_rollback: the archive has the WAL of the failed upgrade, which the data no longer has. cell.env is the
+# previous release's, so it only gets further lines, which win.
+end_archive_by_rollback() {
+  local name
+  load_cell_env
+  if ! is_archiving; then return 0; fi
+  printf "QUEENCELL_%s_ARCHIVE=''\n" PG STATEPG >>"$QUEENCELL_HOME/cell.env"
+  if ! has_folders_of_original && take_service_user; then
+    for name in $(own_servers); do ENDED_FOLDERS+=("$(archive_folder "$name")"); done
+    (find_jdk && end_archive_folders "the cell was rolled back to its data of $(way_back_time)") || true
+  fi
+  note "WAL archiving is off after a rollback; add $(quoted --archive "$QUEENCELL_ARCHIVE") to the next up, and take a backup"
+}

@@ -1,0 +1,49 @@
+# The control groups of a cell's units. `cell.jar` makes them; only joining a group is done here, since a process must
+# join before it becomes what it runs.
+
+# unit_cpu_weight NAME: who runs first while processes compete for a CPU. Every request waits for the proxy and for
+# PostgreSQL, so neither should queue behind the broker's compiler or the tenant state's bookkeeping.
+unit_cpu_weight() {
+  case $1 in
+    proxy | pg) printf 400 ;;
+    broker) printf 100 ;;
+    *) printf 25 ;;
+  esac
+}
+
+# `UNIT FILE` lines: where a process writes its number to join the unit's group.
+cgroup_join_list() { printf '%s/conf/cgroup.join' "$QUEENCELL_HOME"; }
+
+# cgroup_procs_files UNIT: the files that a process joins the unit's group with; none uncapped.
+cgroup_procs_files() {
+  local unit file
+  if [[ $QUEENCELL_CAP != cgroup ]]; then return 0; fi
+  while read -r unit file; do
+    if [[ $unit == "$1" ]]; then printf '%s\n' "$file"; fi
+  done <"$(cgroup_join_list)"
+}
+
+# cgroup_weigh UNIT: gives the unit's group its CPU weight. Version 1 counts 1024 where version 2 counts 100.
+cgroup_weigh() {
+  local file weight
+  weight=$(unit_cpu_weight "$1")
+  while read -r file; do
+    if [[ -w ${file%/*}/cpu.weight ]]; then printf '%d\n' "$weight" >"${file%/*}/cpu.weight"; fi
+    if [[ -w ${file%/*}/cpu.shares ]]; then printf '%d\n' "$((weight * 1024 / 100))" >"${file%/*}/cpu.shares"; fi
+  done < <(cgroup_procs_files "$1")
+}
+
+# cgroup_pids UNIT: who sits in the unit's group. Another home on the same ports has groups of the same
+# names; its processes stand there and are none of ours. One that is ending stands nowhere.
+cgroup_pids() {
+  local home pid place
+  local -a files pids
+  mapfile -t files < <(cgroup_procs_files "$1")
+  if ((${#files[@]} == 0)); then return 0; fi
+  home=$(cd -- "$QUEENCELL_HOME" && pwd -P)
+  mapfile -t pids < <(cat -- "${files[@]}" 2>/dev/null | sort -un)
+  for pid in "${pids[@]}"; do
+    place=$(as_account readlink -- "/proc/$pid/cwd" 2>/dev/null) || true
+    if [[ -z $place || $place/ == "$home"/* ]]; then printf '%s\n' "$pid"; fi
+  done
+}
