@@ -146,4 +146,5 @@ for module in $(modules_but "${SLOW_MODULES[@]}"); do start_module_jobs "$module
 start_reached_scripts "${QUICK_SCRIPT_TESTS[@]}"
 for module in $(modules_but ''); do run_alone "$module"; done
 if [[ -n $only ]] && ((${#BEGAN[@]} == 0)); then SAID_STATUS=2 die "--only is '$only', and no job has that name"; fi
+tell_costs
 finish_jobs

@@ -35,6 +35,8 @@ RUNNING=() BEGAN=()
 # The running jobs that start_idle_job started, by process number.
 IDLE_JOBS=()
 FAILED=()
+# The CPU seconds and the name of each job that has ended.
+COSTS=()
 TESTS_PASSED=0 TESTS_FAILED=0 TESTS_SKIPPED=0 CPU_S=0
 
 # memory_has_room: whether /dev/shm can hold the temporary files beside the jobs, and runs programs.
@@ -135,7 +137,7 @@ collect_jobs() {
 tell_job() {
   local passed failed skipped cpu_s='' tests='' result=passed
   read -r passed failed skipped < <(counts "$JOB_LOGS/$1.log")
-  if [[ -s $TEST_RUN_FOLDER/$1.cpu ]]; then cpu_s=$(<"$TEST_RUN_FOLDER/$1.cpu"); fi
+  if [[ -s $TEST_RUN_FOLDER/$1.cpu ]]; then cpu_s=$(<"$TEST_RUN_FOLDER/$1.cpu") COSTS+=("$cpu_s $1"); fi
   if ((passed + failed + skipped > 0)); then printf -v tests '%4d tests' $((passed + failed + skipped)); fi
   if ((skipped > 0)); then tests+=", $skipped skipped"; fi
   if (($2 != 0 && failed == 0)); then failed=1; fi
@@ -165,6 +167,14 @@ failures() {
   else
     sed '/^ok [0-9]/d; / :: SUCCESSFUL$/d; /^\[INFO\]/d; /^\[WARNING\] [^/]/d' "$1"
   fi
+}
+
+# tell_costs: waits for all jobs, and lists their CPU time, the dearest first.
+tell_costs() {
+  await_jobs
+  if ((CPU_S == 0)); then return 0; fi
+  printf '\n=== CPU time of each job\n'
+  printf '%s\n' "${COSTS[@]}" | sort -k 1,1nr -k 2 | awk -v all="$CPU_S" '{printf "%6d s %3.0f%%  %s\n", $1, 100 * $1 / all, $2}'
 }
 
 # finish_jobs: waits for all jobs, tells every failure and the sum, and ends the script.

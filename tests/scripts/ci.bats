@@ -44,6 +44,15 @@ setup() {
   [[ $(grep -cx package "$FAKES/mvn.calls") == 1 ]]
 }
 
+@test "the gate ends with each job's CPU time, the dearest first" {
+  file tests/cpu-time.py '#!/bin/sh
+    case $1 in */tidy.cpu) echo 9 ;; */one.bats.cpu) echo 80 ;; */build.cpu) echo 11 ;; *) echo 0 ;; esac >"$1"
+    shift && exec "$@"'
+  run .ci/run
+  exits 0
+  [[ $(grep -A 4 '^=== CPU time' <<<"$output" | tail -n +2 | xargs) == '80 s 80% one.bats 11 s 11% build 9 s 9% tidy 0 s 0% '* ]]
+}
+
 @test "--all adds the breadth" {
   .ci/run --all
   [[ $(ran) == 'HeapIT MigrationsIT OtherIT TidyTest UnitTest WideHeapIT WideIT' ]]
