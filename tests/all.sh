@@ -2,7 +2,6 @@
 # Runs every test: builds once, then runs the Java tests of each module, the tests of the scripts and
 # the check of the formatting side by side. Installs only a missing JDK or Maven. QUEENCELL_TEST_JOBS=N runs N jobs at once.
 # `--since REF` runs only what the changes since that commit reach; with `--list` it only says what that is.
-# `--rest` follows check.sh: it uses that build, and leaves out those tests.
 # `--gate` leaves out the tests tagged @Breadth, as .ci/run does. `--only JOB|JOB…` runs only these jobs, and `--no-build` uses the last build.
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
@@ -37,7 +36,7 @@ conformance_classes() {
 start_reached_scripts() {
   local file
   for file in "$@"; do
-    if is_reached "$file"; then start_script_jobs "$file"; fi
+    if is_reached "$file"; then start_script_job "$file"; fi
   done
 }
 
@@ -88,7 +87,7 @@ leave_out_breadth() {
   while IFS= read -r test; do unset "REACHED[$test]"; done < <(grep -slxE '@Breadth|# bats file_tags=breadth' -- "${TESTS[@]}")
 }
 
-refuse_options() { SAID_STATUS=2 die 'it takes --since REF [--list], --rest or --gate, and --only JOB and --no-build'; }
+refuse_options() { SAID_STATUS=2 die 'it takes --since REF [--list] or --gate, and --only JOB and --no-build'; }
 
 builds=true only='' scope=()
 while (($# > 0)); do
@@ -107,11 +106,6 @@ case $#:${1:-}:${3:-} in
   1:--gate:)
     reach_all_but_check
     leave_out_breadth
-    ;;
-  1:--rest:)
-    if [[ ! -e $JOB_LOGS/built ]]; then die '--rest needs the build of tests/check.sh; run that first'; fi
-    builds=false
-    reach_all_but_check
     ;;
   2:--since: | 3:--since:--list)
     reach_since "$2"

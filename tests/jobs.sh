@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs test jobs side by side, for all.sh, check.sh, quick.sh and run.sh. Each job has its own log. A job that fails
+# Runs test jobs side by side, for all.sh and check.sh. Each job has its own log. A job that fails
 # stops no other, and the output ends with every failure. Sourced in the repository's top folder.
 
 # shellcheck source=/dev/null # checked on its own
@@ -216,15 +216,9 @@ STARTS_JVMS='load (cells|quick-java)'
 mapfile -t SLOW_SCRIPT_TESTS < <(grep -rlxE --include='*.bats' "$STARTS_JVMS" tests | sort)
 mapfile -t QUICK_SCRIPT_TESTS < <(grep -rLxE --include='*.bats' "$STARTS_JVMS" tests | sort)
 
-# start_bats_job NAME PROGRAM [FILE]: the program takes the options of bats.
-start_bats_job() {
+# start_script_job FILE
+start_script_job() {
   local -a tags=()
   if ((!TEST_BREADTH)); then tags=(--filter-tags '!breadth'); fi
-  start_job "$1" "$2" --tap --timing "${tags[@]}" "${@:3}"
-}
-
-# start_script_jobs FILE…: a job for each .bats file.
-start_script_jobs() {
-  local file
-  for file in "$@"; do start_bats_job "${file##*/}" bats "$file"; done
+  start_job "${1##*/}" bats --tap --timing "${tags[@]}" "$1"
 }

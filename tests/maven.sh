@@ -28,7 +28,7 @@ use_jdk() {
 # build PHASE: ends the script after a failure. Error Prone is a job of its own (lint/error-prone.sh).
 # QUEENCELL_TEST_SETUP names a program that runs beside the build; .ci/run installs tools with it.
 build() {
-  rm -f -- "$JOB_LOGS"/{built,totals}
+  rm -f -- "$JOB_LOGS/totals"
   tests/install-toolchain.sh
   use_jdk
   printf 'Building, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOBS_MAX" "$JOB_LOGS"
@@ -40,7 +40,6 @@ build() {
   await_job build
   end_progress
   require_jobs
-  if [[ $1 == package ]]; then : >"$JOB_LOGS/built"; fi
 }
 
 # start_spotless_job [FILE…]: checks the formatting of these Java files, or of all.
@@ -78,12 +77,22 @@ test_classes() {
 # alone_classes MODULE: those of its test classes in which a test has @RunsAlone.
 alone_classes() { grep -rlsE --include='*.java' '^ *@RunsAlone' "$1/src/test/java" | sed 's:.*/src/test/java/::' | sort || true; }
 
-# quick_classes MODULE [ENDING|ENDING…]: its classes of quick.sh, and those with these endings. The loader's *ModeTest run
-# whole loads in real time.
+# quick_classes MODULE [ENDING|ENDING…]: its classes of `check.sh --quick`, and those with these endings.
+# The loader's *ModeTest run whole loads in real time.
 quick_classes() { test_classes "$1" "Test${2:+|$2}" | grep -v '/loader/.*ModeTest\.java$' | grep -vxF -f <(alone_classes "$1") || true; }
 
 # check_classes MODULE: its classes of check.sh.
 check_classes() { quick_classes "$1" "/($CHECK_ITS)IT" | grep -vE "$NOT_IN_CHECK" || true; }
+
+# start_quick_jobs: the tests of `check.sh --quick`, the longest first.
+start_quick_jobs() {
+  local module
+  local -a classes slow=(lib/http broker)
+  for module in "${slow[@]}" $(modules_but "${slow[@]}"); do
+    mapfile -t classes < <(quick_classes "$module" | selecting)
+    if ((${#classes[@]} > 0)); then start_java_job "${module##*/}" "$module" "${classes[@]}"; fi
+  done
+}
 
 # start_check_jobs: the tests of check.sh, the longest first. With its simulations, the broker's job would outlast all others.
 start_check_jobs() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Mutation testing with PIT: changes the rules of some classes one at a time, and lists the changes that no test notices.
-# Run it after tests/quick.sh has built the classes. CLASSES and TESTS are lists of simple names or globs:
+# Run it after `tests/check.sh --quick` has built the classes. CLASSES and TESTS are lists of simple names or globs:
 #
 #   tests/mutants.sh broker MessageAcks,AckRules 'EngineModelTest,OpenMessages*Test'
 set -euo pipefail
@@ -13,7 +13,7 @@ source tests/maven.sh
 HISTORIES=5
 
 if (($# < 3)); then SAID_STATUS=2 die 'usage: tests/mutants.sh MODULE CLASSES TESTS [PIT-OPTION…]'; fi
-if [[ ! -e $1/$CLASS_PATH_FILE ]]; then die "$1 is no built module; run tests/quick.sh first"; fi
+if [[ ! -e $1/$CLASS_PATH_FILE ]]; then die "$1 is no built module; run tests/check.sh --quick first"; fi
 use_jdk
 out=$PWD/$1/target/mutants
 mkdir -p -- "$out"

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
-# Runs one Java test class, or one of its methods, without the checks of formatting and Error Prone:
+# Runs one Java test class, or one of its methods, without the checks of formatting and Error Prone; or one
+# file of the scripts' tests, on the jars that are built:
 #
 #   tests/one.sh [MODULE] CLASS[#METHOD] [-DNAME=VALUE…]
+#   tests/one.sh NAME.bats [BATS-OPTION…]
 #
 # Maven only copies the resources and writes the class paths; javac compiles each changed module as a whole. Checksums
 # decide what has changed, because modification times miss a file that was moved back. The test and the test sources
@@ -18,7 +20,7 @@ FOLDER=target/one
 OTHER_RESOURCES=(LICENSE docs/developers client/python client/typescript)
 mapfile -t MODULES < <(modules_but '')
 
-refuse() { SAID_STATUS=2 die "$1; usage: tests/one.sh [MODULE] CLASS[#METHOD] [-DNAME=VALUE…]"; }
+refuse() { SAID_STATUS=2 die "$1; usage: tests/one.sh [MODULE] CLASS[#METHOD] [-DNAME=VALUE…], or NAME.bats [BATS-OPTION…]"; }
 
 # sum_of FIND-ARGUMENT…: one checksum of these files' names and contents. A missing folder has no files.
 sum_of() { { find "$@" -type f -exec cksum {} + 2>/dev/null || true; } | sort | cksum; }
@@ -62,6 +64,12 @@ compile_modules() {
     say "$sum" >"$out.sum"
   done
 }
+
+if [[ ${1:-} == *.bats ]]; then
+  if [[ ! -f tests/scripts/${1##*/} ]]; then refuse "tests/scripts has no ${1##*/}"; fi
+  need_programs python3 bats
+  exec bats --timing "${@:2}" "tests/scripts/${1##*/}"
+fi
 
 searched=("${MODULES[@]}")
 if [[ -n ${1:-} && -f $1/pom.xml ]]; then searched=("${1%/}") && shift; fi

@@ -61,11 +61,12 @@ setup() {
   lacks breadth
 }
 
-@test "check.sh leaves the tests that need git to --rest" {
+@test "check.sh leaves out the tests that need git, and with --quick those that need a database" {
   tests/check.sh
   [[ $(ran) == 'MigrationsIT UnitTest' ]]
-  tests/all.sh --rest
-  [[ $(ran) == 'HeapIT MigrationsIT OtherIT TidyTest UnitTest WideHeapIT WideIT' ]]
+  rm classes
+  tests/check.sh --quick
+  [[ $(ran) == 'TidyTest UnitTest' && $(grep -xE 'package|test-compile' "$FAKES/mvn.calls" | xargs) == 'package test-compile' ]]
 }
 
 @test "--only repeats the named jobs, and refuses a name that no job has" {

@@ -51,3 +51,15 @@ setup() {
   exits 2
   has 'both lib/platform and lib/http have a RuleTest'
 }
+
+@test "a file of the scripts' tests is run by its name, with the options of bats" {
+  file tests/scripts/two.bats "$(printf '@test "%s" { %s; }\n' holds true fails false)"
+  run tests/one.sh two.bats --filter holds
+  exits 0
+  has 'ok 1 holds'
+  run tests/one.sh tests/scripts/two.bats
+  exits 1
+  run tests/one.sh none.bats
+  exits 2
+  has 'tests/scripts has no none.bats'
+}
