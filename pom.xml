@@ -33,6 +33,7 @@
     <module>loader</module>
     <module>tools/measure</module>
     <module>tests/bench</module>
+    <module>tests/chaos</module>
     <module>tests/end-to-end</module>
   </modules>
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Verified load while faults are brought on, one after the other; ends with the loader's verdict.
-# `measure.jar chaos` conducts the run; this script starts and signals the processes that it asks for.
+# chaos.jar conducts the run; this script starts and signals the processes that it asks for.
 # shellcheck disable=SC2153,SC2317 # parts set variables; traps and serve_requests call functions by name
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh"
@@ -19,6 +19,7 @@ RELAY_PORT_OFFSET=6
 RUN_ID=chaos
 # The loads run while the conductor locks this file in --out (ScriptStage.java).
 LOAD_LOCK=load.lock
+JAR_MODULES+=(chaos)
 
 usage() {
   cat <<'MESSAGE'
@@ -179,7 +180,7 @@ mount_disk() {
 # start_relay PORT HOST:PORT
 start_relay() {
   local answer=''
-  coproc CHAOS_RELAY { exec "$JAVA" "${CELL_JVM[@]}" -jar "$(jar_path measure)" relay --listen "$1" --to "$2" 2>"$OUT/relay.log"; }
+  coproc CHAOS_RELAY { exec "$JAVA" "${CELL_JVM[@]}" -jar "$(jar_path chaos)" relay --listen "$1" --to "$2" 2>"$OUT/relay.log"; }
   RELAY_PID=$CHAOS_RELAY_PID RELAY_OUT=${CHAOS_RELAY[0]} RELAY_IN=${CHAOS_RELAY[1]}
   IFS= read -r -t 60 -u "$RELAY_OUT" answer || true
   if [[ $answer != 'ok pass' ]]; then die_with_log "the relay does not come up" "$OUT/relay.log" cat; fi
@@ -190,13 +191,13 @@ serve_requests() {
   local -a options=(--home "$QUEENCELL_HOME" --out "$OUT" --began-ms "$BEGAN_MS" --patience "$PATIENCE")
   options+=(--faults "$(IFS=, && printf '%s' "${WANTED[*]}")")
   add_given options modes rate minutes seed slot hold long recovery
-  start_conductor chaos "${options[@]}"
+  start_conductor chaos conduct "${options[@]}"
   while next_request; do
     # Java may say something on its own.
     if declare -F "on_${REQUEST%% *}" >/dev/null; then "on_${REQUEST%% *}" "${REQUEST#* }"; else say "$REQUEST"; fi
   done
   KEEP_LOGS=1
-  die 'measure.jar ended before the run did'
+  die 'chaos.jar ended before the run did'
 }
 
 on_say() { say "$1"; }
@@ -307,5 +308,6 @@ if [[ -n $OWN_CELL ]]; then bring_up_own_cell; fi
 need_running_cell "$QUEENCELL_HOME"
 adopt_cell
 need_built measure
+need_built chaos
 await_warm_cell
 serve_requests

@@ -163,7 +163,7 @@ LOAD_END=$((SECONDS + OPT_SECONDS))
 "$QUEENCELL_ROOT/loader.sh" --home "$CELL" -mode cloud -tenants 3 -rate "$OPT_RATE" -duration "$OPT_SECONDS" -drain 120 \
   -lease-time 10 -report 1 -out "$OUT" -run-id patroni </dev/null >"$OUT/load.txt" 2>&1 &
 LOAD_PID=$!
-"$QUEENCELL_JDK/bin/java" "${CELL_JVM[@]}" -jar "$(jar_path measure)" witness --home "$CELL" --out "$OUT" --until-pid "$LOAD_PID" \
+"$QUEENCELL_JDK/bin/java" "${CELL_JVM[@]}" -jar "$(jar_path chaos)" witness --home "$CELL" --out "$OUT" --until-pid "$LOAD_PID" \
   --recovery-ms "$DEADLINE_MS" >"$OUT/witnesses.txt" &
 WITNESS_PID=$!
 await grep -q 'delivered [1-9]' "$OUT/load.txt"

@@ -1,9 +1,9 @@
-# A conductor is a command of measure.jar that decides what comes next and starts no process itself. It prints
+# A conductor is a command of a jar that decides what comes next and starts no process itself. It prints
 # a request on one line, and reads the script's reply from one line.
 
 CONDUCTOR_PID=''
 
-# start_conductor SUBCOMMAND…: the script keeps both ends of the pipe for replies open, so that a reply to a
+# start_conductor MODULE SUBCOMMAND…: the script keeps both ends of the pipe for replies open, so that a reply to a
 # conductor that has ended is lost without a signal.
 start_conductor() {
   local folder input
@@ -12,7 +12,7 @@ start_conductor() {
   # shellcheck disable=SC2094 # the two ends of one pipe
   exec {REPLIES}<>"$folder/replies" {input}<"$folder/replies"
   rm -r -- "$folder"
-  exec {REQUESTS}< <(exec "$JAVA" "${CELL_JVM[@]}" -jar "$(jar_path measure)" "$@" <&"$input" {REPLIES}>&-)
+  exec {REQUESTS}< <(exec "$JAVA" "${CELL_JVM[@]}" -jar "$(jar_path "$1")" "${@:2}" <&"$input" {REPLIES}>&-)
   CONDUCTOR_PID=$!
   exec {input}<&-
 }

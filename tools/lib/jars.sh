@@ -77,7 +77,7 @@ stale_jar() {
   done
   for module in "${JAR_MODULES[@]}"; do
     jar=$(jar_path "$module")
-    newer=$(find "${sources[@]}" -type f -newer "$jar" -print -quit 2>/dev/null)
+    newer=$(find "${sources[@]}" "${jar%/target/*}/src/main" -type f -newer "$jar" -print -quit 2>/dev/null)
     if [[ -n $newer ]]; then
       printf '%s is newer than %s' "${newer#"$QUEENCELL_ROOT"/}" "${jar#"$QUEENCELL_ROOT"/}"
       return 0

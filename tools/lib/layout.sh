@@ -68,7 +68,10 @@ refuse_part_of_cell() {
 }
 
 # built_jar MODULE: its place in a clone.
-built_jar() { printf '%s/target/%s.jar' "${1/#measure/tools/measure}" "$1"; }
+built_jar() {
+  local -A folders=([measure]=tools/measure [chaos]=tests/chaos)
+  printf '%s/target/%s.jar' "${folders[$1]:-$1}" "$1"
+}
 
 jar_path() {
   if is_package; then printf '%s/lib/%s.jar' "$QUEENCELL_ROOT" "$1"; else printf '%s/' "$QUEENCELL_ROOT" && built_jar "$1"; fi

@@ -154,7 +154,7 @@ run_series() {
   if [[ -n $SERIES_DEADLINE ]]; then watch_deadline &>/dev/null & fi
   provide_cell
   provision_all
-  start_conductor "$SERIES_KIND" conduct --out "$OUT"
+  start_conductor measure "$SERIES_KIND" conduct --out "$OUT"
   while next_request && ! $INTERRUPTED; do
     if [[ -z $REQUEST ]]; then return 0; fi
     read -r -a next <<<"$REQUEST"

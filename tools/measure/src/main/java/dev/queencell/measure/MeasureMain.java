@@ -2,9 +2,6 @@ package dev.queencell.measure;
 
 import dev.queencell.cell.api.Api;
 import dev.queencell.cell.output.Program;
-import dev.queencell.measure.chaos.ChaosCommand;
-import dev.queencell.measure.chaos.WitnessCommand;
-import dev.queencell.measure.relay.RelayCommand;
 import dev.queencell.measure.sample.QuietCommand;
 import dev.queencell.measure.sample.SampleCommand;
 import dev.queencell.measure.series.CapacityCommand;
@@ -31,10 +28,7 @@ public final class MeasureMain extends Program {
           SummaryCommand.class,
           LadderCommand.class,
           CapacityCommand.class,
-          CompareCommand.class,
-          RelayCommand.class,
-          ChaosCommand.class,
-          WitnessCommand.class);
+          CompareCommand.class);
 
   public static void main(String[] args) {
     Api.allowHostHeader();

@@ -3,6 +3,6 @@
  * quiet to the report on many runs. The shell scripts run the load, and call a subcommand for each
  * computation.
  *
- * <p>Only fault injection changes anything in the measured cell.
+ * <p>Nothing here changes anything in the measured cell.
  */
 package dev.queencell.measure;

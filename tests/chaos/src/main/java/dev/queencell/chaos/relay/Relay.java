@@ -1,4 +1,4 @@
-package dev.queencell.measure.relay;
+package dev.queencell.chaos.relay;
 
 import java.io.Closeable;
 import java.io.IOException;

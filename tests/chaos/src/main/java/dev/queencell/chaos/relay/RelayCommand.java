@@ -1,4 +1,4 @@
-package dev.queencell.measure.relay;
+package dev.queencell.chaos.relay;
 
 import dev.queencell.cell.output.Subcommand;
 import java.io.BufferedReader;
@@ -13,9 +13,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /**
- * {@code measure.jar relay}: forwards TCP connections, and applies the commands on its standard
- * input to them: {@code pass}, {@code delay MS}, {@code stall}, {@code cut}. Replies to each with
- * {@code ok LINE} when it is in effect. Exits at the end of its input.
+ * {@code chaos.jar relay}: forwards TCP connections, and applies the commands on its standard input
+ * to them: {@code pass}, {@code delay MS}, {@code stall}, {@code cut}. Replies to each with {@code
+ * ok LINE} when it is in effect. Exits at the end of its input.
  */
 @Command(
     name = "relay",

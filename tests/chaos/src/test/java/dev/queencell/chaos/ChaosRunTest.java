@@ -1,4 +1,4 @@
-package dev.queencell.measure.chaos;
+package dev.queencell.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

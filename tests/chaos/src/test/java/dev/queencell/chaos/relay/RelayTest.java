@@ -1,4 +1,4 @@
-package dev.queencell.measure.relay;
+package dev.queencell.chaos.relay;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;

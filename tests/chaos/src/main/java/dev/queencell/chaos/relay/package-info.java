@@ -4,4 +4,4 @@
  *
  * <p>Works on bytes and connections, and parses no protocol.
  */
-package dev.queencell.measure.relay;
+package dev.queencell.chaos.relay;

@@ -3,4 +3,4 @@
  * clients, the event log and the verdict. It starts and signals no process; {@code tests/chaos.sh}
  * does that on request.
  */
-package dev.queencell.measure.chaos;
+package dev.queencell.chaos;

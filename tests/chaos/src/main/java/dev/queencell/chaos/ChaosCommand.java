@@ -1,4 +1,4 @@
-package dev.queencell.measure.chaos;
+package dev.queencell.chaos;
 
 import dev.queencell.cell.home.CellHome;
 import dev.queencell.cell.output.Subcommand;
@@ -14,12 +14,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code measure.jar chaos}: controls a fault-injection run of {@code tests/chaos.sh}. The script
+ * {@code chaos.jar conduct}: controls a fault-injection run of {@code tests/chaos.sh}. The script
  * has validated the options, and executes this command's requests to start or signal processes
  * ({@link ScriptStage}). The last request is {@code exit STATUS}, {@code die REASON} or {@code
  * die_of RUN-ID REASON}.
  */
-@Command(name = "chaos", description = "Controls the fault injection for tests/chaos.sh.")
+@Command(name = "conduct", description = "Controls the fault injection for tests/chaos.sh.")
 public final class ChaosCommand extends Subcommand implements Callable<Integer> {
   private static final int DRAWN_SEED_BOUND = 32_768;
 

@@ -1,4 +1,4 @@
-package dev.queencell.measure.chaos;
+package dev.queencell.chaos;
 
 import dev.queencell.measure.file.JsonFile;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package dev.queencell.measure.chaos;
+package dev.queencell.chaos;
 
 import dev.queencell.cell.home.CellHome;
 import dev.queencell.cell.output.Subcommand;
@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code measure.jar witness}: runs the checking clients ({@link Witnesses}) beside a load, while
+ * {@code chaos.jar witness}: runs the checking clients ({@link Witnesses}) beside a load, while
  * another program injects the faults.
  */
 @Command(

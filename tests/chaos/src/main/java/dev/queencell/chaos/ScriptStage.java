@@ -1,4 +1,4 @@
-package dev.queencell.measure.chaos;
+package dev.queencell.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE;

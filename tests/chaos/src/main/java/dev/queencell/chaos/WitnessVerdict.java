@@ -1,4 +1,4 @@
-package dev.queencell.measure.chaos;
+package dev.queencell.chaos;
 
 /**
  * The pass or fail result of one checking client (a witness) in a fault-injection run, with its
