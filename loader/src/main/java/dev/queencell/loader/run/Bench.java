@@ -76,8 +76,12 @@ public final class Bench {
     batch = options.get(RunOptions.PUSH_BATCH, 1);
     autoAck = options.get(RunOptions.AUTO_ACK, false) || !options.get(RunOptions.MANUAL_ACK, true);
     int payloadBytes = options.get(RunOptions.PAYLOAD, 1);
-    boolean text = options.get(RunOptions.PAYLOAD_FILL, "constant").equals("text");
-    filler = text ? Filler.text(payloadBytes) : Filler.constant(payloadBytes);
+    filler =
+        switch (options.get(RunOptions.PAYLOAD_FILL, "constant")) {
+          case "text" -> Filler.text(payloadBytes);
+          case "random" -> Filler.random(payloadBytes);
+          default -> Filler.constant(payloadBytes);
+        };
   }
 
   /** The same run with the options of one of its sides. */

@@ -133,7 +133,12 @@ public final class RunOptions {
           "bytes",
           "payload size; the loader's tracking fields take about 110 bytes");
   public static final Option<String> PAYLOAD_FILL =
-      Option.choice("payload-fill", "what payloads are filled with", "text", "constant");
+      Option.choice(
+          "payload-fill",
+          "what payloads are filled with: text compresses 3:1, and random as little as encrypted data",
+          "text",
+          "constant",
+          "random");
   public static final Option<Integer> DURATION =
       Option.integer("duration", 60, 1, YEAR_SECONDS, "s", "length of the load, the ramp included");
   public static final Option<String> WHILE_LOCKED =

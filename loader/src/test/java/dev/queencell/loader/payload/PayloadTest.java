@@ -83,12 +83,23 @@ class PayloadTest {
 
   @Test
   void aBatchOfAHundredPacksAboutThreeToOneUnderFastZstd() {
+    double ratio = packingOfAHundred(FILLER, 256);
+    assertTrue(ratio > 2.6 && ratio < 3.4, () -> "packs " + ratio + ":1");
+  }
+
+  @Test
+  void theRandomFillPacksLessThanEncryptedDataInBase64EvenInALargeBatch() {
+    int payloadBytes = 64 << 10;
+    double ratio = packingOfAHundred(Filler.random(payloadBytes), payloadBytes);
+    assertTrue(ratio < 4 / 3.0, () -> "packs " + ratio + ":1");
+  }
+
+  private static double packingOfAHundred(Filler filler, int payloadBytes) {
     var batch = new ByteArrayOutputStream();
-    var writer = new PayloadWriter(FILLER, 256);
+    var writer = new PayloadWriter(filler, payloadBytes);
     for (int i = 0; i < 100; i++) {
       batch.write(writer.buffer(), 0, writer.write(stamp(3, 5, 12_345 + i)));
     }
-    double ratio = batch.size() / (double) Zstd.compress(batch.toByteArray(), 1).length;
-    assertTrue(ratio > 2.6 && ratio < 3.4, () -> "packs " + ratio + ":1");
+    return batch.size() / (double) Zstd.compress(batch.toByteArray(), 1).length;
   }
 }
