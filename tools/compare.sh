@@ -17,9 +17,9 @@ usage() {
 Usage: tools/compare.sh [OPTIONS] [-- LOADER-OPTIONS…]
 
 Measures two loads (sides) in turn, over several rounds, and prints for each rate what side A adds or saves
-in CPU and latency, with a 95% confidence interval. A round counts only if both sides pass and hold the rate.
-By default A goes through the proxy (shape s1), and B directly to the broker (shape s2). LOADER-OPTIONS apply
-to both sides. Writes the points, compare.json, compare.csv and report.html.
+in CPU, latency, commits and WAL, with a 95% confidence interval. A round counts only if both sides pass
+and hold the rate. By default A goes through the proxy (shape s1), and B directly to the broker (shape s2).
+LOADER-OPTIONS apply to both sides. Writes the points, compare.json, compare.csv and report.html.
 
   --a 'OPTIONS' --b 'OPTIONS'  each side's loader options, which override those of shape s1
   --a-name, --b-name  the names of the sides                  (default: what they differ in)

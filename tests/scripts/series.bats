@@ -350,7 +350,8 @@ END
   exits 0
   [[ $(points) == 'proxy-500-1 broker-500-1 proxy-500-2 broker-500-2' ]]
   [[ $(calls 'runpt.*-target proxy -rate 500 ') == 2 && $(calls 'runpt.*-target broker -rate 500 ') == 2 ]]
-  has "The proxy costs 60.0 ± 0.0 µs of its own CPU per request and 60 ± 0 µs of the whole cell’s."
+  lacks 'of that, the proxy'
+  grep -q '^500,cellCpuMicrosPerProxyRequest,210,150,60,' "$OUT/compare.csv"
   has 'the proxy adds 120 ± 0 µs of CPU per message'
   has 'proxy-500-1: PASS, offered 500.0/s'
   [[ -s $OUT/compare.json && $(head -n 1 "$OUT/compare.csv") == 'ratePerSec,metric,a,b,difference,margin,rounds' ]]
@@ -371,7 +372,7 @@ END
   exits 0
   [[ $(points) == 'warm-up paired-300' && $(calls reset-cell-db) == 0 ]]
   grep -q -- '-side-a=-target broker -side-b=-target broker -sides broker,broker -drain 45 -slice-sec 2 -rate 300 -ramp-sec 4 -duration 12$' "$CALLS"
-  has 'for two sides with equal options, no difference found in CPU per message, median latency or p99 latency'
+  has 'for two sides with equal options, no difference found in CPU per message (−127 to +127 µs), median latency ('
   grep -q 'no difference found in CPU' "$OUT/report.html"
 }
 
@@ -381,7 +382,7 @@ END
   exits 0
   [[ $(points) == 'small-500-1 large-500-1' ]]
   grep -q -- '-target proxy -lease-time 9 -pop-batch 500 -payload 64 -rate 500 ' "$CALLS"
-  lacks 'The proxy costs'
+  lacks 'the proxy adds'
   "$TREE/vm-cell.sh" up --home "$CELL-2"
   : >"$CALLS"
   rm -r -- "$OUT"

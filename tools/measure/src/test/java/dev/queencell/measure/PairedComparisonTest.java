@@ -31,7 +31,8 @@ class PairedComparisonTest {
   private static final String ORDER = "abbabaab";
   private static final String SENTENCE =
       "At 100 messages/s, the proxy adds 500 ± 0 µs of CPU per message (25% of the cell’s CPU) and"
-          + " 1.00 ± 0.00 ms of median latency; no difference found in p99 latency (95% confidence,"
+          + " 1.00 ± 0.00 ms of median latency; no difference found in p99 latency (−1.8 to +1.8 ms);"
+          + " too few rounds to compare commits per message or WAL per message (95% confidence,"
           + " 4 rounds).";
 
   private final StringWriter out = new StringWriter();
@@ -67,6 +68,19 @@ class PairedComparisonTest {
   }
 
   @Test
+  void whatMixesBothSidesIsFoldedAway() throws IOException {
+    measure("PASS", "proxy");
+    run("compare show");
+    var intervals = Recorded.folder().resolve("px-3000-interval.csv");
+    Files.copy(intervals, folder.resolve("paired-100-interval.csv"));
+    var html = new Page("title", Instant.EPOCH, Measured.read(List.of(folder))).html();
+    int fold = html.indexOf("<details id=\"both-sides\">");
+    var folded = html.substring(fold, html.indexOf("</details>", fold));
+    assertTrue(folded.contains("id=\"points\"") && folded.contains("\"p1-throughput\""));
+    assertTrue(html.substring(0, fold).contains("data-figure=\"percentiles\""));
+  }
+
+  @Test
   void theChartOfPercentilesHasACurveForEachSide() throws IOException {
     measure("PASS", "proxy");
     run("compare show");
@@ -99,7 +113,10 @@ class PairedComparisonTest {
     measure("PASS", "proxy");
     run("compare show");
     var html = new Page("title", Instant.EPOCH, Measured.read(List.of(folder))).html();
-    var sentence = SENTENCE.replace("4 rounds", "3 rounds, 1 more left out");
+    var sentence =
+        SENTENCE
+            .replace("4 rounds", "3 rounds, 1 more left out")
+            .replace("−1.8 to +1.8", "−3.2 to +2.6");
     for (var text : List.of(out.toString(), html)) {
       assertTrue(text.contains(sentence) && text.contains("1 of 4 rounds: the rate was not held"));
     }

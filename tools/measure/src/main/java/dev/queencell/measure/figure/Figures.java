@@ -18,24 +18,20 @@ public final class Figures {
 
   private Figures() {}
 
-  /** The groups that have anything to show. */
-  public static List<Group> of(
+  /** The groups in which each point, or each side of a paired one, is one mark or curve. */
+  public static List<Group> overall(
       List<Point> points, List<Climb> climbs, List<Comparison> comparisons) {
-    var groups = new ArrayList<Group>();
-    groups.add(
+    return shown(
         new Group(
             "ladder",
             "By rate",
             "Where the delivered rate drops below the offered rate (dashed), the cell falls behind.",
-            List.of(LadderFigure.of(climbs))));
-    groups.add(
+            List.of(LadderFigure.of(climbs))),
         new Group(
             "percentiles",
             "Latency by percentile",
             "Over the steady window. The percentile axis is logarithmic: 90, 99, 99.9.",
             List.of(Percentiles.of(points, comparisons))));
-    groups.addAll(overTime(points));
-    return groups.stream().filter(group -> !group.figures().isEmpty()).toList();
   }
 
   /** The groups about many tenants, which come before all others. */
@@ -50,29 +46,32 @@ public final class Figures {
         .neighbours()
         .values()
         .forEach(one -> neighbours.add(TenantFigures.neighbours(one, neighbours.size() + 1)));
-    return Stream.of(
-            new Group(
-                "capacity",
-                "By tenants",
-                "The line without marks is the p99 that all but the worst 1% of the tenants stay within.",
-                capacities),
-            new Group(
-                "neighbours",
-                "Beside each neighbour",
-                "From the instant at which a quiet tenant's message was due to its delivery.",
-                neighbours))
-        .filter(group -> !group.figures().isEmpty())
-        .toList();
+    return shown(
+        new Group(
+            "capacity",
+            "By tenants",
+            "The line without marks is the p99 that all but the worst 1% of the tenants stay within.",
+            capacities),
+        new Group(
+            "neighbours",
+            "Beside each neighbour",
+            "From the instant at which a quiet tenant's message was due to its delivery.",
+            neighbours));
   }
 
-  private static List<Group> overTime(List<Point> points) {
+  private static List<Group> shown(Group... groups) {
+    return Stream.of(groups).filter(group -> !group.figures().isEmpty()).toList();
+  }
+
+  /** The groups with a chart over time for each point. */
+  public static List<Group> overTime(List<Point> points) {
     var each = new ArrayList<TimeFigures>();
     if (points.size() <= POINTS_OVER_TIME_MAX) {
       for (int i = 0; i < points.size(); i++) {
         each.add(new TimeFigures(points.get(i), i + 1));
       }
     }
-    return List.of(
+    return shown(
         new Group(
             "throughput",
             "Throughput",

@@ -6,6 +6,7 @@ import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.series.CompareText;
 import dev.queencell.measure.series.CompareText.Row;
 import dev.queencell.measure.series.Comparison;
+import dev.queencell.measure.series.Metric;
 import dev.queencell.measure.series.PairedEstimate;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,8 +19,7 @@ import java.util.List;
  */
 record ComparisonSection(Comparison sides, int number) {
   private static final String OF_SLICES =
-      "Each round is two consecutive slices of one run, one for each side, in random order."
-          + " Except for the chart of percentiles, the rest of the report covers both sides together.";
+      "Each round is two consecutive slices of one run, one for each side, in random order.";
   private static final String OF_POINTS = "Each round is one point of each side.";
   private static final String TRIMMED =
       " Each row of the table omits the 20% of rounds with the lowest difference, and the 20% with the highest.";
@@ -44,13 +44,13 @@ record ComparisonSection(Comparison sides, int number) {
   /** The chart, with the method as its text. */
   Group group() {
     var figure = ComparisonFigure.of(sides, number);
-    boolean isTrimmed = estimate(CompareText.ROWS.getFirst()).isTrimmed();
+    boolean isTrimmed = sides.estimate(Metric.CELL_CPU).isTrimmed();
     var method = (sides.isPaired() ? OF_SLICES : OF_POINTS) + (isTrimmed ? TRIMMED : "");
     return new Group(figure.id(), figure.title(), method, List.of(figure));
   }
 
   Table<Row> table() {
-    return Table.of(CompareText.ROWS)
+    return Table.of(CompareText.rows(sides))
         .text(CompareText.estimator(sides) + " of the rounds", Row::name)
         .number(sides.nameA(), row -> estimate(row).text(estimate(row).a(), row.unit()))
         .number(sides.nameB(), row -> estimate(row).text(estimate(row).b(), row.unit()))

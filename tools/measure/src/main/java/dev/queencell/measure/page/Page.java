@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -55,16 +56,25 @@ public final class Page {
             ? Comparisons.in(measured)
             : List.<Comparison>of();
     findings = Findings.of(measured, comparisons);
-    var tenantGroups = Figures.ofTenants(measured);
-    var pointGroups = Figures.of(points, ladders, comparisons);
+    // A paired run's own numbers and charts over time are of both sides together.
+    boolean mixesSides =
+        !points.isEmpty()
+            && points.stream()
+                .allMatch(run -> comparisons.stream().anyMatch(one -> one.alternatesIn(run)));
+    var leadingGroups = new ArrayList<>(Figures.ofTenants(measured));
+    var pointGroups = new ArrayList<Group>();
+    (mixesSides ? leadingGroups : pointGroups)
+        .addAll(Figures.overall(points, ladders, comparisons));
+    pointGroups.addAll(Figures.overTime(points));
     var compared =
         IntStream.range(0, comparisons.size())
             .mapToObj(i -> new ComparisonSection(comparisons.get(i), i + 1))
             .toList();
     var comparedGroups = compared.stream().map(ComparisonSection::group).toList();
-    groups = Stream.of(comparedGroups, tenantGroups, pointGroups).flatMap(List::stream).toList();
+    groups = Stream.of(comparedGroups, leadingGroups, pointGroups).flatMap(List::stream).toList();
     page.put("comparisons", compared);
-    page.put("tenantGroups", tenantGroups);
+    page.put("leadingGroups", leadingGroups);
+    page.put("mixesSides", mixesSides);
     page.put(
         "tenants",
         Stream.concat(

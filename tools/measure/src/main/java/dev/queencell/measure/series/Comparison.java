@@ -150,11 +150,6 @@ public record Comparison(double ratePerSec, String nameA, String nameB, List<Rou
     return estimate(round -> metric.of(round.a()), round -> metric.of(round.b()));
   }
 
-  /** The proxy's own CPU for a request, in µs, against none. */
-  PairedEstimate proxyCpuPerRequest() {
-    return estimate(round -> Metric.PROXY_REQUEST_CPU.of(round.a()), _ -> 0);
-  }
-
   /** The whole cell's CPU, in µs, over the requests that the proxy counted. */
   PairedEstimate cellCpuPerProxyRequest() {
     return estimate(

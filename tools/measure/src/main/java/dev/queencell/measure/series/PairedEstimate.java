@@ -96,7 +96,17 @@ public record PairedEstimate(double a, double b, double margin, int rounds) {
     }
     var difference = rounded(a).subtract(rounded(b));
     var interval = Double.isNaN(margin) ? "" : " ± " + grouped(rounded(margin));
-    return (difference.signum() > 0 ? "+" : "") + grouped(difference) + interval + unit;
+    return signed(difference) + interval + unit;
+  }
+
+  /** Formats the interval as {@code −19 to +43 µs}, from the digits of {@link #differenceText}. */
+  String rangeText(String unit) {
+    var difference = rounded(a).subtract(rounded(b));
+    return "%s to %s%s"
+        .formatted(
+            signed(difference.subtract(rounded(margin))),
+            signed(difference.add(rounded(margin))),
+            unit);
   }
 
   /** The table's remark on the interval; empty when the difference is significant. */
@@ -124,6 +134,10 @@ public record PairedEstimate(double a, double b, double margin, int rounds) {
     double scale = margin > 0 ? margin : Math.max(Math.abs(a), Math.abs(b)) / 10;
     int decimals = (int) Math.clamp(1 - Math.floor(Math.log10(scale)), 0, DECIMALS_MAX);
     return BigDecimal.valueOf(value).setScale(decimals, RoundingMode.HALF_UP);
+  }
+
+  private static String signed(BigDecimal value) {
+    return (value.signum() > 0 ? "+" : "") + grouped(value);
   }
 
   private static String grouped(BigDecimal value) {

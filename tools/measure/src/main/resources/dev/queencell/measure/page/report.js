@@ -388,6 +388,8 @@
     }
   });
   dark.addEventListener('change', screen);
+  // A chart that is folded away may have no width.
+  document.getElementById('both-sides')?.addEventListener('toggle', screen);
   // Paper is light and narrow, whatever the screen is.
   addEventListener('beforeprint', () => {
     printing = true;

@@ -51,7 +51,7 @@ class ComparisonTest {
     assertEquals(List.of(), comparison.rounds());
     var text = CompareText.render(2, List.of(comparison));
     assertTrue(text.contains("Left out 2 of 2 rounds: a quota refused"), text);
-    assertTrue(!text.contains("proxy costs") && !text.contains("not PASS"), text);
+    assertTrue(!text.contains("proxy adds") && !text.contains("not PASS"), text);
     var twoPlans = List.of(new Comparison.Round(limited, refused));
     assertEquals(twoPlans, new Comparison(500, "a", "b", twoPlans).rounds());
   }
@@ -65,12 +65,12 @@ class ComparisonTest {
   @Test
   void theProxyIsBilledOnlyWhereTheSidesDifferInNothingElse() {
     var text = CompareText.render(3, List.of(new Comparison(500, "a", "b", DRIFTING)));
-    assertTrue(text.contains("58.0 ± 0.0 µs of its own CPU per request and 55 ± 12 µs of"), text);
+    assertTrue(!text.contains("of that, the proxy") && !text.contains("per request"), text);
     assertTrue(text.contains("the proxy adds 110 ± 25 µs of CPU per message"), text);
 
     var other = CompareText.render(3, List.of(configured("push-batch=1", "push-batch=50")));
     assertTrue(other.contains("with -push-batch 50 broker, -push-batch 1 proxy adds 110"), other);
-    assertTrue(!other.contains("the proxy adds") && !other.contains("proxy costs"), other);
+    assertTrue(!other.contains("the proxy adds") && other.contains("of that, the proxy"), other);
   }
 
   @Test
@@ -85,9 +85,26 @@ class ComparisonTest {
     }
     assertEquals(
         "At 500 messages/s, compared with -auto-ack=false, -auto-ack saves 101.0 ± 2.5 µs of CPU per"
-            + " message (25% of the cell’s CPU); no difference found in median latency or p99"
-            + " latency (95% confidence, 3 rounds).",
+            + " message (25% of the cell’s CPU); no difference found in median latency (0.00 to"
+            + " 0.00 ms), p99 latency (0.0 to 0.0 ms), commits per message (0.000 to 0.000) or WAL"
+            + " per message (0 to 0 B) (95% confidence, 3 rounds).",
         CompareText.sentence(new Comparison(500, "a", "b", rounds)));
+  }
+
+  @Test
+  void theSentenceNamesWalAndCommitsThatDifferAndTheRangeOfACostThatDoesNot() {
+    var rounds = new ArrayList<Comparison.Round>();
+    for (int noise : List.of(-10, 0, 10)) {
+      var a = Points.passing(500).put("cellCpuMicrosPerMessage", 1_005 + noise);
+      a.put("walBytesPerMessage", 726 + noise).put("commitsPerMessage", 0.4);
+      rounds.add(new Comparison.Round(point(a), point(Points.passing(500))));
+    }
+    var sentence = CompareText.sentence(new Comparison(500, "dedup", "plain", rounds));
+    assertTrue(
+        sentence.contains(
+            "dedup adds 126 ± 25 B of WAL per message (+21%), and saves 0.100 ± 0.000 commits per"
+                + " message (−20%); no difference found in CPU per message (−20 to +30 µs), "),
+        sentence);
   }
 
   private static Comparison configured(String a, String b) {
