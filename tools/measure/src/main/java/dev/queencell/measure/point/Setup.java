@@ -14,9 +14,9 @@ import tools.jackson.databind.JsonNode;
  *
  * @param options the loader's options in force, by name; empty when they are not known
  * @param home the cell's home; empty when it is not known
- * @param cell its caps, its broker's build, and the tenants' plans
+ * @param cell its caps, its broker's build, and the tenants' plans, by name
  */
-public record Setup(Map<String, String> options, String home, List<JsonNode> cell) {
+public record Setup(Map<String, String> options, String home, Map<String, JsonNode> cell) {
   /** As the loader prints its configuration. */
   private static final Pattern OPTION = Pattern.compile("([a-z0-9-]+)=('.*?'(?= |$)|\\S*)");
 
@@ -41,14 +41,22 @@ public record Setup(Map<String, String> options, String home, List<JsonNode> cel
     if (!point.text("target").isEmpty()) {
       options.put("target", point.text("target"));
     }
-    return new Setup(
-        options,
-        point.value("cell").path("home").asString(""),
-        List.of(
-            point.value("capCpus"),
-            point.value("capMemoryBytes"),
-            point.value("plans"),
-            point.record().at("/builds/broker/commit")));
+    var cell = new LinkedHashMap<String, JsonNode>();
+    cell.put("the CPU cap", point.value("capCpus"));
+    cell.put("the memory cap in bytes", point.value("capMemoryBytes"));
+    cell.put("the tenants' plans", point.value("plans"));
+    cell.put("the broker's build", point.record().at("/builds/broker/commit"));
+    return new Setup(options, point.value("cell").path("home").asString(""), cell);
+  }
+
+  /** Every part by its name in a text, such as {@code -rate}; an unknown value is a dash. */
+  public Map<String, String> parts() {
+    var parts = new LinkedHashMap<String, String>();
+    options.forEach((name, value) -> parts.put("-" + name, value));
+    parts.put("the cell's home", home.isEmpty() ? "–" : home);
+    cell.forEach((name, value) ->
+        parts.put(name, value.isObject() ? value.toString() : value.asString("–")));
+    return parts;
   }
 
   /** The same without these options. */

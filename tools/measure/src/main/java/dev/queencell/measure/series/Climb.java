@@ -62,7 +62,7 @@ public record Climb(
   }
 
   /** The set-up but for rate and times: the steps of a ladder share it. */
-  private static Setup load(Point point) {
+  static Setup load(Point point) {
     return Setup.of(point).without("rate", "rate-events", "duration", "ramp-sec");
   }
 

@@ -6,6 +6,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
@@ -26,6 +29,39 @@ public final class Comparisons {
       comparisons.addAll(document == null ? inferred(points) : planned(document, points));
     }
     return comparisons.stream().filter(one -> !one.measured().isEmpty()).toList();
+  }
+
+  /**
+   * What the points that were measured one by one differ in, beside their target. Nothing if all
+   * are part of these comparisons, or are repeats or steps of one load.
+   */
+  public static Optional<String> obstacle(Measured measured, List<Comparison> comparisons) {
+    var points =
+        measured.points().stream()
+            .filter(point -> !measured.isSeries(point.folder()) && !point.text("config").isEmpty())
+            .toList();
+    if (points.stream().map(Climb::load).distinct().count() < 2
+        || points.stream()
+            .allMatch(
+                point -> comparisons.stream().anyMatch(one -> one.nameOf(point).isPresent()))) {
+      return Optional.empty();
+    }
+    var setups = points.stream().map(Comparisons::parts).toList();
+    var text = new StringJoiner(", ", "the points differ in ", "").setEmptyValue("");
+    for (var name : setups.getFirst().keySet()) {
+      var values = setups.stream().map(setup -> setup.get(name)).distinct().toList();
+      // An option that a point lacks belongs to another mode, which is named itself.
+      if (values.size() > 1 && !values.contains(null)) {
+        text.add("%s (%s)".formatted(name, String.join(" or ", values)));
+      }
+    }
+    return Optional.of(text.toString()).filter(found -> !found.isEmpty());
+  }
+
+  private static Map<String, String> parts(Point point) {
+    var parts = new LinkedHashMap<>(Setup.of(point).without("target").parts());
+    parts.put("their folder", point.folder());
+    return parts;
   }
 
   private static List<Comparison> planned(JsonNode document, List<Point> points) {

@@ -112,4 +112,11 @@ public record Measured(
   List<String> folders() {
     return points.stream().map(Point::folder).distinct().toList();
   }
+
+  /** Whether a script measured the folder's points by a plan. */
+  boolean isSeries(String folder) {
+    return ladders.containsKey(folder)
+        || comparisons.containsKey(folder)
+        || capacities.containsKey(folder);
+  }
 }

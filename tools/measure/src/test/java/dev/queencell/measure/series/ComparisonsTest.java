@@ -85,6 +85,30 @@ class ComparisonsTest {
     assertEquals(List.of(), compared(List.of(point("proxy", 500, 900), other)));
   }
 
+  @Test
+  void pointsThatAreNotComparedSayWhatTheyDifferIn() {
+    var proxy = point("proxy", 500, 900);
+    assertEquals(
+        "the points differ in -rate (500 or 700), the CPU cap (– or 2)",
+        obstacle(proxy, builder("broker", 700, 100, ", \"capCpus\": 2").build()));
+    assertEquals(
+        "the points differ in their folder (out or other)",
+        obstacle(proxy, builder("broker", 500, 100, "").folder("other").build()));
+  }
+
+  @Test
+  void aPairARepeatAndALadderNeedNoExplanation() {
+    var proxy = point("proxy", 500, 900);
+    assertEquals("", obstacle(proxy, point("broker", 500, 100)));
+    assertEquals("", obstacle(proxy, point("proxy", 500, 100)));
+    assertEquals("", obstacle(proxy, point("proxy", 700, 100)));
+  }
+
+  private static String obstacle(Point... points) {
+    var measured = PointBuilder.measured(List.of(points));
+    return Comparisons.obstacle(measured, Comparisons.in(measured)).orElse("");
+  }
+
   private static List<Comparison> compared(List<Point> points) {
     return Comparisons.in(PointBuilder.measured(points));
   }
