@@ -9,7 +9,7 @@ Usage: tools/report.sh [--out FILE.html] [--title TEXT] [--markdown] DIR…
 
 Reads every measured point in the folders (the output of runpt.sh, tools/ceiling.sh and the like) and
 writes one self-contained HTML page. Points at several rates are plotted against the rate; points at one
-rate through the proxy and at the broker are compared round by round.
+rate through the proxy and at the broker are compared round by round, if they differ in nothing else.
 
   --out FILE.html  default: report.html in the first DIR
   --title TEXT     default: the folders' names

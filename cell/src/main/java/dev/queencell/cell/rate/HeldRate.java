@@ -57,9 +57,13 @@ public record HeldRate(
     return load != Load.CLOSED_LOOP && Double.isFinite(achievedShare);
   }
 
+  /** Whether too few of the offered messages arrived; never in a closed loop. */
+  public boolean fellShort() {
+    return isJudged() && achievedShare < ACHIEVED_SHARE_MIN;
+  }
+
   public boolean isMissed() {
-    return isJudged()
-        && (achievedShare < ACHIEVED_SHARE_MIN || shedShare > 0 || p99Ms > P99_MS_MAX);
+    return fellShort() || (isJudged() && (shedShare > 0 || p99Ms > P99_MS_MAX));
   }
 
   public boolean isHeld() {

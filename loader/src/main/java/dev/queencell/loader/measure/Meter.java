@@ -21,6 +21,13 @@ public final class Meter {
   public final SteadyWindow window;
   public final Tally<Counter> total = new Tally<>(Counter.class);
   public final Tally<Counter> steady = new Tally<>(Counter.class);
+
+  /**
+   * The accepted and the delivered messages that were both due and done in the steady window.
+   * Unlike {@link #steady} it leaves out the ramp's backlog, so it never exceeds what was offered.
+   */
+  public final Tally<Counter> achieved = new Tally<>(Counter.class);
+
   public final Latencies latencies = new Latencies();
   public final TenantLatencies steadyByTenant = new TenantLatencies();
   public final Slices slices;
@@ -52,6 +59,13 @@ public final class Meter {
       steady.add(counter, count);
     }
     slices.count(counter, count, atNanos);
+  }
+
+  /** Counts one message as {@link #achieved}, if the window holds both instants. */
+  public void achieve(Counter counter, long dueNanos, long doneNanos) {
+    if (window.contains(dueNanos) && window.contains(doneNanos)) {
+      achieved.add(counter, 1);
+    }
   }
 
   public void time(Series series, long nanos, long atNanos) {

@@ -64,9 +64,9 @@ public record RunRecord(ObjectNode json) {
     json.put("steadySeconds", meter.window.seconds());
     json.put("steadyStartEpochMs", meter.window.epochMs(meter.window.startNanos));
     json.put("steadyEndEpochMs", meter.window.epochMs(meter.window.endNanos()));
-    json.put("offeredPerSec", rate(meter, Counter.OFFERED));
-    json.put("achievedPushPerSec", rate(meter, Counter.ACCEPTED));
-    json.put("deliveredPerSec", rate(meter, Counter.DELIVERED));
+    json.put("offeredPerSec", rate(meter, meter.steady.get(Counter.OFFERED)));
+    json.put("achievedPushPerSec", rate(meter, meter.achieved.get(Counter.ACCEPTED)));
+    json.put("deliveredPerSec", rate(meter, meter.achieved.get(Counter.DELIVERED)));
     json.put("deliveredInSteady", meter.steady.get(Counter.DELIVERED));
     json.set("totals", meter.total.json());
     json.set("steadyTotals", meter.steady.json());
@@ -121,8 +121,8 @@ public record RunRecord(ObjectNode json) {
         Double.NaN);
   }
 
-  private static Double rate(Meter meter, Counter counter) {
+  private static Double rate(Meter meter, long messages) {
     double seconds = meter.window.seconds();
-    return seconds <= 0 ? null : Double.valueOf(meter.steady.get(counter) / seconds);
+    return seconds <= 0 ? null : Double.valueOf(messages / seconds);
   }
 }

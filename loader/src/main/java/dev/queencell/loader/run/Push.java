@@ -41,6 +41,7 @@ record Push(Bench bench, int tenant, int partition, long base, long dueNanos, lo
   void accepted(long sequence, PushStatus status, long nowNanos) {
     bench.tracker.accept(tenant, partition, sequence);
     bench.meter.count(Counter.ACCEPTED, 1, nowNanos);
+    bench.meter.achieve(Counter.ACCEPTED, dueNanos, nowNanos);
     if (status == PushStatus.BUFFERED) {
       bench.tracker.tenant(tenant).counts.add(Column.BUFFERED, 1);
     }

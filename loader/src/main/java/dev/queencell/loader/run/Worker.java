@@ -62,6 +62,7 @@ public abstract class Worker {
     var meter = bench.meter;
     long due = meter.window.runStartNanos + stamp.scheduledMicros * 1000;
     meter.time(Series.END_TO_END, receivedNanos - due, due);
+    meter.achieve(Counter.DELIVERED, due, receivedNanos);
     if (bench.members.size() > 1 && meter.countsLatencyAt(due)) {
       meter.steadyByTenant.record(member.index(), receivedNanos - due);
     }

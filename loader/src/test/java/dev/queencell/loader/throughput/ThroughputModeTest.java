@@ -10,11 +10,14 @@ import dev.queencell.loader.fixture.FixtureServer;
 import dev.queencell.loader.fixture.ModeRun;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.platform.Interrupts;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -25,6 +28,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests whole runs of the load generator's modes {@code max} and {@code openloop} against a real
@@ -85,7 +89,8 @@ class ThroughputModeTest {
         "-manual-ack -pop-wildcard=false -consumers 30 -pop-wait -pop-timeout 300",
         "-pop-wait -pop-timeout 300 -pop-partitions 5",
         "-active-partitions 5 -pacers 3",
-        "-dedup-window 60 -payload-fill constant"
+        "-dedup-window 60 -payload-fill constant",
+        "-payload-fill random"
       })
   void everyWayToPopIsAccountedForAsWell(String options) throws Exception {
     var run = openLoop("-verify " + options);
@@ -230,6 +235,34 @@ class ThroughputModeTest {
     var swapped =
         openLoop("-send -dedup-window 60 -queue swapped -manual-ack -verify -fault swap=3");
     assertEquals(3, swapped.record().path("orderViolations").asInt(), swapped::said);
+  }
+
+  @Test
+  void theRampsBacklogDoesNotCountAsSteadyRate() throws Exception {
+    var record = stalledFor(Duration.ofMillis(1_200));
+    assertEquals(40, record.path("offeredPerSec").asDouble());
+    assertTrue(record.path("achievedPushPerSec").asDouble() <= 40, record::toString);
+    assertTrue(record.path("deliveredPerSec").asDouble() <= 40, record::toString);
+  }
+
+  @Test
+  void whatACellCatchesUpInTheDrainDoesNotCountAsSteadyRate() throws Exception {
+    var record = stalledFor(Duration.ofSeconds(2));
+    assertEquals(0, record.path("achievedPushPerSec").asDouble());
+    assertEquals(0, record.path("deliveredPerSec").asDouble());
+  }
+
+  /** A second of ramp and a steady one, against a server that stalls from its first push on. */
+  private JsonNode stalledFor(Duration stall) throws Exception {
+    var slept = new FutureTask<>(() -> Interrupts.sleep(stall.toMillis()), null);
+    server.onPush(() -> {
+      slept.run();
+      Await.until("the stall's end", slept::isDone);
+    });
+    var run = openLoop("-verify -rate 40 -push-batch 1 -ramp-sec 1 -duration 2");
+    var record = run.record();
+    assertEquals(record.at("/totals/offered"), record.at("/totals/delivered"), run::said);
+    return record;
   }
 
   @Test

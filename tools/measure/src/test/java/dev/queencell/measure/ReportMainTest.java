@@ -79,6 +79,8 @@ class ReportMainTest {
     assertTrue(html.contains("PASS: every message accounted for at all 2 points"));
     assertTrue(html.contains("data-figure=\"p1-cpu\"") && html.contains("data-figure=\"p2-cpu\""));
     assertFalse(html.contains("id=\"ladder\""));
+    assertTrue(html.contains("the points differ in -rate ("));
+    assertFalse(html.contains("id=\"both-sides\""));
   }
 
   @Test

@@ -164,6 +164,9 @@ final class TimeFigures {
   }
 
   private void addTrend(Pane pane, String lead, Growth growth) {
+    if (Double.isNaN(growth.bytesPerHour())) {
+      return;
+    }
     double third = point.number("steadySeconds") / 3;
     var from = new Dot(steadyTo() - third, growth.bytes() - growth.bytesIn(third));
     var to = new Dot(steadyTo(), growth.bytes());

@@ -5,7 +5,9 @@ import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.point.LoaderVerdict;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Comparison;
+import dev.queencell.measure.series.Comparisons;
 import dev.queencell.measure.series.Measured;
+import dev.queencell.measure.summary.PointTable;
 import dev.queencell.measure.summary.Thresholds;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +30,15 @@ public record Findings(String outcome, String headline, List<Note> notes) {
   private static final String SERIES = "the series";
   private static final int REASONS_SHOWN = 3;
 
+  /** The other doubts have notes with more detail, which only the point's own files hold. */
+  private static final List<Doubt> NOT_TOLD_OTHERWISE =
+      List.of(
+          Doubt.BUSY_MACHINE,
+          Doubt.OTHER_TRAFFIC,
+          Doubt.BUSY_COMPILERS,
+          Doubt.OTHER_CAPS,
+          Doubt.NO_DELIVERIES);
+
   static Findings of(Measured measured, List<Comparison> comparisons) {
     var points = measured.points();
     var failed = points.stream().filter(point -> point.verdict() == LoaderVerdict.FAIL).toList();
@@ -36,6 +47,8 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     for (var problem : measured.problems()) {
       notes.add(new Note(SERIES, problem + "; the report uses the points' own files instead"));
     }
+    Comparisons.obstacle(measured, comparisons)
+        .ifPresent(text -> notes.add(new Note("not comparable", text)));
     for (var point : points) {
       var texts = of(point);
       if (!texts.isEmpty()) {
@@ -133,26 +146,17 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     if (point.summary().path("capped").isBoolean() && !point.flag("capped")) {
       notes.add("no cap was in force: not comparable with capped points");
     }
+    PointTable.shadowMode(point).ifPresent(notes::add);
     addDoubts(point, notes);
     addOddities(point, notes);
     return notes;
   }
 
   private static void addDoubts(Point point, List<String> notes) {
-    if (Doubt.BUSY_MACHINE.appliesTo(point)) {
-      notes.add(Doubt.busyText(point));
-    }
-    if (Doubt.OTHER_TRAFFIC.appliesTo(point)) {
-      notes.add(Doubt.trafficText(point));
-    }
-    if (Doubt.BUSY_COMPILERS.appliesTo(point)) {
-      notes.add(Doubt.compilersText(point));
-    }
-    if (Doubt.OTHER_CAPS.appliesTo(point)) {
-      notes.add(Doubt.tuningText(point));
-    }
-    if (Doubt.NO_DELIVERIES.appliesTo(point)) {
-      notes.add("no message was delivered in the steady window");
+    for (var doubt : NOT_TOLD_OTHERWISE) {
+      if (doubt.appliesTo(point)) {
+        notes.add(doubt.evidence(point));
+      }
     }
   }
 

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
@@ -92,17 +93,43 @@ public enum Doubt {
     };
   }
 
-  /** Whether other programs used more CPU during the run than a quiet machine allows before one. */
-  public static boolean wasBusyDuring(Point point) {
-    return point.number("othersCores") > point.number("neighbours.limitCpus");
+  /** What the point's summary shows of this reason, in words. */
+  public String evidence(Point point) {
+    return switch (this) {
+      case BUSY_MACHINE ->
+          wasBusyDuring(point)
+              ? "other programs used %s cores during the run"
+                  .formatted(Numbers.rounded(point.number("othersCores"), 2))
+              : point.summary().at("/neighbours/text").asString("");
+      case OTHER_TRAFFIC ->
+          "others sent about %s messages or requests a second to the cell, which count as this point's cost"
+              .formatted(Numbers.rounded(otherPerSec(point), 0));
+      case BUSY_COMPILERS ->
+          "JIT compilers used %s of the cell's CPU; a warm cell needs less for each message"
+              .formatted(
+                  Numbers.percent(point.number("compilerCores") / point.number("cellCores")));
+      case OTHER_CAPS ->
+          "heaps and PostgreSQL were sized for %s, and these caps were not in force"
+              .formatted(point.text("tunedForOtherCaps"));
+      case NO_DELIVERIES -> "no message of the steady window was delivered within it";
+      case LOADER_SATURATED ->
+          point.value("loaderSaturation").asString("this point measures the loader");
+      case RESTARTS ->
+          point.restarts().entrySet().stream()
+              .map(unit -> unit.getKey() + " " + unit.getValue())
+              .collect(Collectors.joining("  ", "restarted during the run: ", ""));
+      case CUT_SHORT -> "the run was cut short";
+      case SAMPLES_MISSING ->
+          point.flag("samplerDied")
+              ? "the sampler died during the run"
+              : "samples cover %s of the window; see sampleGaps"
+                  .formatted(Numbers.percent(point.number("sampleCoverage")));
+    };
   }
 
-  /** The evidence of {@link #BUSY_MACHINE}. */
-  public static String busyText(Point point) {
-    return wasBusyDuring(point)
-        ? "other programs used %s cores during the run"
-            .formatted(Numbers.rounded(point.number("othersCores"), 2))
-        : point.summary().at("/neighbours/text").asString("");
+  /** Whether other programs used more CPU during the run than a quiet machine allows before one. */
+  private static boolean wasBusyDuring(Point point) {
+    return point.number("othersCores") > point.number("neighbours.limitCpus");
   }
 
   /** Pushes that are not the loader's or, if the load bypasses the proxy, the proxy's requests. */
@@ -113,23 +140,5 @@ public enum Doubt {
         .filter(Double::isFinite)
         .max()
         .orElse(0);
-  }
-
-  /** The evidence of {@link #OTHER_TRAFFIC}. */
-  public static String trafficText(Point point) {
-    return "others sent about %s messages or requests a second to the cell, which count as this point's cost"
-        .formatted(Numbers.rounded(otherPerSec(point), 0));
-  }
-
-  /** The evidence of {@link #BUSY_COMPILERS}. */
-  public static String compilersText(Point point) {
-    return "JIT compilers used %s of the cell's CPU; a warm cell needs less for each message"
-        .formatted(Numbers.percent(point.number("compilerCores") / point.number("cellCores")));
-  }
-
-  /** The evidence of {@link #OTHER_CAPS}. */
-  public static String tuningText(Point point) {
-    return "heaps and PostgreSQL were sized for %s, and these caps were not in force"
-        .formatted(point.text("tunedForOtherCaps"));
   }
 }

@@ -3,7 +3,6 @@ package dev.queencell.measure.summary;
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Growth;
 import dev.queencell.measure.point.Point;
-import dev.queencell.measure.point.Setup;
 import java.util.Optional;
 
 /**
@@ -15,9 +14,6 @@ import java.util.Optional;
 public final class Flatness {
   private static final double OF_SIZE_MAX = 0.02;
   private static final double OF_WAL_MAX = 0.05;
-
-  /** The files grow in steps, and are reused only after a vacuum. */
-  private static final int STEADY_SECONDS_MIN = 120;
 
   private static final double MIB = 1024 * 1024;
 
@@ -34,20 +30,9 @@ public final class Flatness {
 
   /** Why a run can't tell, whatever its database did. */
   private static Optional<String> obstacle(Point point) {
-    double seconds = point.number("steadySeconds");
-    if (!(seconds >= STEADY_SECONDS_MIN)) {
-      return Optional.of("that takes %d s of load".formatted(STEADY_SECONDS_MIN));
-    }
-    if (!(point.number("achievedPushPerSec") > 0)) {
-      return Optional.of("nothing was pushed");
-    }
-    var options = Setup.of(point).options();
-    int keptSeconds = Integer.parseInt(options.getOrDefault("completed-retention", "0"));
-    return keptSeconds > seconds / 2
-        ? Optional.of(
-            "messages are kept for %d s, which is over half of the run; lower -completed-retention"
-                .formatted(keptSeconds))
-        : Optional.empty();
+    boolean wasIdle = !(point.number("achievedPushPerSec") > 0);
+    return Growth.whyTooShort(point)
+        .or(() -> Optional.of("nothing was pushed").filter(_ -> wasIdle));
   }
 
   public static boolean isJudged(Point point) {
@@ -60,15 +45,16 @@ public final class Flatness {
     var unjudged =
         "No verdict on the database's growth (%s)"
             .formatted(obstacle(point).orElse("it was not sampled"));
-    return "%s: %s over the last third. The broker's memory: %s."
+    return "%s: %s. The broker's memory: %s."
         .formatted(
             isJudged(point) ? verdict : unjudged,
-            text(Growth.of(point, "database")),
-            text(Growth.of(point, "brokerMemory")));
+            text(Growth.of(point, "database"), " over the last third"),
+            text(Growth.of(point, "brokerMemory"), ""));
   }
 
-  private static String text(Growth growth) {
-    return "%s MiB, %s".formatted(Numbers.rounded(growth.bytes() / MIB, 0), perHour(growth));
+  private static String text(Growth growth, String span) {
+    var size = Numbers.rounded(growth.bytes() / MIB, 0) + " MiB";
+    return Double.isNaN(growth.bytesPerHour()) ? size : size + ", " + perHour(growth) + span;
   }
 
   /** As in {@code +12.5 MiB an hour}. */

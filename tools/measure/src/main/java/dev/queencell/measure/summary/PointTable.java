@@ -5,6 +5,7 @@ import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.point.LoaderVerdict;
 import dev.queencell.measure.point.Point;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
@@ -16,6 +17,10 @@ import java.util.stream.Stream;
  */
 public final class PointTable {
   private static final int WAITS_SHOWN = 4;
+
+  /** A share of fewer samples is mostly chance. */
+  private static final int SHARE_SAMPLES_MIN = 30;
+
   private static final double MIB = 1024.0 * 1024.0;
   private static final String UNKNOWN = "?";
 
@@ -41,11 +46,21 @@ public final class PointTable {
         + Doubt.warning("; ", List.of(point));
   }
 
+  /** Says that the point's tenants met no quota, if so. */
+  public static Optional<String> shadowMode(Point point) {
+    var count = Numbers.rounded(point.number("wouldRefuseRequests"), 0);
+    return point.flag("shadowMode")
+        ? Optional.of(
+            "shadow mode (--enforce 0): the proxy let %s requests pass that it would have refused"
+                .formatted(count))
+        : Optional.empty();
+  }
+
   static String render(Point point) {
     var table = new PointTable(point);
-    table.headline(Doubt.wasBusyDuring(point) ? "  ON A BUSY MACHINE" : "");
-    if (!Doubt.of(point).isEmpty()) {
-      table.row("", Doubt.warning("", List.of(point)));
+    table.headline();
+    for (var doubt : Doubt.of(point)) {
+      table.row("", "DOUBTFUL: %s; %s".formatted(doubt.title(), doubt.evidence(point)));
     }
     table.load();
     table.costs();
@@ -57,7 +72,7 @@ public final class PointTable {
   /** The table of a run that checks delivery, and makes no claim about speed. */
   static String renderBriefly(Point point) {
     var table = new PointTable(point);
-    table.headline("");
+    table.headline();
     table.load();
     table.cpu();
     table.latency();
@@ -94,15 +109,23 @@ public final class PointTable {
             number("steadySeconds", 1));
   }
 
-  private void headline(String remark) {
+  private void headline() {
     var target = point.text("target");
     var id = point.summary().path("runId").asString(UNKNOWN);
     var way = target.isEmpty() ? "" : "  through " + target;
-    row("point", id, verdict() + way + remark, point.heldRate().text());
+    row("point", id, verdict() + way, point.heldRate().text());
   }
 
   private void load() {
     row("rate", rate());
+    if (point.number("refusedMessages") > 0 || point.number("failedMessages") > 0) {
+      row(
+          "pushes",
+          "refused " + number("refusedMessages", 0),
+          "failed " + number("failedMessages", 0),
+          "(messages of the whole run)");
+    }
+    shadowMode(point).ifPresent(note -> row("limits", note));
     if (point.verdict() == LoaderVerdict.NONE) {
       row("delivery", "not verified");
       return;
@@ -119,10 +142,17 @@ public final class PointTable {
   private void cpu() {
     var noCap = point.summary().path("capped").isBoolean() ? " (not capped)" : "";
     var cap = Double.isFinite(point.number("capCpus")) ? " of " + number("capCpus", 2) : noCap;
+    var use = number("cellCores", 2) + " cores" + cap;
+    if (point.number("capPeriods") >= SHARE_SAMPLES_MIN) {
+      use += "  throttled %s of periods".formatted(percent("throttledShare"));
+    }
+    if (point.flag("tooFewForCosts")) {
+      row("cell", use, "(too few messages arrived for a cost per message)");
+      return;
+    }
     row(
         "cell",
-        number("cellCores", 2) + " cores" + cap,
-        "throttled " + percent("throttledShare") + " of periods",
+        use,
         number("commitsPerMessage", 3) + " commits/msg",
         number("walBytesPerMessage", 0) + " WAL bytes/msg");
     var cell = number("cellCpuMicrosPerMessage", 0);
@@ -151,15 +181,13 @@ public final class PointTable {
     row("", perUnit("memoryPeakWithoutCacheBytes", MIB), "(without)");
     row("growth", Flatness.sentence(point));
     latency();
-    if (Doubt.wasBusyDuring(point)) {
-      row(
-          "",
-          Doubt.busyText(point)
-              + ", which adds to these latencies; the verdict is about delivery only");
-    }
-    row("waits", waits());
-    var sync = number("walFsyncMicrosMean", 0);
-    row("WAL syncs", sync + " µs each", number("walFsyncsPerMessage", 3) + "/msg");
+    waits();
+    var sync = number("walFsyncMicrosMean", 0) + " µs each";
+    row(
+        "WAL syncs",
+        point.flag("tooFewForCosts")
+            ? sync
+            : sync + "  " + number("walFsyncsPerMessage", 3) + "/msg");
     // A rate that was held met no limit, although the cap may have added to its latency.
     boolean isNear =
         point.heldRate().isHeld() && point.text("limitedBy").equals(Limit.CPU_CAP.word());
@@ -192,28 +220,16 @@ public final class PointTable {
   }
 
   private void notes() {
-    noteIf(Doubt.OTHER_TRAFFIC.appliesTo(point), Doubt.trafficText(point));
-    noteIf(Doubt.BUSY_COMPILERS.appliesTo(point), Doubt.compilersText(point));
     noteIf(point.flag("latencyIncludesRamp"), "the latencies include the ramp");
-    noteIf(Doubt.OTHER_CAPS.appliesTo(point), Doubt.tuningText(point));
     noteIf(
-        point.flag("loaderSaturated"),
-        point.text("limitedBy").equals(Limit.CPU_CAP.word())
-            ? "the cell was at its cap; the loader was late as well"
-            : "the loader was saturated: this point measures the loader");
+        point.flag("loaderSaturated") && !Doubt.LOADER_SATURATED.appliesTo(point),
+        "the cell was at its cap; the loader was late as well");
     boolean steady = point.text("window").equals("steady");
     noteIf(!steady, "no steady window on record: the numbers span the whole run");
-    noteIf(point.flag("partial"), "the run was cut short");
-    var restarts = new StringJoiner("  ");
-    point.restarts().forEach((unit, times) -> restarts.add(unit + " " + times));
-    noteIf(restarts.length() > 0, "restarted during the run: " + restarts);
-    var neighbours = point.summary().path("neighbours");
-    boolean quiet = neighbours.path("quiet").asBoolean(true);
-    noteIf(!quiet, "measured with --force: " + neighbours.path("text").asString(""));
-    noteIf(point.flag("samplerDied"), "the sampler died during the run");
+    boolean hasGaps =
+        !point.summary().path("sampleGaps").isEmpty() || point.number("sampleCoverage") < 1;
     noteIf(
-        !point.summary().path("sampleGaps").isEmpty() || point.number("sampleCoverage") < 1,
-        "samples cover %s of the window; see sampleGaps".formatted(percent("sampleCoverage")));
+        hasGaps && !Doubt.SAMPLES_MISSING.appliesTo(point), Doubt.SAMPLES_MISSING.evidence(point));
     noteIf(
         point.number("databaseCoverage") < 1,
         "samples of PostgreSQL cover %s of the window; see samplerProblems"
@@ -232,19 +248,16 @@ public final class PointTable {
         .collect(Collectors.joining("  "));
   }
 
-  private String waits() {
+  private void waits() {
     var events = point.summary().path("topWaitEvents");
-    if (!events.isArray()) {
-      return UNKNOWN;
-    }
     var shown = new StringJoiner("  ");
     for (var one : events.valueStream().limit(WAITS_SHOWN).toList()) {
       shown.add(one.path("event").asString() + " " + Numbers.percent(one.path("share").asDouble()));
     }
     long seen = events.valueStream().mapToLong(one -> one.path("backends").asLong()).sum();
-    return events.isEmpty()
-        ? "no active backend was sampled"
-        : "%s  (seen %d)".formatted(shown, seen);
+    if (seen >= SHARE_SAMPLES_MIN) {
+      row("waits", "%s  (seen %d)".formatted(shown, seen));
+    }
   }
 
   private void row(String subject, String... parts) {

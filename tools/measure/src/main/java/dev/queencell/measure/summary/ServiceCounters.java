@@ -14,7 +14,7 @@ import java.util.Set;
 /**
  * Reads the counters of broker and proxy from a benchmark run's file of scraped metrics, which has
  * a line whenever a value changed between two scrapes, one second apart. To bound the memory for a
- * long run, only the increases of four counters are held.
+ * long run, only the few series below are held.
  *
  * <p>Not thread-safe.
  */
@@ -31,8 +31,15 @@ final class ServiceCounters {
   /** The time that the broker has waited for its commits, which it sends one at a time. */
   static final String COMMIT_SECONDS = "queencell_commit_seconds_total";
 
+  /** Requests over a limit that the proxy let pass in shadow mode. */
+  static final String WOULD_BLOCK = "queencell_proxy_would_block_total";
+
+  /** A gauge: 1 while the proxy enforces limits, and 0 in shadow mode. */
+  static final String ENFORCING = "queencell_proxy_enforce";
+
   private static final Set<String> HELD =
-      Set.of(PROXY_REQUESTS, PUSHED_MESSAGES, ALLOCATED_BYTES, COMMIT_SECONDS);
+      Set.of(
+          PROXY_REQUESTS, PUSHED_MESSAGES, ALLOCATED_BYTES, COMMIT_SECONDS, WOULD_BLOCK, ENFORCING);
 
   /** How far the scrapes may fall short of an end of the window. */
   private static final long SILENCE_MAX_MS = 2_500;
@@ -77,6 +84,20 @@ final class ServiceCounters {
     return grown / (lastMs - firstMs) * MS_PER_SECOND;
   }
 
+  /** How much a counter grew over all scrapes; 0 for one that the service has not made yet. */
+  double total(String source, String name) {
+    var service = services.get(source);
+    return service == null
+        ? Double.NaN
+        : service.growth.getOrDefault(name, List.of()).stream().mapToDouble(Growth::amount).sum();
+  }
+
+  /** The lowest scraped value of a gauge; NaN when there is none. */
+  double least(String source, String name) {
+    var service = services.get(source);
+    return service == null ? Double.NaN : service.least.getOrDefault(name, Double.NaN);
+  }
+
   /** A counter's increase between two scrapes. */
   private record Growth(long fromMs, long toMs, double amount) {
     /** Growth over the window's edge counts by its time inside. */
@@ -92,6 +113,7 @@ final class ServiceCounters {
     private long beforeLastMs;
     private long lastMs;
     private final Map<String, Double> values = new HashMap<>();
+    private final Map<String, Double> least = new HashMap<>();
     private final Map<String, List<Growth>> growth = new HashMap<>();
 
     Service(long firstMs) {
@@ -113,6 +135,7 @@ final class ServiceCounters {
       if (!HELD.contains(name)) {
         return;
       }
+      least.merge(name, value, Math::min);
       var before = values.put(series, value);
       var grown = growth.computeIfAbsent(name, one -> new ArrayList<>());
       if (atMs > firstMs) {

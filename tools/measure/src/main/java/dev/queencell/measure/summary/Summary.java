@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
+import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -20,27 +21,34 @@ import tools.jackson.databind.node.ObjectNode;
  * samples. An unknown number is {@code null}, never 0.
  *
  * <p>Costs per message divide what the queue installation used in the measured period by the
- * messages delivered in it: CPU per second over messages per second, so that a sampler that missed
- * a part of the period changes the precision and not the result.
+ * messages that arrived in it, whenever they were due: CPU per second over messages per second, so
+ * that a sampler that missed a part of the period changes the precision and not the result. With
+ * {@code tooFewForCosts} there are none, since they would be those of idling or of refusing.
  */
 final class Summary {
   static final List<String> UNITS = List.of("broker", "proxy", "state", "pg", "statepg");
 
   private static final int TOP_WAITS = 8;
   private static final double MICROS_PER_SECOND = 1_000_000.0;
+  private static final int ARRIVED_MIN = 30;
+  private static final double ARRIVED_OF_SENT_MIN = 0.1;
 
   private final Point point;
   private final ServiceCounters counters;
   private final MeasuredSpan window;
-  private final double deliveredPerSec;
+  private final double arrivedPerSec;
+  private final boolean tooFewForCosts;
   private final ObjectNode out = Json.object();
 
   private Summary(Point point, ServiceCounters counters) {
     this.point = point;
     this.counters = counters;
     this.window = steadyWindow(point);
-    double counted = point.number("deliveredInSteady") / point.number("steadySeconds");
-    this.deliveredPerSec = Double.isFinite(counted) ? counted : point.number("deliveredPerSec");
+    double arrived = point.number("deliveredInSteady");
+    double counted = arrived / point.number("steadySeconds");
+    this.arrivedPerSec = Double.isFinite(counted) ? counted : point.number("deliveredPerSec");
+    double sent = point.number("steadyTotals.offered") - point.number("steadyTotals.shed");
+    this.tooFewForCosts = arrived < ARRIVED_MIN || arrived < ARRIVED_OF_SENT_MIN * sent;
   }
 
   /** Joins the loader's record and the samples of a point. */
@@ -51,6 +59,7 @@ final class Summary {
     summary.stages(threads);
     summary.compilers(threads);
     summary.services();
+    summary.shadowMode();
     summary.postgres();
     summary.memory();
     summary.growth();
@@ -100,8 +109,10 @@ final class Summary {
    *   <li>{@code config}, {@code cell}: the loader's options, and the cell's home and caps.
    *   <li>{@code plans}: how many of the loaded tenants were on each plan.
    *   <li>{@code offeredPerSec}, {@code achievedPushPerSec}, {@code deliveredPerSec}: messages due
-   *       by the schedule, accepted, and delivered for the first time.
-   *   <li>{@code missing}, {@code duplicate}, {@code crossTenant}: messages of the whole run.
+   *       in the window, and those of them that were accepted, and first delivered, within it.
+   *   <li>{@code missing}, {@code duplicate}, {@code crossTenant}: messages of the whole run. So
+   *       are {@code refusedMessages}, whose push a limit refused, and {@code failedMessages},
+   *       whose push failed otherwise.
    *   <li>{@code latencyMs}: from the scheduled instant to the delivery. {@code tenantP99Ms} has
    *       the percentiles of the tenants' own p99, or null for one tenant. Both cover the ramp too
    *       if {@code latencyIncludesRamp}.
@@ -121,7 +132,10 @@ final class Summary {
     copy(point.record(), "tenantP99Ms", "backlog", "steadyTotals");
     copy(point.record(), "rampMaxLatencyMs", "latencyIncludesRamp", "tls");
     put("shed", point.number("totals.shed"));
+    out.set("loaderSaturation", point.record().path("loader").get("saturation"));
+    out.put("tooFewForCosts", tooFewForCosts);
     requestErrors();
+    pushErrors();
     double steadySeconds = point.number("steadySeconds");
     put("steadySeconds", Double.isFinite(steadySeconds) ? steadySeconds : window.seconds());
     out.put("window", Double.isFinite(point.number("steadyStartEpochMs")) ? "steady" : "whole run");
@@ -145,6 +159,13 @@ final class Summary {
     out.put("refusedRequests", refused).put("failedRequests", failed);
   }
 
+  private void pushErrors() {
+    var tenants = point.record().path("tenants").valueStream();
+    double refused = tenants.mapToDouble(tenant -> tenant.path("refused").asDouble(0)).sum();
+    put("refusedMessages", refused);
+    put("failedMessages", point.number("totals.pushFailed") - refused);
+  }
+
   /**
    * CPU of the cell and of each process. {@code throttledMicrosPerSec} is summed over CPUs, so it
    * can exceed a million. {@code cpuPressureShare} is the part of the time in which some thread
@@ -156,6 +177,7 @@ final class Summary {
     byUnit("cores", UNITS, this::cores);
     byUnit("cpuMicrosPerMessage", UNITS, unit -> perMessage(used(unit, "cpuMicros")));
     put("throttledShare", throttledShare());
+    put("capPeriods", Math.rint(used("slice", "periods") * window.seconds()));
     put("throttledMicrosPerSec", used("slice", "throttledMicros"));
     put("cpuPressureShare", pressureShare("cpu"));
     put("memoryPressureShare", pressureShare("memory"));
@@ -187,9 +209,32 @@ final class Summary {
    */
   private void otherTraffic() {
     double all = counters.perSecond(window, "broker", ServiceCounters.PUSHED_MESSAGES);
-    double own = Math.max(point.number("offeredPerSec"), point.number("achievedPushPerSec"));
+    double own =
+        DoubleStream.of(point.number("offeredPerSec"), acceptedPerSec())
+            .filter(Double::isFinite)
+            .max()
+            .orElse(Double.NaN);
     boolean known = !point.text("mode").equals("cm") && point.record().path("errors").isEmpty();
     put("otherPushesPerSec", known ? Math.max(0, all - own) : Double.NaN);
+  }
+
+  /** With the ramp's backlog, which the broker counts too. */
+  private double acceptedPerSec() {
+    return point.number("steadyTotals.accepted") / point.number("steadySeconds");
+  }
+
+  /**
+   * {@code shadowMode}: whether the load met a proxy that did not enforce limits at some time; null
+   * if it met none. {@code wouldRefuseRequests}: what that proxy let pass over a limit in the whole
+   * run.
+   */
+  private void shadowMode() {
+    double enforcing = counters.least("proxy", ServiceCounters.ENFORCING);
+    boolean isKnown = point.text("target").contains("proxy") && !Double.isNaN(enforcing);
+    out.put("shadowMode", isKnown ? Boolean.valueOf(enforcing == 0) : null);
+    put(
+        "wouldRefuseRequests",
+        isKnown ? counters.total("proxy", ServiceCounters.WOULD_BLOCK) : Double.NaN);
   }
 
   /** What the services count themselves. */
@@ -236,10 +281,12 @@ final class Summary {
    */
   private void growth() {
     var third = window.lastThird();
-    put("databaseGrowth", Growth.in(third, point.database(), one -> one.value("databaseBytes")));
+    put(
+        "databaseGrowth",
+        Growth.in(point, third, point.database(), one -> one.value("databaseBytes")));
     put(
         "brokerMemoryGrowth",
-        Growth.in(third, point.unit("broker"), Sample::memoryWithoutCacheBytes));
+        Growth.in(point, third, point.unit("broker"), Sample::memoryWithoutCacheBytes));
     double walBytes = third.rate(point.database(), "walBytes") * third.seconds();
     out.put("databaseFlat", Flatness.judge(Point.of(point.runId(), out), walBytes).orElse(null));
   }
@@ -280,13 +327,13 @@ final class Summary {
             point.flag("loaderSaturated"),
             capped,
             point.number("offeredPerSec"),
-            point.flag("pushOnly") ? point.number("achievedPushPerSec") : deliveredPerSec,
+            point.flag("pushOnly") ? point.number("achievedPushPerSec") : arrivedPerSec,
             Limit.refusedPerSec(point.record()),
             new Limit.Waits(commitShare, pressureShare("cpu"), pressureShare("memory")),
             throttledShare(),
             capped || Double.isNaN(loaderCores) ? cores : cores + loaderCores,
             point.sampler().path(capped ? "capCpus" : "hostCpus").asDouble(Double.NaN));
-    out.put("limitedBy", Double.isNaN(deliveredPerSec) ? null : Limit.of(evidence).word());
+    out.put("limitedBy", Double.isNaN(arrivedPerSec) ? null : Limit.of(evidence).word());
   }
 
   /** The periods without samples, the sampled share of the window, and what could not be read. */
@@ -351,11 +398,10 @@ final class Summary {
   }
 
   private double perMessage(double perSecond) {
-    return deliveredPerSec > 0 ? perSecond / deliveredPerSec : Double.NaN;
+    return arrivedPerSec > 0 && !tooFewForCosts ? perSecond / arrivedPerSec : Double.NaN;
   }
 
   private double amount(String column) {
-
     var total = window.total(point.database(), column);
     return total.isKnown() ? Math.round(total.amount()) : Double.NaN;
   }

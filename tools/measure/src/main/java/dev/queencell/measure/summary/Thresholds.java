@@ -35,23 +35,46 @@ public final class Thresholds {
       checks.add(new Check("--rate-held", point.heldRate().isHeld(), point.heldRate().text()));
     }
     if (p99Ms != null) {
-      checks.add(atMost("--p99-limit-ms", p99Ms, "p99 is %s ms", point.number("latencyMs.p99")));
+      checks.add(latency(point));
     }
     if (databaseMib != null) {
-      double mib = Growth.of(point, "database").bytesPerHour() / MIB;
-      checks.add(
-          atMost("--growth-limit-mib", databaseMib, "the database grows by %s MiB an hour", mib));
+      checks.add(growth(point, "--growth-limit-mib", databaseMib, "database", "the database"));
     }
     if (memoryMib != null) {
-      double mib = Growth.of(point, "brokerMemory").bytesPerHour() / MIB;
       checks.add(
-          atMost(
+          growth(
+              point,
               "--memory-growth-limit-mib",
               memoryMib,
-              "the broker's memory grows by %s MiB an hour",
-              mib));
+              "brokerMemory",
+              "the broker's memory"));
     }
     return checks;
+  }
+
+  /** A message that was refused or never came has no latency, and must not improve the p99. */
+  private Check latency(Point point) {
+    var check = atMost("--p99-limit-ms", p99Ms, "p99 is %s ms", point.number("latencyMs.p99"));
+    var rate = point.heldRate();
+    if (!rate.fellShort()) {
+      return check;
+    }
+    var share = Numbers.percent(rate.achievedShare());
+    return new Check(
+        check.option(),
+        false,
+        "%s, but only %s of the offered messages arrived".formatted(check.text(), share));
+  }
+
+  private static Check growth(
+      Point point, String option, double limitMib, String key, String name) {
+    double mib = Growth.of(point, key).bytesPerHour() / MIB;
+    if (Double.isNaN(mib)) {
+      var why = Growth.whyTooShort(point).orElse("it was not sampled");
+      return new Check(
+          option, false, "the growth of %s can't be measured (%s)".formatted(name, why));
+    }
+    return atMost(option, limitMib, name + " grows by %s MiB an hour", mib);
   }
 
   private static Check atMost(String option, double limit, String figure, double value) {

@@ -51,6 +51,33 @@ class FlatnessTest {
   }
 
   @Test
+  void aRunThatIsTooShortHasSizesButNoRateAndCrossesEveryGrowthThreshold() {
+    var brief = run(60, 20, second -> second * MIB);
+    assertEquals(
+        "No verdict on the database's growth (that takes 120 s of load): 55 MiB. The broker's memory: 90 MiB.",
+        Flatness.sentence(brief));
+    for (var point : List.of(brief, run(300, 300, _ -> MIB))) {
+      assertTrue(point.summary().at("/databaseGrowth/bytesPerHour").isNull());
+      assertEquals(
+          List.of(false, false),
+          passed(point, "--growth-limit-mib 1000000 --memory-growth-limit-mib 1000000"));
+    }
+  }
+
+  @Test
+  void aGoodLatencyPassesOnlyIfTheOfferedMessagesArrivedOrTheLoopIsClosed() {
+    var summary = Json.object().put("offeredPerSec", 100).put("achievedPushPerSec", 100);
+    summary.putObject("latencyMs").put("p99", 20);
+    var point = Point.of("r", summary);
+    summary.put("deliveredPerSec", 97);
+    assertEquals(List.of(true), passed(point, "--p99-limit-ms 20"));
+    summary.put("deliveredPerSec", 96);
+    assertEquals(List.of(false), passed(point, "--p99-limit-ms 20"));
+    summary.put("mode", "max");
+    assertEquals(List.of(true), passed(point, "--p99-limit-ms 20"));
+  }
+
+  @Test
   void eachThresholdIsCheckedAndAnUnknownFigureCrossesItsOwn() {
     var point = run(300, 20, second -> second * MIB / 360);
     assertEquals(List.of(), passed(point, ""));

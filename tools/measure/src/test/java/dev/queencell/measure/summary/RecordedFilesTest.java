@@ -164,7 +164,7 @@ class RecordedFilesTest {
     assertEquals(4 / 6.0, summary.path("databaseCoverage").doubleValue(), 1e-4);
     assertTrue(summary.path("samplerDied").booleanValue());
     var table = PointTable.render(Point.of("r", summary));
-    assertTrue(table.contains("note        the sampler died during the run"), table);
+    assertTrue(table.contains("samples missing; the sampler died during the run"), table);
     assertTrue(table.contains("note        samples of PostgreSQL cover 66.7% of the"), table);
   }
 }

@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -262,7 +264,7 @@ class SummaryTest {
     assertEquals(1, summary.path("restarts").path("broker").longValue());
     assertTrue(summary.path("restarts").path("pg").isNull(), "nobody looked at it");
     var table = PointTable.render(Point.of("r1", summary));
-    assertTrue(table.contains("note        restarted during the run: broker 1"), table);
+    assertTrue(table.contains("process restarted; restarted during the run: broker 1"), table);
   }
 
   @Test
@@ -320,6 +322,76 @@ class SummaryTest {
     var summary = summary(record, usage(), database());
     assertTrue(summary.path("cellCpuMicrosPerMessage").isNull());
     assertEquals(0.5, summary.path("cellCores").doubleValue());
+  }
+
+  @Test
+  void costsDivideByAllThatArrivedAndTheRampsBacklogIsNobodyElsesTraffic() {
+    var record = record().put("deliveredInSteady", 100_000);
+    record.putObject("steadyTotals").put("offered", 80_000).put("shed", 0).put("accepted", 100_000);
+    var summary = summary(record, usage(), database());
+    assertEquals(1_998, summary.path("deliveredPerSec").doubleValue());
+    assertEquals(200, summary.path("cellCpuMicrosPerMessage").doubleValue());
+    assertEquals("[]", doubtsAtPushes(record, 2_500));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "29, 29, 0, false",
+    "30, 30, 0, true",
+    "3200, 80000, 0, false",
+    "3200, 80000, 76800, true"
+  })
+  void aCostPerMessageNeedsEnoughArrivals(int arrived, int offered, int shed, boolean hasCosts) {
+    var record = record().put("deliveredInSteady", arrived);
+    record.putObject("steadyTotals").put("offered", offered).put("shed", shed);
+    var summary = summary(record, usage(), database());
+    assertEquals(hasCosts, summary.path("cellCpuMicrosPerMessage").isNumber());
+    var table = PointTable.render(Point.of("r1", summary));
+    assertEquals(hasCosts, table.contains("/msg"), table);
+    assertEquals(hasCosts, !table.contains("too few messages arrived"), table);
+  }
+
+  @Test
+  void refusedAndFailedPushesAreNamed() {
+    var record = record();
+    record.putObject("totals").put("pushFailed", 1_000);
+    record.withArray("tenants").addObject().put("refused", 600);
+    record.withArray("tenants").addObject().put("refused", 300);
+    var table = PointTable.render(Point.of("r1", summary(record, usage(), database())));
+    assertTrue(table.contains("pushes      refused 900  failed 100"), table);
+  }
+
+  @Test
+  void shadowModeIsNamedWithWhatItLetPassInThisRun() {
+    var counters = new ServiceCounters();
+    counters.add("proxy", 0, ServiceCounters.ENFORCING, 1);
+    counters.add("proxy", 0, ServiceCounters.WOULD_BLOCK + "{limit=\"requests\"}", 500);
+    assertFalse(tableWith(record(), counters).contains("shadow"));
+
+    counters.add("proxy", 9_000, ServiceCounters.ENFORCING, 0);
+    counters.add("proxy", 9_000, ServiceCounters.WOULD_BLOCK + "{limit=\"requests\"}", 570);
+    counters.add("proxy", 9_000, ServiceCounters.WOULD_BLOCK + "{limit=\"queues\"}", 2);
+    counters.add("proxy", 20_000, ServiceCounters.ENFORCING, 1);
+    var table = tableWith(record(), counters);
+    assertTrue(table.contains("shadow mode (--enforce 0): the proxy let 72 requests pass"), table);
+    assertFalse(tableWith(record().put("target", "broker"), counters).contains("shadow"));
+  }
+
+  private static String tableWith(ObjectNode record, ServiceCounters counters) {
+    var point = point(record, sampler(), usage(), database(), List.of());
+    return PointTable.render(Point.of("r1", Summary.of(point, counters, List.of())));
+  }
+
+  @Test
+  void aShareOfFewerThanThirtySamplesIsNotPrinted() {
+    var summary = (ObjectNode) summary(record(), usage(), database());
+    var wait = summary.putArray("topWaitEvents").addObject().put("event", "IO").put("share", 1);
+    for (int samples : List.of(29, 30)) {
+      wait.put("backends", samples);
+      var table = PointTable.render(Point.of("r1", summary.put("capPeriods", samples)));
+      assertEquals(samples == 30, table.contains("IO 100.0%"), table);
+      assertEquals(samples == 30, table.contains("throttled"), table);
+    }
   }
 
   @Test
@@ -432,17 +504,24 @@ class SummaryTest {
     var summary = Summary.of(point, new ServiceCounters(), List.of());
     assertEquals("others use 0.75", summary.path("neighbours").path("text").asString());
     var table = PointTable.render(Point.of("r1", summary));
-    assertTrue(table.contains("note        measured with --force: others use 0.75"), table);
+    assertTrue(table.contains("DOUBTFUL: busy machine; others use 0.75"), table);
   }
 
   @Test
-  void aMachineThatBecameBusyDuringTheRunIsReportedBesideVerdictAndLatencies() {
+  void aBusyMachineIsMentionedOnce() {
     var summary = (ObjectNode) summary(record(), usage(), database());
-    summary.putObject("neighbours").put("quiet", true).put("limitCpus", 0.2);
-    assertFalse(PointTable.render(Point.of("r1", summary)).contains("BUSY"));
-    var table = PointTable.render(Point.of("r1", summary.put("othersCores", 1.5)));
-    assertTrue(table.contains("PASS  through proxy  ON A BUSY MACHINE"), table);
-    assertTrue(table.contains("other programs used 1.50 cores during the run"), table);
+    var neighbours = summary.putObject("neighbours").put("quiet", true).put("limitCpus", 0.2);
+    var quiet = PointTable.render(Point.of("r1", summary)).lines().toList();
+    summary.put("othersCores", 1.5);
+    for (boolean wasQuietBefore : List.of(true, false)) {
+      neighbours.put("quiet", wasQuietBefore);
+      var busy = PointTable.render(Point.of("r1", summary)).lines().toList();
+      assertEquals(quiet.getFirst(), busy.getFirst());
+      assertEquals(
+          "DOUBTFUL: busy machine; other programs used 1.50 cores during the run",
+          busy.get(1).strip());
+      assertEquals(quiet.size() + 1, busy.size());
+    }
   }
 
   @Test
