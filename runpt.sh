@@ -13,6 +13,12 @@ POINT_FILES=(
   .cpu.csv .pg.csv .waits.csv .threads.csv .metrics.csv .statements.csv
 )
 EXIT_CROSSED=4
+# The loader's lines that only RUN-ID.stdout gets: they report nothing, or what the summary's table repeats.
+OFF_SCREEN=(
+  -e '^ *[0-9]+s offered 0/s accepted 0/s delivered 0/s shed 0/s open 0 inflight 0 .* errors 0 '
+  -e '^tenant [0-9]+ accepted ([0-9]+) delivered \1( [a-z]+ 0)+ (PASS|UNVERIFIED)$'
+  -e '^(… and [0-9]+ more tenants|offered |end to end |THE LOADER WAS SATURATED|VERDICT: )'
+)
 RUN_ID_PATTERN='^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$'
 
 usage() {
@@ -29,8 +35,9 @@ resource usage once per second.
 
 Thresholds; a figure that can't be measured crosses its own:
   --rate-held                    the rate must be held
-  --p99-limit-ms MS              the highest p99 latency
-  --growth-limit-mib MIB         the database's largest growth an hour, over the last third of the load
+  --p99-limit-ms MS              the highest p99 latency; at a fixed rate, 97% must also arrive
+  --growth-limit-mib MIB         the database's largest growth an hour, over the last third of a load
+                                 of at least 120 s and twice the retention
   --memory-growth-limit-mib MIB  the same for the broker's memory, without page cache
 
 $(shape_usage)
@@ -38,7 +45,7 @@ $(shape_usage)
 Writes to OUTDIR:
   RUN-ID.summary.json   the results, over the steady window (without ramp and drain)
   RUN-ID.json …         the loader's own record (see loader.sh -help)
-  RUN-ID.stdout         what the loader printed
+  RUN-ID.stdout         all that the loader printed
   RUN-ID.shape.txt      caps in force, processes, settings, load average before and after
   RUN-ID.cpu.csv        CPU, throttling, memory, pressure and IO of every process and the slice
   RUN-ID.threads.csv    CPU of the services' threads, and of the backend that writes the commits
@@ -118,7 +125,6 @@ check_quiet() {
       if [[ -z $OPT_FORCE ]]; then
         die "${said##*$'\n'}; wait for it, or measure anyway with --force, which is noted in the record" "$(quoted top -c)"
       fi
-      note "measuring anyway: ${said##*$'\n'}"
       ;;
     *) note "can't check whether the machine is busy; the run continues: ${said##*$'\n'}" ;;
   esac
@@ -155,11 +161,11 @@ stop_sampler() {
   if [[ ! -s $log ]]; then rm -f -- "$log"; fi
 }
 
-# run_loader: sets STATUS. What it prints goes to the terminal and into the record.
+# run_loader: sets STATUS. What it prints goes into the record, and most of it to the terminal.
 run_loader() {
   local copier
   mkfifo -- "$WORK/output"
-  tee -- "$OUT/$RUN_ID.stdout" <"$WORK/output" &
+  tee -- "$OUT/$RUN_ID.stdout" <"$WORK/output" | grep -avE --line-buffered "${OFF_SCREEN[@]}" &
   copier=$!
   "$QUEENCELL_ROOT/loader.sh" --home "$QUEENCELL_HOME" "${AFTER[@]}" -out "$OUT" -run-id "$RUN_ID" \
     </dev/null >"$WORK/output" 2>&1 &
@@ -205,7 +211,7 @@ summarise() {
   if [[ -s $OUT/$RUN_ID.json ]]; then
     status=0
     measure_jar summary --out "$OUT" --run-id "$RUN_ID" "${THRESHOLDS[@]}" || status=$?
-    if ((status != 0 && status != EXIT_CROSSED)); then note "no summary; the files of the run are in $OUT"; fi
+    if ((status != 0 && status != EXIT_CROSSED)); then note "no summary; the verdict is in $OUT/$RUN_ID.stdout"; fi
   else
     note "the loader left no run record, so there is no summary"
   fi

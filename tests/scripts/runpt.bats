@@ -206,6 +206,31 @@ END
   [[ $(<"$RECORD/p1.sample.json") == *'database'*'refused'* ]]
 }
 
+@test "the screen gets only what the table does not tell, and the file all that the loader printed" {
+  local counts='duplicate 0 extra 0 cross 0 order 0 refused 0 failed 0 shed 0 PASS'
+  local -a kept=(
+    '     5s offered 10/s accepted 10/s delivered 10/s shed 0/s open 0 inflight 0 push-p99 1.0ms e2e-p99 2.0ms errors 0 | loader'
+    '    10s offered 0/s accepted 0/s delivered 0/s shed 0/s open 7 inflight 0 push-p99 0.0ms e2e-p99 0.0ms errors 0 | loader'
+    "tenant 1 accepted 50 delivered 43 missing 0 backlog 7 $counts"
+    "tenant 2 accepted 50 delivered 50 missing 0 backlog 0 ${counts/refused 0/refused 10} (enforced)"
+    'tenant 3 accepted 50 delivered 5 refused 0 failed 0 shed 0 UNVERIFIED'
+    'ack                 ms: mean 1.00'
+  ) dropped=(
+    '    11s offered 0/s accepted 0/s delivered 0/s shed 0/s open 0 inflight 0 push-p99 0.0ms e2e-p99 0.0ms errors 0 | loader'
+    "tenant 0 accepted 50 delivered 50 missing 0 backlog 0 $counts"
+    'offered 10.0/s achieved 10.0/s delivered 10.0/s over 5.0 s, shed 0'
+    'end to end          ms: mean 1.50'
+    'VERDICT: PASS; rate held'
+  )
+  printf '%s\n' "${kept[@]}" "${dropped[@]}" >"$BATS_TEST_TMPDIR/printed"
+  loader <<<"$(record_line); cat '$BATS_TEST_TMPDIR/printed'"
+  runpt "$RECORD" p1 -- -mode cloud
+  exits 0
+  for line in "${kept[@]}"; do has "$line"; done
+  for line in "${dropped[@]}"; do lacks "$line"; done
+  cmp -- "$BATS_TEST_TMPDIR/printed" "$RECORD/p1.stdout"
+}
+
 @test "a record is never written over" {
   mkdir -- "$RECORD"
   : >"$RECORD/p1.cpu.csv"
@@ -311,7 +336,8 @@ start_point() {
   QUEENCELL_FORCE_POINT=0 runpt --force "$RECORD" p1 -- -mode max
   kill -KILL "${hogs[@]}"
   exits 0
-  has 'measuring anyway: '
+  [[ $(grep -ciE 'busy|quiet|other programs' <<<"$output") == 1 ]]
+  has 'DOUBTFUL: busy machine; '
   [[ $(summary) == *'"quiet":false,"forced":true'* ]]
   grep -q '^neighbours before: .*the machine is not quiet enough' "$RECORD/p1.shape.txt"
   status=$refusal_status output=$refusal

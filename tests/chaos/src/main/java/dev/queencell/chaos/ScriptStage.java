@@ -188,7 +188,10 @@ final class ScriptStage implements Stage, AutoCloseable {
   @Override
   public Ended awaitLoad(String runId) throws IOException {
     int status = Integer.parseInt(call("await " + runId));
-    return new Ended(status, lines(out.resolve(runId + "-run.txt")));
+    // runpt.sh prints only some of its loader's lines, and keeps them all in this file.
+    var ofPoint = out.resolve(runId + ".stdout");
+    var output = Files.exists(ofPoint) ? ofPoint : out.resolve(runId + "-run.txt");
+    return new Ended(status, lines(output));
   }
 
   @Override
