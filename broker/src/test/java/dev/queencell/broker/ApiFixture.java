@@ -139,11 +139,11 @@ public final class ApiFixture extends ApiClient {
     return new EngineSetup(database, 8 << 20, 8 << 20).with(host).withFastRetention().open();
   }
 
-  List<HttpServer.Route> routes() {
+  public List<HttpServer.Route> routes() {
     return api.routes();
   }
 
-  long requestsOnThreads() {
+  public long requestsOnThreads() {
     return api.requestsOnThreads();
   }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests broker processes: start, standby, takeover and stop. */
 @Timeout(180)
-class BrokerProcessIT {
+public class BrokerProcessIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static final String MAIN = "dev.queencell.broker.BrokerMain";
@@ -155,7 +155,7 @@ class BrokerProcessIT {
   }
 
   /** A broker with tenants, on a free port. */
-  static JavaProcess startOn(TestDatabase database) throws IOException {
+  public static JavaProcess startOn(TestDatabase database) throws IOException {
     return start(database, Ports.free());
   }
 

@@ -53,11 +53,11 @@ public final class FixtureEngine implements Engine {
       new Database(new DatabaseAddress("jdbc:postgresql://127.0.0.1:0/none", "", "")).disk();
   private final Shares shares = new Shares(Shares.RESPONSE_BYTES);
 
-  static final UUID LEASE = UUID.fromString("01890a5d-ac96-774b-bcce-b302099a8057");
+  public static final UUID LEASE = UUID.fromString("01890a5d-ac96-774b-bcce-b302099a8057");
   static final UUID PARTITION = UUID.fromString("00000000-0000-0000-0000-00000000002a");
   static final Instant TIME = Instant.parse("2026-01-02T03:04:05.123456Z");
 
-  record Asked(UUID tenant, String what, Object details) {}
+  public record Asked(UUID tenant, String what, Object details) {}
 
   /** A waiting pop and its outcome. A pop that was taken is about to get its result. */
   public record Parked(
@@ -85,15 +85,15 @@ public final class FixtureEngine implements Engine {
 
   public final BlockingQueue<Asked> asked = new LinkedBlockingQueue<>();
   public final BlockingQueue<Parked> pops = new LinkedBlockingQueue<>();
-  final ConcurrentMap<String, List<PushItem>> pushed = new ConcurrentHashMap<>();
-  volatile FixtureMetering metering = new FixtureMetering();
+  public final ConcurrentMap<String, List<PushItem>> pushed = new ConcurrentHashMap<>();
+  public volatile FixtureMetering metering = new FixtureMetering();
   public volatile Role role = Role.OWNER;
   public volatile String ownerUrl;
   public volatile boolean popsAreTaken;
-  volatile boolean databaseResponds = true;
+  public volatile boolean databaseResponds = true;
 
   /** A real writer for all that is not asked of the engine; null for none. */
-  WriterCalls calls;
+  public WriterCalls calls;
 
   /** Completes a parked pop with one message. */
   public static void serve(Parked pop, PushItem item) {

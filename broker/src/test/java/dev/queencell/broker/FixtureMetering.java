@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Map;
 
 /** A fake source of engine metrics, which reports the values that a test sets. */
-final class FixtureMetering implements Metering {
-  volatile Map<String, TenantCounts> tenants = Map.of();
-  volatile List<QueueDepth> deadLetters = List.of();
-  volatile LastMinute lastMinute = new LastMinute(-1, List.of());
+public final class FixtureMetering implements Metering {
+  public volatile Map<String, TenantCounts> tenants = Map.of();
+  public volatile List<QueueDepth> deadLetters = List.of();
+  public volatile LastMinute lastMinute = new LastMinute(-1, List.of());
 
   @Override
   public Commands commands(CommandKind kind) {

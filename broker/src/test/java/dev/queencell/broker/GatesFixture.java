@@ -23,7 +23,7 @@ public final class GatesFixture implements AutoCloseable {
   public static final AuthConfig OPEN = AuthSettings.read(new Settings(Map.of()));
 
   /** The broker's own token is required. */
-  static AuthConfig withToken(String token) {
+  public static AuthConfig withToken(String token) {
     return AuthSettings.read(new Settings(Map.of("QUEENCELL_BROKER_TOKEN", token)));
   }
 

@@ -12,8 +12,8 @@ import java.util.StringJoiner;
  * several commits. {@link CommitHold} stops the commits at a chosen point. Prints the brokers'
  * ports.
  */
-final class HeldBrokers {
-  static final String PORTS = "ports ";
+public final class HeldBrokers {
+  public static final String PORTS = "ports ";
 
   private HeldBrokers() {}
 

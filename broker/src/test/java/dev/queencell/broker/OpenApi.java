@@ -19,18 +19,18 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The broker's OpenAPI document, which validates responses against its schemas. */
-final class OpenApi {
+public final class OpenApi {
   /** Compiling a schema takes far longer than the request whose response it checks. */
   private static final Map<JsonNode, Schema> COMPILED = new ConcurrentHashMap<>();
 
   private final JsonNode document;
 
-  OpenApi(ApiFixture api) {
+  public OpenApi(ApiFixture api) {
     document = api.get("/openapi.json").json();
   }
 
   /** A client of the API that asserts that every response conforms to the document. */
-  static ApiClient checking(ApiFixture api) {
+  public static ApiClient checking(ApiFixture api) {
     return api.checkedBy(new OpenApi(api)::assertDocumented);
   }
 
@@ -50,12 +50,12 @@ final class OpenApi {
     assertEquals(List.of(), problems(method, route, response), request::toString);
   }
 
-  JsonNode document() {
+  public JsonNode document() {
     return document;
   }
 
   /** Every route as method and path. */
-  SortedSet<String> routes() {
+  public SortedSet<String> routes() {
     var routes = new TreeSet<String>();
     for (Map.Entry<String, JsonNode> path : document.get("paths").properties()) {
       for (Map.Entry<String, JsonNode> method : path.getValue().properties()) {
@@ -66,7 +66,7 @@ final class OpenApi {
   }
 
   /** The ways in which a route's response differs from the document; empty if it conforms. */
-  List<String> problems(String method, String path, ApiResponse answer) {
+  public List<String> problems(String method, String path, ApiResponse answer) {
     var responses = document.get("paths").get(path).get(method).get("responses");
     var response = responses.get(Integer.toString(answer.status()));
     if (response == null) {

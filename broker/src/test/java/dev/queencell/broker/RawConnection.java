@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
  * A raw socket to the broker that speaks either HTTP or the proxy's link protocol. The test decides
  * how the connection ends, and a request can't silently fall back from the link to HTTP.
  */
-final class RawConnection implements AutoCloseable {
+public final class RawConnection implements AutoCloseable {
   /** The status of a request that a link has handed back, to be sent over HTTP. */
-  static final int HANDED_BACK = 0;
+  public static final int HANDED_BACK = 0;
 
   private static final byte REQUEST = 1;
   private static final byte CANCEL = 2;
@@ -36,9 +36,9 @@ final class RawConnection implements AutoCloseable {
    *
    * @param count the count that a link sends along with the response; null for none
    */
-  record Response(int status, String fields, String body, String count) {}
+  public record Response(int status, String fields, String body, String count) {}
 
-  RawConnection(int port) throws IOException {
+  public RawConnection(int port) throws IOException {
     // A large response that the test does not read stays with the broker.
     socket.setReceiveBufferSize(16 * 1024);
     socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
@@ -46,7 +46,7 @@ final class RawConnection implements AutoCloseable {
     in = new DataInputStream(socket.getInputStream());
   }
 
-  static RawConnection link(int port) throws IOException {
+  public static RawConnection link(int port) throws IOException {
     var link = new RawConnection(port);
     link.send("GET /link", "Connection: Upgrade\r\nUpgrade: queencell-link-1\r\n", "");
     var head = link.readHead();
@@ -56,7 +56,7 @@ final class RawConnection implements AutoCloseable {
   }
 
   /** Sends a request: its method and target, its header lines, and its body. */
-  RawConnection send(String line, String headers, String body) throws IOException {
+  public RawConnection send(String line, String headers, String body) throws IOException {
     var length = body.isEmpty() ? "" : "Content-Length: " + body.length() + "\r\n";
     var request = line + " HTTP/1.1\r\nHost: localhost\r\n" + headers + length + "\r\n" + body;
     write(REQUEST, request.getBytes(US_ASCII));
@@ -64,7 +64,7 @@ final class RawConnection implements AutoCloseable {
   }
 
   /** Lets a link carry the next request while the last one is in flight. */
-  RawConnection nextNumber() {
+  public RawConnection nextNumber() {
     number++;
     return this;
   }
@@ -74,7 +74,7 @@ final class RawConnection implements AutoCloseable {
     socket.getOutputStream().write(isLink ? frame.putInt(number).put(content).array() : content);
   }
 
-  Response response() throws IOException {
+  public Response response() throws IOException {
     if (isLink) {
       return readFrame();
     }
@@ -113,12 +113,12 @@ final class RawConnection implements AutoCloseable {
   }
 
   /** Waits for the beginning of a response, and leaves the rest unread. */
-  void awaitResponseBegun() throws IOException {
+  public void awaitResponseBegun() throws IOException {
     var _ = isLink ? readFrame() : readHead();
   }
 
   /** Closes the sending side of the request; its response is still read. */
-  void halfClose() throws IOException {
+  public void halfClose() throws IOException {
     if (isLink) {
       write(CANCEL, new byte[1]);
     } else {
@@ -127,7 +127,7 @@ final class RawConnection implements AutoCloseable {
   }
 
   /** Leaves in order, as a client that has lost patience. A link stays open. */
-  void leave() throws IOException {
+  public void leave() throws IOException {
     if (isLink) {
       write(CANCEL, new byte[0]);
     } else {
@@ -135,7 +135,7 @@ final class RawConnection implements AutoCloseable {
     }
   }
 
-  void reset() throws IOException {
+  public void reset() throws IOException {
     socket.setSoLinger(true, 0);
     close();
   }

@@ -6,10 +6,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Base class that gives each test class a database and a {@link StateFixture} on it. */
-abstract class StateCase {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+public abstract class StateCase {
+  @RegisterExtension public static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
-  static StateFixture cell;
+  public static StateFixture cell;
 
   @BeforeAll
   static void openBroker() {

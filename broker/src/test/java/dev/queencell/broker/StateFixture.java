@@ -25,27 +25,27 @@ import tools.jackson.databind.JsonNode;
  * so most entries are read from PostgreSQL. A second tenant has a key and a timer of the same
  * names, which must be unchanged at the end.
  */
-final class StateFixture implements AutoCloseable {
+public final class StateFixture implements AutoCloseable {
   private static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)), List.of());
 
-  final LostSession lostSession = new LostSession();
-  final OwnerEngine engine;
-  final ApiFixture api;
+  public final LostSession lostSession = new LostSession();
+  public final OwnerEngine engine;
+  public final ApiFixture api;
   private final TestDatabase database;
   private final ApiClient neighbour;
 
   /** Checks every response against the OpenAPI document, and names no tenant. */
-  final ApiClient documented;
+  public final ApiClient documented;
 
-  StateFixture(TestDatabase database) {
+  public StateFixture(TestDatabase database) {
     this(database, new Shares(Shares.RESPONSE_BYTES));
   }
 
-  StateFixture(TestDatabase database, Shares shares) {
+  public StateFixture(TestDatabase database, Shares shares) {
     this(database, shares, Host.system());
   }
 
-  StateFixture(TestDatabase database, Shares shares, Host host) {
+  public StateFixture(TestDatabase database, Shares shares, Host host) {
     this.database = database;
     engine =
         new EngineSetup(database, 8_000, 1 << 20)
@@ -63,28 +63,28 @@ final class StateFixture implements AutoCloseable {
   }
 
   /** A client of a new tenant, whose responses are checked against the OpenAPI document. */
-  ApiClient tenant() {
+  public ApiClient tenant() {
     return documented.asNewTenant();
   }
 
   /** A put for ever into the namespace {@code n}; later fields replace earlier ones. */
-  static String put(String key, String value, String more) {
+  public static String put(String key, String value, String more) {
     return "{'op':'put','ns':'n','key':'%s','value':%s,'forever':true%s}"
         .formatted(key, value, more);
   }
 
   /** A timer of the queue {@code q}, whose payload and transaction id are one text. */
-  static String schedule(String key, long delayMs, String text) {
+  public static String schedule(String key, long delayMs, String text) {
     return schedule(key, delayMs, text, Json.bytes(text), "");
   }
 
-  static String schedule(String key, long delayMs, String txn, byte[] payload, String more) {
+  public static String schedule(String key, long delayMs, String txn, byte[] payload, String more) {
     return "{'op':'schedule','queue':'q','timerKey':'%s','delayMs':%d,'txn':'%s','payload':'%s'%s}"
         .formatted(key, delayMs, txn, Base64.getEncoder().encodeToString(payload), more);
   }
 
   /** Some fields of an object, joined by blanks. */
-  static String fields(JsonNode object, String... names) {
+  public static String fields(JsonNode object, String... names) {
     return Stream.of(names)
         .map(name ->
             object.path(name).isString()
@@ -95,19 +95,19 @@ final class StateFixture implements AutoCloseable {
   }
 
   /** One field of every element, joined by blanks. */
-  static String each(JsonNode list, String field) {
+  public static String each(JsonNode list, String field) {
     return list.valueStream()
         .map(element -> element.path(field).asString("-"))
         .collect(Collectors.joining(" "));
   }
 
   /** Status and {@code error} of a response. */
-  static String error(ApiResponse response) {
+  public static String error(ApiResponse response) {
     return response.status() + " " + fields(response.json(), "error");
   }
 
   /** Cuts all sessions, so that the engine drops its in-memory state. */
-  void reload() {
+  public void reload() {
     long takeovers = engine.stats().takeovers();
     count(
         "pg_stat_activity WHERE CASE WHEN datname = current_database() AND pid <> pg_backend_pid()"
@@ -118,11 +118,11 @@ final class StateFixture implements AutoCloseable {
   }
 
   /** The rows of a tenant's entries for which a condition holds. */
-  long rows(ApiClient client, String condition) {
+  public long rows(ApiClient client, String condition) {
     return count("queen.entries WHERE tenant = '%s' AND %s".formatted(client.tenant(), condition));
   }
 
-  long count(String from) {
+  public long count(String from) {
     return database.number("SELECT count(*) FROM " + from);
   }
 

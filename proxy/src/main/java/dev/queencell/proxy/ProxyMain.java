@@ -96,11 +96,11 @@ public final class ProxyMain implements AutoCloseable {
     }
   }
 
-  int port() {
+  public int port() {
     return tenants.port();
   }
 
-  int adminPort() {
+  public int adminPort() {
     return admin.port();
   }
 

@@ -19,21 +19,21 @@ import org.junit.jupiter.api.TestInfo;
  * A test environment: the real tenant-state service, a fake broker that records requests, and any
  * number of proxies.
  */
-final class EdgeBench implements AutoCloseable {
+public final class EdgeBench implements AutoCloseable {
   /** The real broker, for all tests that do not kill it. */
-  static final SharedService<JavaProcess> SHARED_BROKER = newBroker();
+  public static final SharedService<JavaProcess> SHARED_BROKER = newBroker();
 
   private final TestDatabase database;
-  final TenantState state;
-  final RecordingBroker broker;
+  public final TenantState state;
+  public final RecordingBroker broker;
   private final Deque<ProxyMain> proxies = new ArrayDeque<>();
 
-  EdgeBench(TestDatabase database) {
+  public EdgeBench(TestDatabase database) {
     this(database, TenantState.start(database));
   }
 
   /** The same for a test that may have the tag {@link TenantState#OWN_PROCESS}. */
-  EdgeBench(TestDatabase database, TestInfo test) {
+  public EdgeBench(TestDatabase database, TestInfo test) {
     this(
         database,
         test.getTags().contains(TenantState.OWN_PROCESS)
@@ -49,7 +49,7 @@ final class EdgeBench implements AutoCloseable {
   }
 
   /** A database for the tenant state, cloned from a migrated template. */
-  static TestDatabase stateDatabase() {
+  public static TestDatabase stateDatabase() {
     return TestDatabase.migrated(
         "state",
         (url, user, password) ->
@@ -58,7 +58,7 @@ final class EdgeBench implements AutoCloseable {
   }
 
   /** The same for the real broker. */
-  static TestDatabase brokerDatabase() {
+  public static TestDatabase brokerDatabase() {
     return TestDatabase.migrated(
         "broker",
         (url, user, password) ->
@@ -67,7 +67,7 @@ final class EdgeBench implements AutoCloseable {
   }
 
   /** The real broker with tenants, before its start. */
-  static JavaProcess.Launch brokerOn(TestDatabase messages) {
+  public static JavaProcess.Launch brokerOn(TestDatabase messages) {
     // The default spool is named after the configured port, so all these brokers would share one.
     var spool = Path.of("target", "spools", UUID.randomUUID().toString()).toAbsolutePath();
     return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
@@ -77,24 +77,24 @@ final class EdgeBench implements AutoCloseable {
         .withTenants();
   }
 
-  static SharedService<JavaProcess> newBroker() {
+  public static SharedService<JavaProcess> newBroker() {
     return new SharedService<>(brokerDatabase(), messages -> brokerOn(messages).start());
   }
 
   /** One more proxy, which waits only shortly for a broker. */
-  ProxyMain proxy(Map<String, String> settings) {
+  public ProxyMain proxy(Map<String, String> settings) {
     return plainProxy(environment(settings));
   }
 
   /** One more proxy, with the product's own defaults. */
-  ProxyMain plainProxy(Map<String, String> settings) {
+  public ProxyMain plainProxy(Map<String, String> settings) {
     var proxy = ProxyMain.start(ProxyConfig.read(new Settings(withAddresses(settings))));
     proxies.push(proxy);
     return proxy;
   }
 
   /** The settings of a proxy, to start it as a process. */
-  Map<String, String> environment(Map<String, String> settings) {
+  public Map<String, String> environment(Map<String, String> settings) {
     var environment = withAddresses(settings);
     environment.putIfAbsent("QUEENCELL_PROXY_BROKER_WAIT_MS", "300");
     return environment;
@@ -109,30 +109,30 @@ final class EdgeBench implements AutoCloseable {
   }
 
   /** A whole number from the tenant state's database. */
-  long number(String sql) {
+  public long number(String sql) {
     return database.number(sql);
   }
 
   /** Changes the tenant state's database without a word to the proxies. */
-  void changeUnannounced(String sql) {
+  public void changeUnannounced(String sql) {
     database.execute("BEGIN", "SET LOCAL queencell.announces = on", sql, "COMMIT");
   }
 
   /** What a tenant was billed so far, of one class. */
-  long metered(TenantState.Tenant tenant, String column, String opClass) {
+  public long metered(TenantState.Tenant tenant, String column, String opClass) {
     return number(
         "SELECT coalesce(sum(%s), 0) FROM queen_proxy.usage_minutes WHERE cluster_id = '%s' AND op_class = '%s'"
             .formatted(column, tenant.clusterId(), opClass));
   }
 
-  long refusals(TenantState.Tenant tenant, String reason) {
+  public long refusals(TenantState.Tenant tenant, String reason) {
     return number(
         "SELECT coalesce(sum(amount), 0) FROM queen_proxy.tally_days WHERE cluster_id = '%s' AND name = 'refused_%s'"
             .formatted(tenant.clusterId(), reason));
   }
 
   /** The value of a gauge or counter of a proxy. */
-  static double metric(ProxyMain proxy, String nameAndLabels) {
+  public static double metric(ProxyMain proxy, String nameAndLabels) {
     var text = new EdgeClient(proxy.adminPort()).get("/metrics/prometheus").host("x").send().text();
     return text.lines()
         .filter(line -> line.startsWith(nameAndLabels + " "))
@@ -141,13 +141,13 @@ final class EdgeBench implements AutoCloseable {
   }
 
   /** Waits until each of these proxies counts so many. */
-  static void awaitCount(int count, List<ProxyMain> proxies) {
+  public static void awaitCount(int count, List<ProxyMain> proxies) {
     Await.until(
         "each counts %d proxies".formatted(count),
         () -> proxies.stream().allMatch(one -> metric(one, "queencell_proxy_replicas") == count));
   }
 
-  void closeProxies() {
+  public void closeProxies() {
     while (!proxies.isEmpty()) {
       proxies.pop().close();
     }

@@ -18,34 +18,34 @@ import tools.jackson.databind.node.ObjectNode;
  * A client that sends exactly the bytes that a test wants: any path, any {@code Host}, any header
  * twice. One connection per call, which a test may also break off.
  */
-final class EdgeClient {
+public final class EdgeClient {
   private static final int READ_TIMEOUT_MS = 30_000;
 
   /** An HTTP response; {@code complete} is false if the body ended before its announced end. */
-  record Response(int status, Map<String, String> headers, byte[] body, boolean complete) {
-    String header(String name) {
+  public record Response(int status, Map<String, String> headers, byte[] body, boolean complete) {
+    public String header(String name) {
       return headers.get(name.toLowerCase(Locale.ROOT));
     }
 
-    String text() {
+    public String text() {
       return new String(body, StandardCharsets.UTF_8);
     }
 
-    ObjectNode json() {
+    public ObjectNode json() {
       return Json.readObject(body);
     }
 
-    String code() {
+    public String code() {
       return json().path("code").asString();
     }
 
-    String error() {
+    public String error() {
       return json().path("error").asString();
     }
   }
 
   /** A request under construction. */
-  static final class Call {
+  public static final class Call {
     private final Dialer dialer;
     private final String method;
     private final String pathAndQuery;
@@ -58,35 +58,35 @@ final class EdgeClient {
       this.pathAndQuery = pathAndQuery;
     }
 
-    Call host(String host) {
+    public Call host(String host) {
       return header("Host", host);
     }
 
-    Call key(String key) {
+    public Call key(String key) {
       return header("Authorization", "Bearer " + key);
     }
 
     /** Sets the host and the API key of a tenant. */
-    Call as(TenantState.Tenant tenant) {
+    public Call as(TenantState.Tenant tenant) {
       return host(tenant.host()).key(tenant.key());
     }
 
-    Call header(String name, String value) {
+    public Call header(String name, String value) {
       headers.append(name).append(": ").append(value).append("\r\n");
       return this;
     }
 
-    Call body(String text) {
+    public Call body(String text) {
       return body(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    Call body(byte[] bytes) {
+    public Call body(byte[] bytes) {
       body = bytes;
       return header("Content-Length", Integer.toString(bytes.length));
     }
 
     /** The same body in chunks of a few bytes, without its length. */
-    Call chunked(String text) {
+    public Call chunked(String text) {
       var out = new StringBuilder();
       for (int i = 0; i < text.length(); i += 7) {
         var piece = text.substring(i, Math.min(text.length(), i + 7));
@@ -97,7 +97,7 @@ final class EdgeClient {
     }
 
     /** Sends it and leaves the connection open: the test decides what happens next. */
-    Socket open() {
+    public Socket open() {
       try {
         var socket = dialer.connect();
         socket.setSoTimeout(READ_TIMEOUT_MS);
@@ -117,7 +117,7 @@ final class EdgeClient {
     }
 
     /** Sends it over a connection that an earlier call has opened. */
-    Response sendOver(Socket socket) {
+    public Response sendOver(Socket socket) {
       try {
         write(socket);
         return read(socket.getInputStream(), method);
@@ -126,7 +126,7 @@ final class EdgeClient {
       }
     }
 
-    Response send() {
+    public Response send() {
       try (var socket = open()) {
         return read(new BufferedInputStream(socket.getInputStream()), method);
       } catch (IOException e) {
@@ -136,34 +136,34 @@ final class EdgeClient {
   }
 
   /** Opens the connection of a call. */
-  interface Dialer {
+  public interface Dialer {
     Socket connect() throws IOException;
   }
 
   private final Dialer dialer;
 
-  EdgeClient(int port) {
+  public EdgeClient(int port) {
     this(() -> new Socket(InetAddress.getLoopbackAddress(), port));
   }
 
-  EdgeClient(Dialer dialer) {
+  public EdgeClient(Dialer dialer) {
     this.dialer = dialer;
   }
 
-  Call get(String pathAndQuery) {
+  public Call get(String pathAndQuery) {
     return new Call(dialer, "GET", pathAndQuery);
   }
 
-  Call post(String pathAndQuery) {
+  public Call post(String pathAndQuery) {
     return new Call(dialer, "POST", pathAndQuery);
   }
 
-  Call call(String method, String pathAndQuery) {
+  public Call call(String method, String pathAndQuery) {
     return new Call(dialer, method, pathAndQuery);
   }
 
   /** Reads one response. */
-  static Response read(InputStream in, String method) throws IOException {
+  public static Response read(InputStream in, String method) throws IOException {
     var statusLine = line(in);
     int status = Integer.parseInt(statusLine.split(" ", -1)[1]);
     var headers = new LinkedHashMap<String, String>();
@@ -214,7 +214,7 @@ final class EdgeClient {
   }
 
   /** Each call has a new connection, and the selectors, eight at most, take connections in turn. */
-  static void onEverySelector(Runnable call) {
+  public static void onEverySelector(Runnable call) {
     for (int i = 0; i < 8; i++) {
       call.run();
     }

@@ -17,22 +17,22 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Base class that shares one {@link EdgeBench} among a class's tests, and gives each test its own
  * proxy.
  */
-abstract class EdgeFixture {
-  static final String ONE = "{\"items\":[{\"queue\":\"orders\",\"payload\":1}]}";
+public abstract class EdgeFixture {
+  public static final String ONE = "{\"items\":[{\"queue\":\"orders\",\"payload\":1}]}";
 
-  @RegisterExtension static final TestDatabase DATABASE = EdgeBench.stateDatabase();
-  @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
+  @RegisterExtension public static final TestDatabase DATABASE = EdgeBench.stateDatabase();
+  @RegisterExtension public final LoggedErrors errors = LoggedErrors.failTheTest();
 
   /** Shorter than the life of any cached entry: a change that arrives in time came by the feed. */
-  static final Duration BY_THE_FEED = Duration.ofSeconds(8);
+  public static final Duration BY_THE_FEED = Duration.ofSeconds(8);
 
-  static EdgeBench bench;
-  static TenantState state;
-  ProxyMain proxy;
-  EdgeClient client;
+  public static EdgeBench bench;
+  public static TenantState state;
+  public ProxyMain proxy;
+  public EdgeClient client;
 
   /** Whose requests {@link #call} makes. */
-  TenantState.Tenant tenant;
+  public TenantState.Tenant tenant;
 
   @BeforeAll
   static void startBench(TestInfo test) {
@@ -58,25 +58,25 @@ abstract class EdgeFixture {
   }
 
   /** Replaces the proxy by one with these settings and the product's own defaults. */
-  void restart(Map<String, String> settings) {
+  public void restart(Map<String, String> settings) {
     bench.closeProxies();
     proxy = bench.plainProxy(settings);
     client = new EdgeClient(proxy.port());
   }
 
-  EdgeClient.Call call(String method, String path) {
+  public EdgeClient.Call call(String method, String path) {
     return new EdgeClient(proxy.port()).call(method, path).as(tenant);
   }
 
-  EdgeClient.Response push(TenantState.Tenant whose, String body) {
+  public EdgeClient.Response push(TenantState.Tenant whose, String body) {
     return client.post("/api/v1/push").as(whose).body(body).send();
   }
 
-  EdgeClient.Response get(TenantState.Tenant whose, String path) {
+  public EdgeClient.Response get(TenantState.Tenant whose, String path) {
     return client.get(path).as(whose).send();
   }
 
-  static void assertRefused(int status, String code, EdgeClient.Response response) {
+  public static void assertRefused(int status, String code, EdgeClient.Response response) {
     assertEquals(status, response.status(), response::text);
     assertEquals(code, response.code());
     assertEquals("application/json", response.header("content-type"));

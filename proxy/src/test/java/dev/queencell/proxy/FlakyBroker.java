@@ -13,20 +13,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * A fake HTTP-only broker that responds 200 to everything, or on demand closes the connection
  * without a response.
  */
-final class FlakyBroker implements AutoCloseable {
+public final class FlakyBroker implements AutoCloseable {
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final AtomicBoolean drop = new AtomicBoolean();
 
-  FlakyBroker() throws IOException {
+  public FlakyBroker() throws IOException {
     Thread.ofVirtual().start(this::accept);
   }
 
-  int port() {
+  public int port() {
     return listener.getLocalPort();
   }
 
   /** The next request that arrives gets no response. */
-  void dropNext() {
+  public void dropNext() {
     drop.set(true);
   }
 

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.BeforeEach;
  * Base class with a proxy that forwards over plain HTTP, to a broker that each test has to itself
  * and may stop.
  */
-abstract class ForwardingFixture extends EdgeFixture {
-  RecordingBroker broker;
+public abstract class ForwardingFixture extends EdgeFixture {
+  public RecordingBroker broker;
 
   @BeforeEach
   void startBrokerAndProxy() {
@@ -28,14 +28,14 @@ abstract class ForwardingFixture extends EdgeFixture {
     broker.close();
   }
 
-  void start(Map<String, String> settings) {
+  public void start(Map<String, String> settings) {
     var environment = new TreeMap<>(settings);
     environment.put("QUEENCELL_PROXY_LINK", "false");
     environment.putIfAbsent("QUEENCELL_PROXY_BROKER_WAIT_MS", "300");
     restart(environment);
   }
 
-  String gauge(String name) {
+  public String gauge(String name) {
     var text = new EdgeClient(proxy.adminPort()).get("/metrics/prometheus").host("x").send().text();
     return text.lines()
         .filter(line -> line.startsWith(name + " "))

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * A valid request template for every route of the broker's OpenAPI document. A test fills in the
  * names and ids of a tenant's resources.
  */
-final class IsolationCases {
+public final class IsolationCases {
   private static final String DOCUMENT = "/dev/queencell/broker/system/openapi.json";
   private static final Pattern COLUMNS = Pattern.compile(" *\\| *");
   private static final Pattern SPACES = Pattern.compile(" +");
@@ -164,7 +164,7 @@ final class IsolationCases {
   /**
    * The names and ids of a tenant's resources, under their parameter names in the OpenAPI document.
    */
-  record Things(
+  public record Things(
       String queue,
       String partition,
       String group,
@@ -175,7 +175,7 @@ final class IsolationCases {
       String id,
       String queryId,
       String job) {
-    Things withGroup(String other) {
+    public Things withGroup(String other) {
       return new Things(
           queue,
           partition,
@@ -212,17 +212,17 @@ final class IsolationCases {
   }
 
   /** One request template: its method, path, query and body. */
-  record Line(String method, String template, String query, String body) {
-    String route() {
+  public record Line(String method, String template, String query, String body) {
+    public String route() {
       return method + " " + template;
     }
 
-    String target(Things whose) {
+    public String target(Things whose) {
       return whose.fill(template + query);
     }
 
     /** Null when the call has none. */
-    String body(Things whose) {
+    public String body(Things whose) {
       return body.isEmpty() ? null : whose.fill(body);
     }
 
@@ -234,7 +234,7 @@ final class IsolationCases {
 
   private IsolationCases() {}
 
-  static List<Line> lines() {
+  public static List<Line> lines() {
     var lines = new ArrayList<Line>();
     for (var line : TABLE.lines().toList()) {
       var columns = COLUMNS.split(line, 3);
@@ -245,14 +245,14 @@ final class IsolationCases {
   }
 
   /** What the table has lines for. */
-  static SortedSet<String> routes() {
+  public static SortedSet<String> routes() {
     var routes = new TreeSet<String>();
     lines().forEach(line -> routes.add(line.route()));
     return routes;
   }
 
   /** The routes that the broker documents. */
-  static SortedSet<String> documented() throws IOException {
+  public static SortedSet<String> documented() throws IOException {
     var routes = new TreeSet<String>();
     try (var in = IsolationCases.class.getResourceAsStream(DOCUMENT)) {
       for (var path : Json.mapper().readTree(in).get("paths").properties()) {

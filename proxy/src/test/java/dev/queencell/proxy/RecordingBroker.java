@@ -23,17 +23,17 @@ import java.util.concurrent.atomic.AtomicInteger;
  * sets. A pop with {@code wait=true} waits until {@link #release()}, or until its client
  * disconnects.
  */
-final class RecordingBroker implements AutoCloseable {
+public final class RecordingBroker implements AutoCloseable {
   /** A request as it arrived. */
-  record Seen(String method, String pathAndQuery, Map<String, List<String>> headers, byte[] body) {
-    List<String> header(String name) {
+  public record Seen(String method, String pathAndQuery, Map<String, List<String>> headers, byte[] body) {
+    public List<String> header(String name) {
       return headers.getOrDefault(name.toLowerCase(Locale.ROOT), List.of());
     }
   }
 
   /** Responds to a recorded request. */
   @FunctionalInterface
-  interface Responder {
+  public interface Responder {
     void write(Context ctx, Seen seen) throws Exception;
   }
 
@@ -48,46 +48,46 @@ final class RecordingBroker implements AutoCloseable {
   private volatile CountDownLatch released = new CountDownLatch(1);
   private volatile Responder response = RecordingBroker::usual;
 
-  RecordingBroker(int port) {
+  public RecordingBroker(int port) {
     server =
         HttpServer.start("127.0.0.1", port, STOP_TIMEOUT_MS, routes -> routes.before(this::serve));
   }
 
-  int port() {
+  public int port() {
     return server.port();
   }
 
   /** Everything that arrived, in order. */
-  List<Seen> seen() {
+  public List<Seen> seen() {
     return List.copyOf(seen);
   }
 
-  Seen last() {
+  public Seen last() {
     var all = seen();
     return all.getLast();
   }
 
-  void respondWith(Responder wanted) {
+  public void respondWith(Responder wanted) {
     response = wanted;
   }
 
   /** Pops that are parked now. */
-  int parked() {
+  public int parked() {
     return parked.get();
   }
 
   /** Pops since the last reset whose client left; {@link #parked} counts none of them. */
-  int left() {
+  public int left() {
     return left.get();
   }
 
   /** Ends all waiting. */
-  void release() {
+  public void release() {
     released.countDown();
   }
 
   /** Forgets everything between two tests. */
-  void reset() {
+  public void reset() {
     release();
     seen.clear();
     left = new AtomicInteger();
@@ -175,7 +175,7 @@ final class RecordingBroker implements AutoCloseable {
     }
   }
 
-  static void json(Context ctx, int status, String body) throws IOException {
+  public static void json(Context ctx, int status, String body) throws IOException {
     HttpServer.json(ctx, status, body.getBytes(StandardCharsets.UTF_8));
   }
 }

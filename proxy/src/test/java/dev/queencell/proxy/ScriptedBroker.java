@@ -10,21 +10,21 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Reads one request per connection, sends fixed bytes and closes. */
-final class ScriptedBroker implements AutoCloseable {
+public final class ScriptedBroker implements AutoCloseable {
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final AtomicInteger requests = new AtomicInteger();
   private final byte[] response;
 
-  ScriptedBroker(String response) throws IOException {
+  public ScriptedBroker(String response) throws IOException {
     this.response = response.getBytes(StandardCharsets.US_ASCII);
     Thread.ofVirtual().start(this::serve);
   }
 
-  int port() {
+  public int port() {
     return listener.getLocalPort();
   }
 
-  int requests() {
+  public int requests() {
     return requests.get();
   }
 

@@ -24,11 +24,11 @@ import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
  * An SQS request that the AWS SDK's signer signs and an {@link EdgeClient} sends, so that a test
  * may change it in between. The SDK opens no connection.
  */
-final class SqsRequest {
+public final class SqsRequest {
   /** The SQS access key id and secret that belong to an API key. */
-  record Pair(String id, String secret) {
+  public record Pair(String id, String secret) {
     /** Asks a proxy for it. */
-    static Pair of(EdgeClient client, String key) {
+    public static Pair of(EdgeClient client, String key) {
       var response = client.post("/api/v1/sqs/credentials").host("127.0.0.1").key(key).send();
       assertEquals(200, response.status(), response::text);
       return new Pair(
@@ -53,31 +53,31 @@ final class SqsRequest {
   }
 
   /** A call in the JSON protocol; the body is written with single quotes. */
-  static SqsRequest json(String action, String body) {
+  public static SqsRequest json(String action, String body) {
     return new SqsRequest(body.replace('\'', '"'))
         .header("Content-Type", "application/x-amz-json-1.0")
         .header("X-Amz-Target", "AmazonSQS." + action);
   }
 
   /** A POST in the Query protocol, with the type that boto3 and PHP send. */
-  static SqsRequest form(String body) {
+  public static SqsRequest form(String body) {
     return new SqsRequest(body)
         .header("Content-Type", "application/x-www-form-urlencoded; charset=utf-8");
   }
 
   /** A GET in the Query protocol. */
-  static SqsRequest get(String url) {
+  public static SqsRequest get(String url) {
     var get = new SqsRequest("");
     get.request.method(SdkHttpMethod.GET).uri(URI.create(url));
     return get;
   }
 
-  SqsRequest host(String host) {
+  public SqsRequest host(String host) {
     request.host(host);
     return this;
   }
 
-  SqsRequest port(int port) {
+  public SqsRequest port(int port) {
     request.port(port);
     return this;
   }
@@ -98,12 +98,12 @@ final class SqsRequest {
     return this;
   }
 
-  SqsRequest presignedFor(Duration life) {
+  public SqsRequest presignedFor(Duration life) {
     presignedFor = life;
     return this;
   }
 
-  SqsRequest afterSigning(Consumer<SdkHttpRequest.Builder> change) {
+  public SqsRequest afterSigning(Consumer<SdkHttpRequest.Builder> change) {
     afterSigning = change;
     return this;
   }
@@ -118,11 +118,11 @@ final class SqsRequest {
     return this;
   }
 
-  EdgeClient.Response send(EdgeClient client, Pair pair) {
+  public EdgeClient.Response send(EdgeClient client, Pair pair) {
     return signed(client, pair).send();
   }
 
-  EdgeClient.Call signed(EdgeClient client, Pair pair) {
+  public EdgeClient.Call signed(EdgeClient client, Pair pair) {
     var sent = sign(pair);
     var query = sent.encodedQueryParameters().map(text -> "?" + text).orElse("");
     var call = client.call(sent.method().name(), sent.encodedPath() + query);
@@ -131,7 +131,7 @@ final class SqsRequest {
   }
 
   /** The signed headers, each as a line with its end. */
-  String headerLines(Pair pair) {
+  public String headerLines(Pair pair) {
     var lines = new StringBuilder();
     sign(pair)
         .forEachHeader(
@@ -139,7 +139,7 @@ final class SqsRequest {
     return lines.toString();
   }
 
-  byte[] body() {
+  public byte[] body() {
     return body.getBytes(UTF_8);
   }
 
@@ -162,12 +162,12 @@ final class SqsRequest {
     return changed.build();
   }
 
-  static void assertServed(EdgeClient.Response response) {
+  public static void assertServed(EdgeClient.Response response) {
     assertEquals(200, response.status(), response::text);
   }
 
   /** The response is this error, in the form of its protocol. */
-  static void assertError(SqsError error, EdgeClient.Response response) {
+  public static void assertError(SqsError error, EdgeClient.Response response) {
     assertEquals(error.status(), response.status(), response::text);
     assertNotNull(response.header("x-amzn-RequestId"), response::text);
     if (response.header("content-type").equals(SqsProtocol.JSON.contentType())) {

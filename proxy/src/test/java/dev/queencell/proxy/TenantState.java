@@ -18,17 +18,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Runs the real tenant-state service for the proxy's tests, and calls it as an operator. */
-final class TenantState implements AutoCloseable {
+public final class TenantState implements AutoCloseable {
   /** The tag of a test, or of a fixture's class, that needs {@link #process}. */
-  static final String OWN_PROCESS = "tenant-state-process";
+  public static final String OWN_PROCESS = "tenant-state-process";
 
-  static final String ADMIN_TOKEN = "admin-token-of-the-test";
-  static final String EDGE_TOKEN = "edge-token-of-the-test";
-  static final String CELL_SECRET = "cell-secret-of-the-test";
+  public static final String ADMIN_TOKEN = "admin-token-of-the-test";
+  public static final String EDGE_TOKEN = "edge-token-of-the-test";
+  public static final String CELL_SECRET = "cell-secret-of-the-test";
 
   /** A tenant with one cluster, whose slug is also its host label. */
-  record Tenant(String slug, String clusterId, String brokerTenantUuid, String keyId, String key) {
-    String host() {
+  public record Tenant(String slug, String clusterId, String brokerTenantUuid, String keyId, String key) {
+    public String host() {
       return slug + ".queen.test:6711";
     }
   }
@@ -50,21 +50,21 @@ final class TenantState implements AutoCloseable {
   }
 
   /** Starts it on a free port in this JVM, which spares a JVM its start. */
-  static TenantState start(TestDatabase database) {
+  public static TenantState start(TestDatabase database) {
     return start(database, 0);
   }
 
-  static TenantState start(TestDatabase database, int port) {
+  public static TenantState start(TestDatabase database, int port) {
     var service = StateMain.start(new Settings(settings(database, port, SQS_SECRET)));
     return new TenantState(null, service::close, URI.create("http://127.0.0.1:" + service.port()));
   }
 
   /** Starts it in a process of its own, which a test can freeze, and which its close kills. */
-  static TenantState startProcess(TestDatabase database, int port) {
+  public static TenantState startProcess(TestDatabase database, int port) {
     return startProcess(database, port, SQS_SECRET);
   }
 
-  static TenantState startProcess(TestDatabase database, int port, String sqsSecret) {
+  public static TenantState startProcess(TestDatabase database, int port, String sqsSecret) {
     var launch = JavaProcess.ofClass(StateMain.class.getName());
     var process = launch.env(settings(database, port, sqsSecret)).start();
     return new TenantState(process, process::close, process.awaitReady());
@@ -85,16 +85,16 @@ final class TenantState implements AutoCloseable {
         Map.entry("PXDB_DB", database.database()));
   }
 
-  URI url() {
+  public URI url() {
     return url;
   }
 
-  JavaProcess process() {
+  public JavaProcess process() {
     return Objects.requireNonNull(process, "the test lacks @Tag(TenantState.OWN_PROCESS)");
   }
 
   /** The cell that all tenants live on. */
-  void useBroker(int port) {
+  public void useBroker(int port) {
     call(
         "POST",
         "/api/cp/cells",
@@ -105,11 +105,11 @@ final class TenantState implements AutoCloseable {
   }
 
   /** A new tenant on a plan. */
-  Tenant tenant(String plan) {
+  public Tenant tenant(String plan) {
     return tenantCalled("t" + TENANTS.incrementAndGet(), plan);
   }
 
-  Tenant tenantCalled(String slug, String plan) {
+  public Tenant tenantCalled(String slug, String plan) {
     var made =
         call(
             "POST",
@@ -128,21 +128,21 @@ final class TenantState implements AutoCloseable {
   }
 
   /** A person who may sign in; the first one of a tenant is its cluster's admin. */
-  void person(Tenant tenant, String email, String password) {
+  public void person(Tenant tenant, String email, String password) {
     var body = Json.object().put("tenant_slug", tenant.slug());
     body.put("plan", "bench").put("admin_email", email).put("password", password);
     call("POST", "/api/cp/bootstrap", body.toString());
   }
 
   /** The cell's first operator, or a new password for that account. */
-  void operator(String email, String password) {
+  public void operator(String email, String password) {
     call(
         "PUT",
         "/api/cp/operators/first",
         Json.object().put("email", email).put("password", password).toString());
   }
 
-  void makeOperator(String email) {
+  public void makeOperator(String email) {
     call(
         "PUT",
         "/api/cp/operators",
@@ -150,7 +150,7 @@ final class TenantState implements AutoCloseable {
   }
 
   /** One more key of a tenant. */
-  String key(Tenant tenant, String... scopes) {
+  public String key(Tenant tenant, String... scopes) {
     var body = Json.object().put("cluster_id", tenant.clusterId()).put("name", "k");
     var list = body.putArray("scopes");
     for (var scope : scopes) {
@@ -160,14 +160,14 @@ final class TenantState implements AutoCloseable {
   }
 
   /** One more key of a tenant, with a list of grants in JSON. */
-  String keyWithGrants(Tenant tenant, String grants) {
+  public String keyWithGrants(Tenant tenant, String grants) {
     var body = Json.object().put("cluster_id", tenant.clusterId()).put("name", "k");
     body.set("grants", Json.mapper().readTree(grants));
     return call("POST", "/api/cp/keys", body.toString()).get("api_key").stringValue();
   }
 
   /** Registers another cell, and moves a tenant there. Further tenants still go to the first. */
-  void move(Tenant tenant, String cell, int port) {
+  public void move(Tenant tenant, String cell, int port) {
     var body = Json.object().put("slug", cell).put("base_url", "http://127.0.0.1:" + port);
     call("POST", "/api/cp/cells", body.put("cell_secret", CELL_SECRET).toString());
     var path = "/api/cp/clusters/" + tenant.clusterId() + "/move";
@@ -175,41 +175,41 @@ final class TenantState implements AutoCloseable {
     Await.value("the move", () -> call("GET", path, null).get("state").asString(), "done"::equals);
   }
 
-  void revoke(Tenant tenant) {
+  public void revoke(Tenant tenant) {
     call("DELETE", "/api/cp/keys/" + tenant.keyId(), null);
   }
 
-  void tenantStatus(Tenant tenant, String status) {
+  public void tenantStatus(Tenant tenant, String status) {
     call(
         "PUT",
         "/api/cp/tenants/" + tenant.slug() + "/status",
         "{\"status\": \"%s\"}".formatted(status));
   }
 
-  void clusterStatus(Tenant tenant, String status) {
+  public void clusterStatus(Tenant tenant, String status) {
     call(
         "PUT",
         "/api/cp/clusters/" + tenant.clusterId() + "/status",
         "{\"status\": \"%s\"}".formatted(status));
   }
 
-  void overrides(Tenant tenant, String json) {
+  public void overrides(Tenant tenant, String json) {
     call("PUT", "/api/cp/clusters/" + tenant.clusterId() + "/overrides", json);
   }
 
   /** Begins the purge of a tenant, or looks at it; true when it is done. */
-  boolean purge(Tenant tenant) {
+  public boolean purge(Tenant tenant) {
     return call("POST", "/api/cp/tenants/" + tenant.slug() + "/purge", "{}")
         .get("done")
         .booleanValue();
   }
 
   /** Switches enforcement for all proxies; null leaves it to them. */
-  void enforce(Boolean enforce) {
+  public void enforce(Boolean enforce) {
     call("PUT", "/api/cp/settings", Json.object().put("enforce", enforce).toString());
   }
 
-  void plan(Tenant tenant, String plan) {
+  public void plan(Tenant tenant, String plan) {
     call(
         "PUT",
         "/api/cp/clusters/" + tenant.clusterId() + "/plan",
