@@ -1,8 +1,8 @@
 package dev.queencell.broker;
 
-import dev.queencell.broker.auth.Algorithms;
-import dev.queencell.broker.auth.AuthConfig;
-import dev.queencell.broker.auth.Role;
+import dev.queencell.broker.api.auth.Algorithms;
+import dev.queencell.broker.api.auth.AuthConfig;
+import dev.queencell.broker.api.auth.Role;
 import dev.queencell.platform.Settings;
 import java.net.URI;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package dev.queencell.broker;
 
 import dev.queencell.api.warmup.WarmUp;
-import dev.queencell.broker.auth.AccessControl;
+import dev.queencell.broker.api.auth.AccessControl;
+import dev.queencell.broker.api.maintenance.DatabaseSwitches;
+import dev.queencell.broker.api.maintenance.Maintenance;
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.maintenance.DatabaseSwitches;
-import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.owner.DiskWatch;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.spool.OwnerClient;

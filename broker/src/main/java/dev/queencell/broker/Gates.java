@@ -1,10 +1,10 @@
 package dev.queencell.broker;
 
-import dev.queencell.broker.auth.AccessControl;
-import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.maintenance.Maintenance;
+import dev.queencell.broker.api.auth.AccessControl;
+import dev.queencell.broker.api.maintenance.Maintenance;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.broker.spool.Pushes;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 
 /**
  * The services that the broker's HTTP routes use in front of the queue engine. Their creator closes

@@ -1,7 +1,7 @@
 package dev.queencell.broker;
 
-import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.store.StoredPayloads;
+import dev.queencell.broker.storage.StoredPayloads;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.process.LogBound;
 import dev.queencell.platform.sql.Primary;

@@ -1,9 +1,9 @@
 package dev.queencell.broker;
 
+import dev.queencell.broker.api.http.BodyBudget;
+import dev.queencell.broker.api.http.Meters;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.engine.TermBudgets;
-import dev.queencell.broker.http.BodyBudget;
-import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.server.HttpServer;

@@ -1,14 +1,14 @@
 package dev.queencell.broker;
 
 import dev.queencell.api.warmup.WarmUp;
-import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.api.http.ApiConfig;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.host.Host;
-import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.ReadSessions;
+import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.ReadSessions;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.selector.ClientProbes;

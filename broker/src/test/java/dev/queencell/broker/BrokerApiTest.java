@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.api.http.Tenancy;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.http.Tenancy;
 import java.io.ByteArrayInputStream;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Instant;

@@ -1,6 +1,6 @@
 package dev.queencell.broker;
 
-import dev.queencell.broker.store.Database;
+import dev.queencell.broker.storage.Database;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;

@@ -1,14 +1,14 @@
 package dev.queencell.broker;
 
-import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PaceConfig;
+import dev.queencell.broker.engine.rule.TargetBackoff;
 import dev.queencell.broker.host.Host;
-import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.rule.TargetBackoff;
 import dev.queencell.broker.share.Shares;
-import dev.queencell.broker.store.Database;
+import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
+import dev.queencell.broker.storage.journal.CommitWatch;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.testsupport.Await;

@@ -1,15 +1,15 @@
 package dev.queencell.broker;
 
-import dev.queencell.broker.auth.AccessControl;
-import dev.queencell.broker.auth.AuthConfig;
-import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.api.auth.AccessControl;
+import dev.queencell.broker.api.auth.AuthConfig;
+import dev.queencell.broker.api.maintenance.Maintenance;
+import dev.queencell.broker.api.maintenance.Switches;
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.maintenance.Maintenance;
-import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.broker.spool.Spool;
 import dev.queencell.broker.spool.SpoolConfig;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.Await;
 import java.nio.file.Path;

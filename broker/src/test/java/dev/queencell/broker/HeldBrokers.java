@@ -1,6 +1,6 @@
 package dev.queencell.broker;
 
-import dev.queencell.broker.journal.CommitHold;
+import dev.queencell.broker.storage.journal.CommitHold;
 import dev.queencell.platform.Settings;
 import java.nio.file.Path;
 import java.util.ArrayList;

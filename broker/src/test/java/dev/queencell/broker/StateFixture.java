@@ -2,12 +2,12 @@ package dev.queencell.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.host.Host;
-import dev.queencell.broker.journal.LostSession;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
+import dev.queencell.broker.storage.journal.LostSession;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.ApiResponse;

@@ -62,7 +62,7 @@ public final class EdgeBench implements AutoCloseable {
     return TestDatabase.migrated(
         "broker",
         (url, user, password) ->
-            new dev.queencell.broker.store.Database(new DatabaseAddress(url, user, password))
+            new dev.queencell.broker.storage.Database(new DatabaseAddress(url, user, password))
                 .migrate());
   }
 

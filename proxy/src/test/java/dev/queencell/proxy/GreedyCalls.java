@@ -68,7 +68,7 @@ final class GreedyCalls {
     }
   }
 
-  private final ObjectNode document = read("/dev/queencell/broker/system/openapi.json");
+  private final ObjectNode document = read("/dev/queencell/broker/api/system/openapi.json");
 
   private final List<Call> calls = new ArrayList<>();
 

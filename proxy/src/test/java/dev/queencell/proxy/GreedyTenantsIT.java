@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route.Billing;
-import dev.queencell.broker.store.TenantTable;
+import dev.queencell.broker.storage.TenantTable;
 import dev.queencell.platform.Json;
 import dev.queencell.proxy.GreedyCalls.Call;
 import dev.queencell.testsupport.Await;

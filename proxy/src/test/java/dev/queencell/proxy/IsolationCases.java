@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  * names and ids of a tenant's resources.
  */
 public final class IsolationCases {
-  private static final String DOCUMENT = "/dev/queencell/broker/system/openapi.json";
+  private static final String DOCUMENT = "/dev/queencell/broker/api/system/openapi.json";
   private static final Pattern COLUMNS = Pattern.compile(" *\\| *");
   private static final Pattern SPACES = Pattern.compile(" +");
 

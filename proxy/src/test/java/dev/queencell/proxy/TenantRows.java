@@ -1,6 +1,6 @@
 package dev.queencell.proxy;
 
-import dev.queencell.broker.store.TenantTable;
+import dev.queencell.broker.storage.TenantTable;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.List;

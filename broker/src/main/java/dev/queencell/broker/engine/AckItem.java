@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
 import dev.queencell.api.targets.TargetCall;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 
 /**
  * A consumer's acknowledgement of one message, as completed or failed.

@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.ReplayJob;
+import dev.queencell.broker.storage.ReplayJob;
 import java.util.List;
 import java.util.UUID;
 

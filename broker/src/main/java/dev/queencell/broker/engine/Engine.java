@@ -2,8 +2,8 @@ package dev.queencell.broker.engine;
 
 import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.share.Shares;
-import dev.queencell.broker.store.Disk;
-import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.storage.Disk;
+import dev.queencell.broker.storage.Timeline;
 import dev.queencell.platform.sql.PrimaryStatus;
 import java.util.List;
 import java.util.Locale;

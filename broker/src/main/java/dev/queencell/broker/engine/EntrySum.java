@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.storage.EntryKey;
 
 /**
  * A count of stored entries (such as key-value pairs or timers), and the bytes of their keys,

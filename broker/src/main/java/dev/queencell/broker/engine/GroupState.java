@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.Caller;
-import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.storage.Caller;
+import dev.queencell.broker.storage.QueueOptions;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;

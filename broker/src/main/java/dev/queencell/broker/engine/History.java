@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.QueueCounts;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.QueueCounts;
+import dev.queencell.broker.storage.Slice;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;

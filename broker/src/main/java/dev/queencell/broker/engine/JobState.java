@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.Segment;
 import java.util.List;
 import java.util.Locale;
 

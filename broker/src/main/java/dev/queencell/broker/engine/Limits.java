@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.storage.QueueOptions;
 
 /** The engine's fixed limits on sizes, counts and times; {@code /status} reports most of them. */
 public final class Limits {

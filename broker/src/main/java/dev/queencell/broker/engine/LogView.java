@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.storage.Segment;
+import dev.queencell.broker.storage.SegmentReader.Source;
 import java.util.List;
 import java.util.UUID;
 

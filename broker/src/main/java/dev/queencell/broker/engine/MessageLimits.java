@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.broker.storage.SqsOptions;
 import java.util.function.Function;
 
 /**

@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.QueueCounts;
+import dev.queencell.broker.storage.QueueCounts;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

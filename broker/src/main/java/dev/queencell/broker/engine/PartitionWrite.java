@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.storage.PagedRows.Position;
 import java.util.UUID;
 
 /**

@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
 import dev.queencell.api.plan.PlanHeaders;
-import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.storage.Caller;
 import java.time.Instant;
 import java.util.UUID;
 

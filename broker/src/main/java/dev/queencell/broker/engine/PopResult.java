@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
 import dev.queencell.broker.share.TenantShares;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.Segment;
 import java.util.List;
 import java.util.UUID;
 

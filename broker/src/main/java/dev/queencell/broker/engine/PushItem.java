@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.QueueOptions;
+import dev.queencell.broker.storage.Slice;
 import java.util.UUID;
 
 /**

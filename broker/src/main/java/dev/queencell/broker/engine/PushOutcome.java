@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import java.util.UUID;
 
 /**

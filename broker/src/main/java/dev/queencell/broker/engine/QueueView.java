@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.storage.QueueOptions;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;

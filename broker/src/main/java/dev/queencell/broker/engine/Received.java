@@ -1,8 +1,8 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.storage.Frames;
+import dev.queencell.broker.storage.Slice;
+import dev.queencell.broker.storage.Timeline;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.SlotRange;
+import dev.queencell.broker.storage.SlotRange;
 import java.util.List;
 
 /** The values that the writer thread and the retention thread exchange to delete old messages. */

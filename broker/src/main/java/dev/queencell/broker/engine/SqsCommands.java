@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.broker.storage.QueueOptions;
+import dev.queencell.broker.storage.SqsOptions;
 import dev.queencell.platform.Json;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.storage.SegmentReader.Source;
 import java.util.List;
 
 /**

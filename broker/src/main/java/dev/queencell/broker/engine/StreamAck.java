@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 
 /**
  * The acknowledgement with which a stream processor commits a batch. It gives a number of messages

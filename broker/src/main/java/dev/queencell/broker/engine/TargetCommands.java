@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-import dev.queencell.broker.store.Target;
+import dev.queencell.broker.storage.Target;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

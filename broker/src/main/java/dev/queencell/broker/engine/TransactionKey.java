@@ -2,9 +2,9 @@ package dev.queencell.broker.engine;
 
 import com.dynatrace.hash4j.hashing.HashValue128;
 import com.dynatrace.hash4j.hashing.Hashing;
-import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.store.StoredSize;
+import dev.queencell.broker.storage.Frames;
+import dev.queencell.broker.storage.Slice;
+import dev.queencell.broker.storage.StoredSize;
 import java.util.UUID;
 import java.util.stream.IntStream;
 

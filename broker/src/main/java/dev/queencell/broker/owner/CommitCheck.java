@@ -1,7 +1,7 @@
 package dev.queencell.broker.owner;
 
-import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.FencedSession;
+import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.FencedSession;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;

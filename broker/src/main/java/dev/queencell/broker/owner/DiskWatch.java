@@ -2,11 +2,11 @@ package dev.queencell.broker.owner;
 
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.store.Disk;
-import dev.queencell.broker.store.Disk.Level;
-import dev.queencell.broker.store.DiskUsage;
-import dev.queencell.broker.store.Reserve;
-import dev.queencell.broker.store.WaterMarks;
+import dev.queencell.broker.storage.Disk;
+import dev.queencell.broker.storage.Disk.Level;
+import dev.queencell.broker.storage.DiskUsage;
+import dev.queencell.broker.storage.Reserve;
+import dev.queencell.broker.storage.WaterMarks;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.platform.Housekeeping;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package dev.queencell.broker.owner;
 
-import dev.queencell.broker.auth.Role;
-import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.Disk;
-import dev.queencell.broker.store.ReadSessions;
+import dev.queencell.broker.api.auth.Role;
+import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.Disk;
+import dev.queencell.broker.storage.ReadSessions;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;

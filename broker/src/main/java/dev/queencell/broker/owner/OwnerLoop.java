@@ -1,11 +1,11 @@
 package dev.queencell.broker.owner;
 
 import dev.queencell.broker.engine.Engine.Role;
-import dev.queencell.broker.journal.PostgresStorage;
 import dev.queencell.broker.retention.Retention;
-import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.FencedSession;
-import dev.queencell.broker.store.OwnerRow;
+import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.FencedSession;
+import dev.queencell.broker.storage.OwnerRow;
+import dev.queencell.broker.storage.journal.PostgresStorage;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.TermRunner;

@@ -2,10 +2,10 @@ package dev.queencell.broker.retention;
 
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.retention.TableCompaction.Table;
-import dev.queencell.broker.store.Disk;
-import dev.queencell.broker.store.Ring;
-import dev.queencell.broker.store.SqlFunction;
-import dev.queencell.broker.store.WaterMarks;
+import dev.queencell.broker.storage.Disk;
+import dev.queencell.broker.storage.Ring;
+import dev.queencell.broker.storage.SqlFunction;
+import dev.queencell.broker.storage.WaterMarks;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.platform.sql.Statements;

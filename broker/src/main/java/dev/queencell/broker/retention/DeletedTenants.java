@@ -1,8 +1,8 @@
 package dev.queencell.broker.retention;
 
-import dev.queencell.broker.store.Disk;
-import dev.queencell.broker.store.Ring;
-import dev.queencell.broker.store.SqlFunction;
+import dev.queencell.broker.storage.Disk;
+import dev.queencell.broker.storage.Ring;
+import dev.queencell.broker.storage.SqlFunction;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.calls.RetentionCalls;
 import dev.queencell.platform.sql.Statements;

@@ -1,7 +1,7 @@
 package dev.queencell.broker.retention;
 
-import dev.queencell.broker.store.PartitionIds;
-import dev.queencell.broker.store.TenantTable;
+import dev.queencell.broker.storage.PartitionIds;
+import dev.queencell.broker.storage.TenantTable;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;

@@ -1,7 +1,7 @@
 package dev.queencell.broker.retention;
 
-import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.HistoryTiers;
+import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.HistoryTiers;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.series.Ageing;

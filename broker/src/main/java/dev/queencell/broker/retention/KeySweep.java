@@ -1,6 +1,6 @@
 package dev.queencell.broker.retention;
 
-import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.storage.Ring;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;

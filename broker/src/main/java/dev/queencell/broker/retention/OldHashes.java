@@ -1,6 +1,6 @@
 package dev.queencell.broker.retention;
 
-import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.storage.Timeline;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;

@@ -2,12 +2,12 @@ package dev.queencell.broker.retention;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.RetentionCommands;
-import dev.queencell.broker.store.Entry;
-import dev.queencell.broker.store.PartitionIds;
-import dev.queencell.broker.store.Ring;
-import dev.queencell.broker.store.SlotRange;
-import dev.queencell.broker.store.TenantTable;
-import dev.queencell.broker.store.TenantTable.Owner;
+import dev.queencell.broker.storage.Entry;
+import dev.queencell.broker.storage.PartitionIds;
+import dev.queencell.broker.storage.Ring;
+import dev.queencell.broker.storage.SlotRange;
+import dev.queencell.broker.storage.TenantTable;
+import dev.queencell.broker.storage.TenantTable.Owner;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.retention;
 
-import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.Disk;
-import dev.queencell.broker.store.OwnershipLostException;
+import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.Disk;
+import dev.queencell.broker.storage.OwnershipLostException;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.Term;

@@ -2,7 +2,7 @@ package dev.queencell.broker.retention;
 
 import dev.queencell.broker.engine.RetentionCommands.Head;
 import dev.queencell.broker.engine.RetentionCommands.Start;
-import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.storage.Ring;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;

@@ -3,9 +3,9 @@ package dev.queencell.broker.retention;
 import static java.util.Objects.requireNonNullElse;
 
 import dev.queencell.broker.engine.RetentionCommands.Start;
-import dev.queencell.broker.store.Ring;
-import dev.queencell.broker.store.Ring.Kind;
-import dev.queencell.broker.store.SlotRange;
+import dev.queencell.broker.storage.Ring;
+import dev.queencell.broker.storage.Ring.Kind;
+import dev.queencell.broker.storage.SlotRange;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.calls.RetentionCalls;
 import dev.queencell.platform.sql.Statements;

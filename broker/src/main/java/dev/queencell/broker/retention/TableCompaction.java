@@ -1,6 +1,6 @@
 package dev.queencell.broker.retention;
 
-import dev.queencell.broker.store.Database;
+import dev.queencell.broker.storage.Database;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;

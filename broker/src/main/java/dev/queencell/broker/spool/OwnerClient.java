@@ -1,11 +1,11 @@
 package dev.queencell.broker.spool;
 
 import dev.queencell.api.header.InternalHeader;
-import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Status;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.platform.BlockingClient;
 import dev.queencell.platform.Json;
 import java.io.IOException;

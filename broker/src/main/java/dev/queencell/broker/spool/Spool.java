@@ -1,7 +1,7 @@
 package dev.queencell.broker.spool;
 
-import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.platform.Interrupts;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.spool;
 
-import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -2,7 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.OptionRefusedException;
-import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.storage.Disk;
 import dev.queencell.broker.writer.dedup.DedupWindows;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.WaitingCommands;

@@ -1,13 +1,13 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PaceConfig;
+import dev.queencell.broker.engine.rule.TargetBackoff;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.host.Host;
-import dev.queencell.broker.journal.CommitWatch;
-import dev.queencell.broker.rule.TargetBackoff;
 import dev.queencell.broker.share.Shares;
-import dev.queencell.broker.store.Database;
+import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
+import dev.queencell.broker.storage.journal.CommitWatch;
 import java.util.function.Consumer;
 
 /**

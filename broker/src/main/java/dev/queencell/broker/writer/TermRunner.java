@@ -2,9 +2,9 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.journal.CommitProbe;
-import dev.queencell.broker.journal.Snapshot;
-import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.storage.journal.CommitProbe;
+import dev.queencell.broker.storage.journal.Snapshot;
+import dev.queencell.broker.storage.journal.Storage;
 import dev.queencell.broker.writer.WriterThread.Doubt;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.push.PushCommand;

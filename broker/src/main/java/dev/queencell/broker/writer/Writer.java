@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.journal.Commit;
+import dev.queencell.broker.storage.journal.Commit;
 import dev.queencell.broker.writer.inbox.Command;
 import java.sql.SQLException;
 import java.util.ArrayList;

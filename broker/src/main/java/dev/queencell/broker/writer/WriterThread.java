@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.store.Database;
+import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.journal.Commit;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.pop.PopCommand;
 import java.sql.SQLException;

@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
 import dev.queencell.broker.engine.EngineFixture.Got;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import java.util.List;
 import java.util.random.RandomGenerator;
 

@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
 import dev.queencell.broker.share.PushHolds;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.Simulation;
 import java.time.Duration;
 import java.util.ArrayDeque;

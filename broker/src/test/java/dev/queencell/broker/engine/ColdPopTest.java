@@ -4,7 +4,7 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.engine.EngineFixture.Got;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -3,7 +3,7 @@ package dev.queencell.broker.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.storage.QueueCount;
 import dev.queencell.broker.writer.Simulation;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.HistoryCalls;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.PushOutcome.Status;
-import dev.queencell.broker.rule.DedupWindow;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.engine.rule.DedupWindow;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.Simulation;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.TestSeed;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.PushOutcome.Status;
-import dev.queencell.broker.rule.DedupWindow;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.engine.rule.DedupWindow;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.ArrayList;

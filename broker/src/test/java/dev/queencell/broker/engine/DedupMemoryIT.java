@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.PushOutcome.Status;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;

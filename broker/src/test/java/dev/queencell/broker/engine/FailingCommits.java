@@ -2,7 +2,7 @@ package dev.queencell.broker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.journal.FaultyStorage.Fault;
+import dev.queencell.broker.storage.journal.FaultyStorage.Fault;
 import dev.queencell.broker.writer.Simulation;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

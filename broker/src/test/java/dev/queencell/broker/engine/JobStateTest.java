@@ -4,9 +4,9 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.browse.SimulatedJobs;
 import dev.queencell.broker.engine.EngineFixture.Got;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.features.browse.SimulatedJobs;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.platform.Json;
 import java.time.Instant;
 import java.util.List;

@@ -4,9 +4,9 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.broker.browse.SimulatedJobs;
 import dev.queencell.broker.engine.EngineFixture.Got;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.features.browse.SimulatedJobs;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.platform.Json;

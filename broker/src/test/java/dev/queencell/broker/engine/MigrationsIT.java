@@ -10,10 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
-import dev.queencell.broker.rule.OptionsJson;
-import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.engine.rule.OptionsJson;
+import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.QueueOptions;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;

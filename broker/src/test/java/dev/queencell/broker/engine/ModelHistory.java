@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.browse.SimulatedJobs;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.features.browse.SimulatedJobs;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.Simulation;
 import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;

@@ -3,7 +3,7 @@ package dev.queencell.broker.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.testsupport.Await;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

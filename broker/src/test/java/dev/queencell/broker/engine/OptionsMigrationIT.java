@@ -3,11 +3,11 @@ package dev.queencell.broker.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.queencell.broker.rule.DeclareRules;
-import dev.queencell.broker.rule.OptionsJson;
-import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.broker.engine.rule.DeclareRules;
+import dev.queencell.broker.engine.rule.OptionsJson;
+import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.QueueOptions;
+import dev.queencell.broker.storage.SqsOptions;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.List;

@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.PushOutcome.Status;
-import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.journal.CommitProbe;
-import dev.queencell.broker.journal.CommitWatch;
-import dev.queencell.broker.journal.PostgresStorage;
-import dev.queencell.broker.store.Rows.TraceRow;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Rows.TraceRow;
+import dev.queencell.broker.storage.Slice;
+import dev.queencell.broker.storage.journal.Commit;
+import dev.queencell.broker.storage.journal.CommitProbe;
+import dev.queencell.broker.storage.journal.CommitWatch;
+import dev.queencell.broker.storage.journal.PostgresStorage;
 import dev.queencell.broker.writer.calls.HistoryCalls;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
@@ -100,7 +100,7 @@ class OwnerEngineIT {
               "p" + i,
               null,
               null,
-              dev.queencell.broker.store.Slice.utf8("\"" + "x".repeat(300) + i + "\"")));
+              dev.queencell.broker.storage.Slice.utf8("\"" + "x".repeat(300) + i + "\"")));
     }
     assertTrue(cell.engine.push(TENANT, items).stream().allMatch(o -> o.status() == Status.QUEUED));
     var all =

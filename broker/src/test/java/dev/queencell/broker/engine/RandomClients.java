@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.EngineFixture.Got;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.Collections;

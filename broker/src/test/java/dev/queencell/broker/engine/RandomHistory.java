@@ -3,7 +3,7 @@ package dev.queencell.broker.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.host.PagingSizes;
-import dev.queencell.broker.journal.FaultyStorage.Fault;
+import dev.queencell.broker.storage.journal.FaultyStorage.Fault;
 import dev.queencell.broker.writer.PlantedFault;
 import dev.queencell.broker.writer.Simulation;
 import java.time.Duration;

@@ -11,7 +11,7 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.testsupport.Await;

@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.retention.Reclaimer;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.calls.HistoryCalls;
 import dev.queencell.platform.Json;

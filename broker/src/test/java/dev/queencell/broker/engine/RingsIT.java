@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.PushOutcome.Status;
-import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.storage.Ring;
 import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;

@@ -2,11 +2,11 @@ package dev.queencell.broker.spool;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.broker.api.message.PushResponse;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Cause;
-import dev.queencell.broker.message.PushResponse;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.platform.Json;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,11 +2,11 @@ package dev.queencell.broker.spool;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Status;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.testsupport.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,14 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.share.Shares;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import java.io.IOException;

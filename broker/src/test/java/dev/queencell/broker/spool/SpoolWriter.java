@@ -1,6 +1,6 @@
 package dev.queencell.broker.spool;
 
-import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;

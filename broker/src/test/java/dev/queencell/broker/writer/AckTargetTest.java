@@ -18,7 +18,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.Transactions;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import java.time.Duration;
 import java.util.List;

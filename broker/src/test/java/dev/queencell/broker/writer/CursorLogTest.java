@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.storage.Rows.CursorRow;
 import dev.queencell.broker.writer.calls.MoveCalls;
 import java.sql.SQLException;
 import java.time.Duration;

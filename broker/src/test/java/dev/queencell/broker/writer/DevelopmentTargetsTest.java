@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.targets.TargetCall.Outcome;
-import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.rule.TargetBackoff;
+import dev.queencell.broker.engine.rule.TargetBackoff;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

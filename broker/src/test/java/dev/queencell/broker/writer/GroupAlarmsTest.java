@@ -5,11 +5,11 @@ import static dev.queencell.broker.engine.AckStatus.POSTPONE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.api.groups.Groups;
+import dev.queencell.broker.api.groups.Stall;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.groups.Groups;
-import dev.queencell.broker.groups.Stall;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;

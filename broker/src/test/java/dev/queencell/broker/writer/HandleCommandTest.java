@@ -18,7 +18,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.share.TenantShares;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.calls.SqsCalls;
 import java.util.List;
 import java.util.UUID;

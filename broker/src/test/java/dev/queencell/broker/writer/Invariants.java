@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.journal.MemoryStorage;
-import dev.queencell.broker.store.Rows.Contents;
-import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Rows.OpenRow;
-import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.storage.Rows.Contents;
+import dev.queencell.broker.storage.Rows.CursorRow;
+import dev.queencell.broker.storage.Rows.OpenRow;
+import dev.queencell.broker.storage.TenantSummary;
+import dev.queencell.broker.storage.journal.MemoryStorage;
 import dev.queencell.broker.writer.jobs.JobInvariants;
 import dev.queencell.broker.writer.paging.Lap;
 import dev.queencell.broker.writer.paging.PagedQueue;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import java.util.List;
 import java.util.UUID;

@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Transactions.Outcome;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Request;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.transaction.TransactionCommand;
 import java.util.List;
 import java.util.UUID;

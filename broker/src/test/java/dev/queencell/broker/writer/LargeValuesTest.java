@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.store.Entry;
-import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.storage.Entry;
+import dev.queencell.broker.storage.EntryKey;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.broker.writer.transaction.ParticipantContext;
 import dev.queencell.broker.writer.transaction.TransactionParticipant;

@@ -19,7 +19,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.calls.Seeks;

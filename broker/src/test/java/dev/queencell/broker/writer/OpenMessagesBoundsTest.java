@@ -11,7 +11,7 @@ import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.share.Shares;
-import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.storage.Timeline;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.queue.GroupCursor;

@@ -17,7 +17,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Transactions;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.ack.FailedBatches;
 import dev.queencell.broker.writer.calls.TransactionCalls;

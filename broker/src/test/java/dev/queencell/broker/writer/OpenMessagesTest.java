@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.MessageLimits;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.jobs.OpenBudget;
 import dev.queencell.broker.writer.queue.Seek;

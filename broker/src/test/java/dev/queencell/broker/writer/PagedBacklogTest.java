@@ -14,7 +14,7 @@ import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.Seeds;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.host.PagingSizes;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.testsupport.Breadth;
 import java.time.Duration;

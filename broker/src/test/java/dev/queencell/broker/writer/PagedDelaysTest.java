@@ -12,7 +12,7 @@ import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.platform.HttpProblem;

@@ -2,7 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.RetentionCommands.Head;
 import dev.queencell.broker.engine.RetentionCommands.Start;
-import dev.queencell.broker.journal.MemoryStorage;
+import dev.queencell.broker.storage.journal.MemoryStorage;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import java.util.ArrayList;

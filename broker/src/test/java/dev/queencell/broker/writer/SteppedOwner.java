@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer;
 
-import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.storage.journal.Storage;
 import java.sql.SQLException;
 
 /**

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.targets.TargetCall.Outcome;
-import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.api.groups.Groups;
+import dev.queencell.broker.api.groups.Stall;
 import dev.queencell.broker.engine.Received;
-import dev.queencell.broker.groups.Groups;
-import dev.queencell.broker.groups.Stall;
-import dev.queencell.broker.rule.TargetRules;
-import dev.queencell.broker.rule.TargetRules.State;
+import dev.queencell.broker.engine.rule.TargetRules;
+import dev.queencell.broker.engine.rule.TargetRules.State;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.List;

@@ -9,7 +9,7 @@ import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
-import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.storage.Rows.OpenRow;
 import dev.queencell.broker.writer.admin.Inventories;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.calls.GroupCalls;

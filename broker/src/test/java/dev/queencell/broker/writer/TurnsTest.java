@@ -12,7 +12,7 @@ import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.Seeds;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.host.PagingSizes;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

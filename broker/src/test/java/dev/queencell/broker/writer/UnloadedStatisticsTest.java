@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Scope;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.calls.HistoryCalls;
 import java.time.Duration;
 import java.util.List;

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.api.groups.TenantBacklogs;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.groups.TenantBacklogs;
-import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.storage.Caller;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import java.time.Duration;
 import java.util.Collections;

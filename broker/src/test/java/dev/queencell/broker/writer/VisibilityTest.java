@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.engine.rule.Visibility;
+import dev.queencell.broker.storage.Frames;
+import dev.queencell.broker.storage.Segment;
+import dev.queencell.broker.storage.Slice;
+import dev.queencell.broker.storage.Timeline;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 

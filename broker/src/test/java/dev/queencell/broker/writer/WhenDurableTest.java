@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.journal.Journal;
+import dev.queencell.broker.storage.journal.Commit;
+import dev.queencell.broker.storage.journal.Journal;
 import dev.queencell.broker.writer.commit.JournalStage;
 import java.sql.SQLException;
 import java.util.ArrayList;

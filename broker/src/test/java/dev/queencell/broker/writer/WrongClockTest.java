@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.RedriveHistory;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.testsupport.TestSize;
 import java.time.Duration;
 import java.util.ArrayList;

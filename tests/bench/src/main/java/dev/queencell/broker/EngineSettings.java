@@ -1,6 +1,6 @@
 package dev.queencell.broker;
 
-import dev.queencell.broker.journal.CommitWatch;
+import dev.queencell.broker.storage.journal.CommitWatch;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.platform.Settings;
 import java.util.Map;

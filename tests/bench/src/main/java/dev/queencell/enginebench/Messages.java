@@ -1,7 +1,7 @@
 package dev.queencell.enginebench;
 
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Slice;
 import dev.queencell.loader.payload.Filler;
 import dev.queencell.loader.payload.PayloadWriter;
 import dev.queencell.loader.payload.Stamp;

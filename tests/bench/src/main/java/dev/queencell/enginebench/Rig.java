@@ -2,9 +2,9 @@ package dev.queencell.enginebench;
 
 import dev.queencell.broker.EngineSettings;
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.storage.journal.Commit;
+import dev.queencell.broker.storage.journal.CommitWatch;
 import dev.queencell.cell.plan.Budget;
 import dev.queencell.cell.plan.CellPlan;
 import dev.queencell.platform.Resources;

@@ -3,7 +3,7 @@ package dev.queencell.broker;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.host.CpuGauge;
 import dev.queencell.broker.host.Host;
-import dev.queencell.broker.journal.CommitWatch;
+import dev.queencell.broker.storage.journal.CommitWatch;
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.Waits;
 import dev.queencell.testsupport.TestDatabase;

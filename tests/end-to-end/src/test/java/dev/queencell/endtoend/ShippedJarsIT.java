@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.storage.SegmentCodec;
 import dev.queencell.measure.page.Page;
 import dev.queencell.platform.token.Pem;
 import dev.queencell.state.control.EmailAddress;

@@ -1,7 +1,7 @@
 package dev.queencell.endtoend;
 
-import dev.queencell.broker.store.HistoryTiers;
-import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.storage.HistoryTiers;
+import dev.queencell.broker.storage.QueueCount;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.series.Ageing;
@@ -31,7 +31,7 @@ import tools.jackson.databind.JsonNode;
  * retentions. Housekeeping runs when the test calls it, and takes no pauses.
  */
 final class SkippingCell implements AutoCloseable {
-  private static final Statements JOURNAL = new Statements("/dev/queencell/broker/journal/");
+  private static final Statements JOURNAL = new Statements("/dev/queencell/broker/storage/journal/");
   private static final String ADMIN_TOKEN = "admin-token-of-the-test";
   private static final String EDGE_TOKEN = "edge-token-of-the-test";
 
@@ -53,7 +53,7 @@ final class SkippingCell implements AutoCloseable {
 
   SkippingCell(TestDatabase broker, TestDatabase tenants, Instant start) throws SQLException {
     this.broker = broker;
-    new dev.queencell.broker.store.Database(address(broker)).migrate();
+    new dev.queencell.broker.storage.Database(address(broker)).migrate();
     now = start;
     clock = SkippingDatabaseClock.install(tenants.dataSource(), start);
     state = Database.open(address(tenants));

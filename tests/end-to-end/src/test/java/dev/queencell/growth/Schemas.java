@@ -43,7 +43,7 @@ final class Schemas {
 
   private static void migrate(String url, String user, String password) {
     var address = new DatabaseAddress(url, user, password);
-    new dev.queencell.broker.store.Database(address).migrate();
+    new dev.queencell.broker.storage.Database(address).migrate();
     dev.queencell.state.store.Database.open(address).close();
   }
 }

@@ -6,7 +6,7 @@ import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.AckRules.AckVerdict;
+import dev.queencell.broker.engine.rule.AckRules.AckVerdict;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import java.util.ArrayList;
 import java.util.Arrays;

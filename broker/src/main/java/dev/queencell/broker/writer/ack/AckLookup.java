@@ -1,11 +1,11 @@
 package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.AckRules;
-import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentReader.Source;
-import dev.queencell.broker.store.StoredSegments;
+import dev.queencell.broker.engine.rule.AckRules;
+import dev.queencell.broker.storage.Frames;
+import dev.queencell.broker.storage.Segment;
+import dev.queencell.broker.storage.SegmentReader.Source;
+import dev.queencell.broker.storage.StoredSegments;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import java.sql.SQLException;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.engine.AckOutcome;
-import dev.queencell.broker.rule.AckRules.AckVerdict;
+import dev.queencell.broker.engine.rule.AckRules.AckVerdict;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 
 /** Decides and applies a batch of acknowledgements, for either range or per-message leases. */

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.ack;
 
-import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.storage.QueueCount;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.OpenCommit;

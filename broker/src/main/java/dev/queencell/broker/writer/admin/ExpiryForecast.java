@@ -1,14 +1,14 @@
 package dev.queencell.broker.writer.admin;
 
 import dev.queencell.broker.engine.ExpiringMessages;
-import dev.queencell.broker.journal.Storage;
-import dev.queencell.broker.rule.RetentionPolicy;
-import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.PagedRows.Order;
-import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.engine.rule.RetentionPolicy;
+import dev.queencell.broker.engine.rule.Visibility;
+import dev.queencell.broker.storage.Frames;
+import dev.queencell.broker.storage.PagedRows.Order;
+import dev.queencell.broker.storage.PagedRows.Position;
+import dev.queencell.broker.storage.QueueOptions;
+import dev.queencell.broker.storage.SegmentReader.Source;
+import dev.queencell.broker.storage.journal.Storage;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.PagedReads;
 import dev.queencell.broker.writer.queue.ColdReader;

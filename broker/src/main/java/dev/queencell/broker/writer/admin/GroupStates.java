@@ -3,7 +3,7 @@ package dev.queencell.broker.writer.admin;
 import dev.queencell.broker.engine.GroupCommands.QueueBacklog;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.engine.rule.Visibility;
 import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.Cursors;

@@ -2,8 +2,8 @@ package dev.queencell.broker.writer.admin;
 
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
-import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.storage.PagedRows.Position;
+import dev.queencell.broker.storage.Timeline;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueTotals;

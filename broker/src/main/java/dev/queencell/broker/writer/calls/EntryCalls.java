@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.EntrySum;
-import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.storage.EntryKey;
 import dev.queencell.broker.writer.Term;
 import java.util.List;
 import java.util.Set;

@@ -2,8 +2,8 @@ package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.History;
 import dev.queencell.broker.engine.QueueView;
-import dev.queencell.broker.store.SqlFunction;
-import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.storage.SqlFunction;
+import dev.queencell.broker.storage.Timeline;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.queue.Queue;

@@ -2,9 +2,9 @@ package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.TenantLimits;
-import dev.queencell.broker.journal.Snapshot;
-import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.storage.EntryKey;
+import dev.queencell.broker.storage.Rows.HighestIds;
+import dev.queencell.broker.storage.journal.Snapshot;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterTask;

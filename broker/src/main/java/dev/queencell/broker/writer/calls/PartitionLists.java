@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.PartitionFilter;
-import dev.queencell.broker.store.PagedRows;
-import dev.queencell.broker.store.PagedRows.Order;
-import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.storage.PagedRows;
+import dev.queencell.broker.storage.PagedRows.Order;
+import dev.queencell.broker.storage.PagedRows.Position;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterParts;
 import dev.queencell.broker.writer.WriterTask;

@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.clock;
 
 import dev.queencell.broker.host.Clock;
-import dev.queencell.broker.journal.Snapshot.StoredTime;
-import dev.queencell.broker.store.Rows.ClockRow;
-import dev.queencell.broker.store.Timeline;
-import dev.queencell.broker.store.Timeline.Period;
+import dev.queencell.broker.storage.Rows.ClockRow;
+import dev.queencell.broker.storage.Timeline;
+import dev.queencell.broker.storage.Timeline.Period;
+import dev.queencell.broker.storage.journal.Snapshot.StoredTime;
 import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

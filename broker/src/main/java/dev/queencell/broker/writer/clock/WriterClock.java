@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer.clock;
 
 import dev.queencell.broker.host.Clock;
-import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.journal.Snapshot.StoredTime;
-import dev.queencell.broker.store.Rows.ClockRow;
+import dev.queencell.broker.storage.Rows.ClockRow;
+import dev.queencell.broker.storage.journal.Commit;
+import dev.queencell.broker.storage.journal.Snapshot.StoredTime;
 import java.time.Instant;
 
 /** Gives the time to any thread, and runs scheduled tasks (wakeups) on the writer's thread. */

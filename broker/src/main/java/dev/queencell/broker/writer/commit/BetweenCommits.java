@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.commit;
 
-import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.share.Shares;
+import dev.queencell.broker.storage.journal.Commit;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.entries.Entries;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.commit;
 
-import dev.queencell.broker.journal.Snapshot;
-import dev.queencell.broker.store.Disk;
-import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.storage.Disk;
+import dev.queencell.broker.storage.Rows.Contents;
+import dev.queencell.broker.storage.journal.Snapshot;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.queue.CursorWrites;
 import dev.queencell.broker.writer.queue.OpenCommit;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.commit;
 
 import dev.queencell.broker.host.Host;
-import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.journal.Journal;
+import dev.queencell.broker.storage.journal.Commit;
+import dev.queencell.broker.storage.journal.Journal;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.CommitPace;
 import dev.queencell.broker.writer.queue.EngineCounters;

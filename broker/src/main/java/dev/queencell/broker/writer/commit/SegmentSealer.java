@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer.commit;
 
-import dev.queencell.broker.store.Rows.HashRow;
-import dev.queencell.broker.store.Rows.SegmentRow;
-import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.storage.Rows.HashRow;
+import dev.queencell.broker.storage.Rows.SegmentRow;
+import dev.queencell.broker.storage.Segment;
+import dev.queencell.broker.storage.SegmentCodec;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.pop.DiscoveryPops;
 import dev.queencell.broker.writer.push.AppendWatch;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.dedup;
 
-import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.engine.rule.DedupWindow;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.platform.Counts;
 import java.util.Collections;

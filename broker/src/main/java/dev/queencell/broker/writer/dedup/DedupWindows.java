@@ -2,9 +2,9 @@ package dev.queencell.broker.writer.dedup;
 
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.DedupWindow;
-import dev.queencell.broker.rule.DedupWindow.Seen;
-import dev.queencell.broker.rule.KeySummary;
+import dev.queencell.broker.engine.rule.DedupWindow;
+import dev.queencell.broker.engine.rule.DedupWindow.Seen;
+import dev.queencell.broker.engine.rule.KeySummary;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.OpenCommit;

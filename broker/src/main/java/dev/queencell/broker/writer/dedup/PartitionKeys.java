@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.dedup;
 
-import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.engine.rule.DedupWindow;
 import dev.queencell.broker.writer.queue.Partition;
 
 /** Deduplication's state in a partition, made at first use. The partition holds it opaquely. */

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.delivery;
 
-import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.storage.QueueOptions;
 
 /**
  * Decides what happens to the messages of an expired lease, whose consumer may have crashed on a

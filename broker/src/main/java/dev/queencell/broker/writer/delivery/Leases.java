@@ -3,7 +3,7 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.engine.ExtendOutcome;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.storage.Caller;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.GroupCursor;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.rule.OptionsJson;
-import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.engine.rule.OptionsJson;
+import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.Queue;

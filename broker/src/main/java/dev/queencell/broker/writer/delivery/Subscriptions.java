@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.storage.Timeline;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;

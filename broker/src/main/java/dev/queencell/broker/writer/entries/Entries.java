@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.entries;
 
 import dev.queencell.broker.engine.EntrySum;
-import dev.queencell.broker.journal.Snapshot;
-import dev.queencell.broker.store.Entry;
-import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Entry;
+import dev.queencell.broker.storage.EntryKey;
+import dev.queencell.broker.storage.Slice;
+import dev.queencell.broker.storage.journal.Snapshot;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.OpenCommit;

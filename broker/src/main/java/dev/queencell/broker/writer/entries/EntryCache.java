@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.entries;
 
 import dev.queencell.broker.share.Payer;
-import dev.queencell.broker.store.Entry;
-import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.storage.Entry;
+import dev.queencell.broker.storage.EntryKey;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.platform.share.FairQueue;

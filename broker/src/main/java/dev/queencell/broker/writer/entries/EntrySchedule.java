@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.entries;
 
-import dev.queencell.broker.store.Entry;
+import dev.queencell.broker.storage.Entry;
 import dev.queencell.broker.writer.clock.WriterClock;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.entries;
 
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.journal.Storage.TimerName;
 import dev.queencell.broker.share.HeapPlan;
-import dev.queencell.broker.store.EntryKey;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.EntryKey;
+import dev.queencell.broker.storage.Slice;
+import dev.queencell.broker.storage.journal.Storage.TimerName;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.ColdReader;

@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.storage.Disk;
 import java.util.UUID;
 
 /**

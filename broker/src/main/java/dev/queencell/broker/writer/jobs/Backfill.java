@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.jobs;
 
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.jobs.CopyWalk.Copy;
 import dev.queencell.broker.writer.queue.ColdReader;

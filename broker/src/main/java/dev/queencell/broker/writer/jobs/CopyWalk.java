@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.jobs;
 
-import dev.queencell.broker.store.DeferredRows;
-import dev.queencell.broker.store.Rows.OpenRow;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.DeferredRows;
+import dev.queencell.broker.storage.Rows.OpenRow;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import java.sql.SQLException;

@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer.jobs;
 
-import dev.queencell.broker.store.DeferredRows;
-import dev.queencell.broker.store.DeferredRows.DueKey;
-import dev.queencell.broker.store.Rows.OpenRow;
-import dev.queencell.broker.store.SqlFunction;
+import dev.queencell.broker.storage.DeferredRows;
+import dev.queencell.broker.storage.DeferredRows.DueKey;
+import dev.queencell.broker.storage.Rows.OpenRow;
+import dev.queencell.broker.storage.SqlFunction;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;

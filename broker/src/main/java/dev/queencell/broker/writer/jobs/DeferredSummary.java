@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.jobs;
 
-import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.storage.Rows.OpenRow;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 

@@ -2,7 +2,7 @@ package dev.queencell.broker.writer.jobs;
 
 import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.storage.Rows.OpenRow;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.OpenCommit;

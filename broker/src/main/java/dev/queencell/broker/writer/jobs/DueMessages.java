@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.jobs;
 
-import dev.queencell.broker.store.Rows.Turns;
+import dev.queencell.broker.storage.Rows.Turns;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
 import java.util.Objects;
 import java.util.stream.LongStream;

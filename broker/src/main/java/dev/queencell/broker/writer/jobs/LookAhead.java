@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.jobs;
 
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.engine.rule.Visibility;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;

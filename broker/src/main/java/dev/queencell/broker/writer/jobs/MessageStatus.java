@@ -2,7 +2,7 @@ package dev.queencell.broker.writer.jobs;
 
 import dev.queencell.broker.engine.JobState;
 import dev.queencell.broker.engine.ReadPosition;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
 import dev.queencell.broker.writer.queue.CursorStatus;
 import java.util.Comparator;

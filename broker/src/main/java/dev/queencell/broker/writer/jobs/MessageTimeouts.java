@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.jobs;
 
 import dev.queencell.broker.engine.MessageLimits.Redrive;
-import dev.queencell.broker.store.ScatteredRead;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.ScatteredRead;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.jobs;
 
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.QueueCharge;

@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.jobs;
 
-import dev.queencell.broker.store.DeferredRows;
-import dev.queencell.broker.store.Rows.OpenRow;
-import dev.queencell.broker.store.ScatteredRead;
-import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SqlFunction;
+import dev.queencell.broker.storage.DeferredRows;
+import dev.queencell.broker.storage.Rows.OpenRow;
+import dev.queencell.broker.storage.ScatteredRead;
+import dev.queencell.broker.storage.Segment;
+import dev.queencell.broker.storage.SqlFunction;
 import dev.queencell.broker.writer.jobs.RedeliveryRuns.Run;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.OpenCommit;

@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.jobs;
 
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.store.Caller;
-import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.storage.Caller;
+import dev.queencell.broker.storage.Rows.OpenRow;
 import dev.queencell.broker.writer.queue.GroupCursor;
 import java.util.UUID;
 

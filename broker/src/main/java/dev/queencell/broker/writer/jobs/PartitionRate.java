@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.jobs;
 
-import dev.queencell.broker.rule.DeliveryLog;
-import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.engine.rule.DeliveryLog;
+import dev.queencell.broker.storage.QueueOptions;
 import java.util.concurrent.TimeUnit;
 
 /**

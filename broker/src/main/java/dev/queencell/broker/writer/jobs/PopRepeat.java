@@ -9,7 +9,7 @@ import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.delivery.Basket;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.inbox.WriterCommand;

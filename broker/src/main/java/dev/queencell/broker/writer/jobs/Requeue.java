@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.jobs;
 
-import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.engine.rule.Visibility;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.jobs.CopyWalk.Copy;
 import dev.queencell.broker.writer.push.Appends;

@@ -1,13 +1,13 @@
 package dev.queencell.broker.writer.jobs;
 
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.store.Caller;
-import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Rows.OpenKey;
-import dev.queencell.broker.store.Rows.OpenRow;
-import dev.queencell.broker.store.Rows.RateRow;
-import dev.queencell.broker.store.Rows.Turns;
+import dev.queencell.broker.storage.Caller;
+import dev.queencell.broker.storage.Rows.CursorRow;
+import dev.queencell.broker.storage.Rows.OpenKey;
+import dev.queencell.broker.storage.Rows.OpenRow;
+import dev.queencell.broker.storage.Rows.RateRow;
+import dev.queencell.broker.storage.Rows.Turns;
+import dev.queencell.broker.storage.journal.Commit;
 import dev.queencell.broker.writer.jobs.OpenMessage.State;
 import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;

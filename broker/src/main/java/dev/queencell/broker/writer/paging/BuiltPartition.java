@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.store.PagedRows;
-import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.storage.PagedRows;
+import dev.queencell.broker.storage.Rows.Contents;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;
 

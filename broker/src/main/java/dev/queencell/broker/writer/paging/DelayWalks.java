@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.store.PagedRows.Order;
-import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.storage.PagedRows.Order;
+import dev.queencell.broker.storage.PagedRows.Position;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;

@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Payer;
-import dev.queencell.broker.store.PagedRows;
+import dev.queencell.broker.storage.PagedRows;
+import dev.queencell.broker.storage.journal.Storage;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.Command.PartitionNames;
 import dev.queencell.broker.writer.queue.ColdReader;

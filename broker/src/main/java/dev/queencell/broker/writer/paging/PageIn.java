@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.store.PagedRows;
-import dev.queencell.broker.store.PagedRows.Order;
-import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.PagedRows;
+import dev.queencell.broker.storage.PagedRows.Order;
+import dev.queencell.broker.storage.PagedRows.Position;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.Group;

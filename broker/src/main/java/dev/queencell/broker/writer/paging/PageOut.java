@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.store.Rows.DeferredTotals;
-import dev.queencell.broker.store.Rows.PagedRow;
+import dev.queencell.broker.engine.rule.Visibility;
+import dev.queencell.broker.storage.Rows.DeferredTotals;
+import dev.queencell.broker.storage.Rows.PagedRow;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.dedup.PartitionKeys;
 import dev.queencell.broker.writer.queue.DueTimes;

@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.rule.RetentionPolicy;
-import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.store.StoredSize;
+import dev.queencell.broker.engine.rule.RetentionPolicy;
+import dev.queencell.broker.engine.rule.Visibility;
+import dev.queencell.broker.storage.PagedRows.Position;
+import dev.queencell.broker.storage.QueueOptions;
+import dev.queencell.broker.storage.StoredSize;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement.Kind;
 import dev.queencell.broker.writer.queue.Group;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.storage.PagedRows.Position;
 import dev.queencell.broker.writer.queue.Partition;
 import java.util.ArrayList;
 import java.util.List;

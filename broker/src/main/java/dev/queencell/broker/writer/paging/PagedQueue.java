@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.store.PagedRows;
-import dev.queencell.broker.store.PagedRows.Order;
-import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.storage.PagedRows;
+import dev.queencell.broker.storage.PagedRows.Order;
+import dev.queencell.broker.storage.PagedRows.Position;
+import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement.Kind;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.GroupCursor;

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.host.PagingSizes;
-import dev.queencell.broker.store.Rows.PagingRow;
+import dev.queencell.broker.storage.Rows.PagingRow;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;
 import dev.queencell.broker.writer.queue.TenantQueues;

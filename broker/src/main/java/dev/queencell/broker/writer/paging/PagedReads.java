@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.store.PagedRows;
-import dev.queencell.broker.store.PagedRows.Order;
-import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.storage.PagedRows;
+import dev.queencell.broker.storage.PagedRows.Order;
+import dev.queencell.broker.storage.PagedRows.Position;
 import dev.queencell.broker.writer.queue.Partition;
 import java.util.ArrayDeque;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.store.PagedRows;
+import dev.queencell.broker.storage.PagedRows;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.PagedOut;
 import dev.queencell.broker.writer.queue.Partition;

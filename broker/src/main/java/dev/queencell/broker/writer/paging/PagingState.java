@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.store.Rows.PagingRow;
+import dev.queencell.broker.storage.PagedRows.Position;
+import dev.queencell.broker.storage.Rows.PagingRow;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement;
 import dev.queencell.broker.writer.paging.PagedQueue.Expiry;
 import dev.queencell.broker.writer.queue.Group;

@@ -1,16 +1,16 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.journal.Storage;
-import dev.queencell.broker.store.PagedRows;
-import dev.queencell.broker.store.Rows.Contents;
-import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Rows.OpenRow;
-import dev.queencell.broker.store.Rows.RateRow;
-import dev.queencell.broker.store.Rows.RetryRow;
-import dev.queencell.broker.store.ScatteredRead;
-import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentReader.Source;
-import dev.queencell.broker.store.SlotRange;
+import dev.queencell.broker.storage.PagedRows;
+import dev.queencell.broker.storage.Rows.Contents;
+import dev.queencell.broker.storage.Rows.CursorRow;
+import dev.queencell.broker.storage.Rows.OpenRow;
+import dev.queencell.broker.storage.Rows.RateRow;
+import dev.queencell.broker.storage.Rows.RetryRow;
+import dev.queencell.broker.storage.ScatteredRead;
+import dev.queencell.broker.storage.Segment;
+import dev.queencell.broker.storage.SegmentReader.Source;
+import dev.queencell.broker.storage.SlotRange;
+import dev.queencell.broker.storage.journal.Storage;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement;
 import dev.queencell.broker.writer.queue.ColdReader;

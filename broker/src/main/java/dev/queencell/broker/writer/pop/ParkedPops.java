@@ -2,7 +2,7 @@ package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.share.TenantShares;
-import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.storage.QueueCount;
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.queue.ColdReader;

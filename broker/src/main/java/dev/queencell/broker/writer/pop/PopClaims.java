@@ -3,7 +3,7 @@ package dev.queencell.broker.writer.pop;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest.Width;
 import dev.queencell.broker.share.TenantShares.Pressure;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.delivery.Basket;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.queue.Group;

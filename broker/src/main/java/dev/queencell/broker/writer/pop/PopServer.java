@@ -2,7 +2,7 @@ package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
-import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.engine.rule.Visibility;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Pressure;
 import dev.queencell.broker.writer.delivery.Basket;

@@ -2,9 +2,9 @@ package dev.queencell.broker.writer.push;
 
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.DedupWindow;
-import dev.queencell.broker.store.Disk;
-import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.engine.rule.DedupWindow;
+import dev.queencell.broker.storage.Disk;
+import dev.queencell.broker.storage.Frames;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.dedup.DedupWindows;
 import dev.queencell.broker.writer.inbox.WriterCommand;

@@ -3,7 +3,7 @@ package dev.queencell.broker.writer.push;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.QueueCaps;
-import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.storage.EntryKey;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.Command.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;

@@ -3,7 +3,7 @@ package dev.queencell.broker.writer.push;
 import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.PushHolds;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.Queue;

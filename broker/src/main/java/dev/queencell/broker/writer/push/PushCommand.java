@@ -10,7 +10,7 @@ import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.store.Disk;
+import dev.queencell.broker.storage.Disk;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.ColdReader;
 import dev.queencell.broker.writer.queue.GrowthLimits;

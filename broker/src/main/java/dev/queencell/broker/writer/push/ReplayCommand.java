@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.DeadLetterCommands.Step;
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.store.ReplayJob;
+import dev.queencell.broker.storage.ReplayJob;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.queue.GrowthLimits;
 import dev.queencell.broker.writer.queue.OpenCommit;

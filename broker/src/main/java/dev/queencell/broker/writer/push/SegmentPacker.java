@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.push;
 
-import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.storage.Segment;
+import dev.queencell.broker.storage.SegmentCodec;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;

@@ -1,14 +1,14 @@
 package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.PushOutcome;
-import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Permits;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares.Share;
-import dev.queencell.broker.store.ScatteredRead;
-import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SqlFunction;
-import dev.queencell.broker.store.StoredSegments;
+import dev.queencell.broker.storage.ScatteredRead;
+import dev.queencell.broker.storage.Segment;
+import dev.queencell.broker.storage.SqlFunction;
+import dev.queencell.broker.storage.StoredSegments;
+import dev.queencell.broker.storage.journal.Storage;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,8 +2,8 @@ package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.JobState;
 import dev.queencell.broker.engine.ReadPosition;
-import dev.queencell.broker.store.Caller;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.Caller;
+import dev.queencell.broker.storage.Segment;
 import java.util.UUID;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 

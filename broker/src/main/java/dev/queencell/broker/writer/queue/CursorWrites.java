@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.journal.Snapshot;
-import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.storage.Rows.CursorRow;
+import dev.queencell.broker.storage.journal.Commit;
+import dev.queencell.broker.storage.journal.Snapshot;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.process.BudgetUse;
 import java.sql.SQLException;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.storage.Timeline;
 
 /**
  * Maintains {@link Partition#lastDueMicros}, an upper bound of the time at which a partition's last

@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.QueueOptions;
+import dev.queencell.broker.storage.Slice;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
 
 /**
  * Encrypts and decrypts the payloads of queues with {@code encryptionEnabled}. While the broker has

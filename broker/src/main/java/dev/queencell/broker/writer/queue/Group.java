@@ -2,7 +2,7 @@ package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.storage.Rows.GroupRow;
 import dev.queencell.platform.Counts;
 import java.util.ArrayList;
 import java.util.Comparator;

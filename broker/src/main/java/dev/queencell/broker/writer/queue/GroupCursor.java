@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.QueueOptions;
+import dev.queencell.broker.storage.Rows.CursorRow;
+import dev.queencell.broker.storage.Segment;
+import dev.queencell.broker.storage.journal.Commit;
 import dev.queencell.platform.Counts;
 import java.util.List;
 import java.util.UUID;

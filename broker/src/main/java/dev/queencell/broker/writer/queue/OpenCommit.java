@@ -2,9 +2,9 @@ package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushTag;
-import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.store.Disk;
-import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.storage.Disk;
+import dev.queencell.broker.storage.Timeline;
+import dev.queencell.broker.storage.journal.Commit;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.platform.sql.Statements;

@@ -2,8 +2,8 @@ package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.Frames;
+import dev.queencell.broker.storage.Segment;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

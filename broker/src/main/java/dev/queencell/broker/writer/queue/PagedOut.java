@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.storage.PagedRows.Position;
+import dev.queencell.broker.storage.QueueOptions;
 import java.util.Collection;
 
 /**

@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.store.Rows.Contents;
-import dev.queencell.broker.store.Rows.PartitionRow;
-import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.storage.Rows.Contents;
+import dev.queencell.broker.storage.Rows.PartitionRow;
+import dev.queencell.broker.storage.Segment;
+import dev.queencell.broker.storage.SegmentReader.Source;
 import dev.queencell.platform.Counts;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,7 +2,7 @@ package dev.queencell.broker.writer.queue;
 
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.host.ProcessUse;
-import dev.queencell.broker.store.Rows.CellMinuteRow;
+import dev.queencell.broker.storage.Rows.CellMinuteRow;
 import java.util.function.IntSupplier;
 
 /**

@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.store.SqsOptions;
-import dev.queencell.broker.store.Target;
+import dev.queencell.broker.storage.QueueOptions;
+import dev.queencell.broker.storage.SqsOptions;
+import dev.queencell.broker.storage.Target;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import dev.queencell.platform.Counts;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.storage.journal.Storage;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

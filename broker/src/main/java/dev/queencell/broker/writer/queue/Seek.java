@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.storage.Rows.OpenRow;
 
 /**
  * Decides what moving a consumer group's position (a seek or purge) does to its open messages:

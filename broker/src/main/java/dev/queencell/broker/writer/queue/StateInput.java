@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.store.Caller;
-import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.storage.Caller;
+import dev.queencell.broker.storage.Rows.OpenRow;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Rows.OpenRow;
-import dev.queencell.broker.store.Rows.RateRow;
-import dev.queencell.broker.store.Rows.RetryRow;
+import dev.queencell.broker.storage.Rows.CursorRow;
+import dev.queencell.broker.storage.Rows.OpenRow;
+import dev.queencell.broker.storage.Rows.RateRow;
+import dev.queencell.broker.storage.Rows.RetryRow;
 import java.util.List;
 
 /**

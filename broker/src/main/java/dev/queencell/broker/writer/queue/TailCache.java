@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.platform.Counts;
 import java.util.ArrayDeque;
 import java.util.HashMap;

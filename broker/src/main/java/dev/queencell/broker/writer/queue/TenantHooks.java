@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.queue;
 
-import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.storage.TenantSummary;
 import java.util.Collection;
 import java.util.UUID;
 

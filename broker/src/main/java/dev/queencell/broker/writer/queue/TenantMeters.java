@@ -1,14 +1,14 @@
 package dev.queencell.broker.writer.queue;
 
-import static dev.queencell.broker.store.QueueCount.ACK_FAILED;
-import static dev.queencell.broker.store.QueueCount.ACK_SUCCESS;
-import static dev.queencell.broker.store.QueueCount.DEAD_LETTERS;
-import static dev.queencell.broker.store.QueueCount.POP_MESSAGES;
-import static dev.queencell.broker.store.QueueCount.PUSH_MESSAGES;
-import static dev.queencell.broker.store.QueueCount.PUSH_REQUESTS;
+import static dev.queencell.broker.storage.QueueCount.ACK_FAILED;
+import static dev.queencell.broker.storage.QueueCount.ACK_SUCCESS;
+import static dev.queencell.broker.storage.QueueCount.DEAD_LETTERS;
+import static dev.queencell.broker.storage.QueueCount.POP_MESSAGES;
+import static dev.queencell.broker.storage.QueueCount.PUSH_MESSAGES;
+import static dev.queencell.broker.storage.QueueCount.PUSH_REQUESTS;
 
 import dev.queencell.broker.engine.Metering;
-import dev.queencell.broker.store.QueueCount;
+import dev.queencell.broker.storage.QueueCount;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

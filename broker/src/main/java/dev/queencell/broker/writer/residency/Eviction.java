@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.residency;
 
-import dev.queencell.broker.journal.Commit.SummaryRow;
-import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.storage.TenantSummary;
+import dev.queencell.broker.storage.journal.Commit.SummaryRow;
 import dev.queencell.broker.writer.admin.Inventories.Size;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.queue.OpenCommit;

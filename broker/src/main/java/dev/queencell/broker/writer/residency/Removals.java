@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.residency;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.storage.TenantSummary;
 import dev.queencell.broker.writer.commit.Committer;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.pop.ParkedPops;

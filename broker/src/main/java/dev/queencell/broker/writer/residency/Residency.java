@@ -1,11 +1,11 @@
 package dev.queencell.broker.writer.residency;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.journal.Snapshot;
-import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Payer;
-import dev.queencell.broker.store.Database;
-import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.TenantSummary;
+import dev.queencell.broker.storage.journal.Snapshot;
+import dev.queencell.broker.storage.journal.Storage;
 import dev.queencell.broker.writer.admin.BacklogSamples;
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.clock.WriterClock;

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.residency;
 
-import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.store.Rows.SavedQueueRow;
+import dev.queencell.broker.storage.Rows.SavedQueueRow;
+import dev.queencell.broker.storage.journal.Commit;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.queue.FilledPartitions;
 import dev.queencell.broker.writer.queue.Group;

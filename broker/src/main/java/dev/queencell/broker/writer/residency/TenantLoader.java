@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.residency;
 
-import dev.queencell.broker.journal.StoredQueues;
-import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Rows.GroupRow;
+import dev.queencell.broker.storage.Rows.CursorRow;
+import dev.queencell.broker.storage.Rows.GroupRow;
+import dev.queencell.broker.storage.journal.StoredQueues;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.Subscriptions;

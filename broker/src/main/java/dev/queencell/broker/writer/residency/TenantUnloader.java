@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.residency;
 
 import dev.queencell.broker.engine.QueueView;
-import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.storage.TenantSummary;
 import dev.queencell.broker.writer.admin.BacklogRanking;
 import dev.queencell.broker.writer.admin.Inventories;
 import dev.queencell.broker.writer.admin.QueueViews;

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.retention;
 
-import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.storage.Ring;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.Map;

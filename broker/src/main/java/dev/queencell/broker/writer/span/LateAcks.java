@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.span;
 
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.rule.AckRules.AckVerdict;
+import dev.queencell.broker.engine.rule.AckRules.AckVerdict;
 import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package dev.queencell.broker.writer.span;
 
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.store.Caller;
-import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.storage.Caller;
+import dev.queencell.broker.storage.Frames;
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;

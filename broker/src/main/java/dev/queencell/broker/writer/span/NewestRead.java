@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer.span;
 
-import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentReader;
-import dev.queencell.broker.store.StoredSegments;
+import dev.queencell.broker.engine.rule.Visibility;
+import dev.queencell.broker.storage.Segment;
+import dev.queencell.broker.storage.SegmentReader;
+import dev.queencell.broker.storage.StoredSegments;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.span;
 
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.journal.Commit;
-import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Rows.RetryRow;
-import dev.queencell.broker.store.Rows.SpanState;
+import dev.queencell.broker.storage.Rows.CursorRow;
+import dev.queencell.broker.storage.Rows.RetryRow;
+import dev.queencell.broker.storage.Rows.SpanState;
+import dev.queencell.broker.storage.journal.Commit;
 import dev.queencell.broker.writer.queue.CursorStatus;
 import dev.queencell.broker.writer.queue.CursorTimes;
 import dev.queencell.broker.writer.queue.Group;

@@ -2,7 +2,7 @@ package dev.queencell.broker.writer.span;
 
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopResult.Run;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.LeaseExpiry;

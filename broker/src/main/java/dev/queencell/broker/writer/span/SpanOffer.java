@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.span;
 
 import dev.queencell.broker.engine.PopResult.Run;
-import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.engine.rule.Visibility;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.delivery.Basket;
 import dev.queencell.broker.writer.delivery.LeaseExpiry;
 import dev.queencell.broker.writer.queue.ColdReader;

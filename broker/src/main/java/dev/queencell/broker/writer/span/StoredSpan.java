@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.span;
 
-import dev.queencell.broker.store.Rows.CursorRow;
-import dev.queencell.broker.store.Rows.RetryRow;
+import dev.queencell.broker.storage.Rows.CursorRow;
+import dev.queencell.broker.storage.Rows.RetryRow;
 import dev.queencell.broker.writer.queue.StateInput;
 import dev.queencell.broker.writer.queue.StateOutput;
 import dev.queencell.broker.writer.queue.StoredCursor;

@@ -2,8 +2,8 @@ package dev.queencell.broker.writer.targets;
 
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.TargetCommands.Due;
-import dev.queencell.broker.rule.TargetRules;
-import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.engine.rule.TargetRules;
+import dev.queencell.broker.storage.TenantSummary;
 import dev.queencell.broker.writer.clock.Wakeups;
 import dev.queencell.broker.writer.clock.WriterClock;
 import dev.queencell.broker.writer.pop.PopHooks;

@@ -1,17 +1,17 @@
 package dev.queencell.broker.writer.targets;
 
-import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.crypto.TargetSecrets;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.TargetCommands;
 import dev.queencell.broker.engine.TargetCommands.Change;
 import dev.queencell.broker.engine.TargetCommands.Changed;
 import dev.queencell.broker.engine.TargetCommands.From;
 import dev.queencell.broker.engine.TargetCommands.View;
-import dev.queencell.broker.rule.OptionsJson;
-import dev.queencell.broker.rule.TargetRules;
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.store.Target;
+import dev.queencell.broker.engine.rule.OptionsJson;
+import dev.queencell.broker.engine.rule.TargetRules;
+import dev.queencell.broker.storage.QueueOptions;
+import dev.queencell.broker.storage.Target;
+import dev.queencell.broker.storage.crypto.PayloadCipher;
+import dev.queencell.broker.storage.crypto.TargetSecrets;
 import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.delivery.Subscriptions;
 import dev.queencell.broker.writer.pop.ParkedPops;

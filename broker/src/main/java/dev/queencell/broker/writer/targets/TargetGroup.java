@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.targets;
 
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.rule.TargetRules;
+import dev.queencell.broker.engine.rule.TargetRules;
 import dev.queencell.broker.writer.queue.Group;
 import dev.queencell.broker.writer.queue.Queue;
 

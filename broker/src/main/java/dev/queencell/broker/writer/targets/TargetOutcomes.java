@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.targets;
 
 import dev.queencell.api.targets.TargetCall;
-import dev.queencell.broker.rule.OptionsJson;
-import dev.queencell.broker.rule.TargetBackoff;
-import dev.queencell.broker.rule.TargetRules;
-import dev.queencell.broker.store.Target;
+import dev.queencell.broker.engine.rule.OptionsJson;
+import dev.queencell.broker.engine.rule.TargetBackoff;
+import dev.queencell.broker.engine.rule.TargetRules;
+import dev.queencell.broker.storage.Target;
 import dev.queencell.broker.writer.queue.OpenCommit;
 import dev.queencell.broker.writer.queue.Queue;
 import dev.queencell.broker.writer.queue.QueueDirectory;

@@ -3,7 +3,7 @@ package dev.queencell.broker.writer.tenant;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.engine.TenantTotals;
-import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.storage.TenantSummary;
 import java.util.UUID;
 
 /**

@@ -2,8 +2,8 @@ package dev.queencell.broker.writer.transaction;
 
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.store.Entry;
-import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.storage.Entry;
+import dev.queencell.broker.storage.EntryKey;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;

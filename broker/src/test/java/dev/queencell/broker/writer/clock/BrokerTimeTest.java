@@ -3,8 +3,8 @@ package dev.queencell.broker.writer.clock;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.engine.SkippingHost;
-import dev.queencell.broker.journal.Snapshot.StoredTime;
-import dev.queencell.broker.store.Rows.ClockRow;
+import dev.queencell.broker.storage.Rows.ClockRow;
+import dev.queencell.broker.storage.journal.Snapshot.StoredTime;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;

@@ -2,8 +2,8 @@ package dev.queencell.broker.writer.delivery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.broker.rule.OptionsJson;
-import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.engine.rule.OptionsJson;
+import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.platform.Json;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.ObjectNode;

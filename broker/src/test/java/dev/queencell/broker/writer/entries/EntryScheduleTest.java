@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.VirtualClock;
-import dev.queencell.broker.journal.Snapshot.StoredTime;
+import dev.queencell.broker.storage.journal.Snapshot.StoredTime;
 import dev.queencell.broker.writer.clock.WriterClock;
 import java.util.HashSet;
 import java.util.List;

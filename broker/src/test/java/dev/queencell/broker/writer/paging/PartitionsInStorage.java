@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.journal.Storage;
-import dev.queencell.broker.store.PagedRows.Order;
-import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.storage.PagedRows.Order;
+import dev.queencell.broker.storage.PagedRows.Position;
+import dev.queencell.broker.storage.journal.Storage;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.queue.Partition;
 import dev.queencell.broker.writer.queue.Queue;

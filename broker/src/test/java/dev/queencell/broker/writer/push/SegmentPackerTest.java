@@ -3,8 +3,8 @@ package dev.queencell.broker.writer.push;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentCodec;
+import dev.queencell.broker.storage.Segment;
+import dev.queencell.broker.storage.SegmentCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.store.Frames;
-import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.storage.Frames;
+import dev.queencell.broker.storage.Slice;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;

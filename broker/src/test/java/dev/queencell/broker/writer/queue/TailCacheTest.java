@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.store.Rows.Contents;
-import dev.queencell.broker.store.Rows.GroupRow;
-import dev.queencell.broker.store.Rows.PartitionRow;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.storage.QueueOptions;
+import dev.queencell.broker.storage.Rows.Contents;
+import dev.queencell.broker.storage.Rows.GroupRow;
+import dev.queencell.broker.storage.Rows.PartitionRow;
+import dev.queencell.broker.storage.Segment;
 import dev.queencell.broker.writer.span.SpanCursor;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.UUID;

@@ -1,0 +1,123 @@
+package dev.queencell.broker.engine.rule;
+
+import static dev.queencell.broker.engine.rule.OptionsJson.choosing;
+
+import dev.queencell.broker.engine.Declarer;
+import dev.queencell.broker.storage.OptionTable;
+import dev.queencell.broker.storage.QueueOptions;
+import dev.queencell.platform.Json;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The rules for declaring a queue: a configure call by a key that may produce and consume, but not
+ * administer. A producer's first push may create the queue before its worker starts. Nobody has
+ * chosen that queue's options, so the worker's declaration may still set them, unless that would
+ * remove or hold back messages.
+ *
+ * <p>Options apply to all partitions. So a {@link Declarer#PARTNER} is held to the harmless ones in
+ * a queue that it creates too, and may set no rate: one delivery a day would stop the others.
+ */
+public final class DeclareRules {
+  /** An allow list, so that a new option needs the scope admin until it is added here. */
+  private static final Set<String> HARMLESS =
+      Set.of(
+          "namespace",
+          "task",
+          "priority",
+          "delivery",
+          "leaseTime",
+          "leaseDurability",
+          "retryLimit",
+          "retryLimitCounts",
+          "retryDelay",
+          "retryDelayMax",
+          "partitionConcurrency",
+          "partitionRate",
+          "partitionRateSeconds",
+          "minPopWaitTime",
+          "dedupWindowSeconds",
+          "emptyPartitionSeconds",
+          "backPressure",
+          "encryptionEnabled");
+
+  private DeclareRules() {}
+
+  /** Whether a caller may create a queue that differs from the defaults in the named options. */
+  public static boolean mayCreateWith(Declarer declarer, List<String> options) {
+    return declarer == Declarer.WORKER || mayChange(declarer, options);
+  }
+
+  /** Whether a caller may change the named options of a queue whose options nobody has chosen. */
+  public static boolean mayChange(Declarer declarer, List<String> options) {
+    return HARMLESS.containsAll(options)
+        && (declarer == Declarer.WORKER || !options.contains("partitionRate"));
+  }
+
+  /**
+   * The names of the options whose values in force differ. A default that only follows another of
+   * them is left out.
+   */
+  public static List<String> differing(QueueOptions one, QueueOptions other) {
+    var inForce = differing(one.inForce(), other.inForce());
+    var causes = differingAsStored(one, other).stream().filter(inForce::contains).toList();
+    return causes.isEmpty() ? inForce : causes;
+  }
+
+  /**
+   * The options that a declaration changes. A consumer's choice of the mode must not make it fail,
+   * so unless the queue is "span" for good, this takes the choice under which fewest differ.
+   */
+  public static List<String> changed(QueueOptions before, QueueOptions after) {
+    return isModeOpen(before)
+        ? underEachChoice(before, after).min(Comparator.comparingInt(List::size)).orElseThrow()
+        : differing(before, after);
+  }
+
+  /**
+   * Whether a declaration without a change sets the mode, or a value that depends on its choice.
+   */
+  public static boolean overridesChoice(QueueOptions before, QueueOptions after) {
+    return (after.declaresDelivery() && !before.declaresDelivery())
+        || (isModeOpen(before) && underEachChoice(before, after).anyMatch(one -> !one.isEmpty()));
+  }
+
+  private static Stream<List<String>> underEachChoice(QueueOptions before, QueueOptions after) {
+    return Stream.of(QueueOptions.DELIVERY_SPAN, QueueOptions.DELIVERY_JOBS)
+        .map(mode -> differing(choosing(before, mode), choosing(after, mode)));
+  }
+
+  /**
+   * Whether a caller may declare "shared" or "ordered", or end a mode that clients rely on.
+   *
+   * @param hasGroups whether consumers would notice
+   */
+  public static boolean mayChangeMode(Declarer declarer, QueueOptions before, boolean hasGroups) {
+    return hasGroups
+        ? declarer == Declarer.WORKER && isModeOpen(before)
+        : !before.declaresDelivery();
+  }
+
+  /** Neither a declaration nor a consumer that expects spans has settled the mode. */
+  private static boolean isModeOpen(QueueOptions options) {
+    return !options.declaresDelivery()
+        && !QueueOptions.DELIVERY_SPAN.equals(options.chosenDelivery());
+  }
+
+  private static List<String> differing(JsonNode these, JsonNode those) {
+    return OptionTable.ROWS.stream()
+        .map(OptionTable.Row::name)
+        .filter(name -> !these.get(name).equals(those.get(name)))
+        .toList();
+  }
+
+  /** The names of the options that differ, also if one is unset and the other has its default. */
+  public static List<String> differingAsStored(QueueOptions one, QueueOptions other) {
+    JsonNode these = Json.mapper().valueToTree(one);
+    JsonNode those = Json.mapper().valueToTree(other);
+    return differing(these, those);
+  }
+}

@@ -1,0 +1,102 @@
+package dev.queencell.broker.features.timers;
+
+import dev.queencell.api.plan.ScheduledRuns;
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.features.entries.EntryStore;
+import dev.queencell.broker.storage.EntryKey;
+import dev.queencell.broker.writer.transaction.ParticipantContext;
+import dev.queencell.broker.writer.transaction.TransactionParticipant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Operations on a tenant's recurring timers (schedules) for other features. Deleting a queue
+ * cancels its schedules. The proxy's periodic poll of tenants' usage blocks the schedules of
+ * tenants that may not push, and reads their run counts for billing. A tenant that never had a
+ * schedule causes no database access. Thread-safe.
+ */
+public record Schedules(EntryStore store) {
+
+  /** Cancels the schedules of a queue, and leaves its other timers. */
+  public void cancelAll(UUID tenant, String queue) {
+    var after = new EntryKey(tenant, EntryKey.Kind.TIMER, queue, "");
+    while (hasTotals(tenant)) {
+      var found = store.scheduleKeys(after, Limits.ENTRY_REMOVALS_MAX);
+      if (found.isEmpty()) {
+        return;
+      }
+      store.transact(tenant, new Removal(tenant, found));
+      after = found.getLast();
+    }
+  }
+
+  /**
+   * Stores which tenants are blocked, and returns the runs of the tenants that have had schedules.
+   *
+   * @param blocked those of the tenants that may not push; null leaves all as they are
+   */
+  public Map<UUID, ScheduledRuns> reconcile(List<UUID> tenants, Set<UUID> blocked) {
+    var having = tenants.stream().filter(this::hasTotals).toList();
+    var runs = new HashMap<UUID, ScheduledRuns>();
+    if (!having.isEmpty()) {
+      store.transact(null, new Reconciling(having, blocked, runs));
+    }
+    return runs;
+  }
+
+  boolean hasTotals(UUID tenant) {
+    return store.sum(tenant, EntryKey.Kind.SCHEDULES).entries() > 0;
+  }
+
+  /**
+   * A transaction step that deletes the given schedules, even if they have run since they were
+   * listed, and updates the tenant's count of schedules.
+   */
+  private record Removal(UUID tenant, List<EntryKey> found) implements TransactionParticipant {
+    @Override
+    public List<EntryKey> keys() {
+      return Stream.concat(found.stream(), Stream.of(ScheduleTotals.key(tenant))).toList();
+    }
+
+    @Override
+    public void apply(ParticipantContext context) {
+      var schedules =
+          found.stream()
+              .filter(key -> PendingTimer.scheduleOf(context.entry(key)) != null)
+              .toList();
+      schedules.forEach(context::remove);
+      ScheduleTotals.read(context, tenant).plus(-schedules.size(), 0).store(context, tenant);
+    }
+  }
+
+  /**
+   * A transaction step that updates the blocked flag of many tenants' schedules, and collects their
+   * run counts in {@code runs}. It is scheduled as the broker's own work, not a tenant's.
+   */
+  private record Reconciling(List<UUID> tenants, Set<UUID> blocked, Map<UUID, ScheduledRuns> runs)
+      implements TransactionParticipant {
+    @Override
+    public List<EntryKey> keys() {
+      return tenants.stream().map(ScheduleTotals::key).toList();
+    }
+
+    @Override
+    public void apply(ParticipantContext context) {
+      runs.clear();
+      for (var tenant : tenants) {
+        var entry = context.entry(ScheduleTotals.key(tenant));
+        if (entry != null && !context.isMoving(tenant)) {
+          var totals = ScheduleTotals.read(context, tenant);
+          if (blocked != null) {
+            totals.withBlocked(blocked.contains(tenant)).store(context, tenant);
+          }
+          runs.put(tenant, new ScheduledRuns(entry.createdAtMicros(), totals.runs()));
+        }
+      }
+    }
+  }
+}

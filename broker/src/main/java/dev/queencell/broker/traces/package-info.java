@@ -1,5 +1,0 @@
-/**
- * Stores traces, the events that clients attach to messages, and finds them by message and by the
- * names that clients label them with.
- */
-package dev.queencell.broker.traces;

@@ -1,0 +1,234 @@
+package dev.queencell.broker.features.streams;
+
+import static dev.queencell.broker.StateFixture.each;
+import static dev.queencell.broker.StateFixture.error;
+import static dev.queencell.broker.StateFixture.fields;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.StateCase;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Message;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import tools.jackson.databind.JsonNode;
+
+/** Tests the HTTP API for stream processing: queries, their state and their processing cycles. */
+@Timeout(180)
+class StreamsIT extends StateCase {
+
+  private final ApiClient client = cell.tenant();
+  private final ApiClient wire = cell.api.as(client.tenant());
+
+  private String queryId;
+  private Message first;
+
+  @BeforeEach
+  void leaseThree() {
+    wire.configure("in", "{\"encryptionEnabled\":true,\"retryLimit\":0}");
+    wire.push("in", "p", "a", "b", "c");
+    first = wire.pop("in", "batch=3").getFirst();
+    queryId = fields(register("'config_hash':'1'").json(), "query_id");
+  }
+
+  @Test
+  void aQueueWithALeaseForEachMessageRefusesCycles() {
+    wire.configure("jobs", "{\"delivery\":\"ordered\"}");
+    wire.push("jobs", "p", "a");
+    first = wire.pop("jobs", "").getFirst();
+
+    var response =
+        client.send("POST", "/streams/v1/cycle", body("'state_ops':[" + upsert("k", "1") + "]"));
+
+    assertEquals(400, response.status());
+    assertTrue(
+        response.body().contains("a stream's cycle can't be combined with delivery"),
+        response.body());
+    assertEquals(0, state("").size());
+  }
+
+  private ApiResponse register(String more) {
+    return client.send(
+        "POST", "/streams/v1/queries", "{'name':'sum','source_queue':'in'," + more + "}");
+  }
+
+  private String body(String more) {
+    return "{'query_id':'%s','partition_id':'%s',%s}".formatted(queryId, first.partitionId(), more);
+  }
+
+  private JsonNode cycle(String more) {
+    return client.postOk("/streams/v1/cycle", body(more));
+  }
+
+  private JsonNode state(String more) {
+    return client.postOk("/streams/v1/state/get", body("'keys':[]" + more)).get("rows");
+  }
+
+  private static String upsert(String key, String value) {
+    return "{'type':'upsert','key':'%s','value':%s}".formatted(key, value);
+  }
+
+  /** A cycle that keeps a text as its state and pushes it. */
+  private JsonNode step(String text, String ack, boolean release) {
+    return cycle(
+        "'state_ops':[%s],'push_items':[{'queue':'out','data':'%s'},{'queue':''}],'ack':{'leaseId':'%s',%s},'release_lease':%b"
+            .formatted(upsert("k", "'" + text + "'"), text, first.leaseId(), ack, release));
+  }
+
+  @Test
+  void aCycleHappensOnceAlsoWhenItIsSentAgainAfterAReload() {
+    var two = "'transactionId':'b','count':2";
+    assertEquals(
+        "2 false", fields(step("ab", two, false).get("ack_result"), "count", "lease_released"));
+    assertEquals("false", fields(step("again", two, false), "success"));
+    cell.reload();
+    assertEquals("false", fields(step("again", two, false), "success"));
+    var rest = step("secret", "'count':9", true);
+    assertEquals("1 true", fields(rest.get("ack_result"), "count", "lease_released"));
+    assertEquals(
+        "out Default queued 1",
+        fields(rest.get("push_results").get(0), "queue", "partition", "status", "baseOffset"));
+    assertEquals(
+        "false invalid or expired lease",
+        fields(step("again", "'count':9", true), "success", "error"));
+    assertEquals("secret", each(state(""), "value"));
+    assertEquals(0, cell.rows(client, "position('secret' IN value) > 0"));
+    assertEquals(List.of("ab", "secret"), Message.texts(wire.pop("out", "batch=9")));
+    assertEquals(List.of(), wire.pop("in", ""));
+  }
+
+  @Test
+  void aFailedBatchComesAgainAndCostsNoRetry() {
+    assertEquals(
+        "0 true",
+        fields(
+            step("x", "'status':'failed','count':3", true).get("ack_result"),
+            "count",
+            "lease_released"));
+    assertEquals(List.of("a", "b", "c"), Message.texts(wire.pop("in", "batch=9")));
+  }
+
+  @Test
+  void aPausedSinkUndoesTheCycle() {
+    wire.configure("out", "{\"paused\":{\"pushes\":true}}");
+    assertEquals("false", fields(step("x", "'count':3", true), "success"));
+    assertEquals(0, state("").size());
+  }
+
+  @Test
+  void outputWithAKnownTransactionIdIsLeftOut() {
+    var push = "'push_items':[{'queue':'out','payload':'x','transactionId':'t'}]";
+    cycle(push);
+    cell.reload();
+    assertEquals("duplicate", each(cycle(push).get("push_results"), "status"));
+    assertEquals(1, wire.pop("out", "batch=9").size());
+  }
+
+  @Test
+  void stateIsChangedInOrderAndReadByAllConditionsTogether() {
+    cycle(
+        "'state_ops':[%s,%s,%s,%s,%s,{'type':'delete','key':'gone'}]"
+            .formatted(
+                upsert("w1", "{'windowEnd':1000}"),
+                upsert("w2", "{'windowEnd':1000.5}"),
+                upsert("w3", "{'windowEnd':'1'}"),
+                upsert("x", "{'windowEnd':0}"),
+                upsert("gone", "1")));
+    assertEquals(
+        "false",
+        fields(cycle("'state_ops':[{'type':'delete','key':'x'},{'type':'add'}]"), "success"));
+    assertEquals("w1 w2 w3 x", each(state(""), "key"));
+    assertEquals("w1", each(state(",'key_prefix':'w','ripe_at_or_before':1000"), "key"));
+    assertEquals("w2 x", each(state(",'keys':['x','none','w2']"), "key"));
+  }
+
+  @Test
+  void anotherHashNeedsAResetWhichRemovesAllState() {
+    cycle(
+        IntStream.range(0, 600)
+            .mapToObj(i -> upsert("k" + i, "1"))
+            .collect(Collectors.joining(",", "'state_ops':[", "]")));
+    assertEquals(
+        "false false", fields(register("'config_hash':'1','reset':true").json(), "fresh", "reset"));
+    assertTrue(error(register("'config_hash':'2'")).startsWith("409 config_hash mismatch"));
+    assertEquals(400, register("'reset':true").status());
+    assertEquals(600, state("").size());
+    assertEquals(
+        queryId + " true",
+        fields(register("'config_hash':'2','reset':true").json(), "query_id", "reset"));
+    assertEquals(0, state("").size());
+    assertEquals("2", each(client.getOk("resources/streams").get("queries"), "config_hash"));
+  }
+
+  @Test
+  void stateGoesWithItsQuery() {
+    step("x", "'count':1", false);
+    assertEquals("true", fields(client.delete("/streams/v1/queries/sum").ok(), "deleted"));
+    assertEquals("false", fields(step("x", "'count':1", false), "success"));
+    assertEquals(0, cell.rows(client, "true"));
+  }
+
+  @Test
+  void stateGoesWithItsQueue() {
+    assertEquals("true", fields(step("x", "'count':1", true), "success"));
+    client.delete("resources/queues/in").ok();
+    Await.until("the state is gone", () -> cell.rows(client, "kind = 'stream'") == 0);
+  }
+
+  @Test
+  void anotherTenantReachesNeitherStateNorLease() {
+    var other = cell.tenant();
+    var theirs =
+        other.postOk("/streams/v1/queries", "{'name':'sum','source_queue':'in','config_hash':'9'}");
+    var stolen =
+        body(
+            "'query_id':%s,'ack':{'leaseId':'%s'}"
+                .formatted(theirs.get("query_id"), first.leaseId()));
+    assertEquals("true", fields(theirs, "fresh"));
+    assertEquals("404", other.post("/streams/v1/state/get", body("'keys':[]")).refusal());
+    assertEquals(
+        "false null", fields(other.postOk("/streams/v1/cycle", stolen), "success", "queueName"));
+    assertEquals("3", fields(step("x", "'count':3", true).get("ack_result"), "count"));
+  }
+
+  @Test
+  void aDeleteWithAnUnknownFieldIsRefusedAndDeletesNothing() {
+    cycle("'state_ops':[%s]".formatted(upsert("k", "1")));
+    var delete = "'state_ops':[{'type':'delete','key':'k',%s}]";
+    assertEquals(
+        400,
+        client.send("POST", "/streams/v1/cycle", body(delete.formatted("'expect':2"))).status());
+    assertEquals(1, state("").size());
+    cycle(delete.formatted("'value':{}"));
+    assertEquals(0, state("").size());
+  }
+
+  @Test
+  void anOutputWithoutAQueueUndoesItsCycle() {
+    for (var output : List.of("{'payload':1}", "{'queue':'','data':1}")) {
+      var response =
+          cycle("'push_items':[%s],'ack':{'leaseId':'%s'}".formatted(output, first.leaseId()));
+      assertEquals(
+          "false push_items[0].queue is missing; each output names its queue",
+          fields(response, "success", "error"));
+    }
+    assertEquals("3", fields(step("x", "'count':3", true).get("ack_result"), "count"));
+  }
+
+  @Test
+  void aSinkThatAnEncryptedSourceMakesIsEncrypted() {
+    step("x", "'count':3", true);
+    assertTrue(
+        cell.engine
+            .queue(client.tenant(), "out", null)
+            .orElseThrow()
+            .options()
+            .encryptionEnabled());
+  }
+}
