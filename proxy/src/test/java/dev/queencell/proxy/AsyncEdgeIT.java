@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Settings;
+import dev.queencell.proxy.edge.LinkedEdgeIT;
 import dev.queencell.testsupport.Await;
 import java.io.IOException;
 import java.net.InetAddress;
