@@ -38,7 +38,7 @@ class BrokerArchitectureTest {
       "\\w+Calls|\\w+Config|Term|Terms|TermRunner|TransactionParticipant|ParticipantContext";
 
   private static final List<String> ON_ENTRIES =
-      List.of("entries", "http", "json", "maintenance", "writer", "engine", "crypto", "store");
+      List.of("entries", "http", "json", "maintenance", "writer", "engine", "crypto", "storage");
 
   /**
    * Each package with those that it may use; all may use "share" and "host", and the root puts them
@@ -47,8 +47,8 @@ class BrokerArchitectureTest {
   private static final Map<String, List<String>> MAY_USE =
       new TreeMap<>(
           Map.ofEntries(
-              Map.entry("http", List.of("json", "engine", "auth", "store")),
-              Map.entry("json", List.of("store")),
+              Map.entry("http", List.of("json", "engine", "auth", "storage")),
+              Map.entry("json", List.of("storage")),
               Map.entry(
                   "message",
                   List.of(
@@ -62,10 +62,10 @@ class BrokerArchitectureTest {
                       "writer",
                       "engine",
                       "crypto",
-                      "store")),
+                      "storage")),
               Map.entry(
                   "entries",
-                  List.of("http", "json", "maintenance", "writer", "engine", "crypto", "store")),
+                  List.of("http", "json", "maintenance", "writer", "engine", "crypto", "storage")),
               Map.entry("kv", ON_ENTRIES),
               Map.entry("timers", ON_ENTRIES),
               Map.entry("streams", ON_ENTRIES),
@@ -81,25 +81,26 @@ class BrokerArchitectureTest {
                       "writer",
                       "engine",
                       "crypto",
-                      "store")),
-              Map.entry("spool", List.of("engine", "crypto", "store")),
-              Map.entry("maintenance", List.of("store")),
-              Map.entry("engine", List.of("store")),
-              Map.entry("owner", List.of("writer", "retention", "journal", "engine", "store")),
-              Map.entry("writer", List.of("rule", "journal", "engine", "crypto", "store")),
-              Map.entry("rule", List.of("engine", "store")),
-              Map.entry("retention", List.of("writer", "engine", "store")),
+                      "storage")),
+              Map.entry("spool", List.of("engine", "crypto", "storage")),
+              Map.entry("maintenance", List.of("storage")),
+              Map.entry("engine", List.of("storage")),
+              Map.entry("owner", List.of("writer", "retention", "journal", "engine", "storage")),
+              Map.entry("writer", List.of("rule", "journal", "engine", "crypto", "storage")),
+              Map.entry("rule", List.of("engine", "storage")),
+              Map.entry("retention", List.of("writer", "engine", "storage")),
               Map.entry(
-                  "queues", List.of("http", "json", "timers", "writer", "rule", "engine", "store")),
+                  "queues",
+                  List.of("http", "json", "timers", "writer", "rule", "engine", "storage")),
               Map.entry(
                   "targets",
-                  List.of("queues", "http", "writer", "rule", "engine", "crypto", "store")),
+                  List.of("queues", "http", "writer", "rule", "engine", "crypto", "storage")),
               Map.entry(
                   "groups",
-                  List.of("http", "json", "maintenance", "writer", "rule", "engine", "store")),
+                  List.of("http", "json", "maintenance", "writer", "rule", "engine", "storage")),
               Map.entry(
                   "deadletters",
-                  List.of("http", "json", "writer", "maintenance", "engine", "crypto", "store")),
+                  List.of("http", "json", "writer", "maintenance", "engine", "crypto", "storage")),
               Map.entry(
                   "monitor",
                   List.of(
@@ -113,23 +114,24 @@ class BrokerArchitectureTest {
                       "maintenance",
                       "writer",
                       "engine",
-                      "store")),
-              Map.entry("traces", List.of("http", "json", "writer", "engine", "store")),
-              Map.entry("browse", List.of("http", "json", "writer", "engine", "crypto", "store")),
+                      "storage")),
+              Map.entry("traces", List.of("http", "json", "writer", "engine", "storage")),
+              Map.entry("browse", List.of("http", "json", "writer", "engine", "crypto", "storage")),
               Map.entry(
                   "fetch",
-                  List.of("engine", "http", "json", "writer", "maintenance", "crypto", "store")),
+                  List.of("engine", "http", "json", "writer", "maintenance", "crypto", "storage")),
               Map.entry(
-                  "ephemeral", List.of("http", "json", "writer", "maintenance", "engine", "store")),
-              Map.entry("history", List.of("http", "json", "writer", "engine", "store")),
+                  "ephemeral",
+                  List.of("http", "json", "writer", "maintenance", "engine", "storage")),
+              Map.entry("history", List.of("http", "json", "writer", "engine", "storage")),
               Map.entry(
-                  "system", List.of("http", "json", "spool", "maintenance", "engine", "store")),
-              Map.entry("move", List.of("http", "writer", "engine", "crypto", "store", "share")),
-              Map.entry("journal", List.of("store")),
-              Map.entry("store", List.of()),
+                  "system", List.of("http", "json", "spool", "maintenance", "engine", "storage")),
+              Map.entry("move", List.of("http", "writer", "engine", "crypto", "storage", "share")),
+              Map.entry("journal", List.of("storage")),
+              Map.entry("storage", List.of()),
               Map.entry("share", List.of()),
               Map.entry("host", List.of()),
-              Map.entry("crypto", List.of("store")),
+              Map.entry("crypto", List.of("storage")),
               Map.entry("auth", List.of())));
 
   /**
@@ -407,7 +409,7 @@ class BrokerArchitectureTest {
   private static String packageOf(JavaClass type) {
     return type.getPackageName()
         .substring(ROOT.length())
-        .replaceFirst("^\\.", "")
+        .replaceFirst("^\\.((api|features|engine|storage)\\.)?", "")
         .replaceFirst("^writer\\..*", "writer");
   }
 }

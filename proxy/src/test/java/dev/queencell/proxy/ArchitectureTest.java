@@ -85,6 +85,6 @@ class ArchitectureTest {
 
   @Test
   void noPackagesFormACycle() {
-    slices().matching("dev.queencell.proxy.(*)..").should().beFreeOfCycles().check(CLASSES);
+    slices().matching("dev.queencell.proxy.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Settings;
-import dev.queencell.proxy.edge.LinkedEdgeIT;
 import dev.queencell.testsupport.Await;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -25,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests which requests the proxy forwards over HTTP without a thread, and how a failure of the
- * client or the broker affects the other. {@link LinkedEdgeIT} tests the same over multiplexed
+ * client or the broker affects the other. {@code LinkedEdgeIT} tests the same over multiplexed
  * links.
  */
 class AsyncEdgeIT extends EdgeFixture {

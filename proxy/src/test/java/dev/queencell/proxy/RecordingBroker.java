@@ -25,7 +25,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class RecordingBroker implements AutoCloseable {
   /** A request as it arrived. */
-  public record Seen(String method, String pathAndQuery, Map<String, List<String>> headers, byte[] body) {
+  public record Seen(
+      String method, String pathAndQuery, Map<String, List<String>> headers, byte[] body) {
     public List<String> header(String name) {
       return headers.getOrDefault(name.toLowerCase(Locale.ROOT), List.of());
     }

@@ -27,7 +27,8 @@ public final class TenantState implements AutoCloseable {
   public static final String CELL_SECRET = "cell-secret-of-the-test";
 
   /** A tenant with one cluster, whose slug is also its host label. */
-  public record Tenant(String slug, String clusterId, String brokerTenantUuid, String keyId, String key) {
+  public record Tenant(
+      String slug, String clusterId, String brokerTenantUuid, String keyId, String key) {
     public String host() {
       return slug + ".queen.test:6711";
     }

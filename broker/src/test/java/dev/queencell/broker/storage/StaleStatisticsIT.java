@@ -37,12 +37,12 @@ class StaleStatisticsIT {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "journal/update_cursors",
-        "journal/checkpoint_partitions",
-        "journal/delete_partitions",
-        "journal/write_entries",
-        "journal/write_entry_spaces",
-        "journal/open_messages",
+        "storage/journal/update_cursors",
+        "storage/journal/checkpoint_partitions",
+        "storage/journal/delete_partitions",
+        "storage/journal/write_entries",
+        "storage/journal/write_entry_spaces",
+        "storage/journal/open_messages",
         "retention/retention_sweep",
         "retention/reclaim_partition_rows cursors",
         "retention/reclaim_partition_rows open_messages",

@@ -31,7 +31,8 @@ import tools.jackson.databind.JsonNode;
  * retentions. Housekeeping runs when the test calls it, and takes no pauses.
  */
 final class SkippingCell implements AutoCloseable {
-  private static final Statements JOURNAL = new Statements("/dev/queencell/broker/storage/journal/");
+  private static final Statements JOURNAL =
+      new Statements("/dev/queencell/broker/storage/journal/");
   private static final String ADMIN_TOKEN = "admin-token-of-the-test";
   private static final String EDGE_TOKEN = "edge-token-of-the-test";
 

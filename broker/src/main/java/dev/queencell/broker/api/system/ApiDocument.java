@@ -47,6 +47,7 @@ public final class ApiDocument {
   }
 
   private static byte[] read(String name) {
-    return Resources.text("/dev/queencell/broker/api/system/" + name).getBytes(StandardCharsets.UTF_8);
+    return Resources.text("/dev/queencell/broker/api/system/" + name)
+        .getBytes(StandardCharsets.UTF_8);
   }
 }
