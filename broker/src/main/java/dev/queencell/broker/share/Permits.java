@@ -61,7 +61,12 @@ public final class Permits {
 
     /** Releases the permit, and charges the time for which it was held. */
     public void end() {
-      end(pace.nanoTime() - beginNanos);
+      endAtMost(Long.MAX_VALUE);
+    }
+
+    /** The same for work that can't have cost more than a bound, however long it took. */
+    public void endAtMost(long costNanosMax) {
+      end(Math.min(pace.nanoTime() - beginNanos, costNanosMax));
     }
 
     /** Releases the permit, and charges the given cost instead. */

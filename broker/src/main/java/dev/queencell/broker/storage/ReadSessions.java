@@ -3,6 +3,7 @@ package dev.queencell.broker.storage;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.sql.Statements;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
@@ -59,6 +60,23 @@ public final class ReadSessions implements AutoCloseable {
       return readAtOnce(reading);
     } finally {
       permit.end();
+    }
+  }
+
+  /** The same, but the tenant is charged no more than the {@link Lookup} has counted. */
+  public <T> T lookUp(Statements statements, SqlFunction<Lookup, T> query) throws SQLException {
+    record Counted<T>(T value, long costNanosMax) {}
+    var permit = shares.sessions.take(Payer.tenant(), PERMIT_WAIT_MS_MAX);
+    Counted<T> found = null;
+    try {
+      found =
+          readAtOnce(session -> {
+            var lookup = new Lookup(session, statements);
+            return new Counted<>(query.apply(lookup), lookup.costNanosMax());
+          });
+      return found.value;
+    } finally {
+      permit.endAtMost(found == null ? Long.MAX_VALUE : found.costNanosMax);
     }
   }
 

@@ -3,7 +3,6 @@ package dev.queencell.broker.storage;
 import dev.queencell.broker.storage.ReadAhead.Address;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -17,20 +16,26 @@ import java.util.Optional;
  * a range of the primary key. Not thread-safe: one per session.
  */
 public final class SegmentReader implements StoredSegments {
-  private static final Statements SQL = Statements.beside(SegmentReader.class);
+  public static final Statements SQL = Statements.beside(SegmentReader.class);
 
   private final Tx tx;
+  private long unpackedBytes;
 
   /** The table slot of the last row of {@link #holding}, which the next ones probably share. */
   private short likelySlot = -1;
 
-  public SegmentReader(Connection connection) {
-    this(new Tx(connection, SQL));
-  }
-
-  /** Reads through {@code tx}, which has the statements of this package. */
+  /** Reads through {@code tx}, which has the statements {@link #SQL}. */
   public SegmentReader(Tx tx) {
     this.tx = tx;
+  }
+
+  /** Reads through a lookup, which counts the segments' bytes. */
+  public static <T> T read(Lookup lookup, SqlFunction<SegmentReader, T> reading)
+      throws SQLException {
+    var reader = new SegmentReader(lookup);
+    var found = reading.apply(reader);
+    lookup.addBytes(reader.unpackedBytes);
+    return found;
   }
 
   /** A partition to read from, and the child tables (slots) that may hold its rows. */
@@ -88,7 +93,7 @@ public final class SegmentReader implements StoredSegments {
    * compressed sizes, so each statement requests the compressed bytes that probably reach the
    * limit. Rows beyond the limit are not decompressed.
    */
-  private static final class Found implements Tx.Visitor {
+  private final class Found implements Tx.Visitor {
     /** The compression ratio that the first statement assumes. */
     private static final double FIRST_RATIO = 8;
 
@@ -225,17 +230,21 @@ public final class SegmentReader implements StoredSegments {
     return segments;
   }
 
-  private static Segment segment(ResultSet row, byte[] stored) throws SQLException {
+  private Segment segment(ResultSet row, byte[] stored) throws SQLException {
+    var frames = SegmentCodec.unpack(row.getShort("codec"), stored);
+    unpackedBytes += frames.length;
     return new Segment(
         row.getLong("base_offset"),
         row.getInt("message_count"),
         row.getLong("created_at_micros"),
-        SegmentCodec.unpack(row.getShort("codec"), stored));
+        frames);
   }
 
   @Override
   public Optional<Segment> copy(long partitionId, long groupId, long offset) throws SQLException {
     Tx.Row<Segment> alone = row -> new Segment(offset, 1, row.getLong(1), row.getBytes(2));
-    return tx.one("read_copy", alone, partitionId, groupId, offset);
+    var copy = tx.one("read_copy", alone, partitionId, groupId, offset);
+    unpackedBytes += copy.map(found -> found.frames().length).orElse(0);
+    return copy;
   }
 }

@@ -13,6 +13,7 @@ import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.Lookup;
 import dev.queencell.broker.storage.ReadSessions;
 import dev.queencell.broker.storage.SegmentReader;
 import dev.queencell.broker.storage.SqlFunction;
@@ -73,7 +74,26 @@ public final class WriterCalls {
   }
 
   public <T> T readSegments(SqlFunction<SegmentReader, T> reading) {
-    return read(session -> reading.apply(new SegmentReader(session)));
+    return lookUpNow(SegmentReader.SQL, lookup -> SegmentReader.read(lookup, reading));
+  }
+
+  /** Like {@link #readSegments}, for a reading that also searches them, and pays for its time. */
+  public <T> T scanSegments(SqlFunction<SegmentReader, T> reading) {
+    return read(SegmentReader.SQL, tx -> reading.apply(new SegmentReader(tx)));
+  }
+
+  /** Like {@link #read(Statements, SqlFunction)}, but charges only what a lookup can cost. */
+  public <T> T lookUp(Statements statements, SqlFunction<Lookup, T> query) {
+    term();
+    return lookUpNow(statements, query);
+  }
+
+  private <T> T lookUpNow(Statements statements, SqlFunction<Lookup, T> query) {
+    try {
+      return reads.lookUp(statements, query);
+    } catch (SQLException e) {
+      throw failure(e);
+    }
   }
 
   /** Reads without waiting behind tenants' reads; for the threads of due timers and keys. */

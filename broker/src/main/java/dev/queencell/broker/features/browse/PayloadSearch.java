@@ -103,7 +103,7 @@ final class PayloadSearch {
   void expect(WriterCalls calls, List<SegmentHead> heads) {
     expected =
         new ReadAhead<>(
-            calls::readSegments,
+            calls::scanSegments,
             heads.stream().map(SegmentHead::address).toList(),
             segment -> LongWork.scan(segment.frames().length, () -> search(segment)));
   }

@@ -28,10 +28,16 @@ record PostgresJobRows(WriterCalls calls) implements JobRows {
   public Optional<JobState.Stored> deferred(
       long partitionId, List<Long> groupIds, TransactionKey key) {
     return calls
-        .read(
+        .lookUp(
             SQL,
-            tx ->
-                tx.one("find_deferred", COPY, array(groupIds), partitionId, key.high(), key.low()))
+            lookup -> {
+              lookup.addProbes(groupIds.size());
+              var copy =
+                  lookup.one(
+                      "find_deferred", COPY, array(groupIds), partitionId, key.high(), key.low());
+              copy.ifPresent(found -> lookup.addBytes(found.frames().length));
+              return copy;
+            })
         .map(JobState.Stored::of);
   }
 
@@ -46,7 +52,9 @@ record PostgresJobRows(WriterCalls calls) implements JobRows {
   @Override
   public Optional<JobState.Stored> dead(long partitionId, Slice transactionId) {
     Tx.Row<JobState.Stored> job = row -> new JobState.Stored(row.getLong(1), row.getLong(2), 0);
-    return calls.read(SQL, tx -> tx.one("find_dead", job, partitionId, transactionId.toBytes()));
+    return newestLetters(tx -> tx.list("find_dead", job, partitionId, transactionId.toBytes()))
+        .stream()
+        .findFirst();
   }
 
   @Override
@@ -55,13 +63,30 @@ record PostgresJobRows(WriterCalls calls) implements JobRows {
         row ->
             new Open(
                 row.getLong(1), row.getBoolean(2), row.getInt(3), row.getLong(4), row.getLong(5));
-    return calls.read(
-        SQL, tx -> tx.list("open_rows_at", open, array(groupIds), partitionId, offset));
+    return calls.lookUp(
+        SQL,
+        lookup -> {
+          lookup.addProbes(groupIds.size());
+          return lookup.list("open_rows_at", open, array(groupIds), partitionId, offset);
+        });
   }
 
   @Override
   public List<Letter> letters(long partitionId, long offset) {
-    return calls.read(SQL, tx -> tx.list("letters_at", Letter.class, partitionId, offset));
+    return newestLetters(tx -> tx.list("letters_at", Letter.class, partitionId, offset));
+  }
+
+  /** A dead letter that is found may be the newest of any number, all of which were read. */
+  private <T> List<T> newestLetters(SqlFunction<Tx, List<T>> query) {
+    return calls.lookUp(
+        SQL,
+        lookup -> {
+          var letters = query.apply(lookup);
+          if (!letters.isEmpty()) {
+            lookup.markAsScan();
+          }
+          return letters;
+        });
   }
 
   private static long[] array(List<Long> ids) {

@@ -152,26 +152,38 @@ public final class EntryStore {
   public EntryPage page(Range range, int rowsMax, boolean withValues, long bytesMax) {
     var at = range.prefix();
     var timeline = calls.term().timeline();
+    Object[] parameters = {
+      bytesMax,
+      withValues,
+      at.tenant(),
+      at.kind().word(),
+      at.space(),
+      at.key(),
+      at.key(),
+      range.after(),
+      range.keys(),
+      range.keys(),
+      timeline.excesses(),
+      timeline.starts(),
+      range.dueFromMicros(),
+      range.dueToMicros(),
+      rowsMax + 1,
+      range.keys() == null ? bytesMax : Long.MAX_VALUE
+    };
+    Tx.Row<Counted> counted = row -> new Counted(Entry.of(row).on(timeline), row.getLong("spent"));
     var found =
-        list(
-            "entries/page",
-            row -> new Counted(Entry.of(row).on(timeline), row.getLong("spent")),
-            bytesMax,
-            withValues,
-            at.tenant(),
-            at.kind().word(),
-            at.space(),
-            at.key(),
-            at.key(),
-            range.after(),
-            range.keys(),
-            range.keys(),
-            timeline.excesses(),
-            timeline.starts(),
-            range.dueFromMicros(),
-            range.dueToMicros(),
-            rowsMax + 1,
-            range.keys() == null ? bytesMax : Long.MAX_VALUE);
+        calls.lookUp(
+            SQL,
+            lookup -> {
+              var rows = lookup.list("entries/page", counted, parameters);
+              if (range.keys() == null) {
+                lookup.markAsScan();
+              } else {
+                lookup.addProbes(range.keys().size());
+                lookup.addBytes(rows.isEmpty() ? 0 : rows.getLast().spentBytes());
+              }
+              return rows;
+            });
     int fit =
         (int) found.stream().limit(rowsMax).filter(row -> row.spentBytes() <= bytesMax).count();
     var entries = found.stream().map(Counted::entry).toList();

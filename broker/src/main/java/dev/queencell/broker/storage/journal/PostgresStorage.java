@@ -30,7 +30,7 @@ import java.util.UUID;
  */
 public record PostgresStorage(Database database, CommitWatch watch) implements Storage {
   static final Statements SQL = Statements.beside(PostgresStorage.class);
-  static final Statements STORE_SQL = Statements.beside(SegmentReader.class);
+  static final Statements STORE_SQL = SegmentReader.SQL;
 
   /** A read walks the primary key and stops, however few rows the planner expects of a backlog. */
   private static final String READER_SETTINGS =
