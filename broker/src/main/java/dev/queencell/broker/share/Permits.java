@@ -25,6 +25,7 @@ import java.util.function.Consumer;
 public final class Permits {
   private final int permitsPerTenantMax;
   private final WorkPace pace;
+  private final long advanceNanos;
   private final Budget<UUID> permits;
   private final FairQueue<UUID, PermitRequest> waiting = new FairQueue<>(PermitRequest::tenant);
   private boolean isRetryScheduled;
@@ -40,6 +41,15 @@ public final class Permits {
    * @param permitsPerTenantMax the most permits that one tenant holds at a time
    */
   public Permits(int permits, int permitsPerTenantMax, WorkPace pace) {
+    this(permits, permitsPerTenantMax, pace, 0);
+  }
+
+  /**
+   * @param advanceNanos what a heavy tenant's permit costs until its real cost is known. Without
+   *     it, heavy tenants take all free permits the moment that the throttle allows one.
+   */
+  public Permits(int permits, int permitsPerTenantMax, WorkPace pace, long advanceNanos) {
+    this.advanceNanos = advanceNanos;
     this.permits = new Budget<>(permits);
     this.permitsPerTenantMax = permitsPerTenantMax;
     this.pace = pace;
@@ -54,9 +64,12 @@ public final class Permits {
   public final class Permit {
     private final UUID tenant;
     private final long beginNanos = pace.nanoTime();
+    private final long advanceNanos;
 
-    private Permit(UUID tenant) {
+    private Permit(UUID tenant, long advanceNanos) {
       this.tenant = tenant;
+      this.advanceNanos = advanceNanos;
+      pace.takeAdvance(advanceNanos);
     }
 
     /** Releases the permit, and charges the time for which it was held. */
@@ -71,7 +84,7 @@ public final class Permits {
 
     /** Releases the permit, and charges the given cost instead. */
     public void end(long costNanos) {
-      pace.charge(tenant, costNanos);
+      pace.charge(tenant, costNanos, advanceNanos);
       synchronized (Permits.this) {
         permits.giveBack(tenant, 1);
         dispatch();
@@ -129,7 +142,7 @@ public final class Permits {
       }
       permits.take(next.tenant, 1);
       turns++;
-      next.then.accept(new Permit(next.tenant));
+      next.then.accept(new Permit(next.tenant, light == null ? advanceNanos : 0));
     }
   }
 

@@ -19,6 +19,7 @@ public final class Shares {
 
   private static final long CAPACITY_WAIT_MS_MAX = 5_000;
   private static final int READ_SESSIONS = 4;
+  private static final long LONG_READ_NANOS = 60_000_000;
   private static final int LISTINGS = 32;
   private static final int LISTINGS_OF_ONE = 2;
 
@@ -53,7 +54,7 @@ public final class Shares {
     this.heap = heap;
     pushHolds = new PushHolds(budget(Part.HELD_PUSHES));
     pace = new WorkPace(Runtime.getRuntime().availableProcessors(), nanoTime);
-    sessions = new Permits(READ_SESSIONS, READ_SESSIONS - 1, pace);
+    sessions = new Permits(READ_SESSIONS, READ_SESSIONS - 1, pace, LONG_READ_NANOS);
     listings = new Permits(LISTINGS, LISTINGS_OF_ONE, pace);
     responses =
         new TenantShares(

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * Throttles tenants whose long reads and background work would use up the CPU of the broker and its
@@ -14,8 +15,8 @@ import java.util.function.LongSupplier;
  * <p>A tenant's <em>load</em> is the duration of its long work, with a half-life of one second. A
  * tenant is <em>heavy</em> when its load exceeds that of a few short reads, and another tenant has
  * been active recently. All heavy tenants share a fraction of the CPUs, and wait while they have
- * overdrawn it. Work is charged its elapsed time, because the broker can't see PostgreSQL's CPU
- * time. Thread-safe.
+ * overdrawn it. The broker can't see PostgreSQL's CPU time, so work of unknown size is charged its
+ * elapsed time. Thread-safe.
  */
 public final class WorkPace {
   /** The fraction of the CPUs for heavy tenants. */
@@ -35,6 +36,7 @@ public final class WorkPace {
   private static final long DEBT_NANOS_MAX = 200 * MS;
 
   private final Map<UUID, Load> loads = new HashMap<>();
+  private final Map<UUID, Integer> inLongSteps = new HashMap<>();
   private final LongSupplier clock;
 
   /** The work of all heavy tenants together. */
@@ -83,15 +85,37 @@ public final class WorkPace {
     latestNanos = nanoTime();
   }
 
+  /**
+   * Makes a tenant heavy until the result is closed, for work whose single steps are long. By its
+   * load alone, each of many tenants would take such a step unthrottled, and again after each wait.
+   */
+  public synchronized AutoCloseable beginLongSteps(UUID tenant) {
+    inLongSteps.merge(tenant, 1, Integer::sum);
+    return () -> endLongSteps(tenant);
+  }
+
+  private synchronized void endLongSteps(UUID tenant) {
+    inLongSteps.computeIfPresent(tenant, (_, requests) -> requests == 1 ? null : requests - 1);
+  }
+
   /** Adds work that has just ended to its tenant's load. */
-  public synchronized void charge(UUID tenant, long tookNanos) {
-    if (tenant.equals(Payer.BROKER_ITSELF) || tookNanos == 0) {
+  public void charge(UUID tenant, long tookNanos) {
+    charge(tenant, tookNanos, 0);
+  }
+
+  /** Takes from the heavy tenants' time for work that begins; {@link #charge} settles it. */
+  synchronized void takeAdvance(long advanceNanos) {
+    heavyWork.take(advanceNanos, nanoTime());
+  }
+
+  synchronized void charge(UUID tenant, long tookNanos, long advanceNanos) {
+    if (tenant.equals(Payer.BROKER_ITSELF) || tookNanos + advanceNanos == 0) {
       return;
     }
     long now = nanoTime();
     loads.put(tenant, new Load(load(tenant, now) + tookNanos, now));
-    if (heavyLoad(tenant) > 0) {
-      heavyWork.take(tookNanos, now - tookNanos);
+    if (advanceNanos > 0 || heavyLoad(tenant) > 0) {
+      heavyWork.take(tookNanos - advanceNanos, now - tookNanos);
       heavyWork.limitWait(DEBT_NANOS_MAX, now);
     }
     if (now - sweptNanos > ACTIVE_NANOS) {
@@ -104,8 +128,8 @@ public final class WorkPace {
   synchronized double heavyLoad(UUID tenant) {
     long now = nanoTime();
     boolean alone = now - (tenant.equals(latest) ? otherNanos : latestNanos) >= ACTIVE_NANOS;
-    double load = alone ? 0 : load(tenant, now);
-    return load > LIGHT_NANOS_MAX ? load : 0;
+    double load = load(tenant, now) + (inLongSteps.containsKey(tenant) ? LIGHT_NANOS_MAX + 1 : 0);
+    return !alone && load > LIGHT_NANOS_MAX ? load : 0;
   }
 
   /** How long a tenant's next step of long work has to wait. */
@@ -115,7 +139,10 @@ public final class WorkPace {
 
   /** The number of tenants that are heavy now. */
   public synchronized long heavyTenants() {
-    return loads.keySet().stream().filter(tenant -> heavyLoad(tenant) > 0).count();
+    return Stream.concat(loads.keySet().stream(), inLongSteps.keySet().stream())
+        .distinct()
+        .filter(tenant -> heavyLoad(tenant) > 0)
+        .count();
   }
 
   private double load(UUID tenant, long now) {

@@ -102,6 +102,21 @@ class PermitsTest {
   }
 
   @Test
+  void heavyTenantsBeginOneAfterTheOtherAndAShortReadGetsItsAdvanceBack() throws Exception {
+    var other = UUID.randomUUID();
+    var sessions = new Permits(4, 3, pace, 60 * MS);
+    pace.active(quiet);
+    try (var _ = pace.beginLongSteps(heavy);
+        var _ = pace.beginLongSteps(other)) {
+      ask(sessions, heavy, other, quiet);
+      assertEquals(List.of(heavy, quiet), order);
+
+      given.getFirst().end();
+      assertEquals(List.of(heavy, quiet, other), order);
+    }
+  }
+
+  @Test
   void aRequestWithoutATurnGetsRetryAdviceAndLeavesTheLine() {
     var turns = new Permits(1, 1, pace);
     ask(turns, heavy);

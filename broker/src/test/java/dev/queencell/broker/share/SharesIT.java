@@ -11,6 +11,7 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.StateFixture;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Message;
@@ -19,11 +20,14 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -44,7 +48,10 @@ class SharesIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
   private static final int MIB = 1 << 20;
   private static final int BUDGET_BYTES = 8 * MIB;
-  private static final Shares SHARES = new Shares(BUDGET_BYTES);
+  private static final AtomicLong SKIPPED_NANOS = new AtomicLong();
+  private static final Shares SHARES =
+      new Shares(
+          HeapPlan.ofThisProcess(), BUDGET_BYTES, () -> System.nanoTime() + SKIPPED_NANOS.get());
   private static final String KEYS = "/api/v1/resources/kv/list";
   private static final String LARGE = "0".repeat(250_000);
 
@@ -81,6 +88,50 @@ class SharesIT {
       }
       assertEquals(201, heavy.post("push", body).status());
     }
+  }
+
+  /** Gets a path, whose first read of a table stalls for an hour beside another active tenant. */
+  private ApiResponse getAfterStall(ApiClient client, String path, String table, Runnable meanwhile)
+      throws SQLException {
+    CompletableFuture<ApiResponse> response;
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement()) {
+      session.setAutoCommit(false);
+      statement.execute("LOCK TABLE " + table);
+      response = CompletableFuture.supplyAsync(() -> client.get(path), Thread::startVirtualThread);
+      var stalled =
+          "pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock' AND application_name LIKE '%read%'";
+      Await.until(
+          "the read stalls",
+          () -> SHARES.sessions.holders().contains(client.tenant()) && cell.count(stalled) > 0);
+      SKIPPED_NANOS.addAndGet(TimeUnit.HOURS.toNanos(1));
+      SHARES.pace.active(UUID.randomUUID());
+      meanwhile.run();
+    }
+    return response.join();
+  }
+
+  @Test
+  void aStallOfItsLookupsDoesNotMakeATenantHeavy() throws SQLException {
+    var job = "jobs/q/" + quiet.push("q", "Default", "a").at("/0/transaction_id").asString();
+    quiet.postOk("timers", "[" + schedule("t", 3_600_000, "later") + "]");
+
+    assertEquals(200, getAfterStall(quiet, job, "queen.segments", () -> {}).status());
+    assertEquals(0, SHARES.pace.heavyTenants(), "after a job's state");
+    assertEquals(200, getAfterStall(quiet, "timers/q/t", "queen.entries", () -> {}).status());
+    assertEquals(0, SHARES.pace.heavyTenants(), "after a timer");
+  }
+
+  @Test
+  void aTenantIsHeavyFromTheStartOfASearchOfPayloads() throws SQLException {
+    store(1, 1, "a");
+    Runnable isHeavy = () -> assertEquals(1, SHARES.pace.heavyTenants());
+
+    var found = getAfterStall(heavy, "messages?queue=q&contains=a", "queen.segments", isHeavy);
+    assertEquals(200, found.status());
+    SKIPPED_NANOS.addAndGet(TimeUnit.HOURS.toNanos(1));
+    SHARES.pace.active(quiet.tenant());
+    Await.until("the search's end has been noticed", () -> SHARES.pace.heavyTenants() == 0);
   }
 
   @Test

@@ -27,6 +27,9 @@ public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) {
   private StoredPage list(ApiRequest request) {
     var browser =
         new MessageBrowser(calls, cipher, request.tenant(), request.query(), request.pageBytes());
+    if (browser.searchesPayloads()) {
+      request.hold(calls.shares().pace.beginLongSteps(request.tenant()));
+    }
     var page = browser.list();
     meter(request, browser.scannedBytes());
     return page;

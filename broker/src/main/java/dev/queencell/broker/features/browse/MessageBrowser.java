@@ -102,6 +102,10 @@ final class MessageBrowser {
     search = new PayloadSearch(query.text("contains"), WantedId.of(query), cipher);
   }
 
+  boolean searchesPayloads() {
+    return search.readsSegments();
+  }
+
   private static String status(Query query, String name) {
     var status = query.text(name);
     if (status != null && !BrowsedMessage.STATUSES.contains(status)) {

@@ -61,6 +61,10 @@ final class PayloadSearch {
     this.cipher = cipher;
   }
 
+  boolean readsSegments() {
+    return text != null || id != null;
+  }
+
   /** The uncompressed bytes that were searched. */
   long readBytes() {
     return readBytes;
@@ -109,7 +113,7 @@ final class PayloadSearch {
   }
 
   boolean fits(SegmentHead head, long offset) {
-    if (text == null && id == null) {
+    if (!readsSegments()) {
       return true;
     }
     if (!head.equals(current)) {
