@@ -3,7 +3,7 @@
 # environment, which is why this script does without the prelude.
 set -euo pipefail
 ROOT=/usr/lib/queencell
-for part in say files ports; do
+for part in say files json ports; do
   # shellcheck source=/dev/null # each is checked on its own
   source "$ROOT/tools/lib/$part.sh"
 done

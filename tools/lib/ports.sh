@@ -89,23 +89,6 @@ http() {
   if [[ $answer =~ ^HTTP/1\.[01]\ ([0-9]{3}) ]]; then HTTP_STATUS=${BASH_REMATCH[1]} HTTP_BODY=${answer#*$'\r\n\r\n'}; fi
 }
 
-# json_at POINTER…: the values at or below these places of HTTP_BODY, one a line.
-json_at() { "$JAVA" "${CELL_JVM[@]}" -Xlog:disable -cp "$(tools_jar_path)" dev.queencell.cell.output.JsonValues "$@" <<<"$HTTP_BODY"; }
-
-# json_lists POINTER VALUE
-json_lists() {
-  local values
-  values=$(json_at "$1") || die "can't read the JSON of a response"
-  [[ $'\n'$values$'\n' == *$'\n'"$2"$'\n'* ]]
-}
-
-# json_string TEXT: in quotes, for a body.
-json_string() {
-  local backslash=\\ text
-  text=${1//"$backslash"/"$backslash$backslash"} text=${text//\"/"$backslash"\"}
-  printf '"%s"' "$text"
-}
-
 http_ok() {
   http GET "$1" "$2"
   [[ $HTTP_STATUS == 200 ]]

@@ -58,7 +58,7 @@ PARTS_IN_ORDER=(
   # A home, and the programs that it needs.
   account jdk layout home unfinished dev-archives jars toolchain postgres-tools
   # What a cell is configured with.
-  postgres secrets ports network cgroups disk-guard archive restore-plan aot-cache units
+  postgres secrets json ports network cgroups disk-guard archive restore-plan aot-cache units
   # Its processes.
   sandbox backend-supervised backend-systemd caps startup lifecycle aot running copies logout
   # The steps of commands.
