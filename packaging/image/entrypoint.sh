@@ -41,22 +41,20 @@ serve() {
 
 # register: the cell and its operator, as `vm-cell.sh up` does.
 register() {
-  local cell password token
-  cell=$(json_string "$QUEENCELL_STATE_CELL") password=$(secret QUEENCELL_OPERATOR_PASSWORD) token=$(secret QUEENCELL_BROKER_TOKEN)
+  local cell=$QUEENCELL_STATE_CELL password token
+  password=$(secret QUEENCELL_OPERATOR_PASSWORD) token=$(secret QUEENCELL_BROKER_TOKEN)
   # No deadline: a migration takes as long as its data needs, and a service that can't start exits.
   until wait_until 1000 http_ok "$STATE_PORT" /healthz; do
     is_alive $$ || die 'the tenant-state service did not become healthy'
   done
   control GET cells ''
-  if json_lists /removed "$QUEENCELL_STATE_CELL"; then
-    note "the cell $cell was removed, and gets no clusters; to use it again: queencell tenant cell $QUEENCELL_STATE_CELL $QUEENCELL_BROKER_URL"
+  if json_lists /removed "$cell"; then
+    note "the cell \"$cell\" was removed, and gets no clusters; to use it again: queencell tenant cell $cell $QUEENCELL_BROKER_URL"
     return
   fi
-  control POST cells "{\"slug\":$cell,\"base_url\":$(json_string "$QUEENCELL_BROKER_URL")${token:+,\"cell_secret\":$(json_string "$token")}}"
-  if [[ -n $password ]]; then
-    control PUT operators/first "{\"email\":\"operator@localhost\",\"password\":$(json_string "$password"),\"cell\":$cell}"
-  fi
-  note "registered the cell $cell"
+  control POST cells "$(json_object "slug=$cell" "base_url=$QUEENCELL_BROKER_URL" "${token:+cell_secret=$token}")"
+  if [[ -n $password ]]; then control PUT operators/first "$(json_object email=operator@localhost "password=$password" "cell=$cell")"; fi
+  note "registered the cell \"$cell\""
 }
 
 control() {

@@ -120,11 +120,11 @@ add_archive_settings() {
 archive_record() { printf '%s/conf/archive.unit.json' "$QUEENCELL_HOME"; }
 archive_backup_record() { printf '%s/conf/archive.unit.backup.json' "$QUEENCELL_HOME"; }
 
-# recovery_needs DIGEST: the JSON fields of both files.
+# recovery_needs DIGEST [FIELD]: the JSON of either file.
 recovery_needs() {
   local name folders=''
   for name in $(own_servers); do folders+=${folders:+ }$(pg_get "${name^^}" ARCHIVE); done
-  printf '"folders":"%s","secrets":"%s"' "$folders" "$1"
+  json_object "${2:-}" "folders=$folders" "secrets=$1"
 }
 
 # secrets_digest: of the secrets, also those in the owner's settings and in the files that these name. The broker's

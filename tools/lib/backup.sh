@@ -30,11 +30,11 @@ cmd_backup() {
     with_base=--with-base
   fi
   step 'complete the backup' decide_in_backups made publish --at "$BACKUP_AT" --database-bytes "$DATABASE_BYTES" --secrets "$DRAFT_SECRETS" $with_base
-  tell_state PUT "/api/cp/cells/$QUEENCELL_CELL_SLUG/backup" "{\"backup_at_seconds\":$BACKUP_AT}"
+  tell_state PUT "/api/cp/cells/$QUEENCELL_CELL_SLUG/backup" "$(json_object "backup_at_seconds:=$BACKUP_AT")"
   if [[ $HTTP_STATUS != 200 ]]; then note "the backup is complete, but status and the metrics don't know of it: $(state_failure)"; fi
   if is_archiving; then
     if [[ -z ${made[HAS_BASE]} ]]; then die "${made[FOLDER]} has only the dumps, and can't serve --until"; fi
-    write_file "$(archive_backup_record)" 0644 <<<"{$(recovery_needs "$DRAFT_SECRETS")}"
+    write_file "$(archive_backup_record)" 0644 <<<"$(recovery_needs "$DRAFT_SECRETS")"
     update_archive_marks
   fi
   prune_backups --made "${made[FOLDER]}"

@@ -41,7 +41,7 @@ register_cell() {
   STEP_NOTE="$QUEENCELL_CELL_SLUG at $QUEENCELL_BROKER_URL" HTTP_STATUS=404
   if [[ $QUEENCELL_STATEPG_MODE == external && -z $alone ]]; then join_cell; fi
   if [[ $HTTP_STATUS == 404 ]]; then
-    tell_state POST /api/cp/cells "{\"slug\":\"$QUEENCELL_CELL_SLUG\",\"base_url\":\"$QUEENCELL_BROKER_URL\"$(secret_field)${alone:+,\"standby_urls\":[]}}"
+    tell_state POST /api/cp/cells "$(json_object "slug=$QUEENCELL_CELL_SLUG" "base_url=$QUEENCELL_BROKER_URL" "$(secret_field)" "${alone:+standby_urls:=[]}")"
   fi
   if [[ $HTTP_STATUS != 20[01] ]]; then
     die_with_log "$(state_failure)" "$(unit_log state)" "$(cell_command logs state)"
@@ -58,7 +58,7 @@ checks_jwts() {
 }
 
 # secret_field: registers the broker's token as the cell's secret, also while the port is open, so that closing it cuts off no proxy.
-secret_field() { checks_jwts || printf ',"cell_secret":%s' "$(json_string "$(secret_text "$(secret_file broker-token)")")"; }
+secret_field() { checks_jwts || printf 'cell_secret=%s' "$(secret_text "$(secret_file broker-token)")"; }
 
 # take_shared_token: the brokers of a cell have one token. It is the registered one, unless the operator has replaced this home's.
 take_shared_token() {
@@ -74,14 +74,11 @@ take_shared_token() {
 }
 
 join_cell() {
-  local body="\"url\":\"$QUEENCELL_BROKER_URL\"${FORMER_BROKER_URL:+,\"former_url\":\"$FORMER_BROKER_URL\"}"
-  local -a facts
+  local -a facts fields=("url=$QUEENCELL_BROKER_URL" "${FORMER_BROKER_URL:+former_url=$FORMER_BROKER_URL}")
   http GET "$(endpoint "$QUEENCELL_BROKER_URL")" /status
   mapfile -t facts < <(json_at /role /ownerUrl)
-  if [[ ${facts[0]:-} == standby && -n ${facts[1]:-} ]]; then
-    body+=",\"owner_url\":\"${facts[1]}\"" STEP_NOTE+=", standby of ${facts[1]}"
-  fi
-  tell_state POST "/api/cp/cells/$QUEENCELL_CELL_SLUG/brokers" "{$body$(secret_field)}"
+  if [[ ${facts[0]:-} == standby && -n ${facts[1]:-} ]]; then fields+=("owner_url=${facts[1]}") STEP_NOTE+=", standby of ${facts[1]}"; fi
+  tell_state POST "/api/cp/cells/$QUEENCELL_CELL_SLUG/brokers" "$(json_object "${fields[@]}" "$(secret_field)")"
   if [[ $HTTP_STATUS == 409 ]]; then
     die "$(json_at /error). To join, use that cell's --pg while its owner runs; for a new cell, pass --cell NAME; if those brokers are permanently gone, pass --replace-brokers"
   fi
@@ -90,10 +87,9 @@ join_cell() {
 # make_operator: the account gets the password that its file holds now. Queues work without the account, so
 # a refusal does not end `up`.
 make_operator() {
-  local file password
+  local file
   file=$(secret_file operator-password)
-  password=$(json_string "$(secret_text "$file")")
-  tell_state PUT /api/cp/operators/first "{\"email\":\"$OPERATOR_EMAIL\",\"password\":$password,\"cell\":\"$QUEENCELL_CELL_SLUG\"}"
+  tell_state PUT /api/cp/operators/first "$(json_object "email=$OPERATOR_EMAIL" "password=$(secret_text "$file")" "cell=$QUEENCELL_CELL_SLUG")"
   if [[ $HTTP_STATUS == 200 && $(json_at /can_login) == false ]]; then
     QUEENCELL_OPERATOR='' QUEENCELL_OPERATOR_PASSWORD_FILE='' STEP_NOTE="$OPERATOR_EMAIL is disabled"
   elif [[ $HTTP_STATUS == 200 ]]; then

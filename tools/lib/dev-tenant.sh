@@ -50,8 +50,8 @@ make_dev_tenant() {
     if [[ $HTTP_STATUS != @(200|404) ]]; then die "can't revoke the former key: $(state_failure)"; fi
   fi
   write_file "$file" 0600 <<<"$id"
-  printf -v body '{"tenant_slug":"%s","cell":"%s","plan":"%s","key_name":"dev","key_id":"%s","key_hash":"%s","scopes":["produce","consume","admin","read"]}' \
-    "$DEV_TENANT" "$QUEENCELL_CELL_SLUG" "$OPT_PLAN" "$id" "$(dev_digest '')"
+  body=$(json_object "tenant_slug=$DEV_TENANT" "cell=$QUEENCELL_CELL_SLUG" "plan=$OPT_PLAN" key_name=dev "key_id=$id" \
+    "key_hash=$(dev_digest '')" 'scopes:=["produce","consume","admin","read"]')
   tell_state POST /api/cp/provision "$body"
   # The control plane never accepts a revoked key again.
   if [[ $HTTP_STATUS == 409 ]] && query_database STATEPG forget-dev-key "SET queencell.key_id = '$id';" >/dev/null; then
@@ -71,7 +71,7 @@ await_dev_push() {
 }
 
 dev_push_settled() {
-  as_dev_tenant POST push "{\"items\":[{\"queue\":\"$DEV_PROBE_QUEUE\",\"payload\":1}]}"
+  as_dev_tenant POST push "$(json_object "items:=[$(json_object "queue=$DEV_PROBE_QUEUE" payload:=1)]")"
   [[ $HTTP_STATUS != @(0|401|429|5??) ]]
 }
 

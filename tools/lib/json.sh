@@ -1,10 +1,14 @@
 # Builds JSON, and has cell.jar read it.
 
-# json_string TEXT: in quotes, for a body.
-json_string() {
-  local backslash=\\ text
-  text=${1//"$backslash"/"$backslash$backslash"} text=${text//\"/"$backslash"\"}
-  printf '"%s"' "$text"
+# json_object NAME=TEXT|NAME:=JSON…: an object of these fields, in their order. An empty word adds no field.
+json_object() {
+  local field name value fields='' backslash=\\
+  for field; do
+    name=${field%%=*} value=${field#*=}
+    if [[ $name != *: ]]; then value=${value//"$backslash"/"$backslash$backslash"} value=\"${value//\"/"$backslash"\"}\"; fi
+    fields+=${field:+,\"${name%:}\":$value}
+  done
+  printf '{%s}' "${fields#,}"
 }
 
 # json_at POINTER…: the values at or below these places of HTTP_BODY, one a line.

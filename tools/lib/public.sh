@@ -39,6 +39,6 @@ set_capacity() {
     return
   fi
   STEP_NOTE="$((10#$OPT_CAPACITY)) clusters in $QUEENCELL_CELL_SLUG"
-  tell_state POST /api/cp/cells "{\"slug\":\"$QUEENCELL_CELL_SLUG\",\"base_url\":\"$QUEENCELL_BROKER_URL\",\"capacity\":$((10#$OPT_CAPACITY))}"
+  tell_state POST /api/cp/cells "$(json_object "slug=$QUEENCELL_CELL_SLUG" "base_url=$QUEENCELL_BROKER_URL" "capacity:=$((10#$OPT_CAPACITY))")"
   if [[ $HTTP_STATUS != 20[01] ]]; then die "$(state_failure)" "$(cell_command logs state)"; fi
 }

@@ -125,7 +125,7 @@ detach_cluster() {
   if [[ $said =~ $found ]]; then
     namespace=${BASH_REMATCH[1]} description=$(base64 --decode <<<"${BASH_REMATCH[2]}")
   elif [[ $OPT_SOURCE_OF == *:* ]]; then
-    namespace=${OPT_SOURCE_OF#*:} description="{\"broker_tenant_uuid\":\"$namespace\",\"backup_at_seconds\":$at}"
+    namespace=${OPT_SOURCE_OF#*:} description=$(json_object "broker_tenant_uuid=$namespace" "backup_at_seconds:=$at")
   else
     die "${RESTORE[TEXT]} has no cluster $OPT_SOURCE_OF; an older backup may have it"
   fi

@@ -181,14 +181,15 @@ start_proxy() {
 
 # record_archiving: at the end of an `up`.
 record_archiving() {
-  local name timeout timeouts=''
+  local name timeout
+  local -a timeouts=()
   end_archive_folders 'up --archive switched it off, or to a new folder'
   update_archive_marks
   if [[ -z ${QUEENCELL_ARCHIVE:-} ]]; then rm -f -- "$(archive_record)" && return; fi
   for name in $(own_servers); do
     if ! has_archive_folder "$name"; then continue; fi
     timeout=$(build_unit "$name" && as_account env "${UNIT_ENV[@]}" "$QUEENCELL_PG_BIN/postgres" -D "$QUEENCELL_HOME/$name" -c "config_file=$(pg_settings_file "$name")" -C archive_timeout 2>/dev/null) || true
-    timeouts+="${timeouts:+,}\"$name\":$(number_or_zero "$timeout")"
+    timeouts+=("$name:=$(number_or_zero "$timeout")")
   done
-  write_file "$(archive_record)" 0644 <<<"{\"timeout_seconds\":{$timeouts},$(recovery_needs "$(secrets_digest)")}"
+  write_file "$(archive_record)" 0644 <<<"$(recovery_needs "$(secrets_digest)" "timeout_seconds:=$(json_object "${timeouts[@]}")")"
 }
