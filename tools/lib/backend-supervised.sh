@@ -14,7 +14,7 @@ supervised_start() {
   local -a LAUNCHER=() supervisor=(bash "$QUEENCELL_HOME/lib/supervise.sh" "$QUEENCELL_HOME/run" "$name" "$UNIT_STOP_STEPS" "${UNIT_ARGV[@]}")
   rm -f -- "$QUEENCELL_HOME/run/$name".{exit,restarts,pid,started,wait}
   cgroup_weigh "$name"
-  if unit_paused "$name"; then
+  if supervised_paused "$name"; then
     replace_supervisor "$name" "${supervisor[@]}"
   else
     rm -f -- "$QUEENCELL_HOME/run/$name".{paused,next}
@@ -112,6 +112,7 @@ supervised_state() {
   fi
 }
 
+supervised_paused() { [[ -e $(pause_mark "$1") && $(supervised_state "$1") == restarting ]]; }
 supervised_pid() { if recorded "$1" started; then printf '%s' "$RECORDED_PID"; fi; }
 supervised_restarts() { number_or_zero "$(run_record "$1" restarts)"; }
 supervised_exit() { run_record "$1" exit; }

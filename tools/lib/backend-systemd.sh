@@ -105,7 +105,7 @@ systemd_start() {
   # Every user can read the properties of a unit, and its environment may hold secrets.
   printf '%s\n' "${UNIT_ENV[@]}" | sed 's/["\$`]/\\&/g; s/=/="/; s/$/"/' |
     write_file "$(systemd_environment_file "$name")" 0600 || return 1
-  if unit_paused "$name"; then
+  if systemd_paused "$name"; then
     systemd_resume "$name" "${renewed[@]}" >>"$(unit_log "$name")" 2>&1 9>&-
     return
   fi
@@ -135,7 +135,7 @@ systemd_start() {
 systemd_pause() {
   install_file "$QUEENCELL_ROOT/tools/lib/backoff.sh" "$QUEENCELL_HOME/lib/backoff.sh"
   rm -f -- "$QUEENCELL_HOME/run/$1.backoff"
-  sd restart --no-block "$(systemd_unit "$1")" 2>/dev/null && wait_until "$(stop_deadline_ms)" unit_paused "$1"
+  sd restart --no-block "$(systemd_unit "$1")" 2>/dev/null && wait_until "$(stop_deadline_ms)" systemd_paused "$1"
 }
 
 # systemd_resume NAME PROPERTY…: a transient unit can't be defined anew while it is loaded, so a drop-in gives it the
@@ -201,6 +201,8 @@ systemd_state() {
 # systemd_property NAME PROPERTIES: their values, one a line; nothing when systemd does not answer.
 systemd_property() { sd show "--property=$2" --value "$(systemd_unit "$1")" 2>/dev/null || true; }
 
+systemd_paused() { [[ -e $(pause_mark "$1") && $(systemd_state "$1") == restarting ]]; }
+systemd_stopped() { [[ $(systemd_state "$1") == @(down|failed) ]]; }
 systemd_pid() { if [[ $(systemd_property "$1" MainPID) =~ ^[1-9][0-9]*$ ]]; then printf '%s' "${BASH_REMATCH[0]}"; fi; }
 systemd_restarts() { number_or_zero "$(systemd_property "$1" NRestarts)"; }
 
@@ -225,7 +227,7 @@ systemd_stop() {
       sd kill --kill-who=main "--signal=${one%:*}" "$(systemd_unit "$1")" 2>/dev/null || true
     fi
     first=''
-    if wait_until $((${one#*:} * 1000)) unit_stopped "$1"; then break; fi
+    if wait_until $((${one#*:} * 1000)) systemd_stopped "$1"; then break; fi
   done
   sd reset-failed "$(systemd_unit "$1")" 2>/dev/null || true
   rm -f -- "$(systemd_environment_file "$1")" "$(pause_mark "$1")"

@@ -23,7 +23,7 @@ postmaster_ready() {
 
 unit_running() { [[ $("${BACKEND}_state" "$1") == running ]]; }
 unit_stopped() { [[ $("${BACKEND}_state" "$1") == @(down|failed) ]]; }
-unit_paused() { [[ -e $(pause_mark "$1") && $("${BACKEND}_state" "$1") == restarting ]]; }
+unit_paused() { "${BACKEND}_paused" "$1"; }
 
 # pause_unit NAME: ends its process, and leaves its socket open until start_unit or stop_unit. Fails where it can't.
 pause_unit() {
