@@ -7,37 +7,36 @@
 declare -gA DATABASE_USER=([pg]=broker [statepg]=state)
 RESTARTED_UNITS=()
 
-change_running_cell() {
-  local changed=''
+# begin_change: before anything stops, so that a refusal leaves the cell running with its key.
+begin_change() {
   refuse_what_needs_a_restart
   if [[ -n $(newer_jars) && $(cell_jar --version 2>/dev/null) == *' 0.'* ]]; then
     die "the cell in $QUEENCELL_HOME runs a release before 1.0, which must stop before its upgrade; take it down first (its data stays)" \
       "$(cell_command down)"
   fi
   set_public_url
-  # Before anything stops, so that a refusal leaves the cell running with its key.
   if was_applied queue-key; then check_queue_key; fi
-  if [[ -n $(newer_jars) ]]; then
-    restart_cell "the jars of $(newer_jars)differ from those that run" 'stop the former release'
-    return
-  fi
+}
+
+# change_running_cell: sets the caller's restart_reason if the rest needs a restart of the whole cell.
+change_running_cell() {
+  local changed=''
+  begin_change
   # A tenant state that is away must not keep a process from being started again.
   (take_shared_token) 2>/dev/null || true
   if [[ -n $(changed_secrets) ]]; then
-    restart_cell "the secrets $(changed_secrets)have changed, so the cell restarts" 'stop the processes'
-    return
+    restart_reason="the secrets $(changed_secrets)have changed, so the cell restarts"
+  elif changes_archiving; then
+    restart_reason='the archiving changes, so the cell restarts'
   fi
-  if changes_archiving; then
-    restart_cell "the archiving changes, so the cell restarts" 'stop the processes'
-    return
-  fi
+  if [[ -n $restart_reason ]]; then return 0; fi
   take_archive
   if [[ ${OPT_ARCHIVE:-} == off ]]; then write_cell_env; fi
   start_what_is_down
   if needs_smaller_plan; then
     # First, because a wrong setting is undone there and leaves the cell running.
     change_settings
-    restart_cell "heaps and buffers are too large for $OPT_CELL_MEM GiB, so the cell restarts with smaller ones" 'stop the processes'
+    restart_reason="heaps and buffers are too large for $OPT_CELL_MEM GiB, so the cell restarts with smaller ones"
     return
   fi
   change_caps
@@ -145,13 +144,12 @@ change_settings() {
   if [[ -n $had_jwts ]] && ! checks_jwts; then step "register the broker's token" register_cell; fi
 }
 
-# restart_cell WHY STEP-TITLE: as `down` and `up`, but for the tenants' port. begin_upgrade stops the cell once nothing is
-# refused, and new caps apply while it is stopped.
-restart_cell() {
+# announce_restart WHY: takes the settings too. A restart is as `down` and `up`, but for the tenants' port, so new caps
+# apply while the cell is stopped.
+announce_restart() {
   refuse_during_point
   say "$1"
   PGSS=$QUEENCELL_PGSS take_settings
-  bring_up stop_all_units "$2"
 }
 
 # stop_all_units STEP-TITLE

@@ -3,6 +3,8 @@
 # home_is_up: the file `up` of a copy tells of the original.
 home_is_up() { [[ -e $QUEENCELL_HOME/up ]] && { ! is_displaced || of_units any was_moved_while_running; }; }
 
+cell_runs() { [[ -e $QUEENCELL_HOME/up ]] && set_backend && of_units any unit_running; }
+
 # was_moved_while_running UNIT: the working directory of a supervisor follows a move, and not a copy.
 was_moved_while_running() (
   take_service_user && recorded "$1" supervisor && as_account test "/proc/$RECORDED_PID/cwd" -ef "$QUEENCELL_HOME/run"

@@ -1,5 +1,18 @@
 # The steps with which each path of `up` starts a cell that is stopped, in their order.
 
+# start_on_own_data: with the data that the home has, or with new databases.
+start_on_own_data() {
+  local has_messages=1 early_proxy=''
+  if [[ ! -f $QUEENCELL_HOME/pg/PG_VERSION && $QUEENCELL_PG_MODE != external ]]; then has_messages=''; fi
+  # A new tenant state has no tenants, so the proxy may start together with the other services.
+  if [[ ! -f $QUEENCELL_HOME/statepg/PG_VERSION && $QUEENCELL_STATEPG_MODE != external ]]; then early_proxy=1; fi
+  begin_start
+  prepare_home
+  start_databases
+  if [[ -n $has_messages ]]; then check_queue_key; fi
+  end_start start_services
+}
+
 # begin_start: from here on, a failure stops the whole cell.
 begin_start() {
   mark_unfinished_up
@@ -162,8 +175,8 @@ start_state_and_broker() {
 start_side_by_side() {
   local name
   # One CPU gains nothing, and the tenant state's start would come closer to its deadline.
-  if [[ $QUEENCELL_CELL_CPUS == @(0.*|1) ]]; then EARLY_PROXY=''; fi
-  for name in state broker ${EARLY_PROXY:+proxy}; do start_unit "$name"; done
+  if [[ $QUEENCELL_CELL_CPUS == @(0.*|1) ]]; then early_proxy=''; fi
+  for name in state broker ${early_proxy:+proxy}; do start_unit "$name"; done
   await_all state broker
 }
 

@@ -1,4 +1,4 @@
-# `vm-cell.sh up`: from nothing to a running cell, or from a running cell to one with other caps, settings or jars.
+# `vm-cell.sh up` takes one of three paths: a new or changed cell, a restore, or an upgrade. start.sh has their common steps.
 
 cmd_up() {
   ensure_up
@@ -43,12 +43,87 @@ open_home() {
   # A new one below a link is known by its own path only once it is there.
   resolve_home "$QUEENCELL_HOME"
   lock_home
-  FRESH='' PREPARE_PID='' EARLY_PROXY=''
+  FRESH='' PREPARE_PID=''
   load_cell_env || true
 }
 
 # start_cell: the caller's EXIT trap stops what a failed start leaves running.
 start_cell() {
+  provide_programs
+  take_home
+  take_request
+  if [[ -n ${OPT_RESTORE:-} ]]; then
+    take_start_settings
+    restore_cell
+  elif is_upgrade; then
+    upgrade_cell
+  else
+    start_or_change_cell
+  fi
+  record_archiving
+  end_upgrade
+}
+
+# start_or_change_cell: a cell that runs restarts only for what can't change in place.
+start_or_change_cell() {
+  local restart_reason=''
+  if ! cell_runs; then
+    take_start_settings
+    bring_up
+    return
+  fi
+  change_running_cell
+  if [[ -z $restart_reason ]]; then return 0; fi
+  announce_restart "$restart_reason"
+  bring_up stop_all_units 'stop the processes'
+}
+
+# bring_up [STOP…]: STOP is the call that stops a cell that runs, once nothing is refused.
+bring_up() {
+  check_network
+  refuse_missing_data
+  "$@"
+  start_on_own_data
+}
+
+restore_cell() {
+  provide_restore_tools
+  mark_unfinished_restore
+  check_network
+  begin_start
+  step 'copy the backup' restore_files
+  prepare_home
+  replay_archives
+  start_databases
+  step 'restore the dumps' restore_dumps
+  step 'check what was restored' check_restored
+  end_restore
+  if [[ -n ${OPT_SOURCE_OF:-} ]]; then
+    end_start start_source_broker
+    return
+  fi
+  say "restored the cell $QUEENCELL_CELL_SLUG from ${RESTORE[TEXT]}: $(caps_asked), --enforce $QUEENCELL_ENFORCE, proxy at $QUEENCELL_PROXY_URL"
+  end_start start_services
+}
+
+upgrade_cell() {
+  local -a stop=()
+  if cell_runs; then
+    begin_change
+    announce_restart "the jars of $(newer_jars)differ from those that run"
+    stop=(stop_all_units 'stop the former release')
+  else
+    take_start_settings
+  fi
+  check_network
+  plan_upgrade
+  refuse_missing_data
+  "${stop[@]}"
+  begin_upgrade
+  start_on_own_data
+}
+
+provide_programs() {
   if is_package; then
     step 'install the Java runtime of the package' install_runtime
   else
@@ -57,6 +132,10 @@ start_cell() {
     step 'find a JDK' find_jdk
     step 'build the jars' need_jars
   fi
+}
+
+# take_home: hands it to the services' user, and clears away what an unfinished command has left.
+take_home() {
   step 'find the services'\'' user' find_account
   adopt_displaced_home
   QUEENCELL_SERVICE_USER=$ACCOUNT
@@ -65,22 +144,23 @@ start_cell() {
   SAID_STATUS=2 check_settings
   if [[ -d $(unfinished_up) ]]; then step 'stop what an unfinished up had started' stop_cell; fi
   resume_restore
+}
+
+# take_request: checks the options against what the home, or the backup, remembers.
+take_request() {
   if [[ -n ${OPT_RESTORE:-} ]]; then plan_restore; fi
   take_role
   check_targets
   refuse_plain_text
   refuse_lost_secrets
   if takes_over && [[ -e $QUEENCELL_HOME/up ]]; then step 'stop the rehearsal' stop_cell; fi
-  if [[ -e $QUEENCELL_HOME/up ]] && set_backend && of_units any unit_running; then
-    change_running_cell
-  else
-    if has_folders_of_original; then forget_archive_folders; fi
-    if takes_over; then take_over; else take_settings; fi
-    if is_rehearsal; then guard_rehearsal; fi
-    if [[ -n ${OPT_RESTORE:-} ]]; then restore_cell; else bring_up; fi
-  fi
-  record_archiving
-  end_upgrade
+}
+
+# take_start_settings: for a cell that does not run.
+take_start_settings() {
+  if has_folders_of_original; then forget_archive_folders; fi
+  if takes_over; then take_over; else take_settings; fi
+  if is_rehearsal; then guard_rehearsal; fi
 }
 
 # refuse_foreign_home: a folder that is something else already would have its files changed by this `up`
@@ -109,45 +189,6 @@ own_home() {
   chmod 0755 -- "$QUEENCELL_HOME" "$QUEENCELL_HOME"/{lib,conf,log,run}
   chmod 0700 -- "$QUEENCELL_HOME"/{spool,secrets}
   own "$QUEENCELL_HOME"/{run,spool,secrets}
-}
-
-# bring_up [STOP]: STOP is the function that stops a cell that is up.
-# shellcheck disable=SC2120 # change.sh passes it
-bring_up() {
-  local has_messages=1
-  if [[ ! -f $QUEENCELL_HOME/pg/PG_VERSION && $QUEENCELL_PG_MODE != external ]]; then has_messages=''; fi
-  # A new tenant state has no tenants, so the proxy may start together with the other services.
-  if [[ ! -f $QUEENCELL_HOME/statepg/PG_VERSION && $QUEENCELL_STATEPG_MODE != external ]]; then EARLY_PROXY=1; fi
-  check_network
-  plan_upgrade
-  refuse_missing_data
-  "$@"
-  begin_upgrade
-  begin_start
-  prepare_home
-  start_databases
-  if [[ -n $has_messages ]]; then check_queue_key; fi
-  end_start start_services
-}
-
-restore_cell() {
-  provide_restore_tools
-  mark_unfinished_restore
-  check_network
-  begin_start
-  step 'copy the backup' restore_files
-  prepare_home
-  replay_archives
-  start_databases
-  step 'restore the dumps' restore_dumps
-  step 'check what was restored' check_restored
-  end_restore
-  if [[ -n ${OPT_SOURCE_OF:-} ]]; then
-    end_start start_source_broker
-    return
-  fi
-  say "restored the cell $QUEENCELL_CELL_SLUG from ${RESTORE[TEXT]}: $(caps_asked), --enforce $QUEENCELL_ENFORCE, proxy at $QUEENCELL_PROXY_URL"
-  end_start start_services
 }
 
 # Runs at every exit from `up`: what a failed one started is stopped again, so that nothing is left

@@ -6,13 +6,14 @@ WAY_BACK_FOLDERS=(pg statepg run spool)
 way_back() { printf '%s/before-upgrade' "$QUEENCELL_HOME"; }
 way_back_time() { date -u -r "$(way_back)/made" '+%F %T UTC'; }
 
+# is_upgrade: whether the home has the jars of another release, or an upgrade that has not brought its cell up.
+is_upgrade() { [[ -f $QUEENCELL_HOME/cell.env && -n $(newer_jars) ]] || { [[ -d $(way_back) ]] && ! cell_runs; }; }
 migrates() { [[ -n ${UPGRADE[CHANGES]:-} ]]; }
 
 # plan_upgrade: before anything in the home changes.
 plan_upgrade() {
   local one
   local -a words=() data=("$QUEENCELL_HOME"/lib/*.jar)
-  if [[ ! -d $(way_back) && (! -f $QUEENCELL_HOME/cell.env || -z $(newer_jars)) ]]; then return 0; fi
   for one in pg statepg; do
     if [[ -s $QUEENCELL_HOME/$one/PG_VERSION && ${QUEENCELL_PG_MODE:-} != system && $(pg_get "${one^^}" MODE) != external ]]; then words+=(--embedded "$QUEENCELL_HOME/$one"); fi
   done
