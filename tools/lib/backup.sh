@@ -8,7 +8,7 @@ BACKUP_TRIES=3
 MOVE_WAIT_S=3600
 
 cmd_backup() {
-  local with_base=''
+  local with_base='' BACKUPS BACKUP_ORIGIN BACKUP_AT DATABASE_BYTES DRAFT_SECRETS LAST_MOVE
   local -A pruned made
   if ((${#WORDS[@]} != 1)); then wrong_use 'backup takes the folder for the backups'; fi
   if [[ -n $OPT_KEEP ]]; then check_whole --keep "$OPT_KEEP" 1 "$BACKUPS_KEPT_MAX"; fi

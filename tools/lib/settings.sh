@@ -8,7 +8,7 @@ RETIRED_SETTINGS='QUEENCELL_PROXY_REPLICAS|QUEENCELL_LANES|QUEENCELL_COMMIT_LOAD
 # read_settings FILE [FILTER]: sets SETTING_NAMES, SETTING_VALUES and SETTING_LINES, an entry per setting,
 # from what the filter makes of the file.
 read_settings() {
-  local line name value text number=0
+  local line name value text problem number=0
   SETTING_NAMES=() SETTING_VALUES=() SETTING_LINES=()
   if [[ ! -r $1 ]]; then die "can't read $1"; fi
   text=$(text_of "$1") || die "$1 can't be read as UTF-16; save it as UTF-8"
@@ -19,18 +19,18 @@ read_settings() {
       die "$1 line $number is not a setting; it takes NAME=VALUE"
     fi
     name=${BASH_REMATCH[2]}
-    read_value "${BASH_REMATCH[3]}" "$name" || die "$1 line $number: the value of $name $VALUE_PROBLEM"
+    read_value "${BASH_REMATCH[3]}" "$name" || die "$1 line $number: the value of $name $problem"
     SETTING_NAMES+=("$name") SETTING_VALUES+=("$value") SETTING_LINES+=("$number")
   done < <("${2:-cat}" <<<"$text")
 }
 
-# read_value TEXT NAME: sets value to what stands behind the `=`; returns 1 and sets VALUE_PROBLEM when
+# read_value TEXT NAME: sets the caller's `value` to what stands behind the `=`; returns 1 and sets its `problem` when
 # that is not clear. Without quotes a comment begins at a # behind a blank, so that a#b is a value.
 read_value() {
   local text=$1 escaped='^"(([^"\]|\\.)*)"[[:blank:]]*(#.*)?$' plain="^'(([^']|'[\\]'')*)'[[:blank:]]*(#.*)?\$" behind='^(.*)[[:blank:]]#'
   local mark=$'\x01' backslash=\\ one
   if [[ ${text//$'\t'/} == *[[:cntrl:]]* ]]; then
-    VALUE_PROBLEM='has a control character in it'
+    problem='has a control character in it'
     return 1
   fi
   value=${text#"${text%%[![:blank:]]*}"}
@@ -41,13 +41,13 @@ read_value() {
   elif [[ $value =~ $plain ]]; then
     value=${BASH_REMATCH[1]//"'$backslash''"/\'}
   elif [[ $value == [\"\']* ]]; then
-    VALUE_PROBLEM='begins with a quote and does not end with it'
+    problem='begins with a quote and does not end with it'
     return 1
   else
     value=$text
     while [[ $value =~ $behind ]]; do
       if [[ $2 == *@(PASSWORD|SECRET|TOKEN|KEY)* ]]; then
-        VALUE_PROBLEM='has a # after a space, which begins a comment; put the secret into quotes'
+        problem='has a # after a space, which begins a comment; put the secret into quotes'
         return 1
       fi
       value=${BASH_REMATCH[1]}

@@ -48,6 +48,7 @@ forget_replaced_databases() {
 
 # prepare_home: the secrets, the data directories and the cap.
 prepare_home() {
+  local PREPARING PREPARED
   set_public_url
   make_secrets
   keep_external_password

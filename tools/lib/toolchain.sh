@@ -61,7 +61,7 @@ end_installation() {
 
 # install_tool TOOL PROGRAM [CONDA-CLIENT]: the functions below fill TOOL_FOLDER, and write to TOOL_LOG.
 install_tool() {
-  local cache inside=''
+  local cache inside='' TOOL_FOLDER TOOL_LOG DOWNLOADS
   cache=$(tool_cache)
   TOOL_FOLDER=$cache/toolchain/$1 TOOL_LOG=$cache/toolchain/$1.log DOWNLOADS=$cache/toolchain/downloads
   STEP_NOTE=$cache/$1

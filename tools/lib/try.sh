@@ -7,7 +7,7 @@ TRY_CPUS=1
 TRY_MEM=4
 
 cmd_try() {
-  local log out run_id
+  local log out run_id SKIPS_TRAINING TRY_CHILD
   : "${OPT_RATE:=1000}" "${OPT_SECONDS:=20}"
   check_whole --rate "$OPT_RATE" 1 1000000
   check_whole --seconds "$OPT_SECONDS" 3 3600

@@ -46,7 +46,7 @@ keep_applied_settings() { own_settings_text "$1" | write_file "$(applied_setting
 # each came from, so that it can name the line of one that it does not know. With AS_BEFORE set, the
 # applied settings take the place of the owner's file.
 add_settings() {
-  local file own i lines=''
+  local file own i lines='' PG_PROBLEM
   own=$(own_settings "$1")
   if [[ -n ${AS_BEFORE:-} && -e $(applied_settings "$1") ]]; then own=$(applied_settings "$1"); fi
   rm -f -- "$(pg_settings_file "$1")"

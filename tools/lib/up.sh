@@ -21,6 +21,7 @@ say_console() {
 }
 
 ensure_up() {
+  local CHECKS_PLACEMENTS=''
   check_up_options
   resolve_home "$OPT_HOME"
   take_archive_path ARCHIVE
@@ -32,7 +33,7 @@ ensure_up() {
   trap 'undo_failed_up' EXIT
   start_cell
   trap - EXIT INT TERM HUP
-  if [[ -n ${CHECKS_PLACEMENTS:-} ]]; then check_placements; fi
+  if [[ -n $CHECKS_PLACEMENTS ]]; then check_placements; fi
   if [[ -n ${OPT_WARM:-} ]]; then step 'warm up' await_warm_up; fi
   note_logout
 }
