@@ -113,8 +113,7 @@ parse_options() {
     psql) words_max=1 ;;
     backup) names=keep= words_max=1 ;;
     -h | --help) COMMAND='' && set -- '' "$@" ;;
-    '') wrong_use "no command; it takes try, up, down, rollback, status, logs or psql, backup with a folder, or dev" ;;
-    *) wrong_use "no command '$1'; it takes try, up, down, rollback, status, logs or psql, backup with a folder, or dev" ;;
+    *) wrong_use "no command${COMMAND:+" '$COMMAND'"}; it takes try, up, down, rollback, status, logs or psql, backup with a folder, or dev" ;;
   esac
   if [[ $COMMAND == try ]]; then names+=' rate= seconds='; fi
   take_options "home= $names" "$words_max" "${@:2}"

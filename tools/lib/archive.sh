@@ -33,6 +33,12 @@ has_folders_of_original() {
 # decide_on_share ARRAY SUBCOMMAND…: for the commands of cell.jar that reach the archive.
 decide_on_share() { decide "$@" --home "$QUEENCELL_HOME" --user "${ACCOUNT:-$QUEENCELL_SERVICE_USER}" --share-seconds "$SHARE_DEADLINE_S"; }
 
+# tell_share SUBCOMMAND…: for those that return only notes.
+tell_share() {
+  local -A unused
+  decide_on_share unused "$@"
+}
+
 # take_archive_path OPTION: makes its value an absolute path, which goes between quotes into a setting of PostgreSQL.
 take_archive_path() {
   local -n path=OPT_$1
@@ -59,8 +65,6 @@ changes_archiving() {
 # shellcheck disable=SC2046 # names hold no blanks
 take_archive() {
   local name
-  # shellcheck disable=SC2034 # it has only notes
-  local -A checked
   if ! is_archiving; then forget_archive_folders; fi
   if changes_archiving; then
     for name in $(own_servers); do if has_archive_folder "$name"; then ENDED_FOLDERS+=("$(archive_folder "$name")"); fi; done
@@ -70,7 +74,7 @@ take_archive() {
     rm -f -- "$(archive_backup_record)"
   elif is_archiving; then
     need_programs gzip
-    decide_on_share checked archive check $(own_servers)
+    tell_share archive check $(own_servers)
   fi
   if [[ ${OPT_ARCHIVE:-} == off ]]; then QUEENCELL_ARCHIVE=''; fi
 }
@@ -158,15 +162,9 @@ update_archive_marks() {
 
 # end_archive_folders REASON: tells a later recovery that the cell has outlived the ENDED_FOLDERS.
 end_archive_folders() {
-  # shellcheck disable=SC2034 # it is empty
-  local -A ended
-  if ((${#ENDED_FOLDERS[@]} > 0)); then decide_on_share ended archive end --reason "$1" "${ENDED_FOLDERS[@]}"; fi
+  if ((${#ENDED_FOLDERS[@]} > 0)); then tell_share archive end --reason "$1" "${ENDED_FOLDERS[@]}"; fi
   ENDED_FOLDERS=()
 }
 
 # note_unarchived_wal: after a `down`, whose next step is often a restore elsewhere.
-note_unarchived_wal() (
-  # shellcheck disable=SC2034 # it has only notes
-  local -A lacks
-  if is_archiving; then decide_on_share lacks archive lacks; fi
-)
+note_unarchived_wal() (if is_archiving; then tell_share archive lacks; fi)

@@ -22,28 +22,15 @@ pg_get() {
 }
 pg_set() { printf -v "QUEENCELL_$1_$2" '%s' "$3"; }
 
-# parse_pg OPTION: takes what --pg was given. A message never repeats it: a password may be in it.
-parse_pg() {
-  case $1 in
-    embedded | system) QUEENCELL_PG_MODE=$1 ;;
-    postgres://* | postgresql://*) parse_pg_url PG --pg "$1" ;;
-    *) wrong_use "--pg takes embedded, system or $PG_URL_FORM" ;;
-  esac
-}
+# parse_pg OPTION, parse_statepg OPTION: take what --pg and --state-pg were given.
+parse_pg() { if [[ $1 == @(embedded|system) ]]; then QUEENCELL_PG_MODE=$1; else parse_pg_url PG --pg "$1" 'embedded, system'; fi; }
+parse_statepg() { if [[ $1 == embedded ]]; then QUEENCELL_STATEPG_MODE=$1; else parse_pg_url STATEPG --state-pg "$1" embedded; fi; }
 
-# parse_statepg OPTION: the same for --state-pg.
-parse_statepg() {
-  case $1 in
-    embedded) QUEENCELL_STATEPG_MODE=$1 ;;
-    postgres://* | postgresql://*) parse_pg_url STATEPG --state-pg "$1" ;;
-    *) wrong_use "--state-pg takes embedded or $PG_URL_FORM" ;;
-  esac
-}
-
-# parse_pg_url KEY OPTION-NAME URL
+# parse_pg_url KEY OPTION-NAME URL OTHER-VALUES: a message never repeats the URL, since a password may be in it.
 parse_pg_url() {
   # A password as people write it holds anything: it ends at the last @ that a host follows.
   local pattern='^postgres(ql)?://([^:@/]+)(:(.*))?@([^@/?]+)/([^?/@]+)(\?(.*))?$' user password database hosts query
+  if [[ $3 != postgres?(ql)://* ]]; then wrong_use "$2 takes $4 or $PG_URL_FORM"; fi
   if [[ ! $3 =~ $pattern ]]; then wrong_use "$2 is not a URL that can be used; it takes $PG_URL_FORM"; fi
   user=$(percent_decoded "${BASH_REMATCH[2]}") password=$(percent_decoded "${BASH_REMATCH[4]}")
   hosts=${BASH_REMATCH[5]} database=$(percent_decoded "${BASH_REMATCH[6]}") query=${BASH_REMATCH[8]}
@@ -150,11 +137,8 @@ libpq_url() {
 # data_major: the major version of PostgreSQL that created the cell's own databases; empty for a new cell.
 data_major() {
   local name
-  for name in $(cell_units); do
-    if [[ $name == *pg && -f $QUEENCELL_HOME/$name/PG_VERSION ]]; then
-      printf '%s' "$(<"$QUEENCELL_HOME/$name/PG_VERSION")"
-      return 0
-    fi
+  for name in $(own_servers); do
+    if [[ -f $QUEENCELL_HOME/$name/PG_VERSION ]]; then printf '%s' "$(<"$QUEENCELL_HOME/$name/PG_VERSION")" && return 0; fi
   done
 }
 
@@ -244,8 +228,7 @@ present_password() { printf '%s/%s/queencell.password' "$QUEENCELL_HOME" "$1"; }
 set_database_passwords() {
   local name said
   local -a stale=()
-  for name in $(cell_units); do
-    if [[ $name != *pg ]]; then continue; fi
+  for name in $(own_servers); do
     if [[ ! -s $(present_password "$name") || $(secret_text "$(present_password "$name")") != "$(secret_text "$(secret_file "$name-password")")" ]]; then stale+=("$name"); fi
   done
   if ((${#stale[@]} == 0)); then return 0; fi

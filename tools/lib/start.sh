@@ -128,12 +128,10 @@ take_cap() {
 }
 
 start_databases() {
-  case $QUEENCELL_PG_MODE/$QUEENCELL_STATEPG_MODE in
-    external/external) ;;
-    external/*) step 'start queencell-statepg' start_all statepg ;;
-    */external) step 'start queencell-pg' start_all pg ;;
-    *) step 'start queencell-pg and queencell-statepg' start_all pg statepg ;;
-  esac
+  local servers
+  servers=$(own_servers)
+  # shellcheck disable=SC2086 # names hold no blanks
+  if [[ -n $servers ]]; then step "start queencell-${servers/$'\n'/ and queencell-}" start_all $servers; fi
   set_database_passwords
 }
 

@@ -62,8 +62,8 @@ refuse_missing_data() {
   before=$(settings_before)
   # The plan is written down once the databases are made.
   if [[ -z $(setting_of "$before" PLANNED_CPUS) ]]; then return 0; fi
-  for name in $(cell_units); do
-    if [[ $name != *pg || -f $QUEENCELL_HOME/$name/PG_VERSION || $(setting_of "$before" "${name^^}_MODE") == external ]]; then continue; fi
+  for name in $(own_servers); do
+    if [[ -f $QUEENCELL_HOME/$name/PG_VERSION || $(setting_of "$before" "${name^^}_MODE") == external ]]; then continue; fi
     die "$QUEENCELL_HOME/$name has held a database of this cell and has none now; is its disk mounted? If the data is permanently lost, restore a backup into another home. Without a backup, down --purge deletes the rest of the cell, with all tenants and secrets" \
       "$(quoted ls -la "$QUEENCELL_HOME/$name/")"
   done
