@@ -51,7 +51,7 @@ SCRIPT=$(readlink -f -- "$0")
 SCRIPT=${SCRIPT#"$QUEENCELL_ROOT/"}
 SAY_AS=${SCRIPT##*/}
 
-# The layers, lowest first.
+# The layers, lowest first. A part calls only those before it, which TidyTest checks.
 PARTS_IN_ORDER=(
   # Words, numbers and files. say.sh brings process.sh and progress.sh before it, and needs.sh after it.
   say options numbers files settings

@@ -19,6 +19,39 @@ class RulesTest {
     return new Tracked(path, false, text);
   }
 
+  private static List<String> layerViolations(String order, String lowPart) {
+    return ScriptLayers.violations(
+        List.of(
+            file("tools/lib/prelude.sh", "PARTS_IN_ORDER=(\n  # Layers.\n  " + order + "\n)\n"),
+            file("tools/lib/low.sh", "low_step() { :; }\n" + lowPart + "\n"),
+            file("tools/lib/high.sh", "measure() { low_step; }\nsystemd_stop() { :; }\n")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "  measure one",
+        "x=$(measure)",
+        "if ! measure; then :; fi",
+        "step 'stop it' systemd_stop",
+        "trap 'systemd_stop; exit' EXIT",
+        "\"${BACKEND}_stop\" proxy"
+      })
+  void aCallOfAHigherPartIsFound(String line) {
+    assertEquals(1, layerViolations("low high", line).size());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"# systemd_stop", "die 'wait; measure again'", "systemd_stop=1"})
+  void aMentionOfAHigherPartIsNoCall(String line) {
+    assertEquals(List.of(), layerViolations("low high", line));
+  }
+
+  @Test
+  void aPartWithoutALayerIsFound() {
+    assertEquals(List.of("high.sh is missing from PARTS_IN_ORDER"), layerViolations("low", ""));
+  }
+
   @Test
   void aMissingLineBreakAndOneTooManyAreFound() {
     assertEquals(1, TextRules.lineEnds(file("a.md", "text")).size());

@@ -72,6 +72,21 @@ class TidyTest {
   }
 
   @Test
+  void aPartOfTheScriptsCallsOnlyThoseBelowIt() {
+    assertEquals("", String.join("\n", ScriptLayers.violations(repository.texts())));
+  }
+
+  @Test
+  void thePartsOfTheScriptsStayShort() {
+    assertEquals(
+        List.of(),
+        ScriptLayers.scripts(repository.texts()).stream()
+            .filter(file -> file.lines().size() > ScriptLayers.FILE_LINES_MAX)
+            .map(Tracked::path)
+            .toList());
+  }
+
+  @Test
   void javaMethodsStayShort() throws IOException {
     var java = repository.texts().stream().filter(Tracked::isJava).toList();
     assertEquals(
