@@ -1,5 +1,6 @@
 package dev.queencell.broker.features.timers;
 
+import java.time.DayOfWeek;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
@@ -114,10 +115,9 @@ record Cron(
   private LocalDateTime firstMatch(LocalDateTime from, LocalDateTime until) {
     var time = from.truncatedTo(ChronoUnit.MINUTES);
     while (time.isBefore(until)) {
-      if (!has(months, time.getMonthValue())) {
-        time = time.toLocalDate().withDayOfMonth(1).plusMonths(1).atStartOfDay();
-      } else if (!runsOn(time.toLocalDate())) {
-        time = time.toLocalDate().plusDays(1).atStartOfDay();
+      var date = firstDateToTry(time.toLocalDate());
+      if (date.isAfter(time.toLocalDate())) {
+        time = date.atStartOfDay();
       } else if (!has(hours, time.getHour()) || minutes >>> time.getMinute() == 0) {
         time = time.withMinute(0).plusHours(1);
       } else if (!has(minutes, time.getMinute())) {
@@ -129,12 +129,25 @@ record Cron(
     return null;
   }
 
-  private boolean runsOn(LocalDate date) {
-    int day = date.getDayOfMonth();
-    int daysLeft = date.lengthOfMonth() - day;
-    int weekday = date.getDayOfWeek().getValue() % 7;
+  /** The first day with runs in the rest of a month, or else the start of the next listed month. */
+  private LocalDate firstDateToTry(LocalDate from) {
+    if (has(months, from.getMonthValue())) {
+      int length = from.lengthOfMonth();
+      var dayOfWeek = from.getDayOfWeek();
+      for (int day = from.getDayOfMonth(); day <= length; day++, dayOfWeek = dayOfWeek.plus(1)) {
+        if (runsOn(day, length - day, dayOfWeek)) {
+          return from.withDayOfMonth(day);
+        }
+      }
+    }
+    long laterMonths = (months | (months << 12)) >>> (from.getMonthValue() + 1);
+    return from.withDayOfMonth(1).plusMonths(1L + Long.numberOfTrailingZeros(laterMonths));
+  }
+
+  private boolean runsOn(int day, int daysLeft, DayOfWeek dayOfWeek) {
+    int weekday = dayOfWeek.getValue() % 7;
     boolean isLastWorkingDay =
-        switch (date.getDayOfWeek()) {
+        switch (dayOfWeek) {
           case SATURDAY, SUNDAY -> false;
           case FRIDAY -> daysLeft <= 2;
           default -> daysLeft == 0;

@@ -3,6 +3,7 @@ package dev.queencell.broker.features.timers;
 import dev.queencell.broker.api.http.Fields;
 import dev.queencell.broker.storage.EntryKey;
 import dev.queencell.broker.storage.Slice;
+import dev.queencell.platform.share.LongWork;
 import java.time.ZoneId;
 import java.util.Set;
 import java.util.UUID;
@@ -45,7 +46,8 @@ record ScheduleRule(Cron cron, boolean skipsMissed, boolean skipsOverlap, int ji
     }
     var expression = fields.text("cron", CRON_BYTES_MAX);
     try {
-      return Cron.parse(expression, ZoneId.of(zone));
+      // A request can have hundreds of expressions, which must not keep the carrier thread.
+      return LongWork.run(() -> Cron.parse(expression, ZoneId.of(zone)));
     } catch (IllegalArgumentException e) {
       throw fields.wrong("cron", e.getMessage());
     }
