@@ -4,7 +4,10 @@
 # Every change reaches the repository's lint, the checks of its language, and the tests that name a changed path. Also:
 #   a test class       that class, the classes that name it, and the module's classes named *Test
 #   other test files   that module's tests, or that bats file
-#   a service          its own tests, commands.bats, and the costly tests of the changed part
+#   a service's core   its own tests, and commands.bats
+#   a feature          its tests and those of the features that import it, the service's *Test, and commands.bats
+#                      In both cases also the tests of other modules, and the bats files, whose paths name the changed
+#                      folder: features/move reaches MoveIT. An .sql file reaches the folder growth.
 #   another module     its tests, those of the modules that depend on it, and the bats files that start JVMs
 #   scripts, packaging, or what the bats files share: all bats files
 #   a document: nothing more; any other file: everything
@@ -12,36 +15,8 @@
 CHECKS=(lint languages spotless error-prone)
 SERVICES=(broker proxy state-db)
 
-# The costly tests, by pattern, and their subjects: a service, one of its packages, or its .sql files. A change in a service
-# leaves out those whose subject it does not touch. Following the classes would leave out none, since each starts a whole
-# service. A test that no pattern matches runs after a change in every service that it can start.
-declare -A SUBJECTS=(
-  ['broker/*/@(CrashMatrix|PostgresCrash|IdleCell)IT.java']='broker/writer broker/journal'
-  ['broker/*/@(PartitionMemory|DedupMemory|DedupLoad)IT.java']='broker/writer broker/engine'
-  ['broker/*/@(BrokerProcess|BrokerStop)IT.java']='broker/owner broker/spool broker/http'
-  ['broker/*/FailoverIT.java']='broker/owner broker/journal broker/store'
-  ['broker/*/MigrationsIT.java']='broker/store broker/journal broker/sql'
-  ['broker/*/DiskFullIT.java']='broker/store broker/retention broker/owner'
-  ['broker/*/SpoolIT.java']='broker/spool broker/message'
-  ['broker/*/@(SilentClient|JsonTorture)IT.java']='broker/http broker/message broker/json'
-  ['broker/*/@(ReplayCrash|QueueScript)IT.java']='broker/deadletters broker/queues broker/groups broker/browse'
-  ['broker/*/StateKillIT.java']='broker/kv broker/timers broker/entries'
-  ['broker/*/FetchTakeOverIT.java']='broker/fetch broker/owner'
-  ['proxy/src/*']=proxy
-  ['@(client|loader)/@(|junit/|spring-boot-starter/)src/*']=''
-  ['*/endtoend/@(CellCrash|Console*|NewMachine)IT.java']=''
-  ['*/endtoend/TwoBrokersIT.java']=broker/owner
-  ['*/endtoend/@(OwnerSearch|StateOutage)IT.java']=proxy
-  ['*/endtoend/@(MeteredTotals|Provision|Year)IT.java']=state-db
-  ['*/endtoend/IncidentNoticesIT.java']='state-db/incident state-db/sql broker/groups broker/monitor'
-  ['*/endtoend/@(Move|Placements)IT.java']='state-db/move state-db/cli state-db/control state-db/broker state-db/sql broker/move'
-  ['*/@(endtoend/NewerDatabase|growth/StatementCost|growth/TableBounds)IT.java']='broker/store broker/sql state-db'
-  ['*/@(backup|backup-archive|capacity|cell|cells|chaos|clients|dev|ladder|libraries|live-cell|on-systemd|on-systemd-package|package|recovery|report|runpt|series|sqs|up).bats']=''
-  ['*/upgrade.bats']=state-db
-)
-
-# The reached tests, the changed services, the subjects that the change touches, and the tests that SUBJECTS has spared.
-declare -A REACHED=() CHANGED_SERVICES=() TOUCHED=() SPARED=()
+# The reached tests, and the services whose code has changed.
+declare -A REACHED=() CHANGED_SERVICES=()
 # The Java files that the checks read; none stands for all.
 CHANGED_JAVA=()
 
@@ -70,6 +45,8 @@ module_of() {
   modules_but '' | grep -xF -- "${module%/pom.xml}" || true
 }
 
+is_service_code() { [[ " ${SERVICES[*]} " == *" ${1%%/src/main/*} "* ]]; }
+
 # dependents MODULE: it, and the modules whose poms lead to it in any scope. A pom's own name follows its parent's.
 dependents() {
   local i artifact module
@@ -83,42 +60,38 @@ dependents() {
   printf '%s\n' "${found[@]}"
 }
 
-# touch_subjects SERVICE PATH: a file outside of the service's packages, such as its main class or pom, touches them all.
-touch_subjects() {
-  TOUCHED[$1]=1
-  if [[ $2 == *.sql ]]; then TOUCHED["$1/sql"]=1; fi
-  if [[ $2 =~ /dev/queencell/[a-z]+/([a-z]+)/ ]]; then TOUCHED["$1/${BASH_REMATCH[1]}"]=1; else TOUCHED["$1/all"]=1; fi
-}
+# users_of MODULE: the tests that run its code.
+# shellcheck disable=SC2046 # the modules' folders hold no blanks
+users_of() { tests_of $(dependents "$1") && printf '%s\n' "${SLOW_SCRIPT_TESTS[@]}"; }
 
-# is_touched SUBJECT: a package that was renamed or removed counts as touched, until SUBJECTS follows.
-is_touched() {
-  local service=${1%/*}
-  if [[ -n ${TOUCHED[$1]:-}${TOUCHED["$service/all"]:-} ]]; then return 0; fi
-  [[ -n ${TOUCHED[$service]:-} && $1 != */sql ]] && ! compgen -G "$service/src/main/java/dev/queencell/*/${1#*/}" >/dev/null
-}
-
-# is_spared TEST: whether SUBJECTS knows the test, and the change touches none of its subjects.
-is_spared() {
-  local pattern subject
-  for pattern in "${!SUBJECTS[@]}"; do
-    # shellcheck disable=SC2053 # a pattern is meant
-    if [[ $1 != $pattern ]]; then continue; fi
-    for subject in ${SUBJECTS[$pattern]}; do
-      if is_touched "$subject"; then return 1; fi
+# with_importers SERVICE FEATURE: it, and the features whose imports lead to it.
+with_importers() {
+  local i folder
+  local -a found=("$2")
+  for ((i = 0; i < ${#found[@]}; i++)); do
+    for folder in "$1"/src/main/java/dev/queencell/*/features/*; do
+      if [[ " ${found[*]} " != *" ${folder##*/} "* ]] && grep -rqsF ".features.${found[i]}." "$folder"; then found+=("${folder##*/}"); fi
     done
-    return 0
   done
-  return 1
+  printf '%s\n' "${found[@]}"
 }
 
-# reach_users MODULE: the tests that run its code.
-reach_users() {
-  local test
-  local -a modules
-  mapfile -t modules < <(dependents "$1")
-  if [[ " ${SERVICES[*]} " == *" $1 "* ]]; then CHANGED_SERVICES[$1]=1; fi
-  for test in $(tests_of "${modules[@]}") "${SLOW_SCRIPT_TESTS[@]}"; do
-    if [[ -n ${CHANGED_SERVICES[$1]:-} ]] && is_spared "$test"; then SPARED[$test]=1; else reach "$test"; fi
+# reach_folder SERVICE FOLDER: for a change in that folder of its main code. Following the classes would leave out no
+# test, since nearly all start a whole service.
+reach_folder() {
+  local test feature name=${2##*/} own=.
+  CHANGED_SERVICES[$1]=1
+  if [[ $2 =~ /features/([a-z]+) ]]; then
+    own='Test\.java$'
+    for feature in $(with_importers "$1" "${BASH_REMATCH[1]}"); do own+="|/features/$feature/"; done
+  fi
+  # The service's top package is no subject.
+  if [[ $2 != */dev/queencell/*/* ]]; then name=commands.bats; fi
+  for test in $(users_of "$1"); do
+    case ${test,,} in
+      "$1"/*) if [[ $test =~ $own ]]; then reach "$test"; fi ;;
+      */commands.bats | */dev/queencell/*/*"$name"* | tests/scripts/*"$name"*) reach "$test" ;;
+    esac
   done
 }
 
@@ -144,7 +117,7 @@ reach_readers() {
 # shellcheck disable=SC2046 # the tests' paths hold no blanks
 reach_changes() {
   local path module
-  local -A used=() tested=()
+  local -A used=() tested=() folders=()
   if (($# == 0)); then return 0; fi
   # These read every file.
   reach $(printf '%s\n' "${TESTS[@]}" | grep /tidy/)
@@ -153,6 +126,7 @@ reach_changes() {
     case $path in
       examples/*.java) ;;
       *.java) if [[ -f $path ]]; then reach spotless error-prone && CHANGED_JAVA+=("$path"); fi ;;
+      */src/main/*.sql) reach $(printf '%s\n' "${TESTS[@]}" | grep /growth/) ;;
       *.sh | *.bash | *.bats) reach lint ;;
       *.js | *.mjs | *.cjs | *.ts | *.mts | *.py | *.go | lib/console/*) reach languages ;;
     esac
@@ -160,7 +134,7 @@ reach_changes() {
     case $module:$path in
       ?*:"$module"/src/test/*Test.java | ?*:"$module"/src/test/*IT.java) reach_test_class "$module" "$path" ;;
       ?*:"$module"/src/test/*) tested[$module]=1 ;;
-      ?*:*) used[$module]=1 && touch_subjects "$module" "$path" ;;
+      ?*:*) if is_service_code "$path"; then folders[${path%/*}]=$module; else used[$module]=1; fi ;;
       :client/python/* | :client/typescript/*) reach tests/scripts/{clients,libraries}.bats ;;
       :*.md | :docs/* | :Dockerfile | :.dockerignore) ;;
       :examples/*) reach tests/scripts/{dev,libraries}.bats ;;
@@ -175,7 +149,8 @@ reach_changes() {
     esac
   done
   reach $(tests_of "${!tested[@]}")
-  for module in "${!used[@]}"; do reach_users "$module"; done
+  for module in "${!used[@]}"; do reach $(users_of "$module"); done
+  for path in "${!folders[@]}"; do reach_folder "${folders[$path]}" "$path"; done
 }
 
 # reach_since REF: a renamed file counts in both places.
@@ -196,7 +171,6 @@ tell_reach() {
   local test fate
   for test in "${TESTS[@]}"; do
     fate='Left out, since the change does not reach them'
-    if [[ -n ${SPARED[$test]:-} ]]; then fate='Left out, since the change does not touch their subject'; fi
     if is_reached "$test"; then fate='To run'; fi
     if [[ $test == *.java ]] && { is_reached "$test" || [[ -z ${CHANGED_SERVICES[${test%%/src/*}]:-} ]]; }; then
       printf '%s|%s|class\n' "$fate" "${test%%/src/*}"

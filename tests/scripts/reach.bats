@@ -15,7 +15,7 @@ setup() {
   file tests/end-to-end/src/test/java/tidy/TidyTest.java
   file broker/src/main/java/Old.java
   file tests/scripts/chaos.bats 'load cells'
-  file tests/scripts/unknown.bats 'load cells'
+  file tests/scripts/commands.bats 'load cells'
   file tests/scripts/jdk.bats
   git init -q && commit
 }
@@ -27,35 +27,45 @@ runs() {
   output=$output$'\n' has "To run: $1"$'\n'
 }
 
-@test "a service reaches its own tests and unknown ones, and the rest is named" {
-  file broker/src/main/java/New.java
-  runs 'broker (1), error-prone, spotless, tests/end-to-end (1), unknown.bats'
-  has 'touch their subject: chaos.bats, proxy (2)'
-  has 'does not reach them: jdk.bats, languages, lint, tools/measure (1)'
+@test "the core of a service reaches all its tests, and the rest is named" {
+  file broker/src/test/java/dev/queencell/broker/features/kv/KvIT.java
+  commit
+  file broker/src/main/java/dev/queencell/broker/spool/New.java
+  runs 'broker (2), commands.bats, error-prone, spotless, tests/end-to-end (1)'
+  has 'does not reach them: chaos.bats, jdk.bats, languages, lint, proxy (2), tools/measure (1)'
 }
 
-@test "a costly test of a service runs when the change touches its subject, or when the subject is gone" {
-  main=broker/src/main/java/dev/queencell/broker tests=broker/src/test/java
-  for package in spool message kv; do file "$main/$package/Old.java"; done
-  file "$tests/SpoolIT.java" 'class SpoolIT'
+@test "a feature reaches its tests, and those of the features that import it, however far" {
+  main=broker/src/main/java/dev/queencell/broker/features tests=${main/main/test}
+  file "$main/timers/Old.java" 'import dev.queencell.broker.features.entries.Old;'
+  file "$main/sqs/Old.java" 'import dev.queencell.broker.features.timers.Old;'
+  for test in entries/EntriesIT timers/TimersIT sqs/SqsIT fetch/FetchIT ../spool/SpoolIT; do file "$tests/$test.java"; done
   commit
-  file "$main/kv/Old.java"
-  runs 'broker (1), error-prone, spotless, tests/end-to-end (1), unknown.bats'
-  has 'touch their subject: SpoolIT, chaos.bats'
-  for path in "$main/spool/Old.java" "$main/BrokerMain.java" "$tests/SpoolIT.java"; do
-    commit
-    file "$main/kv/Old.java" && file "$path"
-    runs 'broker (2), error-prone, spotless, tests/end-to-end (1), unknown.bats'
-  done
-  git mv "$main"/{spool,renamed} && commit
-  file "$main/kv/Old.java"
-  runs 'broker (2), error-prone, spotless, tests/end-to-end (1), unknown.bats'
+  file "$main/entries/New.java"
+  runs 'broker (4), commands.bats, error-prone, spotless, tests/end-to-end (1)'
+  has 'does not reach them: FetchIT, SpoolIT, chaos.bats'
+  commit
+  file "$main/sqs/Old.java"
+  runs 'broker (2), commands.bats, error-prone, spotless, tests/end-to-end (1)'
+  has 'does not reach them: EntriesIT, FetchIT, SpoolIT, TimersIT, chaos.bats'
+}
+
+@test "a folder of a service reaches the tests elsewhere that name it, and SQL the tests of growth" {
+  file proxy/src/test/java/dev/queencell/proxy/features/sqs/PlanIT.java
+  for test in endtoend/ConsoleSqsIT endtoend/MoveIT growth/CostIT; do file "tests/end-to-end/src/test/java/dev/queencell/$test.java"; done
+  file tests/scripts/sqs.bats 'load cells'
+  commit
+  file broker/src/main/java/dev/queencell/broker/features/sqs/New.java
+  runs 'broker (1), commands.bats, error-prone, proxy (1), spotless, sqs.bats, tests/end-to-end (2)'
+  commit
+  file broker/src/main/resources/dev/queencell/broker/features/move/copy.sql
+  runs 'broker (1), commands.bats, tests/end-to-end (3)'
 }
 
 @test "a library reaches the modules that depend on it, however far" {
   file lib/platform/src/main/resources/text
   commit
-  BASE=HEAD~ runs 'broker (1), chaos.bats, proxy (2), tests/end-to-end (1), tools/measure (1), unknown.bats'
+  BASE=HEAD~ runs 'broker (1), chaos.bats, commands.bats, proxy (2), tests/end-to-end (1), tools/measure (1)'
 }
 
 @test "a page reaches its readers, and a moved file counts in both places" {
@@ -64,12 +74,12 @@ runs() {
   file docs/reader/page.md
   runs 'proxy (1), tests/end-to-end (1)'
   git mv broker/src/main/java/Old.java tools/measure/src/test/java/
-  runs 'broker (1), error-prone, proxy (1), spotless, tests/end-to-end (1), tools/measure (1), unknown.bats'
+  runs 'broker (1), commands.bats, error-prone, proxy (1), spotless, tests/end-to-end (1), tools/measure (1)'
 }
 
 @test "a script reaches all bats files, and an unknown file everything" {
   file tools/new.sh
-  runs 'chaos.bats, jdk.bats, lint, tests/end-to-end (1), unknown.bats'
+  runs 'chaos.bats, commands.bats, jdk.bats, lint, tests/end-to-end (1)'
   file 'new folder/file'
   run tests/all.sh --since HEAD --list
   has 'No rule narrows what new folder/file reaches'
