@@ -8,12 +8,33 @@ import dev.queencell.platform.process.DnsCache;
 import dev.queencell.platform.process.FatalErrorHandler;
 import dev.queencell.platform.process.LogBound;
 import dev.queencell.platform.process.ServerHeapPlan;
+import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Postponement;
 import dev.queencell.state.control.Rehearsal;
 import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.edge.ChangeFeed;
+import dev.queencell.state.http.BackupRoutes;
+import dev.queencell.state.http.BillingRoutes;
+import dev.queencell.state.http.CellRoutes;
+import dev.queencell.state.http.ClosingRoutes;
+import dev.queencell.state.http.ClusterRoutes;
+import dev.queencell.state.http.ClusterSlugs;
+import dev.queencell.state.http.ConsoleRoutes;
+import dev.queencell.state.http.EdgeRoutes;
+import dev.queencell.state.http.FrontRoutes;
+import dev.queencell.state.http.IncidentRoutes;
+import dev.queencell.state.http.LibraryRoutes;
+import dev.queencell.state.http.LinkRoutes;
+import dev.queencell.state.http.MoveRoutes;
+import dev.queencell.state.http.OperatorRoutes;
+import dev.queencell.state.http.PlanRoutes;
+import dev.queencell.state.http.SecurityRoutes;
+import dev.queencell.state.http.SignUpRoutes;
+import dev.queencell.state.http.StandingRoutes;
 import dev.queencell.state.http.StateApi;
+import dev.queencell.state.http.TenantRoutes;
+import dev.queencell.state.http.UseRoutes;
 import dev.queencell.state.incident.IncidentWatch;
 import dev.queencell.state.mail.Mailer;
 import dev.queencell.state.move.Mover;
@@ -26,12 +47,16 @@ import dev.queencell.state.store.Database;
 import dev.queencell.state.store.PromptArchiving;
 import dev.queencell.state.usage.MonthlyQuotas;
 import dev.queencell.state.usage.RollUp;
+import dev.queencell.state.watch.Backlogs;
 import dev.queencell.state.watch.CellHistory;
 import dev.queencell.state.watch.CellProbes;
 import dev.queencell.state.watch.CellProcesses;
 import dev.queencell.state.watch.RecoveryPoint;
+import io.javalin.config.RoutesConfig;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The entry point of the tenant-state service. Starts the service, or prints why it can't start.
@@ -44,74 +69,108 @@ public final class StateMain implements AutoCloseable {
   private static final long MONTH_INTERVAL_MS = 20_000;
   private static final long REOPEN_INTERVAL_MS = 30_000;
 
+  private final StateConfig config;
   private final Database database;
   private final ChangeFeed feed;
   private final PromptArchiving archiving;
+  private final TransactionRunner transactions;
+  private final MonthlyQuotas quotas;
+  private final Sessions sessions;
   private final CellProbes probes;
+  private final CellHistory history;
   private final HttpServer server;
-  private final Housekeeping housekeeping = new Housekeeping("housekeeping");
-  // A long roll-up or a hanging broker must not delay the expiry of keys, nor let the claim on a
-  // move expire.
-  private final Housekeeping polling = new Housekeeping("due-work");
-  private final Housekeeping expiring = new Housekeeping("expiry");
-  private final Housekeeping addingUp = new Housekeeping("roll-up");
-  private final Housekeeping purging = new Housekeeping("purge");
-  private final Housekeeping moving = new Housekeeping("moves");
-  private final Housekeeping mailing = new Housekeeping("mail");
-  private final Housekeeping sampling = new Housekeeping("sample");
-  private final Housekeeping watching = new Housekeeping("incidents");
+  private final List<Housekeeping> threads = new ArrayList<>();
+
+  /** A stop does not wait for a probe. */
   private final Housekeeping probing = new Housekeeping("probes");
 
   private StateMain(StateConfig config, Database database) {
+    this.config = config;
     this.database = database;
     feed = new ChangeFeed(database, config.sqsPairs());
     archiving = new PromptArchiving(database);
-    var transactions = new TransactionRunner(database, this::committed);
+    transactions = new TransactionRunner(database, this::committed);
     boolean endedRehearsal = Rehearsal.enter(transactions, config.rehearsalBrokerUrl());
     Postponement.ifMarked(transactions, config.home(), endedRehearsal);
-    var quotas = new MonthlyQuotas(transactions, config.usage().warnPercent());
-    var sessions = new Sessions(transactions, config.sessions(), InstantSource.system());
-    var history = new CellHistory(config.history(), transactions);
-    var processes =
-        new CellProcesses(config.history(), config.home(), transactions, InstantSource.system());
+    quotas = new MonthlyQuotas(transactions, config.usage().warnPercent());
+    sessions = new Sessions(transactions, config.sessions(), InstantSource.system());
+    history = new CellHistory(config.history(), transactions);
     probes = new CellProbes(transactions);
-    var parts =
-        new StateApi.Parts(
-            feed,
-            quotas,
-            sessions,
-            history,
-            processes,
-            probes,
-            new RecoveryPoint(config.home(), InstantSource.system()),
-            config.sqsPairs(),
-            config.links());
-    server = StateApi.start(config.access(), database, transactions, parts);
-    Runnable addUp = () -> RollUp.run(database, config.usage().keepDays(), Interrupts::sleep);
-    housekeeping
-        .every("prune the change feed", 0, PRUNE_INTERVAL_MS, feed::prune)
-        .every("check monthly quotas", 0, config.usage().rollUpMs(), quotas::judgeAll)
-        .every(
-            "begin a month",
-            0,
-            MONTH_INTERVAL_MS,
-            () -> transactions.change(ChangeFeed::announceMonth))
-        .every("sweep old rows", 0, SWEEP_INTERVAL_MS, new Sweeps(transactions)::run);
+    server = StateApi.start(config.access(), database, sessions, routes());
+    startTasks();
+  }
+
+  private List<Consumer<RoutesConfig>> routes() {
+    var clock = InstantSource.system();
+    var pairs = config.sqsPairs();
+    int warnPercent = quotas.warnPercent();
+    var broker = new CellBroker(transactions);
+    var slugs = new ClusterSlugs(transactions, config.links().address());
+    var front = new FrontRoutes(sessions, config.access().cookieDomain());
+    var console = new ConsoleRoutes(transactions, sessions, pairs, warnPercent);
+    var links = new LinkRoutes(transactions, sessions, config.links(), front, console);
+    var processes = new CellProcesses(config.history(), config.home(), transactions, clock);
+    return List.of(
+        // The core.
+        new TenantRoutes(transactions, slugs, pairs, warnPercent)::addTo,
+        new CellRoutes(transactions, probes)::addTo,
+        new ClusterRoutes(transactions, slugs, quotas, broker, pairs)::addTo,
+        new PlanRoutes(transactions, quotas)::addTo,
+        new EdgeRoutes(transactions, database, feed, quotas, pairs)::addTo,
+        new LibraryRoutes(transactions)::addTo,
+        // The features.
+        front::addTo,
+        new SecurityRoutes(transactions, sessions, front)::addTo,
+        console::addTo,
+        new ClosingRoutes(transactions, console)::addTo,
+        links::addTo,
+        new SignUpRoutes(transactions, sessions, config.links(), links)::addTo,
+        new BillingRoutes(transactions)::addTo,
+        new UseRoutes(transactions, warnPercent)::addTo,
+        new IncidentRoutes(transactions, console)::addTo,
+        new MoveRoutes(transactions)::addTo,
+        new BackupRoutes(transactions, slugs, new RecoveryPoint(config.home(), clock))::addTo,
+        new OperatorRoutes(transactions, broker, history, processes)::addTo,
+        new StandingRoutes(transactions, new Backlogs(broker, clock))::addTo);
+  }
+
+  private void startTasks() {
+    // First, so that a stop ends it before the threads that it wakes.
+    var polling = thread("due-work");
+    long roundMs = config.usage().rollUpMs();
+    Runnable beginMonth = () -> transactions.change(ChangeFeed::announceMonth);
+    var housekeeping =
+        thread("housekeeping")
+            .every("prune the change feed", 0, PRUNE_INTERVAL_MS, feed::prune)
+            .every("check monthly quotas", 0, roundMs, quotas::judgeAll)
+            .every("begin a month", 0, MONTH_INTERVAL_MS, beginMonth)
+            .every("sweep old rows", 0, SWEEP_INTERVAL_MS, new Sweeps(transactions)::run);
     if (!config.isRehearsal()) {
-      watchLeavingTenants(transactions, config);
+      watchLeavingTenants(housekeeping);
     }
-    addingUp.every("add usage up", 0, config.usage().rollUpMs(), addUp);
-    var due = new DueWork(database, feed, triggers(transactions, config));
+    Runnable addUp = () -> RollUp.run(database, config.usage().keepDays(), Interrupts::sleep);
+    thread("roll-up").every("add usage up", 0, roundMs, addUp);
+    var due = new DueWork(database, feed, triggers());
     polling.every("look for due work", 0, POLL_INTERVAL_MS, due::poll);
     if (config.incidentSeconds() > 0) {
       var watch = new IncidentWatch(transactions, config.incidentSeconds());
-      watching.every("look for incidents", watch.intervalMs(), watch.intervalMs(), watch::run);
+      long intervalMs = watch.intervalMs();
+      thread("incidents").every("look for incidents", intervalMs, intervalMs, watch::run);
     }
     if (config.history().cell() != null) {
       // The first sample waits, and leaves the CPU to the processes that are starting.
       long intervalMs = config.history().intervalMs();
-      sampling.every("sample the cell", intervalMs, intervalMs, history::sample);
+      thread("sample").every("sample the cell", intervalMs, intervalMs, history::sample);
     }
+  }
+
+  /**
+   * Tasks get threads of their own: a long roll-up or a hanging broker must not delay the expiry of
+   * keys, nor let the claim on a move expire.
+   */
+  private Housekeeping thread(String name) {
+    threads.add(new Housekeeping(name));
+    return threads.getLast();
   }
 
   private void committed(long awaitedChange) {
@@ -119,17 +178,18 @@ public final class StateMain implements AutoCloseable {
     feed.committed(awaitedChange);
   }
 
-  private DueWork.Triggers triggers(TransactionRunner transactions, StateConfig config) {
+  private DueWork.Triggers triggers() {
     return new DueWork.Triggers(
         archiving::changed,
-        expiring.onDemand("end rotated keys", () -> transactions.change(KeyRotation::expire)),
-        purging.onDemand("purge", new Purger(transactions)::run),
-        moving.onDemand("move clusters", new Mover(transactions)::run),
-        mailTrigger(transactions, config),
+        thread("expiry")
+            .onDemand("end rotated keys", () -> transactions.change(KeyRotation::expire)),
+        thread("purge").onDemand("purge", new Purger(transactions)::run),
+        thread("moves").onDemand("move clusters", new Mover(transactions)::run),
+        mailTrigger(thread("mail")),
         probing.onDemand("probe the cells", probes::probeAll));
   }
 
-  private Runnable mailTrigger(TransactionRunner transactions, StateConfig config) {
+  private Runnable mailTrigger(Housekeeping mailing) {
     if (config.isRehearsal()) {
       return mailing.onDemand("drop mail", () -> transactions.change(Rehearsal::dropMail));
     }
@@ -138,7 +198,7 @@ public final class StateMain implements AutoCloseable {
     return mailing.onDemand("send mail", mailer::run);
   }
 
-  private void watchLeavingTenants(TransactionRunner transactions, StateConfig config) {
+  private void watchLeavingTenants(Housekeeping housekeeping) {
     // The first round waits, so that after an outage tenants and spooled usage come back before it,
     // and after a restore by hand the operator can postpone deletions.
     long roundMs = config.usage().rollUpMs();
@@ -193,8 +253,7 @@ public final class StateMain implements AutoCloseable {
 
   @Override
   public void close() {
-    List.of(polling, housekeeping, addingUp, expiring, purging, moving, mailing, sampling, watching)
-        .forEach(rounds -> rounds.close(STOP_MS));
+    threads.forEach(rounds -> rounds.close(STOP_MS));
     probing.close();
     feed.close();
     try {

@@ -16,14 +16,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /** Gives each control plane test a new tenant-state service with one cell. */
-abstract class ControlPlaneFixture {
+public abstract class ControlPlaneFixture {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
-  static final String BROKER_URL = "http://127.0.0.1:" + Ports.free();
+  public static final String BROKER_URL = "http://127.0.0.1:" + Ports.free();
 
-  StateMain service;
-  StateClient client;
+  public StateMain service;
+  public StateClient client;
 
   @BeforeEach
   void startServiceWithOneCell() throws Exception {
@@ -44,7 +44,7 @@ abstract class ControlPlaneFixture {
     service.close();
   }
 
-  static StateConfig config() {
+  public static StateConfig config() {
     return StateConfig.read(
         new Settings(
             Map.of(
@@ -58,11 +58,11 @@ abstract class ControlPlaneFixture {
                 "PXDB_DB", DATABASE.database())));
   }
 
-  StateClient.Response bootstrap(String slug) {
+  public StateClient.Response bootstrap(String slug) {
     return client.post("/api/cp/bootstrap", "{\"tenant_slug\": \"%s\"}".formatted(slug));
   }
 
-  JsonNode changesAfter(JsonNode page, long waitMs) {
+  public JsonNode changesAfter(JsonNode page, long waitMs) {
     return client
         .edge(
             "/api/edge/changes?epoch=%s&after=%d&waitMs=%d"
@@ -70,25 +70,25 @@ abstract class ControlPlaneFixture {
         .body();
   }
 
-  static List<String> kinds(JsonNode page) {
+  public static List<String> kinds(JsonNode page) {
     return page.get("changes")
         .valueStream()
         .map(change -> change.get("kind").stringValue())
         .toList();
   }
 
-  static long count(String sql) {
+  public static long count(String sql) {
     return DATABASE.number(sql);
   }
 
-  static void execute(String sql) throws SQLException {
+  public static void execute(String sql) throws SQLException {
     try (var connection = DATABASE.connect();
         var statement = connection.createStatement()) {
       statement.execute(sql);
     }
   }
 
-  static String sha256(String text) throws Exception {
+  public static String sha256(String text) throws Exception {
     return HexFormat.of()
         .formatHex(
             MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));

@@ -16,16 +16,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Two tenants with users, and methods that send their requests as the proxy forwards them. */
-abstract class FrontFixture {
-  static final String SECRET = "a-signing-secret-of-32-bytes-or-more";
+public abstract class FrontFixture {
+  public static final String SECRET = "a-signing-secret-of-32-bytes-or-more";
 
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
 
   final HttpClient http = HttpClient.newHttpClient();
-  RunningState state;
-  String acme;
-  String other;
+  public RunningState state;
+  public String acme;
+  public String other;
 
   @BeforeEach
   void start() throws Exception {
@@ -52,7 +52,7 @@ abstract class FrontFixture {
     http.close();
   }
 
-  String admin(String slug, String email) {
+  public String admin(String slug, String email) {
     return state
         .client()
         .post(
@@ -65,7 +65,7 @@ abstract class FrontFixture {
   }
 
   /** A call under {@code /api/cp} with the admin token. */
-  StateClient.Response plane(String method, String path, String... fields) {
+  public StateClient.Response plane(String method, String path, String... fields) {
     return state
         .client()
         .call(
@@ -76,7 +76,7 @@ abstract class FrontFixture {
             StateClient.ADMIN_TOKEN);
   }
 
-  Visitor signedIn(String email) throws Exception {
+  public Visitor signedIn(String email) throws Exception {
     var visitor = new Visitor(this);
     assertEquals(
         200,
@@ -86,7 +86,7 @@ abstract class FrontFixture {
     return visitor;
   }
 
-  int setOperator(String email, boolean enabled) {
+  public int setOperator(String email, boolean enabled) {
     return state
         .client()
         .put(
@@ -95,18 +95,18 @@ abstract class FrontFixture {
         .status();
   }
 
-  String session(String email) {
+  public String session(String email) {
     var cookie =
         login(email, "password of " + email.substring(0, 3)).expect(200).header("Set-Cookie");
     return cookie.substring("queen_session=".length(), cookie.indexOf(';'));
   }
 
-  ApiResponse login(String email, String password, String... headers) {
+  public ApiResponse login(String email, String password, String... headers) {
     var body = Json.object().put("email", email).put("password", password).toString();
     return front("POST", "/auth/login", body, headers);
   }
 
-  ApiResponse console(String method, String path, String body, String token) {
+  public ApiResponse console(String method, String path, String body, String token) {
     return front(
         method,
         "/api/console" + path,
@@ -117,14 +117,14 @@ abstract class FrontFixture {
         acme);
   }
 
-  StateClient.Response verify(String token, String cluster, String act) {
+  public StateClient.Response verify(String token, String cluster, String act) {
     return state.edge(
         "POST",
         "/api/edge/sessions/verify",
         Json.object().put("token", token).put("cluster", cluster).put("act_cluster", act));
   }
 
-  ApiResponse front(String method, String path, String body, String... headers) {
+  public ApiResponse front(String method, String path, String body, String... headers) {
     return new ApiClient(http, () -> URI.create("http://127.0.0.1:" + state.port()))
         .with("x-queen-edge-token", StateClient.EDGE_TOKEN)
         .withAll(headers)

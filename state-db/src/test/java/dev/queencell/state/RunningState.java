@@ -20,7 +20,7 @@ import tools.jackson.databind.node.ObjectNode;
  * Runs the tenant-state service in this process on a fresh database with one cell, and has helper
  * methods to call it.
  */
-final class RunningState implements AutoCloseable {
+public final class RunningState implements AutoCloseable {
   private final TestDatabase database;
   private final Map<String, String> environment;
   private StateMain service;
@@ -37,7 +37,7 @@ final class RunningState implements AutoCloseable {
    *
    * @param more settings beside the necessary ones
    */
-  static RunningState start(TestDatabase database, Map<String, String> more) throws Exception {
+  public static RunningState start(TestDatabase database, Map<String, String> more) throws Exception {
     database.reset();
     var environment = new HashMap<String, String>(more);
     environment.put("QUEENCELL_STATE_PORT", "0");
@@ -54,26 +54,26 @@ final class RunningState implements AutoCloseable {
     return running;
   }
 
-  StateClient client() {
+  public StateClient client() {
     return client;
   }
 
-  int port() {
+  public int port() {
     return service.port();
   }
 
   /** Ends the service and starts it anew on the same database. */
-  void restart() {
+  public void restart() {
     close();
     open();
   }
 
   /** The same with one setting changed. */
-  void restartWith(String name, String value) {
+  public void restartWith(String name, String value) {
     restartWith(Map.of(name, value));
   }
 
-  void restartWith(Map<String, String> changes) {
+  public void restartWith(Map<String, String> changes) {
     environment.putAll(changes);
     restart();
   }
@@ -89,27 +89,27 @@ final class RunningState implements AutoCloseable {
   }
 
   /** Makes a tenant with one cluster of the same slug; returns the cluster's id. */
-  String tenant(String slug) {
+  public String tenant(String slug) {
     return client
         .post("/api/cp/bootstrap", "{\"tenant_slug\": \"%s\"}".formatted(slug))
         .text("cluster_id");
   }
 
   /** Gives the cell an address at which nothing listens. */
-  void takeBrokerAway() {
+  public void takeBrokerAway() {
     var cell =
         Json.object().put("slug", "bench").put("base_url", "http://127.0.0.1:" + Ports.free());
     client.post("/api/cp/cells", cell.toString());
   }
 
-  void override(String clusterId, String overrides) {
+  public void override(String clusterId, String overrides) {
     var response = client.put("/api/cp/clusters/" + clusterId + "/overrides", overrides);
     if (response.status() != 200) {
       throw new AssertionError(response.toString());
     }
   }
 
-  StateClient.Response edge(String method, String path, ObjectNode body) {
+  public StateClient.Response edge(String method, String path, ObjectNode body) {
     return client.call(
         method,
         path,
@@ -119,13 +119,13 @@ final class RunningState implements AutoCloseable {
   }
 
   /** Sends a batch of one row per entry. */
-  StateClient.Response usage(UUID batchId, List<ObjectNode> rows) {
+  public StateClient.Response usage(UUID batchId, List<ObjectNode> rows) {
     var body = Json.object().put("batch_id", batchId.toString());
     body.putArray("rows").addAll(rows);
     return edge("POST", "/api/edge/usage", body);
   }
 
-  static ObjectNode row(String clusterId, String minute, String opClass, long msgs) {
+  public static ObjectNode row(String clusterId, String minute, String opClass, long msgs) {
     return Json.object()
         .put("cluster_id", clusterId)
         .put("minute", minute)
@@ -136,15 +136,15 @@ final class RunningState implements AutoCloseable {
         .put("bytes_out", 5);
   }
 
-  JsonNode view(String clusterId) {
+  public JsonNode view(String clusterId) {
     return client.edge("/api/edge/clusters/by-id/" + clusterId).body();
   }
 
-  JsonNode feedStart() {
+  public JsonNode feedStart() {
     return client.edge("/api/edge/changes").body();
   }
 
-  List<String> changesAfter(JsonNode page) {
+  public List<String> changesAfter(JsonNode page) {
     var list = new ArrayList<String>();
     client
         .edge(
@@ -156,11 +156,11 @@ final class RunningState implements AutoCloseable {
     return list;
   }
 
-  long count(String sql) {
+  public long count(String sql) {
     return database.number(sql);
   }
 
-  String text(String sql) throws SQLException {
+  public String text(String sql) throws SQLException {
     try (var connection = database.connect();
         var statement = connection.createStatement();
         var result = statement.executeQuery(sql)) {
@@ -168,7 +168,7 @@ final class RunningState implements AutoCloseable {
     }
   }
 
-  void execute(String sql) throws SQLException {
+  public void execute(String sql) throws SQLException {
     try (var connection = database.connect();
         var statement = connection.createStatement()) {
       statement.execute(sql);
@@ -179,7 +179,7 @@ final class RunningState implements AutoCloseable {
    * Lets days pass for tenants and their rows; usage by minute and the audit trail keep their
    * times.
    */
-  void age(int days) throws SQLException {
+  public void age(int days) throws SQLException {
     execute(
         """
         SET search_path = queen_proxy;
@@ -199,7 +199,7 @@ final class RunningState implements AutoCloseable {
   }
 
   /** Runs a round of periodic work now, as a second service on the same database would. */
-  void withLedger(Consumer<TransactionRunner> round) {
+  public void withLedger(Consumer<TransactionRunner> round) {
     if (second == null) {
       second = Database.open(StateConfig.read(new Settings(environment)).database());
     }

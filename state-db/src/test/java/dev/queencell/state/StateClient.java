@@ -8,61 +8,61 @@ import java.net.http.HttpClient;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Calls a running tenant-state service with the token of an operator or of the proxy. */
-final class StateClient implements AutoCloseable {
-  static final String ADMIN_TOKEN = "admin-token-of-the-test";
-  static final String EDGE_TOKEN = "edge-token-of-the-test";
+public final class StateClient implements AutoCloseable {
+  public static final String ADMIN_TOKEN = "admin-token-of-the-test";
+  public static final String EDGE_TOKEN = "edge-token-of-the-test";
 
   /** An HTTP response's status and body. */
-  record Response(int status, ObjectNode body) {
-    String text(String name) {
+  public record Response(int status, ObjectNode body) {
+    public String text(String name) {
       return body.path(name).asString();
     }
 
-    String error() {
+    public String error() {
       return body.path("error").asString();
     }
 
-    String code() {
+    public String code() {
       return body.path("code").asString();
     }
   }
 
   private final ApiClient http;
 
-  StateClient(int port) {
+  public StateClient(int port) {
     http = new ApiClient(HttpClient.newHttpClient(), () -> URI.create("http://127.0.0.1:" + port));
   }
 
-  Response post(String path, String body) {
+  public Response post(String path, String body) {
     return call("POST", path, body, "x-queen-cp-token", ADMIN_TOKEN);
   }
 
   /** Reports one cluster's inventory as a proxy does. */
-  Response report(String clusterId, ObjectNode inventory) {
+  public Response report(String clusterId, ObjectNode inventory) {
     var body = Json.object();
     inventory.withArrayProperty("queues");
     body.putArray("clusters").add(inventory.put("id", clusterId));
     return call("POST", "/api/edge/inventories", body.toString(), "x-queen-edge-token", EDGE_TOKEN);
   }
 
-  Response put(String path, String body) {
+  public Response put(String path, String body) {
     return call("PUT", path, body, "x-queen-cp-token", ADMIN_TOKEN);
   }
 
-  Response get(String path) {
+  public Response get(String path) {
     return call("GET", path, null, "x-queen-cp-token", ADMIN_TOKEN);
   }
 
-  Response delete(String path) {
+  public Response delete(String path) {
     return call("DELETE", path, null, "x-queen-cp-token", ADMIN_TOKEN);
   }
 
-  Response edge(String path) {
+  public Response edge(String path) {
     return call("GET", path, null, "x-queen-edge-token", EDGE_TOKEN);
   }
 
   /** Takes the headers' names and values in turn; a null value leaves its header out. */
-  Response call(String method, String path, String body, String... headers) {
+  public Response call(String method, String path, String body, String... headers) {
     var response = http.withAll(headers).send(new ApiRequest(method, path, body));
     return new Response(response.status(), Json.readObject(response.raw().body()));
   }

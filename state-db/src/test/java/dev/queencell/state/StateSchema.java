@@ -5,10 +5,10 @@ import dev.queencell.state.store.Database;
 import dev.queencell.testsupport.TestDatabase;
 
 /** Databases that are cloned from one migrated template, so that no test pays for migrations. */
-final class StateSchema {
+public final class StateSchema {
   private StateSchema() {}
 
-  static TestDatabase migrated() {
+  public static TestDatabase migrated() {
     return TestDatabase.migrated("state", StateSchema::migrate);
   }
 

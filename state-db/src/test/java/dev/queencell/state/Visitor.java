@@ -14,18 +14,18 @@ import tools.jackson.databind.node.ObjectNode;
  * A simulated browser with one cookie, whose requests reach the service as the proxy would forward
  * them.
  */
-final class Visitor {
+public final class Visitor {
   private static final AtomicInteger CALLS = new AtomicInteger();
 
   private final FrontFixture front;
   private String session = "";
 
-  Visitor(FrontFixture front) {
+  public Visitor(FrontFixture front) {
     this.front = front;
   }
 
   /** Each call comes from another address, so that the limits of an address stay out of the way. */
-  StateClient.Response call(String method, String path, String cluster, String... fields)
+  public StateClient.Response call(String method, String path, String cluster, String... fields)
       throws Exception {
     var headers = new ArrayList<>(List.of("Cookie", "queen_session=" + session));
     headers.addAll(List.of("x-queen-edge-client", "client-" + CALLS.incrementAndGet()));
@@ -47,24 +47,24 @@ final class Visitor {
     return new StateClient.Response(response.status(), (ObjectNode) response.json());
   }
 
-  StateClient.Response auth(String path, String... fields) throws Exception {
+  public StateClient.Response auth(String path, String... fields) throws Exception {
     return call("POST", "/auth/" + path, null, fields);
   }
 
-  StateClient.Response use(String link, String password) throws Exception {
+  public StateClient.Response use(String link, String password) throws Exception {
     return auth("link", "token", tokenOf(link), "password", password);
   }
 
-  StateClient.Response invite(String cluster, String email, String role) throws Exception {
+  public StateClient.Response invite(String cluster, String email, String role) throws Exception {
     return call("POST", "/api/console/members/invitations", cluster, "email", email, "role", role);
   }
 
-  StateClient.Response reset(String cluster, String email) throws Exception {
+  public StateClient.Response reset(String cluster, String email) throws Exception {
     return call("POST", "/api/console/members/reset", cluster, "email", email);
   }
 
   /** The session's roles by cluster; none if the session has ended. */
-  Map<String, String> roles() throws Exception {
+  public Map<String, String> roles() throws Exception {
     var roles = new TreeMap<String, String>();
     for (var cluster : call("GET", "/auth/me", null).body().path("clusters")) {
       roles.put(cluster.get("slug").asString(), cluster.get("role").asString());
@@ -72,12 +72,12 @@ final class Visitor {
     return roles;
   }
 
-  static String tokenOf(String link) {
+  public static String tokenOf(String link) {
     return link.substring(link.indexOf('#') + 1);
   }
 
   /** A JSON object of names and values in turn. */
-  static String body(String... fields) {
+  public static String body(String... fields) {
     var body = Json.object();
     for (int i = 0; i < fields.length; i += 2) {
       body.put(fields[i], fields[i + 1]);

@@ -90,7 +90,7 @@ public final class Tenants {
     return new Made<>(known, false);
   }
 
-  static Tenant lock(Tx tx, String slug) throws SQLException {
+  public static Tenant lock(Tx tx, String slug) throws SQLException {
     return tx.one("tenants/lock", Tenant.class, slug)
         .orElseThrow(() -> Refusal.tenantUnknown(slug));
   }

@@ -18,14 +18,15 @@ import java.time.Instant;
  * recovered, postpone deletions after a restore, and prepare the restore of one cluster (a tenant's
  * set of queues).
  */
-record BackupRoutes(TransactionRunner transactions, ClusterSlugs slugs, RecoveryPoint recovery) {
+public record BackupRoutes(
+    TransactionRunner transactions, ClusterSlugs slugs, RecoveryPoint recovery) {
   private static final long EPOCH_SECONDS_MAX = 99_999_999_999L;
   private static final int PATH_CHARS_MAX = 4096;
 
   /** A backup that has not reported for this long was killed. */
   private static final int RUNNING_SECONDS = 30;
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.put(
         "/api/cp/cells/{slug}/backup/running", json(ctx -> setRunning(ctx, RUNNING_SECONDS)));
     routes.delete("/api/cp/cells/{slug}/backup/running", json(ctx -> setRunning(ctx, 0)));

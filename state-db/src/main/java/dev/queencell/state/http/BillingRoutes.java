@@ -24,7 +24,7 @@ import tools.jackson.databind.node.ObjectNode;
  * invoice. {@code /api/cp/records} returns the tenants' billing contacts, and the terms of service
  * that they accepted.
  */
-record BillingRoutes(TransactionRunner transactions) {
+public record BillingRoutes(TransactionRunner transactions) {
   private static final int PAGE_ROWS = 200;
   private static final UUID BEFORE_ALL = new UUID(0, 0);
   private static final List<String> SUMS = List.of("reqs", "bytes_in", "bytes_out");
@@ -55,7 +55,7 @@ record BillingRoutes(TransactionRunner transactions) {
   private static final Pattern FORMULA =
       Pattern.compile("(?U)((?:^|[;\\t\\r\\n])[\\s\"]*)([=+\\-@＝＋－＠])");
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.get("/api/cp/usage", json(this::page));
     routes.get("/api/cp/records", json(this::records));
   }

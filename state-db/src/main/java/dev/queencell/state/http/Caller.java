@@ -15,7 +15,7 @@ import java.util.UUID;
  * can have sent it: not on a navigation to an API path, and not on a call from another site's page.
  * An {@code Authorization} header is always accepted, since a browser never sends it on its own.
  */
-record Caller(
+public record Caller(
     Optional<String> bearer,
     Optional<String> cookie,
     Optional<UUID> hostCluster,
@@ -25,13 +25,13 @@ record Caller(
     boolean https) {
 
   /** The prefix that the proxy puts before the path of the client's request. */
-  static final String FRONT = "/api/edge/front";
+  public static final String FRONT = "/api/edge/front";
 
   private static final String CLUSTER = "x-queen-edge-cluster";
   private static final String BEARER = "Bearer ";
   private static final String KEY_PREFIX = "qk_";
 
-  static Caller of(Context ctx) {
+  public static Caller of(Context ctx) {
     var request = ctx.req();
     var authorization = Optional.ofNullable(request.getHeader("Authorization"));
     boolean navigates = "navigate".equals(request.getHeader("Sec-Fetch-Mode"));
@@ -53,17 +53,17 @@ record Caller(
   }
 
   /** The session token: the header's, else the cookie's. */
-  Optional<String> token() {
+  public Optional<String> token() {
     return bearer.isPresent() ? bearer.filter(value -> !isKey(value)) : cookie;
   }
 
   /** The API key, where one was sent. */
-  Optional<String> key() {
+  public Optional<String> key() {
     return bearer.filter(Caller::isKey);
   }
 
   /** Whether the browser marks the request as coming from another site. */
-  static boolean isForeign(Context ctx) {
+  public static boolean isForeign(Context ctx) {
     var site = ctx.req().getHeader("Sec-Fetch-Site");
     return "cross-site".equals(site) || "same-site".equals(site);
   }
@@ -71,11 +71,11 @@ record Caller(
   /**
    * Browsers send this header over HTTPS; Node's {@code fetch} sends only {@code Sec-Fetch-Mode}.
    */
-  static boolean isBrowser(Context ctx) {
+  public static boolean isBrowser(Context ctx) {
     return ctx.req().getHeader("Sec-Fetch-Site") != null;
   }
 
-  static List<String> cookieHeaders(Context ctx) {
+  public static List<String> cookieHeaders(Context ctx) {
     return Collections.list(ctx.req().getHeaders("Cookie"));
   }
 

@@ -13,8 +13,8 @@ import io.javalin.http.Context;
  * The routes that show a closed tenant's pending deletion to its members, and let an admin of any
  * of its clusters (sets of queues), or an operator, reopen the tenant.
  */
-record ClosingRoutes(TransactionRunner transactions, ConsoleRoutes console) {
-  void addTo(RoutesConfig routes) {
+public record ClosingRoutes(TransactionRunner transactions, ConsoleRoutes console) {
+  public void addTo(RoutesConfig routes) {
     routes.get(Caller.FRONT + "/api/console/closing", json(this::show));
     routes.post(Caller.FRONT + "/api/console/reopen", json(this::reopenAsAdmin));
     routes.post("/api/cp/tenants/{slug}/reopen", json(this::reopenAsOperator));

@@ -35,7 +35,7 @@ import tools.jackson.databind.util.RawValue;
  * The routes under {@code /api/cp} for clusters (tenants' sets of queues), with their keys,
  * members, limits, usage and queues, and for the proxies' live settings.
  */
-record ClusterRoutes(
+public record ClusterRoutes(
     TransactionRunner transactions,
     ClusterSlugs slugs,
     MonthlyQuotas quotas,
@@ -51,7 +51,7 @@ record ClusterRoutes(
 
   private static final long OVERLAP_SECONDS_DEFAULT = 86_400;
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.put("/api/cp/settings", json(this::changeSettings));
     routes.get("/api/cp/clusters", json(this::listClusters));
     routes.post("/api/cp/clusters", json(this::createCluster));
@@ -201,12 +201,12 @@ record ClusterRoutes(
     return broker.configure(cluster, Field.cut(queue), body);
   }
 
-  static Object members(TransactionRunner transactions, UUID clusterId) {
+  public static Object members(TransactionRunner transactions, UUID clusterId) {
     return JsonResponses.of(
         "members", transactions.rows("members/list", clusterId, TransactionRunner.ROWS_MAX));
   }
 
-  static Object grant(TransactionRunner transactions, Context ctx, UUID clusterId) {
+  public static Object grant(TransactionRunner transactions, Context ctx, UUID clusterId) {
     var body = Field.body(ctx);
     var email = body.required("email").email();
     var role = body.required("role").choice(Members.ROLES);
@@ -214,14 +214,14 @@ record ClusterRoutes(
         .put("ok", true);
   }
 
-  static Object removeMember(TransactionRunner transactions, Context ctx, UUID clusterId) {
+  public static Object removeMember(TransactionRunner transactions, Context ctx, UUID clusterId) {
     var email = Field.body(ctx).required("email").email();
     return tree(transactions.write(tx -> Members.setRole(tx, clusterId, email, null)))
         .put("ok", true);
   }
 
   /** The keys that a cluster has or had, oldest first, without their hashes. */
-  static Object keys(TransactionRunner transactions, UUID clusterId) {
+  public static Object keys(TransactionRunner transactions, UUID clusterId) {
     var keys = transactions.rows("keys/of_cluster", clusterId, TransactionRunner.ROWS_MAX);
     for (var key : keys) {
       // Parsed, the grants of a thousand keys could take tens of megabytes.
@@ -270,7 +270,7 @@ record ClusterRoutes(
     return ok().put("already_revoked", already);
   }
 
-  static long overlapSeconds(Field body) {
+  public static long overlapSeconds(Field body) {
     var overlap = body.optional("overlap_seconds").or(OVERLAP_SECONDS_DEFAULT);
     return overlap.number(0, OVERLAP_SECONDS_MAX);
   }
@@ -280,7 +280,7 @@ record ClusterRoutes(
   }
 
   /** The cluster that a path names by its slug or its id. */
-  static Cluster named(TransactionRunner transactions, Context ctx) {
+  public static Cluster named(TransactionRunner transactions, Context ctx) {
     var reference = Field.path(ctx, "ref", "cluster").reference();
     return transactions.read(tx -> Clusters.find(tx, reference));
   }

@@ -15,14 +15,14 @@ import java.util.stream.Stream;
  *
  * @param publicUrl empty if none is set
  */
-record ClusterSlugs(TransactionRunner transactions, String publicUrl) {
+public record ClusterSlugs(TransactionRunner transactions, String publicUrl) {
   /**
    * Reads the slug of a cluster that a request may create.
    *
    * @throws HttpProblem 400 if a new cluster would take the public URL's host name, or the one at
    *     which the operator is signed in
    */
-  String read(Context ctx, Field field) {
+  public String read(Context ctx, Field field) {
     var slug = field.slug();
     var taken =
         Stream.of(publicUrl, ctx.header("x-queen-edge-host"))

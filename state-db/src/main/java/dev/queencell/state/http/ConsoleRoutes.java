@@ -39,7 +39,7 @@ import tools.jackson.databind.node.ObjectNode;
  * are exempt), and that the caller is no API key. Proxies verify sessions under {@code
  * /api/edge/sessions}. {@link StateApi} checks the proxy's token first.
  */
-record ConsoleRoutes(
+public record ConsoleRoutes(
     TransactionRunner transactions, Sessions sessions, SqsPairs sqsPairs, int warnPercent) {
   /**
    * Audit rows count in no quota, so this limit stops a looping program from writing them without
@@ -57,7 +57,7 @@ record ConsoleRoutes(
    * The cluster, user and role of an authorised console request, with a transaction runner that
    * names the user in audit rows.
    */
-  record Visit(
+  public record Visit(
       UUID clusterId,
       ObjectNode cluster,
       Sessions.Person person,
@@ -70,7 +70,7 @@ record ConsoleRoutes(
     }
   }
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.get(PREFIX + "/overview", json(this::overview));
     routes.get(PREFIX + "/usage", json(this::usage));
     routes.get(
@@ -134,7 +134,7 @@ record ConsoleRoutes(
         .putObject("plan")
         .put("code", cluster.get("plan_code").stringValue())
         .set("monthly_msgs_quota", quota);
-    var use = transactions.read(tx -> UseRoutes.Use.of(tx, visit.clusterId()));
+    var use = transactions.read(tx -> Use.of(tx, visit.clusterId()));
     response.put("status_reason", use.statusReason());
     response.putPOJO("dormant", transactions.read(use::dormant));
     response.put("partitions_per_queue", use.partitions()).set("holdings", use.holdings());
@@ -295,7 +295,7 @@ record ConsoleRoutes(
     return sessions.person(token, "the session is unknown, ended or expired");
   }
 
-  Visit enter(Context ctx, boolean adminOnly) {
+  public Visit enter(Context ctx, boolean adminOnly) {
     var visit = enterEvenIfSuspended(ctx);
     requireNotSuspended(visit);
     if (adminOnly) {
@@ -348,7 +348,7 @@ record ConsoleRoutes(
   }
 
   private HttpProblem suspended(UUID clusterId) {
-    var reason = transactions.read(tx -> UseRoutes.Use.of(tx, clusterId)).statusReason();
+    var reason = transactions.read(tx -> Use.of(tx, clusterId)).statusReason();
     return new HttpProblem(
         403,
         "the cluster is suspended" + (reason == null ? "" : ": " + reason),

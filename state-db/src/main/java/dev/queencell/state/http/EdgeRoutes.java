@@ -37,7 +37,7 @@ import tools.jackson.databind.node.ObjectNode;
  * of queues) and keys, the change feed, reports of usage and stored bytes, and reservations of
  * shared rate-limit tokens. {@link StateApi} checks the proxy's token first.
  */
-record EdgeRoutes(
+public record EdgeRoutes(
     TransactionRunner transactions,
     Database database,
     ChangeFeed feed,
@@ -52,7 +52,7 @@ record EdgeRoutes(
   private static final List<String> BUCKETS =
       Arrays.stream(Reservations.Bucket.values()).map(Reservations.Bucket::wireName).toList();
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.get("/api/edge/clusters/by-slug/{slug}", json(this::clusterBySlug));
     routes.get("/api/edge/clusters/by-id/{id}", json(this::clusterById));
     routes.get("/api/edge/keys/{hash}", json(this::key));

@@ -35,13 +35,13 @@ import tools.jackson.databind.node.StringNode;
  *
  * @param onRead called with the name of each member that is read
  */
-record Field(String name, JsonNode value, boolean isRequired, Consumer<String> onRead) {
+public record Field(String name, JsonNode value, boolean isRequired, Consumer<String> onRead) {
   private static final int NAME_CHARS_MAX = 200;
   private static final int EMAIL_BYTES_MAX = 254;
   private static final int SECRET_CHARS_MAX = 4096;
   private static final int URL_CHARS_MAX = 300;
   private static final int ECHOED_CHARS_MAX = 80;
-  static final long BODY_BYTES_MAX = 1024 * 1024;
+  public static final long BODY_BYTES_MAX = 1024 * 1024;
 
   /** The attribute of a request that holds its body. */
   private static final String BODY = "queencell.body";
@@ -53,7 +53,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   private static final Pattern KEY_TEXT = Pattern.compile("qk_[\\w-]+");
   private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
 
-  Field(String name, JsonNode value, boolean isRequired) {
+  public Field(String name, JsonNode value, boolean isRequired) {
     this(name, value, isRequired, _ -> {});
   }
 
@@ -61,18 +61,18 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
    * Reads the body: 413 over the cap, 400 when it is not one JSON object or has {@code grants}. A
    * key that is issued without its grants would allow more than its owner intended.
    */
-  static Field body(Context ctx) {
+  public static Field body(Context ctx) {
     var body = bodyWithGrants(ctx);
     body.refuseGrants();
     return body;
   }
 
   /** Reads the body of a call that takes a {@link #key}, or else calls {@link #refuseGrants}. */
-  static Field bodyWithGrants(Context ctx) {
+  public static Field bodyWithGrants(Context ctx) {
     return UnreadInputs.of(ctx).track(object(bytes(ctx)));
   }
 
-  void refuseGrants() {
+  public void refuseGrants() {
     var grants = optional("grants");
     if (grants.isNonEmpty()) {
       throw grants.refusal(
@@ -81,7 +81,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   }
 
   /** The request for an API key with this body's {@code scopes} or {@code grants}. */
-  Keys.Issue key(String keyName, String keyHash) {
+  public Keys.Issue key(String keyName, String keyHash) {
     var grants = optional("grants");
     if (!grants.isNonEmpty()) {
       return new Keys.Issue(keyName, keyHash, required("scopes").choices(Keys.SCOPES), null);
@@ -106,12 +106,12 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   }
 
   /** The bytes of the body, which is read only once. */
-  static byte[] bytes(Context ctx) {
+  public static byte[] bytes(Context ctx) {
     return ctx.attributeOrCompute(BODY, _ -> HttpServer.body(ctx, BODY_BYTES_MAX));
   }
 
   /** Parses a body, with the control plane's error messages. */
-  static ObjectNode object(byte[] bytes) {
+  public static ObjectNode object(byte[] bytes) {
     try {
       return Json.readObject(bytes);
     } catch (HttpProblem e) {
@@ -120,30 +120,30 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   }
 
   /** A path segment, with the name that error messages use for it. */
-  static Field path(Context ctx, String part, String name) {
+  public static Field path(Context ctx, String part, String name) {
     return new Field(name, StringNode.valueOf(ctx.pathParam(part)), true);
   }
 
-  static Field query(Context ctx, String name) {
+  public static Field query(Context ctx, String name) {
     return Field.of(name, queryText(ctx, name));
   }
 
   /** A query parameter as it was sent, or null. */
-  static String queryText(Context ctx, String name) {
+  public static String queryText(Context ctx, String name) {
     UnreadInputs.of(ctx).noteParameter(name);
     return ctx.queryParam(name);
   }
 
   /** A field for any string, which may be null. */
-  static Field of(String name, String text) {
+  public static Field of(String name, String text) {
     return new Field(name, Json.mapper().valueToTree(text), false);
   }
 
-  Field required(String member) {
+  public Field required(String member) {
     return member(member, true);
   }
 
-  Field optional(String member) {
+  public Field optional(String member) {
     return member(member, false);
   }
 
@@ -153,7 +153,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   }
 
   /** This field; if it is missing, throws an error with this description of the accepted values. */
-  Field require(String takes) {
+  public Field require(String takes) {
     if (isAbsent()) {
       throw missing(takes);
     }
@@ -161,17 +161,17 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   }
 
   /** This field, with the fallback where it is missing. */
-  Field or(Object fallback) {
+  public Field or(Object fallback) {
     return isAbsent() ? new Field(name, Json.mapper().valueToTree(fallback), isRequired) : this;
   }
 
   /** A slug, trimmed and lower-cased. */
-  String slug() {
+  public String slug() {
     return text("a DNS label of 1 to 63 characters").map(this::checkSlug).orElse(null);
   }
 
   /** A slug or an id. */
-  String reference() {
+  public String reference() {
     return text("a slug").map(text -> Ids.isUuid(text) ? text : checkSlug(text)).orElse(null);
   }
 
@@ -184,7 +184,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   }
 
   /** Human-readable text, trimmed, without control characters. */
-  String label() {
+  public String label() {
     var text = text("a string of 1 to %d characters".formatted(NAME_CHARS_MAX)).map(String::strip);
     return checked(
         text,
@@ -195,7 +195,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   }
 
   /** An address, lower-cased. */
-  String email() {
+  public String email() {
     return checked(
         text("an address").map(Field::lowerCase),
         email ->
@@ -205,18 +205,18 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   }
 
   /** Any string, such as a password, that is validated elsewhere. */
-  String anyText() {
+  public String anyText() {
     return anyText(SECRET_CHARS_MAX);
   }
 
-  String anyText(int charsMax) {
+  public String anyText(int charsMax) {
     var complaint = "is longer than %d characters".formatted(charsMax);
     return checked(
         text("a text"), text -> text.codePointCount(0, text.length()) <= charsMax, complaint);
   }
 
   /** A required string, unchanged, of at most {@code charsMax} characters. */
-  String shortText(int charsMax) {
+  public String shortText(int charsMax) {
     var takes = "a string of 1 to " + charsMax + " characters";
     return text(takes)
         .filter(text -> !text.isEmpty() && text.length() <= charsMax)
@@ -224,27 +224,27 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   }
 
   /** A secret that is sent in an HTTP header. */
-  String headerSecret() {
+  public String headerSecret() {
     var complaint = "takes visible ASCII characters without spaces";
     return checked(Optional.ofNullable(anyText()), VISIBLE.asMatchPredicate(), complaint);
   }
 
-  String keyHash() {
+  public String keyHash() {
     var takes = "64 lower-case hex digits: the SHA-256 of the key";
     return checked(text(takes), KEY_HASH.asMatchPredicate(), "takes " + takes);
   }
 
-  String choice(List<String> accepted) {
+  public String choice(List<String> accepted) {
     return parsed(
         "one of " + String.join(", ", accepted), text -> accepted.contains(text) ? text : null);
   }
 
-  UUID uuid() {
+  public UUID uuid() {
     return parsed("a UUID", text -> Ids.isUuid(text) ? UUID.fromString(text) : null);
   }
 
   /** A broker's address: {@code http://host:port}, nothing behind it. */
-  String baseUrl() {
+  public String baseUrl() {
     return parsed("a URL like http://127.0.0.1:6632", Field::bareHttp);
   }
 
@@ -266,7 +266,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     }
   }
 
-  YearMonth month() {
+  public YearMonth month() {
     var takes = "a calendar month like 2026-11";
     try {
       return text(takes).map(YearMonth::parse).orElse(null);
@@ -275,28 +275,34 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     }
   }
 
-  Long number(long min, long max) {
+  public Long number(long min, long max) {
     Predicate<JsonNode> whole = node -> node.isIntegralNumber() && node.canConvertToLong();
     var fits = whole.and(node -> node.longValue() >= min && node.longValue() <= max);
     return node(range(min, max), fits).map(JsonNode::longValue).orElse(null);
   }
 
   /** A count of at least 1, from a query parameter. */
-  int count(int fallback, int max) {
+  public int count(int fallback, int max) {
     var number = Numbers.parse(or(fallback).value.asString(), 1, max);
     return (int) number.orElseThrow(() -> refusal("takes " + range(1, max)));
+  }
+
+  /** A query parameter that is a whole number from 0; 0 when it is absent. */
+  public long wholeOrZero() {
+    return Numbers.parse(or("0").anyText(), 0, Integer.MAX_VALUE)
+        .orElseThrow(() -> refusal("takes a whole number from 0"));
   }
 
   private static String range(long min, long max) {
     return "a whole number from " + min + " to " + max;
   }
 
-  Boolean flag() {
+  public Boolean flag() {
     return node("true or false", JsonNode::isBoolean).map(JsonNode::booleanValue).orElse(null);
   }
 
   /** A list of at most {@code max} texts, each read under its own name. */
-  <T> List<T> list(int max, String what, Function<Field, T> reader) {
+  public <T> List<T> list(int max, String what, Function<Field, T> reader) {
     return given("a list of at most %d %s".formatted(max, what))
         .map(_ -> elements(max, "texts", JsonNode::isString, "is not a string", reader))
         .orElse(null);
@@ -313,7 +319,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   }
 
   /** A required list of at most {@code max} objects, each read under its own name. */
-  <T> List<T> objects(int max, Function<Field, T> reader) {
+  public <T> List<T> objects(int max, Function<Field, T> reader) {
     return elements(max, "objects", JsonNode::isObject, "is not an object", reader);
   }
 
@@ -338,7 +344,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   }
 
   /** The value, if it has the type that the field accepts. */
-  Optional<JsonNode> node(String takes, Predicate<JsonNode> fits) {
+  public Optional<JsonNode> node(String takes, Predicate<JsonNode> fits) {
     return Optional.ofNullable(checked(given(takes), fits, "takes " + takes));
   }
 
@@ -380,18 +386,18 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     return refusal("is '%s'; it takes %s".formatted(cut(value.stringValue()), takes));
   }
 
-  HttpProblem refusal(String complaint) {
+  public HttpProblem refusal(String complaint) {
     return Refusal.invalid(name + " " + complaint);
   }
 
-  static String lowerCase(String text) {
+  public static String lowerCase(String text) {
     return text.strip().toLowerCase(Locale.ROOT);
   }
 
   /**
    * Shortens echoed input to one short line, and hides an API key that was sent in the wrong field.
    */
-  static String cut(String text) {
+  public static String cut(String text) {
     var line = KEY_TEXT.matcher(CONTROL.matcher(text).replaceAll("?")).replaceAll("qk_…");
     return line.length() <= ECHOED_CHARS_MAX ? line : line.substring(0, ECHOED_CHARS_MAX) + "…";
   }

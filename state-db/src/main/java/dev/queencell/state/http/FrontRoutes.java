@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
  *
  * @param cookieDomain the domain of the session cookie; empty for a host-only cookie
  */
-record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
+public record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
 
   private static final long BODY_BYTES_MAX = 64 * 1024;
   private static final String AFTER_LOGIN = "/console";
@@ -43,7 +43,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
       "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'self';"
           + " frame-ancestors 'none'";
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.get(Caller.FRONT + "/.well-known/jwks.json", json(ctx -> keySet()));
     routes.get(Caller.FRONT + "/auth/login", ctx -> send(ctx, "text/html", PAGE));
     routes.get(Caller.FRONT + "/auth/login.css", ctx -> send(ctx, "text/css", STYLE));
@@ -199,7 +199,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
   }
 
   /** Sets the cookie of a new session, and ends the session of the former cookie. */
-  void startSession(Context ctx, String token) {
+  public void startSession(Context ctx, String token) {
     var caller = Caller.of(ctx);
     caller.cookie().ifPresent(sessions::endReplaced);
     setCookie(ctx, caller, token, sessions.life().toSeconds());

@@ -14,12 +14,12 @@ import java.util.UUID;
  * tenant's set of queues) and change the settings of their mails, for its members and for
  * operators.
  */
-record IncidentRoutes(TransactionRunner transactions, ConsoleRoutes console) {
+public record IncidentRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   private static final String OF_MEMBERS = Caller.FRONT + "/api/console/incidents";
   private static final String OF_OPERATORS = "/api/cp/clusters/{cluster}/incidents";
   private static final int QUEUE_CHARS_MAX = 255;
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.get(OF_MEMBERS, json(ctx -> show(console.enter(ctx, false).clusterId())));
     routes.put(OF_MEMBERS, json(this::setMailAsAdmin));
     routes.get(OF_OPERATORS, json(ctx -> show(clusterId(ctx))));

@@ -19,15 +19,15 @@ import tools.jackson.databind.node.ObjectNode;
  * Builds JSON responses. Records and rows are serialised as they are, with their column names as
  * field names.
  */
-final class JsonResponses {
+public final class JsonResponses {
   /** A route's handler that returns the response body for a request. */
   @FunctionalInterface
-  interface JsonHandler {
+  public interface JsonHandler {
     Object respond(Context ctx) throws InterruptedException;
   }
 
   /** The attribute of a request that holds the id of the operator who makes it. */
-  static final String OPERATOR = "queencell.operator";
+  public static final String OPERATOR = "queencell.operator";
 
   private JsonResponses() {}
 
@@ -35,7 +35,7 @@ final class JsonResponses {
    * A handler that responds with 200, with the status that the route has set, or with a broker's
    * status and body.
    */
-  static Handler json(JsonHandler responding) {
+  public static Handler json(JsonHandler responding) {
     return withEdgeErrorCodes(ctx -> {
       UUID operator = ctx.attribute(OPERATOR);
       var response = TransactionRunner.asOperator(operator, () -> responding.respond(ctx));
@@ -49,7 +49,7 @@ final class JsonResponses {
   }
 
   /** Renames the code {@code invalid} to {@code invalid_request} on routes behind the proxy. */
-  static Handler withEdgeErrorCodes(Handler handler) {
+  public static Handler withEdgeErrorCodes(Handler handler) {
     return ctx -> {
       try {
         handler.handle(ctx);
@@ -62,17 +62,17 @@ final class JsonResponses {
   }
 
   /** An object of one field. */
-  static ObjectNode of(String name, Object value) {
+  public static ObjectNode of(String name, Object value) {
     return Json.object().putPOJO(name, value);
   }
 
   /** The response to most changes. */
-  static ObjectNode ok() {
+  public static ObjectNode ok() {
     return Json.object().put("ok", true);
   }
 
   /** Adds a warning to the response of an operator's call that has brought a common password. */
-  static ObjectNode warnIfCommon(ObjectNode response, String password, String email) {
+  public static ObjectNode warnIfCommon(ObjectNode response, String password, String email) {
     return password != null
             && (CommonPasswords.repeatsAddress(password, email)
                 || CommonPasswords.contains(password))
@@ -81,29 +81,29 @@ final class JsonResponses {
   }
 
   /** Converts a record to a JSON object, to which fields can be added. */
-  static ObjectNode tree(Object record) {
+  public static ObjectNode tree(Object record) {
     return Json.snakeCase().valueToTree(record);
   }
 
   /** The response for a row that a call created or found. */
-  static ObjectNode made(Made<?> made) {
+  public static ObjectNode made(Made<?> made) {
     return tree(made.value()).put("created", made.created());
   }
 
   /** One page by slug; {@code next_after} says where the next one starts. */
-  static <T> ObjectNode page(String name, List<T> rows, int rowsMax, Function<T, String> slug) {
+  public static <T> ObjectNode page(String name, List<T> rows, int rowsMax, Function<T, String> slug) {
     boolean full = rows.size() == rowsMax;
     return of(name, rows).put("next_after", full ? slug.apply(rows.getLast()) : null);
   }
 
   /** The text that a list is searched for; null for none. */
-  static String search(Context ctx) {
+  public static String search(Context ctx) {
     var text = Field.queryText(ctx, "search");
     return text == null || text.isBlank() ? null : Field.of("search", text).label();
   }
 
   /** The slug after which the wanted page starts. */
-  static String after(Context ctx) {
+  public static String after(Context ctx) {
     return Objects.requireNonNullElse(Field.query(ctx, "after").slug(), "");
   }
 }

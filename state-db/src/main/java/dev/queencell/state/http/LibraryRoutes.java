@@ -12,10 +12,10 @@ import java.util.regex.Pattern;
  * The routes through which proxies store the files of their client libraries, and read those of
  * other versions. {@link StateApi} checks the proxy's token first.
  */
-record LibraryRoutes(TransactionRunner transactions) {
+public record LibraryRoutes(TransactionRunner transactions) {
   private static final Pattern NAME = Pattern.compile("[\\w./-]{1,200}");
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.get("/api/edge/libraries", json(_ -> names()));
     routes.get("/api/edge/libraries/<name>", this::read);
     routes.put("/api/edge/libraries/<name>", json(this::keep));

@@ -13,7 +13,7 @@ import tools.jackson.databind.node.ObjectNode;
  * Parses and validates the values that override the plan for one cluster (a tenant's set of
  * queues): known limits as whole numbers or null, and features as true or false.
  */
-final class LimitOverrides {
+public final class LimitOverrides {
   private LimitOverrides() {}
 
   /**
@@ -31,7 +31,7 @@ final class LimitOverrides {
   }
 
   /** Refuses anything but valid overrides; returns null if the field is missing. */
-  static ObjectNode check(Field overrides) {
+  public static ObjectNode check(Field overrides) {
     var object = overrides.node("an object of limits", JsonNode::isObject);
     for (var name : overrides.value().propertyNames()) {
       var field = overrides.optional(Field.cut(name));

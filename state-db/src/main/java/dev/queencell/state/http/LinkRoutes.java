@@ -23,7 +23,7 @@ import java.util.function.Function;
  * The routes that issue one-time links (invitations and password resets) and redeem them and
  * sign-up links, for admins, operators and anonymous users.
  */
-record LinkRoutes(
+public record LinkRoutes(
     TransactionRunner transactions,
     Sessions sessions,
     Links links,
@@ -41,7 +41,7 @@ record LinkRoutes(
     }
   }
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     addMembers(routes, "/api/cp/clusters/{cluster}/members", this::operator);
     addMembers(routes, Caller.FRONT + "/api/console/members", this::admin);
     routes.post(Caller.FRONT + "/auth/forgot", json(this::forgot));

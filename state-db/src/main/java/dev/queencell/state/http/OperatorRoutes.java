@@ -20,7 +20,7 @@ import io.javalin.http.Context;
  * runtime switches (such as maintenance mode), the status of processes, the last hour's metrics,
  * and the initial operator account.
  */
-record OperatorRoutes(
+public record OperatorRoutes(
     TransactionRunner transactions,
     CellBroker broker,
     CellHistory history,
@@ -29,7 +29,7 @@ record OperatorRoutes(
   private static final String BROKER_API = "/api/v1/";
   private static final int SWITCH_BYTES_MAX = 1024;
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.put("/api/cp/operators/first", json(this::ensureOperator));
     routes.get("/api/cp/audit", json(ctx -> Reports.audit(transactions, ctx, null)));
     routes.get("/api/cp/mail", json(_ -> transactions.read(MailHealth::read)));

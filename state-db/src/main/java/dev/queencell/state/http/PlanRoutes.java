@@ -16,14 +16,14 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code /api/cp/plans}: lists, creates, changes and deletes plans (named sets of tenant limits and
  * features).
  */
-record PlanRoutes(TransactionRunner transactions, MonthlyQuotas quotas) {
+public record PlanRoutes(TransactionRunner transactions, MonthlyQuotas quotas) {
   /** A push, a pop and an acknowledgement. */
   private static final double REQUESTS_PER_SINGLE_MESSAGE = 3;
 
   /** A message counts against the rate of messages at its push and at its delivery. */
   private static final double COUNTS_PER_MESSAGE = 2;
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.get("/api/cp/plans", json(ctx -> list()));
     routes.put("/api/cp/plans/{code}", json(this::define));
     routes.delete("/api/cp/plans/{code}", json(this::delete));

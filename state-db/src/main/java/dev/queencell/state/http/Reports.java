@@ -16,7 +16,7 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Builds the usage and audit-trail responses that the control plane and the console share. */
-final class Reports {
+public final class Reports {
   private static final int HOURS_MAX = 168;
   private static final int MINUTES_MAX = HOURS_MAX * 60 * Metering.OP_CLASSES.size();
   private static final int AUDIT_ROWS_DEFAULT = 50;
@@ -28,7 +28,7 @@ final class Reports {
   private Reports() {}
 
   /** The minutes of the last {@code hours} in which a cluster had any use; old ones by the hour. */
-  static ObjectNode minutes(
+  public static ObjectNode minutes(
       TransactionRunner transactions, Context ctx, UUID clusterId, int hoursDefault) {
     int hours = Field.query(ctx, "hours").count(hoursDefault, HOURS_MAX);
     return JsonResponses.of(
@@ -42,7 +42,7 @@ final class Reports {
    * A calendar month (UTC) of a cluster, for an invoice: its messages, and all counts by class and
    * by day. Reads sums of days, never minutes.
    */
-  static ObjectNode month(Tx tx, UUID clusterId, YearMonth month) throws SQLException {
+  public static ObjectNode month(Tx tx, UUID clusterId, YearMonth month) throws SQLException {
     var first = month.atDay(1).toString();
     var classes = new ArrayList<ObjectNode>();
     var days = new ArrayList<ObjectNode>();
@@ -67,7 +67,7 @@ final class Reports {
    * The page of the audit trail that {@code tenant_id}, {@code rows} and {@code before} select:
    * newest first, with names beside ids. Without a cluster the page covers all clusters and cells.
    */
-  static ObjectNode audit(TransactionRunner transactions, Context ctx, UUID clusterId) {
+  public static ObjectNode audit(TransactionRunner transactions, Context ctx, UUID clusterId) {
     var tenantId = Field.query(ctx, "tenant_id").uuid();
     var before = Field.query(ctx, "before").uuid();
     int rows = Field.query(ctx, "rows").count(AUDIT_ROWS_DEFAULT, AUDIT_ROWS_MAX);
@@ -78,7 +78,7 @@ final class Reports {
   }
 
   /** The tenants in which a searched text is the address of an account; none for null. */
-  static List<UUID> tenantsOfAddress(TransactionRunner transactions, String search) {
+  public static List<UUID> tenantsOfAddress(TransactionRunner transactions, String search) {
     return search == null || !search.contains("@")
         ? List.of()
         : transactions.list(

@@ -23,10 +23,10 @@ import tools.jackson.databind.node.ObjectNode;
  * The routes for a user's recent sign-ins and second factor, and for the operator's reset of a
  * second factor.
  */
-record SecurityRoutes(TransactionRunner transactions, Sessions sessions, FrontRoutes front) {
+public record SecurityRoutes(TransactionRunner transactions, Sessions sessions, FrontRoutes front) {
   private static final String SECOND_FACTOR = Caller.FRONT + "/auth/second-factor";
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.get(Caller.FRONT + "/auth/security", json(this::show));
     routes.post(SECOND_FACTOR, json(this::begin));
     routes.post(SECOND_FACTOR + "/confirm", json(this::confirm));

@@ -18,7 +18,7 @@ import io.javalin.http.Context;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The self-service routes: sign-up and its settings, deleting an account, and closing a tenant. */
-record SignUpRoutes(
+public record SignUpRoutes(
     TransactionRunner transactions, Sessions sessions, Links links, LinkRoutes linkRoutes) {
   private static final int PER_DAY_MAX = 10_000;
 
@@ -27,7 +27,7 @@ record SignUpRoutes(
    */
   private static final int TERMS_CHARS_MAX = 30_000;
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.get(Caller.FRONT + "/auth/sign-up", json(_ -> offer()));
     routes.post(Caller.FRONT + "/auth/sign-up", json(this::request));
     routes.post(Caller.FRONT + "/auth/leave", json(this::leave));

@@ -2,7 +2,6 @@ package dev.queencell.state.http;
 
 import static dev.queencell.state.http.JsonResponses.json;
 
-import dev.queencell.platform.Numbers;
 import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.watch.Backlogs;
 import dev.queencell.state.watch.Backlogs.Sample;
@@ -17,14 +16,14 @@ import java.util.List;
  * {@code /api/cp/standings}: the operator's overview of all clusters (tenants' sets of queues),
  * with their traffic, backlog, refusals and storage. A tenant without a cluster has a row too.
  */
-record StandingRoutes(TransactionRunner transactions, Backlogs backlogs) {
+public record StandingRoutes(TransactionRunner transactions, Backlogs backlogs) {
   private static final int ROWS_DEFAULT = 50;
   private static final int ROWS_MAX = 200;
   private static final List<String> BY_NAME = List.of("tenant", "cluster", "plan_code");
   private static final List<String> STATUSES =
       List.of("grace", "push_blocked", "suspended", "deleting");
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.get("/api/cp/standings", json(this::page));
   }
 
@@ -55,13 +54,8 @@ record StandingRoutes(TransactionRunner transactions, Backlogs backlogs) {
         Field.query(ctx, "order").or(usual).choice(List.of("asc", "desc")).equals("desc"),
         "true".equals(Field.query(ctx, "troubled").choice(List.of("true", "false"))),
         Field.query(ctx, "status").choice(STATUSES),
-        whole(Field.query(ctx, "idle_days")),
+        Field.query(ctx, "idle_days").wholeOrZero(),
         Field.query(ctx, "rows").count(ROWS_DEFAULT, ROWS_MAX),
-        whole(Field.query(ctx, "offset")));
-  }
-
-  static long whole(Field field) {
-    return Numbers.parse(field.or("0").anyText(), 0, Integer.MAX_VALUE)
-        .orElseThrow(() -> field.refusal("takes a whole number from 0"));
+        Field.query(ctx, "offset").wholeOrZero());
   }
 }

@@ -5,26 +5,17 @@ import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BuildIdentity;
-import dev.queencell.state.broker.CellBroker;
-import dev.queencell.state.control.Links;
 import dev.queencell.state.control.MailHealth;
 import dev.queencell.state.control.Refusal;
-import dev.queencell.state.control.SqsPairs;
-import dev.queencell.state.control.TransactionRunner;
-import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.store.Database;
-import dev.queencell.state.usage.MonthlyQuotas;
-import dev.queencell.state.watch.Backlogs;
-import dev.queencell.state.watch.CellHistory;
-import dev.queencell.state.watch.CellProbes;
-import dev.queencell.state.watch.CellProcesses;
-import dev.queencell.state.watch.RecoveryPoint;
+import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.NotFoundResponse;
 import java.io.IOException;
-import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Starts the tenant-state service's HTTP server, with all routes on one port. */
 public final class StateApi {
@@ -41,18 +32,6 @@ public final class StateApi {
     }
   }
 
-  /** The components that the routes share with the background tasks. */
-  public record Parts(
-      ChangeFeed feed,
-      MonthlyQuotas quotas,
-      Sessions sessions,
-      CellHistory history,
-      CellProcesses processes,
-      CellProbes probes,
-      RecoveryPoint recovery,
-      SqsPairs sqsPairs,
-      Links links) {}
-
   /** Below the ten seconds that a service has for stopping. */
   private static final long STOP_TIMEOUT_MS = 5_000;
 
@@ -64,10 +43,8 @@ public final class StateApi {
    * @throws IllegalStateException when the address can't be bound
    */
   public static HttpServer start(
-      Access access, Database database, TransactionRunner transactions, Parts parts) {
+      Access access, Database database, Sessions sessions, List<Consumer<RoutesConfig>> all) {
     var identity = BuildIdentity.read();
-    var broker = new CellBroker(transactions);
-    var slugs = new ClusterSlugs(transactions, parts.links().address());
     var adminToken = new TokenGuard("x-queen-cp-token", access.adminToken());
     var edgeToken = new TokenGuard("x-queen-edge-token", access.edgeToken());
     return HttpServer.start(
@@ -80,38 +57,10 @@ public final class StateApi {
           routes.get("/live", JsonResponses.json(ctx -> Json.object().put("status", "live")));
           routes.get("/ready", JsonResponses.json(ctx -> ready(database)));
           routes.exception(NotFoundResponse.class, (_, ctx) -> HttpServer.write(noRoute(ctx), ctx));
-          routes.before("/api/cp/*", new ControlGuard(adminToken, edgeToken, parts.sessions()));
+          routes.before("/api/cp/*", new ControlGuard(adminToken, edgeToken, sessions));
           routes.before("/api/edge/*", edgeToken);
           routes.beforeMatched(JsonResponses.withEdgeErrorCodes(new DestructiveCalls()));
-          new TenantRoutes(transactions, slugs, parts.sqsPairs(), parts.quotas().warnPercent())
-              .addTo(routes);
-          new CellRoutes(transactions, parts.probes()).addTo(routes);
-          new BackupRoutes(transactions, slugs, parts.recovery()).addTo(routes);
-          new ClusterRoutes(transactions, slugs, parts.quotas(), broker, parts.sqsPairs())
-              .addTo(routes);
-          new EdgeRoutes(transactions, database, parts.feed(), parts.quotas(), parts.sqsPairs())
-              .addTo(routes);
-          new LibraryRoutes(transactions).addTo(routes);
-          var front = new FrontRoutes(parts.sessions(), access.cookieDomain());
-          front.addTo(routes);
-          new SecurityRoutes(transactions, parts.sessions(), front).addTo(routes);
-          var console =
-              new ConsoleRoutes(
-                  transactions, parts.sessions(), parts.sqsPairs(), parts.quotas().warnPercent());
-          console.addTo(routes);
-          var linkRoutes =
-              new LinkRoutes(transactions, parts.sessions(), parts.links(), front, console);
-          linkRoutes.addTo(routes);
-          new SignUpRoutes(transactions, parts.sessions(), parts.links(), linkRoutes).addTo(routes);
-          new OperatorRoutes(transactions, broker, parts.history(), parts.processes())
-              .addTo(routes);
-          new StandingRoutes(transactions, new Backlogs(broker, InstantSource.system()))
-              .addTo(routes);
-          new BillingRoutes(transactions).addTo(routes);
-          new IncidentRoutes(transactions, console).addTo(routes);
-          new ClosingRoutes(transactions, console).addTo(routes);
-          new UseRoutes(transactions, parts.quotas().warnPercent()).addTo(routes);
-          new PlanRoutes(transactions, parts.quotas()).addTo(routes);
+          all.forEach(some -> some.accept(routes));
         });
   }
 

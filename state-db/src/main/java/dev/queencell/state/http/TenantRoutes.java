@@ -32,12 +32,12 @@ import tools.jackson.databind.node.ObjectNode;
  * The routes under {@code /api/cp} for a tenant's life cycle: creation, users, usage, audit trail
  * and deletion.
  */
-record TenantRoutes(
+public record TenantRoutes(
     TransactionRunner transactions, ClusterSlugs slugs, SqsPairs sqsPairs, int quotaWarnPercent) {
   private static final int AUDIT_ROWS_DEFAULT = 100;
   private static final int OUTBOX_ROWS_MAX = 100;
 
-  void addTo(RoutesConfig routes) {
+  public void addTo(RoutesConfig routes) {
     routes.post("/api/cp/bootstrap", json(this::bootstrap));
     routes.post("/api/cp/bootstrap/batch", json(this::bootstrapBatch));
     routes.post("/api/cp/provision", json(this::provision));
@@ -147,7 +147,7 @@ record TenantRoutes(
   private Object listTenants(Context ctx) {
     int rows =
         Field.query(ctx, "rows").count(TransactionRunner.ROWS_MAX, TransactionRunner.ROWS_MAX);
-    long idleDays = StandingRoutes.whole(Field.query(ctx, "idle_days"));
+    long idleDays = Field.query(ctx, "idle_days").wholeOrZero();
     var search = JsonResponses.search(ctx);
     var page =
         transactions.rows(

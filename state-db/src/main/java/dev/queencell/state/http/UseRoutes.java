@@ -14,8 +14,6 @@ import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.edge.EdgeViews;
 import dev.queencell.state.incident.Incidents;
 import dev.queencell.state.policy.Features;
-import dev.queencell.state.policy.MonthlyQuota;
-import dev.queencell.state.purge.Dormancy;
 import dev.queencell.state.usage.Tallies;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -24,7 +22,6 @@ import java.time.YearMonth;
 import java.time.ZoneOffset;
 import java.util.UUID;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -32,60 +29,8 @@ import tools.jackson.databind.node.ObjectNode;
  * an API key's cluster (a tenant's set of queues). The route also works for a cluster that is
  * suspended or rate-limited, which is when users need it.
  */
-record UseRoutes(TransactionRunner transactions, int warnPercent) {
-  /**
-   * A cluster's use of its plan's quotas, as last reported.
-   *
-   * @param retainedBytes null before the first measurement
-   * @param holdings the breakdown of these bytes; null likewise
-   * @param partitions the number of non-empty partitions in the queue that has the most
-   * @param statusReason the operator's explanation of a status other than active, or null
-   * @param warned the tenant has an inactivity warning, which may have lapsed
-   * @param closed the tenant's deletion is announced
-   */
-  record Use(
-      UUID tenantId,
-      long msgs,
-      Long retainedBytes,
-      JsonNode holdings,
-      long queues,
-      long partitions,
-      String statusReason,
-      boolean warned,
-      boolean closed) {
-    static Use of(Tx tx, UUID clusterId) throws SQLException {
-      return tx.one("billing/use_of_cluster", Use.class, clusterId)
-          .orElseThrow(() -> Refusal.clusterUnknown(clusterId));
-    }
-
-    /** The inactivity warning that is in force, or null. */
-    Dormancy.Warning dormant(Tx tx) throws SQLException {
-      return warned ? Dormancy.warning(tx, tenantId).orElse(null) : null;
-    }
-
-    /** The quotas whose use has reached the warning threshold. */
-    ArrayNode warnings(JsonNode limits, int warnPercent) {
-      var used =
-          Json.object()
-              .put("monthly_msgs_quota", msgs)
-              .put("max_retained_bytes", retainedBytes)
-              .put("max_queues", queues)
-              .put("max_partitions_per_queue", partitions);
-      var warnings = used.arrayNode();
-      for (var quota : used.properties()) {
-        long amount = quota.getValue().asLong(0);
-        var max = limits.get(quota.getKey());
-        if (amount > 0
-            && max.isNumber()
-            && MonthlyQuota.of(amount, max.longValue(), warnPercent) != MonthlyQuota.NONE) {
-          warnings.addObject().put("limit", quota.getKey()).put("used", amount).set("max", max);
-        }
-      }
-      return warnings;
-    }
-  }
-
-  void addTo(RoutesConfig routes) {
+public record UseRoutes(TransactionRunner transactions, int warnPercent) {
+  public void addTo(RoutesConfig routes) {
     routes.get(Caller.FRONT + "/api/v1/account", json(this::account));
   }
 
