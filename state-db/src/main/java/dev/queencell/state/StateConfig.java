@@ -4,11 +4,11 @@ import dev.queencell.platform.Settings;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.state.control.Links;
 import dev.queencell.state.control.SqsPairs;
+import dev.queencell.state.features.mail.Smtp;
+import dev.queencell.state.features.watch.CellHistory;
 import dev.queencell.state.http.StateApi;
-import dev.queencell.state.mail.Smtp;
 import dev.queencell.state.session.Sessions;
 import dev.queencell.state.usage.RollUp;
-import dev.queencell.state.watch.CellHistory;
 import java.nio.file.Path;
 import java.util.Optional;
 

@@ -7,7 +7,7 @@ import dev.queencell.broker.SkippingBroker;
 import dev.queencell.endtoend.DrawnWorker.Habit;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.state.control.TransactionRunner;
-import dev.queencell.state.incident.IncidentWatch;
+import dev.queencell.state.features.incident.IncidentWatch;
 import dev.queencell.state.store.Database;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.SkippingDatabaseClock;
