@@ -1,6 +1,9 @@
 package dev.queencell.state;
 
-import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -10,82 +13,42 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ArchitectureTest {
+  private static final String ROOT = "dev.queencell.state";
+
+  /** From the bottom: the core, the features, and the operator's command line. */
+  private static final List<String> LAYERS =
+      List.of("store", "policy", "control", "broker", "usage", "purge", "session", "http", "edge", "api", "features", "cli");
+
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
-          .importPackages("dev.queencell.state");
+          .importPackages(ROOT);
+
+  /** So the core uses no feature, and only the root puts them together. */
+  @Test
+  void aPackageUsesOnlyThoseBelowIt() {
+    for (int i = 0; i < LAYERS.size(); i++) {
+      var ownAndBelow = packages(LAYERS.subList(0, i + 1));
+      noClasses()
+          .that()
+          .resideInAPackage(ownAndBelow[i])
+          .should()
+          .dependOnClassesThat(resideInAPackage(ROOT + "..").and(resideOutsideOfPackages(ownAndBelow)))
+          .check(CLASSES);
+    }
+  }
 
   @Test
-  void packagesPointOneWay() {
-    var layers =
-        layeredArchitecture()
-            .consideringOnlyDependenciesInLayers()
-            .layer("main")
-            .definedBy("dev.queencell.state");
-    for (var name :
-        List.of(
-            "http",
-            "edge",
-            "session",
-            "usage",
-            "quota",
-            "purge",
-            "mail",
-            "watch",
-            "incident",
-            "move",
-            "broker",
-            "control",
-            "policy",
-            "store")) {
-      layers = layers.layer(name).definedBy("dev.queencell.state." + name);
-    }
-    layers
-        .whereLayer("main")
-        .mayNotBeAccessedByAnyLayer()
-        .whereLayer("http")
-        .mayOnlyBeAccessedByLayers("main")
-        .whereLayer("edge")
-        .mayOnlyBeAccessedByLayers("http", "session", "main")
-        .whereLayer("session")
-        .mayOnlyBeAccessedByLayers("http", "main")
-        .whereLayer("usage")
-        .mayOnlyBeAccessedByLayers("http", "main", "session")
-        .whereLayer("purge")
-        .mayOnlyBeAccessedByLayers("http", "main")
-        .whereLayer("mail")
-        .mayOnlyBeAccessedByLayers("main")
-        .whereLayer("watch")
-        .mayOnlyBeAccessedByLayers("http", "main")
-        .whereLayer("incident")
-        .mayOnlyBeAccessedByLayers("http", "main")
-        .whereLayer("move")
-        .mayOnlyBeAccessedByLayers("http", "main")
-        .whereLayer("broker")
-        .mayOnlyBeAccessedByLayers("http", "purge", "watch", "incident")
-        .whereLayer("quota")
-        .mayOnlyBeAccessedByLayers("http")
-        .whereLayer("control")
-        .mayOnlyBeAccessedByLayers(
-            "http",
-            "main",
-            "edge",
-            "session",
-            "usage",
-            "quota",
-            "purge",
-            "broker",
-            "move",
-            "watch",
-            "incident",
-            "mail")
-        .whereLayer("policy")
-        .mayOnlyBeAccessedByLayers("http", "edge", "control", "session", "usage", "quota", "purge")
-        .check(CLASSES);
+  void everyPackageHasItsLayer() {
+    classes().that().resideOutsideOfPackage(ROOT).should().resideInAnyPackage(packages(LAYERS)).check(CLASSES);
   }
 
   @Test
   void noPackagesFormACycle() {
-    slices().matching("dev.queencell.state.(*)..").should().beFreeOfCycles().check(CLASSES);
+    slices().matching(ROOT + ".(**)").should().beFreeOfCycles().check(CLASSES);
+  }
+
+  private static String[] packages(List<String> layers) {
+    return layers.stream().map(layer -> ROOT + "." + layer + "..").toArray(String[]::new);
   }
 }

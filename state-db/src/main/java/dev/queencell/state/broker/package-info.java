@@ -1,5 +1,5 @@
 /**
  * Clients for a cluster's broker, used by the control plane (the operator's API) and to delete a
- * tenant's data.
+ * tenant's data, and the probes of cells.
  */
 package dev.queencell.state.broker;

@@ -1,6 +1,2 @@
-/**
- * Serves the control plane (the operator's API) under {@code /api/cp} and the proxy's API under
- * {@code /api/edge}. Routes check tokens and input, then run a rule in a transaction or return the
- * rows of a query. The rules themselves are in other packages.
- */
+/** The HTTP server and what all routes share: the guards of tokens, the readers of input, and the JSON responses. It has no route but those of the service's health. */
 package dev.queencell.state.http;

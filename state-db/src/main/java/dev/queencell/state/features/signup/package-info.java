@@ -1,0 +1,2 @@
+/** The routes of sign-up, invitations, password resets and leaving. */
+package dev.queencell.state.features.signup;
