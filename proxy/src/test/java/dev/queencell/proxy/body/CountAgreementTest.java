@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.api.http.Refusal;
 import dev.queencell.broker.api.message.ParsedPushes;
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.features.entries.Refusal;
 import dev.queencell.broker.features.ephemeral.ParsedEphemeral;
 import dev.queencell.broker.features.kv.ParsedKeys;
 import dev.queencell.broker.features.streams.ParsedCycle;

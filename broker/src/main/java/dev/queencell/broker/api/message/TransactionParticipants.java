@@ -1,10 +1,10 @@
 package dev.queencell.broker.api.message;
 
+import dev.queencell.broker.api.http.Refusal;
 import dev.queencell.broker.api.http.Tenancy.Access;
 import dev.queencell.broker.api.maintenance.Maintenance;
 import dev.queencell.broker.api.maintenance.Switches;
 import dev.queencell.broker.features.entries.EntryStore;
-import dev.queencell.broker.features.entries.Refusal;
 import dev.queencell.broker.features.kv.KvBatch;
 import dev.queencell.broker.features.timers.TimerBatch;
 import dev.queencell.broker.storage.Slice;

@@ -2,11 +2,11 @@ package dev.queencell.broker.features.kv;
 
 import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.api.http.Fields;
+import dev.queencell.broker.api.http.Refusal;
 import dev.queencell.broker.api.http.SelectorExchange;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.features.entries.EntryPage;
 import dev.queencell.broker.features.entries.EntryStore;
-import dev.queencell.broker.features.entries.Refusal;
 import dev.queencell.broker.features.kv.KvOperation.Delete;
 import dev.queencell.broker.features.kv.KvOperation.Get;
 import dev.queencell.broker.features.kv.KvOperation.Incr;

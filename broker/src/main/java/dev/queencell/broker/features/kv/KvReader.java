@@ -2,11 +2,11 @@ package dev.queencell.broker.features.kv;
 
 import dev.queencell.broker.api.http.Fields;
 import dev.queencell.broker.api.http.MissingFeatures;
+import dev.queencell.broker.api.http.Refusal;
 import dev.queencell.broker.api.json.Utf8;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.features.entries.EntryPage;
 import dev.queencell.broker.features.entries.Range;
-import dev.queencell.broker.features.entries.Refusal;
 import dev.queencell.broker.features.kv.KvOperation.Check;
 import dev.queencell.broker.features.kv.KvOperation.Delete;
 import dev.queencell.broker.features.kv.KvOperation.Get;

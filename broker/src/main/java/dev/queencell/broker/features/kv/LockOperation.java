@@ -1,7 +1,7 @@
 package dev.queencell.broker.features.kv;
 
 import dev.queencell.broker.api.http.Fields;
-import dev.queencell.broker.features.entries.Refusal;
+import dev.queencell.broker.api.http.Refusal;
 import java.util.List;
 import java.util.stream.IntStream;
 

@@ -1,13 +1,13 @@
 package dev.queencell.broker.features.streams;
 
 import dev.queencell.broker.api.http.Fields;
+import dev.queencell.broker.api.http.Refusal;
 import dev.queencell.broker.api.json.BodyScan;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.StreamAck;
-import dev.queencell.broker.features.entries.Refusal;
 import dev.queencell.broker.storage.Entry;
 import dev.queencell.broker.storage.EntryKey;
 import dev.queencell.broker.storage.Slice;

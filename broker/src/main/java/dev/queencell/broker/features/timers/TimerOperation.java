@@ -1,10 +1,10 @@
 package dev.queencell.broker.features.timers;
 
 import dev.queencell.broker.api.http.Fields;
+import dev.queencell.broker.api.http.Refusal;
 import dev.queencell.broker.api.json.Utf8;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.features.entries.Refusal;
 import dev.queencell.broker.storage.EntryKey;
 import dev.queencell.broker.storage.Slice;
 import java.util.Base64;

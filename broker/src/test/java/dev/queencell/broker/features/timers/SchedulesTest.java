@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.api.http.Refusal;
 import dev.queencell.broker.engine.TenantLimits;
-import dev.queencell.broker.features.entries.Refusal;
 import dev.queencell.broker.features.timers.SimulatedSchedules.Run;
 import dev.queencell.broker.storage.Entry;
 import dev.queencell.broker.storage.EntryKey;

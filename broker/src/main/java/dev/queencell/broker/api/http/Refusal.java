@@ -1,8 +1,5 @@
-package dev.queencell.broker.features.entries;
+package dev.queencell.broker.api.http;
 
-import dev.queencell.broker.api.http.BrokerExchange;
-import dev.queencell.broker.api.http.Fields;
-import dev.queencell.broker.api.http.Responses;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.platform.HttpProblem;
