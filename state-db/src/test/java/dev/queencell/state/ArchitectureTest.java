@@ -1,8 +1,8 @@
 package dev.queencell.state;
 
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -17,7 +17,19 @@ class ArchitectureTest {
 
   /** From the bottom: the core, the features, and the operator's command line. */
   private static final List<String> LAYERS =
-      List.of("store", "policy", "control", "broker", "usage", "purge", "session", "http", "edge", "api", "features", "cli");
+      List.of(
+          "store",
+          "policy",
+          "control",
+          "broker",
+          "usage",
+          "purge",
+          "session",
+          "http",
+          "edge",
+          "api",
+          "features",
+          "cli");
 
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
@@ -33,14 +45,20 @@ class ArchitectureTest {
           .that()
           .resideInAPackage(ownAndBelow[i])
           .should()
-          .dependOnClassesThat(resideInAPackage(ROOT + "..").and(resideOutsideOfPackages(ownAndBelow)))
+          .dependOnClassesThat(
+              resideInAPackage(ROOT + "..").and(resideOutsideOfPackages(ownAndBelow)))
           .check(CLASSES);
     }
   }
 
   @Test
   void everyPackageHasItsLayer() {
-    classes().that().resideOutsideOfPackage(ROOT).should().resideInAnyPackage(packages(LAYERS)).check(CLASSES);
+    classes()
+        .that()
+        .resideOutsideOfPackage(ROOT)
+        .should()
+        .resideInAnyPackage(packages(LAYERS))
+        .check(CLASSES);
   }
 
   @Test

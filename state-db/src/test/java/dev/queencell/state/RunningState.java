@@ -37,7 +37,8 @@ public final class RunningState implements AutoCloseable {
    *
    * @param more settings beside the necessary ones
    */
-  public static RunningState start(TestDatabase database, Map<String, String> more) throws Exception {
+  public static RunningState start(TestDatabase database, Map<String, String> more)
+      throws Exception {
     database.reset();
     var environment = new HashMap<String, String>(more);
     environment.put("QUEENCELL_STATE_PORT", "0");

@@ -91,7 +91,8 @@ public final class JsonResponses {
   }
 
   /** One page by slug; {@code next_after} says where the next one starts. */
-  public static <T> ObjectNode page(String name, List<T> rows, int rowsMax, Function<T, String> slug) {
+  public static <T> ObjectNode page(
+      String name, List<T> rows, int rowsMax, Function<T, String> slug) {
     boolean full = rows.size() == rowsMax;
     return of(name, rows).put("next_after", full ? slug.apply(rows.getLast()) : null);
   }
