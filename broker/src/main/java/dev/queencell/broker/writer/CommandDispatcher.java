@@ -62,7 +62,7 @@ record CommandDispatcher(
         decide((WriterCommand<?>) command);
       }
       if (tenants.state(command.tenant) == Tenant.State.LOADED) {
-        tenants.storeLimits(command.tenant, commit.rows()); // if a request has changed them
+        tenants.storeChangedLimits(command.tenant, commit.rows());
       }
     } catch (EngineUnavailableException e) {
       if (!e.isForMemory()) {
@@ -74,17 +74,19 @@ record CommandDispatcher(
 
   private EngineUnavailableException refusal(Command command) {
     var refusal = tenants.moveRefusal(command.tenant);
-    refusal = refusal == null ? residency.refusal(command.tenant) : refusal; // null if loaded
-    if (refusal != null && refusal.isForLoad() && !refusal.isForFailedLoad()) {
-      counters.loadRefusals.increment(); // There was no memory to load the tenant.
+    refusal = refusal == null ? residency.refusal(command.tenant) : refusal;
+    boolean lacksMemoryToLoad =
+        refusal != null && refusal.isForLoad() && !refusal.isForFailedLoad();
+    if (lacksMemoryToLoad) {
+      counters.loadRefusals.increment();
     }
-    return refusal == null && command.lacksCapacity(disk)
+    return refusal == null && command.lacksDiskSpace(disk)
         ? EngineUnavailableException.diskFull()
         : refusal;
   }
 
   private void refuse(Command command, EngineUnavailableException why) {
-    dedup.release(command); // The deduplication keys that were read for it may leave memory.
+    dedup.unpinKeys(command);
     command.refuse(why);
   }
 
@@ -93,21 +95,22 @@ record CommandDispatcher(
    * are unloaded. The command is refused once no further tenant can be unloaded.
    */
   private void lacksMemory(Command command, EngineUnavailableException why) throws SQLException {
-    if (command.lackMemoryAt(eviction.steps())) { // its first try, or unloading makes progress
+    boolean mayFindMemory = command.lackMemoryAt(eviction.steps());
+    if (mayFindMemory) {
       waiting.hold(command);
       commit.later(() -> processHeld(command));
       return;
     }
     counters.memoryRefusals.increment();
     if (command.settleForLess()) {
-      process(command); // once more, and now it skips what does not fit
+      process(command);
     } else {
       refuse(command, why);
     }
   }
 
   private void decide(WriterCommand<?> command) throws SQLException {
-    command.begin(this); // It waits from now on, until it calls finished or abandon.
+    command.begin(this);
     try {
       handler.handle(command);
     } catch (OptionRefusedException | HttpProblem e) {
@@ -115,25 +118,25 @@ record CommandDispatcher(
         throw e; // It names no exceeded limit, so it is a fault, and ends the term.
       }
       // These refusals have changed nothing, so only this request fails and the term goes on.
-      dedup.release(command);
+      dedup.unpinKeys(command);
       command.future.completeExceptionally(e);
       return;
     }
     if (command.isWaiting()) {
-      waiting.hold(command); // The handler has started a read.
+      waiting.hold(command);
     }
   }
 
   @Override
   public void finished(WriterCommand<?> command) {
-    abandon(command); // Despite its name, this only frees what was held for the command.
-    commit.respond(command);
+    release(command);
+    commit.respondWhenDurable(command);
   }
 
   @Override
-  public void abandon(WriterCommand<?> command) {
+  public void release(WriterCommand<?> command) {
     waiting.release(command);
-    dedup.release(command);
+    dedup.unpinKeys(command);
   }
 
   @Override

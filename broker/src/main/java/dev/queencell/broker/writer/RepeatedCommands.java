@@ -27,14 +27,13 @@ final class RepeatedCommands {
   synchronized void refused(List<Command> inCommit, List<Command> behind) {
     if (inCommit.size() == 1 && inCommit.getFirst().strikes() > 0) {
       // Its commit was rejected before, and now it was alone, so it is the faulty one.
-      inCommit.getFirst().fail();
+      inCommit.getFirst().failAsRejected();
     } else {
       for (var command : inCommit) {
-        // again() resets the command, or returns false if it can't be retried.
-        if (command.strike() < STRIKES_MAX && command.again()) {
+        if (command.strike() < STRIKES_MAX && command.prepareRetry()) {
           repeated.add(command);
         } else {
-          command.fail();
+          command.failAsRejected();
         }
       }
     }
@@ -43,10 +42,10 @@ final class RepeatedCommands {
 
   /** Keeps an unprocessed command for the next term, or refuses it if it can't be retried. */
   synchronized void waits(Command command) {
-    if (command.again()) {
+    if (command.prepareRetry()) {
       waiting.add(command);
     } else {
-      command.refuse(EngineUnavailableException.termOver()); // Its caller may send it anew.
+      command.refuse(EngineUnavailableException.termOver());
     }
   }
 

@@ -87,7 +87,7 @@ public final class RepeatedPushes implements PushCommand.Attempts {
     }
     if (item.tag() != null) {
       var repeat = latest(tenant, item.tag().value());
-      return repeat != null && !repeat.equals(item.tag().repeat()); // Null in a first attempt.
+      return repeat != null && !repeat.equals(item.tag().repeat());
     }
     // A spooled message has a tag only in its id, and only if a first attempt has spooled it.
     return item.wasSpooled() && latest(tenant, PushTag.valueIn(item.id())) != null;
@@ -129,7 +129,7 @@ public final class RepeatedPushes implements PushCommand.Attempts {
           next.isTaken = true;
           batch.add(next);
         }
-        Payer.as(tenant, () -> search(calls, tenant, batch)); // The reads count as its own.
+        Payer.as(tenant, () -> search(calls, tenant, batch));
       }
       return own.found.orElseThrow(PushTag::inDoubt);
     } finally {
@@ -155,17 +155,17 @@ public final class RepeatedPushes implements PushCommand.Attempts {
     var tails = calls.onPartitions(tenant, used, writer -> tails(writer, tenant, wanted));
     long deadlineNanos = WriterCalls.deadlineNanos(calls.clock);
     var found = new HashMap<Long, UUID>();
-    var unknown = new HashSet<Destination>(); // where a scan may have missed an attempt
-    var newest = // reads the last segments of many partitions with one statement
+    var mayHaveMissed = new HashSet<Destination>();
+    var newest =
         ReadAhead.of(calls::readSegments, tails.values().stream().map(Tail::last).toList());
     tails.forEach((destination, tail) -> {
       if (!scan(calls, newest, tail, tags.get(destination), found, deadlineNanos)) {
-        unknown.add(destination);
+        mayHaveMissed.add(destination);
       }
     });
     for (var search : batch) {
       var unfound = search.items.stream().filter(item -> !found.containsKey(item.tag().value()));
-      if (unfound.noneMatch(item -> unknown.contains(destination(item)))) {
+      if (unfound.noneMatch(item -> mayHaveMissed.contains(destination(item)))) {
         search.found = Optional.of(found);
       }
     }
@@ -185,19 +185,21 @@ public final class RepeatedPushes implements PushCommand.Attempts {
       var partition = writer.directory.find(tenant, destination.queue(), destination.partition());
       if (partition != null) {
         var queue = partition.queue;
+        boolean hasDeletedNothing = partition.firstOffset() == 0;
         boolean isIntact =
-            partition.firstOffset() == 0 // Nothing was ever deleted.
+            hasDeletedNothing
                 || (keepsLongEnough(queue.retention().allSeconds())
                     && keepsLongEnough(queue.options().completedRetentionSeconds()));
         long end = partition.nextOffset();
-        tails.put(destination, new Tail(partition.source(), end, now, isIntact));
+        tails.put(destination, new Tail(partition.segmentSource(), end, now, isIntact));
       }
     }
     return tails;
   }
 
   private static boolean keepsLongEnough(int retentionSeconds) {
-    return retentionSeconds <= 0 || retentionSeconds >= SEARCH_SECONDS; // 0: never deleted
+    boolean neverDeletes = retentionSeconds <= 0;
+    return neverDeletes || retentionSeconds >= SEARCH_SECONDS;
   }
 
   /** Moves the tags that it finds to {@code found}; false if it may have missed an attempt. */
@@ -209,9 +211,9 @@ public final class RepeatedPushes implements PushCommand.Attempts {
       Map<Long, UUID> found,
       long deadlineNanos) {
     boolean isCertain = tail.isIntact;
-    long laterMicros = tail.nowMicros; // the time of the segment that was read last
-    long ageMicros = 0; // how far back the scan has come, with gaps capped
-    for (long end = tail.end; end > 0 && ageMicros < SEARCH_MICROS && !tags.isEmpty(); ) {
+    long lastReadMicros = tail.nowMicros;
+    long scannedMicros = 0;
+    for (long end = tail.end; end > 0 && scannedMicros < SEARCH_MICROS && !tags.isEmpty(); ) {
       if (calls.clock.nanoTime() - deadlineNanos >= 0) {
         return false;
       }
@@ -221,11 +223,11 @@ public final class RepeatedPushes implements PushCommand.Attempts {
               ? newest.at(tail.last()).stream().toList()
               : calls.readSegments(
                   reader -> reader.backward(tail.source, 0, before, PAGE_SEGMENTS, PAGE_BYTES));
-      end = page.isEmpty() ? 0 : page.getLast().base(); // The newest segment comes first.
+      end = page.isEmpty() ? 0 : page.getLast().base();
       for (var segment : page) {
-        ageMicros += Math.clamp(laterMicros - segment.createdAtMicros(), 0, GAP_MICROS_MAX);
-        laterMicros = segment.createdAtMicros();
-        boolean isRecent = tail.nowMicros - laterMicros < SEARCH_MICROS;
+        scannedMicros += Math.clamp(lastReadMicros - segment.createdAtMicros(), 0, GAP_MICROS_MAX);
+        lastReadMicros = segment.createdAtMicros();
+        boolean isRecent = tail.nowMicros - lastReadMicros < SEARCH_MICROS;
         for (var frame = new Frames.Reader(segment.frames()); frame.next(); ) {
           long tag = PushTag.valueIn(frame.idHigh(), frame.idLow());
           if (tags.remove(tag)) {

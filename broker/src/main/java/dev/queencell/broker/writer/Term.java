@@ -65,7 +65,7 @@ public final class Term {
     var term =
         new Term(-1, counters, new HighestIds(0, 0, 0), StoredTime.NONE, config, storage, storage);
     for (var ring : Ring.values()) {
-      term.parts.slots.moveOn(ring, Ring.KEPT); // New rows go to no table that retention rotates.
+      term.parts.slots.moveOn(ring, Ring.KEPT);
     }
     return term;
   }
@@ -98,7 +98,7 @@ public final class Term {
   /** Submits a command to the writer; it is refused at once if the term is over. */
   public void post(Command command) {
     if (parts.inbox.put(command)) {
-      config.host().commandArrived(); // for tests that run the writer on this thread
+      config.host().commandArrived();
     } else {
       command.refuse(EngineUnavailableException.termOver());
     }
@@ -125,6 +125,11 @@ public final class Term {
         });
   }
 
+  /** Completes once a tenant is loaded, and its earlier commands have had their turn. */
+  public CompletableFuture<Void> takeEmptyTurn(UUID tenant) {
+    return tell(tenant, _ -> {});
+  }
+
   /** Like {@link #ask}, and waits for the value. */
   public <T> T call(UUID tenant, WriterTask.Body<T> body) {
     return WriterCalls.joined(ask(tenant, body));
@@ -132,7 +137,7 @@ public final class Term {
 
   /** Runs a task on the writer's thread, in the broker's own turn. */
   void later(Runnable task) {
-    var _ = tell(null, _ -> task.run()); // Nobody waits for it.
+    var _ = tell(null, _ -> task.run());
   }
 
   /**
@@ -141,7 +146,7 @@ public final class Term {
    */
   public CompletableFuture<UnaryOperator<PartitionId>> presentIds(UUID tenant) {
     var former = parts.directory.formerIds;
-    var table = tenants.isUnloaded(tenant) ? null : former.of(tenant); // null while unloaded
+    var table = tenants.isUnloaded(tenant) ? null : former.of(tenant);
     return table != null
         ? CompletableFuture.completedFuture(table::present)
         : ask(tenant, _ -> former.of(tenant)) // Its turn comes only once it is loaded.
@@ -171,7 +176,7 @@ public final class Term {
   }
 
   public void end() {
-    ended.countDown(); // The ownership was lost, or the writer has failed.
+    ended.countDown();
   }
 
   public void awaitEnd() throws InterruptedException {
@@ -189,7 +194,7 @@ public final class Term {
 
   /** <em>Broker time</em>, which is monotonic, and by which messages and entries are due. */
   public long nowMicros() {
-    return parts.clock.now(); // No later message is older.
+    return parts.clock.now();
   }
 
   /** The present by the wall clock. Compare it, and never broker time, with a response's times. */
@@ -198,7 +203,7 @@ public final class Term {
   }
 
   public Timeline timeline() {
-    return parts.clock.time.timeline(); // maps broker time to the wall clock
+    return parts.clock.time.timeline();
   }
 
   /** A tenant's number of groups, and bytes of dead letters and traces; of all tenants for null. */
@@ -213,12 +218,12 @@ public final class Term {
 
   public TermBudgets budgets() {
     return new TermBudgets(
-        parts.accounting.use(), // the heap of the tenants' queues
-        parts.accounting.prepaidBytes.get(), // its part for cursors that don't exist yet
-        parts.budget.use(), // messages that are leased, retrying or delayed
-        parts.ended.use(), // leases that are remembered after their end
+        parts.accounting.use(),
+        parts.accounting.prepaidBytes.get(),
+        parts.budget.use(),
+        parts.ended.use(),
         parts.cursorWrites.logUse(),
-        parts.parked.countWithoutCapacity(), // pops that lack memory for their response
+        parts.parked.countWithoutCapacity(),
         parts.reader.waiting());
   }
 
@@ -236,6 +241,6 @@ public final class Term {
   }
 
   public long ofUnloaded(ToLongFunction<TenantSummary> figure) {
-    return tenants.summaries().mapToLong(figure).sum(); // Only unloaded tenants have a summary.
+    return tenants.summaries().mapToLong(figure).sum();
   }
 }

@@ -6,7 +6,6 @@ import dev.queencell.broker.storage.journal.CommitProbe;
 import dev.queencell.broker.storage.journal.Snapshot;
 import dev.queencell.broker.storage.journal.Storage;
 import dev.queencell.broker.writer.WriterThread.Doubt;
-import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.push.PushCommand;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -50,10 +49,10 @@ public final class TermRunner {
           new Term(epoch, terms.counters, ids, time, config, storage, storage.journal(epoch));
       try {
         term.parts.load(snapshot);
-        term.tenants.inheritLimits(terms.tenants()); // plan limits that may not be stored yet
+        term.tenants.inheritLimits(terms.tenants());
         settleDoubts(snapshot);
       } catch (SQLException | RuntimeException e) {
-        term.parts.journal.close(); // the session that writes commits
+        term.parts.journal.close();
         throw e;
       }
       current = new WriterThread(term, repeated);
@@ -64,7 +63,7 @@ public final class TermRunner {
   /** Resolves the commits in doubt by a snapshot taken after fencing, and sends the responses. */
   private void settleDoubts(Snapshot snapshot) throws SQLException {
     for (var doubt : List.copyOf(doubts)) {
-      boolean happened = CommitProbe.happened(snapshot, doubt.commit()); // looks for one row
+      boolean happened = CommitProbe.happened(snapshot, doubt.commit());
       LOG.info(
           "a commit in doubt {} ({} requests)",
           happened ? "had happened" : "had not happened",
@@ -74,7 +73,7 @@ public final class TermRunner {
         if (happened) {
           command.respond();
         } else {
-          command.refuse(EngineUnavailableException.termOver()); // Its caller may send it anew.
+          command.refuse(EngineUnavailableException.termOver());
         }
       }
     }
@@ -88,7 +87,7 @@ public final class TermRunner {
 
   /** Starts the loaded term's writer, and lets the waiting requests in. */
   public void serve() {
-    int tenants = current.term.unloadedTenants(); // A term begins with all tenants unloaded.
+    int tenants = current.term.unloadedTenants();
     serve(writer -> writer.thread.start());
     LOG.info("owner in epoch {}: {} tenants", current.term.epoch, tenants);
   }
@@ -106,7 +105,7 @@ public final class TermRunner {
     var ending = current;
     current = null;
     terms.become(Role.LOADING, /* term= */ null, /* ownerUrl= */ null);
-    ending.end().ifPresent(doubts::add); // the last commit, if it is in doubt
+    ending.end().ifPresent(doubts::add);
   }
 
   /** For when no term can begin: refuses the commands to retry, and those in doubt for too long. */
@@ -114,7 +113,7 @@ public final class TermRunner {
     // The doubts stay: if a refused pop's commit has happened, responding releases its lease.
     for (var doubt : doubts) {
       if (config.clock().nanoTime() - doubt.sinceNanos() >= DOUBT_MAX_NANOS) {
-        doubt.refuse(Command.class); // of every kind
+        doubt.refuseAll();
       }
     }
     repeated.refuse();
@@ -130,7 +129,7 @@ public final class TermRunner {
 
   /** Refuses all commands of earlier terms, because this broker will not learn their outcome. */
   public void refuseAll() {
-    doubts.forEach(doubt -> doubt.refuse(Command.class));
+    doubts.forEach(Doubt::refuseAll);
     doubts.clear();
     repeated.refuse();
   }

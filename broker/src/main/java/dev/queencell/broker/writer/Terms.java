@@ -96,7 +96,7 @@ public final class Terms {
         tenants = next;
         time = term == null ? null : term.parts.clock.time;
         lastPartitionCounts = Map.of();
-      } else if (state.term != null) { // A term ends; its tenants and time stay in use.
+      } else if (state.term != null) {
         lastPartitionCounts = partitionCounts(state.term.queues.all().stream());
       }
       state = now;
@@ -114,7 +114,7 @@ public final class Terms {
                 state.term.queues.all().stream()
                     .filter(queue -> queue.key.tenant().equals(tenant)));
     var unloaded = Objects.requireNonNullElse(tenants.summary(tenant), TenantSummary.UNKNOWN);
-    return new KnownQueues( // An unloaded tenant has only sums; UNKNOWN has zeros.
+    return new KnownQueues(
         counts.getOrDefault(tenant, Map.of()), unloaded.queues(), unloaded.partitions());
   }
 
@@ -128,7 +128,7 @@ public final class Terms {
 
   Timeline timeline() {
     var last = time;
-    return last == null ? Timeline.STEADY : last.timeline(); // STEADY: the wall clock itself
+    return last == null ? Timeline.STEADY : last.timeline();
   }
 
   public Role role() {
@@ -192,7 +192,7 @@ public final class Terms {
           return CompletableFuture.failedFuture(refusal(FULL));
         }
         waiting.add(request);
-        var _ = request.next.whenComplete((_, _) -> leave(request)); // however its wait ends
+        var _ = request.next.whenComplete((_, _) -> leave(request));
         return request.next;
       }
     }

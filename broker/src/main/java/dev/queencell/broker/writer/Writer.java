@@ -53,26 +53,26 @@ final class Writer {
       if (stopping) {
         stopInOrder();
       } else if (parts.checkpoints.rollsForward()) {
-        parts.committer.writeRolledForward(); // first, the rows that the last term left out of date
+        parts.committer.writeRolledForward();
         goesOn = true;
       } else {
         gather(waits);
         pass();
         boolean lackedMemory = parts.accounting.takeLack();
-        if (parts.eviction.review(lackedMemory)) {
-          parts.committer.flush(); // Tenants were unloaded, and this stores their rows.
+        if (parts.eviction.unloadIfDue(lackedMemory)) {
+          parts.committer.flush();
         }
-        parts.residency.loadNext(parts.stage::whenDurable); // starts to read wanted tenants
+        parts.residency.startNextLoads(parts.stage::whenDurable);
         goesOn = true;
       }
       return goesOn;
     } catch (RuntimeException e) {
       // The commands of the commit in flight get their responses by its outcome.
-      parts.stage.await();
+      parts.stage.awaitDurable();
       throw e;
     } finally {
       if (!goesOn) {
-        parts.appendWatch.wakeIf(_ -> true); // ends the waits of long-polling fetches
+        parts.appendWatch.wakeFetchesIf(_ -> true);
         parts.stage.close();
         parts.packer.close();
       }
@@ -85,13 +85,13 @@ final class Writer {
       parts.inbox.awaitEnough(parts.stage.pending().responses().size(), parts.stage::isWritten);
     }
     if (parts.stage.isWritten()) {
-      parts.stage.await(); // does not block; releases the responses, or throws the failure
+      parts.stage.awaitDurable();
     }
-    var again = parts.waiting.takeRepeated(parts.residency::request); // skips unloaded tenants
+    var again = parts.waiting.takeRepeated(parts.residency::request);
     if (again != null) {
       gathered.add(again);
     } else if (waits && parts.stage.pending() == null) {
-      parts.inbox.pause(parts.pace); // lets commands accumulate, so that they share a commit
+      parts.inbox.letAccumulate(parts.pace);
       parts.inbox.gather(gathered, untilWakeupNanos(), COMMIT_COMMANDS_MAX, COMMIT_BYTES_MAX);
     } else {
       parts.inbox.gather(gathered, /* waitNanos= */ 0, COMMIT_COMMANDS_MAX, COMMIT_BYTES_MAX);
@@ -126,10 +126,12 @@ final class Writer {
     var commands = List.copyOf(gathered);
     var decided = List.copyOf(parts.commit.responses);
     var failed = parts.stage.pending();
-    if (failed == null) { // No commit was pending, so the open one is lost.
+    boolean isOpenCommitLost = failed == null;
+    if (isOpenCommitLost) {
       return new Unfinished(commands, turn, decided, parts.commit.rows(), List.of());
     }
-    if (!parts.stage.isOverlapping()) { // This pass's own commit has failed.
+    boolean isOfThisPass = !parts.stage.isOverlapping();
+    if (isOfThisPass) {
       return new Unfinished(commands, turn, failed.responses(), failed.rows(), List.of());
     }
     var dropped = new LinkedHashSet<>(decided); // The commit that it overlapped has failed.
@@ -140,18 +142,18 @@ final class Writer {
 
   private void pass() throws SQLException {
     long now = parts.clock.nanoTime();
-    parts.commit.stamp(parts.clock, now); // one timestamp for all its decisions
+    parts.commit.stamp(parts.clock, now);
     for (turn = 0; turn < gathered.size(); turn++) {
       parts.dispatcher.process(gathered.get(turn));
     }
     boolean builds = parts.residency.isBuilding();
-    parts.residency.build(parts.loadStepRows); // turns some rows of loading tenants into objects
+    parts.residency.buildLoadedRows(parts.loadStepRows);
     // A build schedules what fell due while its tenant was unloaded; that precedes the requests.
     parts.clock.runDueWakeups(builds ? parts.clock.nanoTime() : now); // so it needs a new time
-    parts.sealer.seal(); // packs each partition's new messages into a segment
-    parts.match.run(now); // gives ready partitions to the pops that wait
-    parts.pager.run(); // moves partitions into and out of memory
-    parts.dueTargets.run(parts.commit.nowMicros()); // finds the targets that have messages due
+    parts.sealer.sealNewMessages();
+    parts.match.servePops(now);
+    parts.pager.pageInAndOut();
+    parts.dueTargets.listDue(parts.commit.nowMicros());
     // A retried command must be alone in its commit, in case that is refused again.
     boolean isRetry = gathered.size() == 1 && gathered.getFirst().strikes() > 0;
     parts.committer.flush(now, /* overlaps= */ !isRetry);
@@ -160,12 +162,13 @@ final class Writer {
 
   private void stopInOrder() throws SQLException {
     long now = parts.clock.nanoTime();
-    parts.history.flush(); // the queues' counts for each minute
-    parts.parked.endEmpty(parts.parkedPops()); // responds to each without messages
-    parts.leases.writeAll(); // those that were only in memory
+    parts.history.writeAllCounts();
+    parts.parked.endEmpty(parts.parkedPops());
+    parts.leases.writeRelaxed();
     parts.commit.stamp(parts.clock, now);
-    if (parts.disk.marksPassed() == 0) { // The disk has room.
-      parts.eviction.saveForStop(); // what an unloading saves, such as the order of deliveries
+    boolean hasDiskSpace = parts.disk.marksPassed() == 0;
+    if (hasDiskSpace) {
+      parts.eviction.saveForStop();
     }
     parts.committer.flushLast(now);
   }
@@ -181,7 +184,7 @@ final class Writer {
     parts.reader.close();
     parts.residency.close();
     parts.dueTargets.close();
-    parts.shares.pushHolds.freeAll(); // releases the responses that were delayed to slow producers
+    parts.shares.pushHolds.freeAll();
     var waiting = parts.waiting.all();
     for (var pop : parts.parkedPops()) {
       parts.parked.leave(pop);

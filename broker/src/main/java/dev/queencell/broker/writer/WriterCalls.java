@@ -112,13 +112,14 @@ public final class WriterCalls {
   }
 
   public Timeline timeline() {
-    return terms.timeline(); // maps the stored, monotonic times to the wall clock
+    return terms.timeline();
   }
 
   public EngineStats stats() {
     var now = terms.now();
     if (now == null) {
-      return terms.counters.snapshot(0, 0, 0, 0); // The four gauges below need a term.
+      return terms.counters.snapshot(
+          /* queues= */ 0, /* partitions= */ 0, /* tailCacheBytes= */ 0, /* inboxBytes= */ 0);
     }
     var writer = now.parts;
     return terms.counters.snapshot(
@@ -129,13 +130,17 @@ public final class WriterCalls {
   }
 
   public Shares shares() {
-    return reads.shares(); // the heap budgets and permits that tenants share
+    return reads.shares();
   }
 
   /** Reads with a set of named SQL statements, once this broker owns the database. */
   public <T> T read(Statements statements, SqlFunction<Tx, T> query) {
-    term(); // only to wait for that
+    awaitOwnership();
     return read(session -> query.apply(new Tx(session, statements)));
+  }
+
+  private void awaitOwnership() {
+    var _ = term();
   }
 
   /** Runs a statement in the open commit, on rows that the writer does not keep in memory. */
@@ -219,7 +224,7 @@ public final class WriterCalls {
             : limited.apply(now);
     return response.exceptionallyCompose(failure ->
         cause(failure) instanceof EngineUnavailableException e && e.isForNextTerm()
-            ? start(tenant, body, deadlineNanos) // not done, so again by the same deadline
+            ? start(tenant, body, deadlineNanos)
             : CompletableFuture.failedFuture(cause(failure)));
   }
 
@@ -284,13 +289,12 @@ public final class WriterCalls {
   public static void whenLate(
       Clock clock, CompletableFuture<?> response, long deadlineNanos, Runnable end) {
     if (!response.isDone()) {
-      clock.poll( // calls this a few times a second, until it returns true
-          now -> {
-            if (!response.isDone() && now - deadlineNanos >= 0) {
-              end.run();
-            }
-            return response.isDone();
-          });
+      clock.poll(now -> {
+        if (!response.isDone() && now - deadlineNanos >= 0) {
+          end.run();
+        }
+        return response.isDone();
+      });
     }
   }
 

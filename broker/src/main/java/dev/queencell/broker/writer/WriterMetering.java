@@ -82,7 +82,7 @@ final class WriterMetering implements Metering {
         var settings = calls.read(Database::settings);
         server = new Server(settings.get("server_version"), settings);
       } catch (EngineUnavailableException e) {
-        server = null; // The next call tries again.
+        server = null;
       }
     }
     return server;

@@ -262,10 +262,10 @@ public final class WriterParts {
           counters,
           overload,
           dueTargets);
-  private final Set<GroupPops> touched = new LinkedHashSet<>(); // groups for the next match
+  private final Set<GroupPops> markedGroups = new LinkedHashSet<>(); // groups for the next match
   private final long pollHoldNanos = config.pace().pollHoldMs() * 1_000_000L;
   final PopMatch match =
-      new PopMatch(touched, pollHoldNanos, clock, cursors, discovery, parked, server);
+      new PopMatch(markedGroups, pollHoldNanos, clock, cursors, discovery, parked, server);
 
   // Management: retention, changes of queues and groups, and the figures for views and metrics.
   public final RetentionSchedule retention =
@@ -375,13 +375,13 @@ public final class WriterParts {
           this::handle);
 
   private QueueDirectory newDirectory() {
-    var former = new FormerIds(clock, accounting); // partition ids from before a move
-    var features = // creates the state that other packages keep in each queue and group
+    var former = new FormerIds(clock, accounting);
+    var features =
         new Queue.Features(
             queue -> new IdlePartitions(queue, commit, clock, paged),
-            PagedQueue.NONE, // shared by the queues that have never paged a partition out
+            PagedQueue.NONE,
             group -> new Lap(group, cursors, directory),
-            group -> new GroupPops(group, touched, discovery, dueTargets));
+            group -> new GroupPops(group, markedGroups, discovery, dueTargets));
     return new QueueDirectory(
         queues, ids, tenants, accounting, former, commit, history, counters.tenants, features);
   }
@@ -501,7 +501,7 @@ public final class WriterParts {
 
   /** Reads what a term needs of all tenants, before the writer starts; loads no queue. */
   void load(Snapshot snapshot) throws SQLException {
-    residency.begin(snapshot); // marks all tenants as unloaded
+    residency.markAllUnloaded(snapshot);
     checkpoints.load(snapshot);
     cursorWrites.load(snapshot);
     entries.load(snapshot);

@@ -38,7 +38,7 @@ public final class WriterTask<T> extends WriterCommand<T> {
   /** Runs a function if the plan's caps allow the wanted queues and partitions; else throws 403. */
   public static <T> Steps<T> underCaps(QueueCaps caps, List<Destination> wanted, Body<T> body) {
     return (writer, command) -> {
-      if (writer.capCheck.admit(command, caps, wanted)) { // false: it reads, and resumes this
+      if (writer.capCheck.admitUnlessReading(command, caps, wanted)) {
         command.finish(body.run(writer));
       }
     };
@@ -78,7 +78,7 @@ public final class WriterTask<T> extends WriterCommand<T> {
 
   /** The broker's own tasks are not retried, as they may carry a read's result for an old term. */
   @Override
-  public boolean again() {
-    return super.again() && !tenant.equals(BROKER_ITSELF);
+  public boolean prepareRetry() {
+    return super.prepareRetry() && !tenant.equals(BROKER_ITSELF);
   }
 }

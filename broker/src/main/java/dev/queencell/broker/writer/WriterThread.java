@@ -47,6 +47,10 @@ final class WriterThread {
       }
     }
 
+    void refuseAll() {
+      refuse(Command.class);
+    }
+
     /** Refuses the commands of one class as in doubt. */
     void refuse(Class<? extends Command> kind) {
       var why =
@@ -104,17 +108,17 @@ final class WriterThread {
     }
     // Any other command before turn has been refused, or waits, and end() collects it.
     int next = Math.min(left.turn() + 1, commands.size());
-    var behind = new ArrayList<>(left.dropped()); // the commands that were to follow the commit
-    behind.addAll(commands.subList(next, commands.size()));
+    var queuedBehind = new ArrayList<>(left.dropped());
+    queuedBehind.addAll(commands.subList(next, commands.size()));
     inCommit.removeIf(this::keepIfPop);
-    behind.removeIf(this::keepIfPop);
-    repeated.refused(inCommit, behind);
+    queuedBehind.removeIf(this::keepIfPop);
+    repeated.refused(inCommit, queuedBehind);
     rowsWereRefused = true;
   }
 
   private void leaveToNextTerm(Command command) {
     if (!keepIfPop(command)) {
-      command.refuse(EngineUnavailableException.termOver()); // not done, so its caller may retry it
+      command.refuse(EngineUnavailableException.termOver());
     }
   }
 
@@ -146,7 +150,7 @@ final class WriterThread {
     // If the writer still runs, the server does not respond. This aborts its commit, as in doubt.
     term.parts.journal.close();
     thread.join(JOIN_MS);
-    for (var command : writer.close()) { // all that still wait, in the inbox or elsewhere
+    for (var command : writer.close()) {
       if (!rowsWereRefused) {
         leaveToNextTerm(command);
       } else if (!keepIfPop(command)) {

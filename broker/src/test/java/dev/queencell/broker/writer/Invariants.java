@@ -76,7 +76,7 @@ final class Invariants {
     storage
         .queues()
         .queues(
-            term.tenants.loaded().stream().map(tenant -> tenant.id).toList(),
+            term.tenants.leastRecentlyUsedFirst().stream().map(tenant -> tenant.id).toList(),
             (row, saved) -> require(saved == null, "a loaded queue has no saved state", row));
     storage.view().tenants(invariants::checkPresence);
     invariants.checkCursorsOfAbsent(storage);
@@ -160,7 +160,7 @@ final class Invariants {
   private void checkLedger() {
     var queues = new HashSet<>(writer.directory.queues());
     writer.directory.groups().forEach(group -> queues.add(group.queue));
-    long bytes = writer.leases.recounted();
+    long bytes = writer.leases.recountChargedBytes();
     for (var queue : queues) {
       require(queue.charge.bytes() == RecountedCharge.of(queue), "a charge adds up", queue.key);
       bytes += queue.charge.bytes();
@@ -245,7 +245,10 @@ final class Invariants {
   private void checkUnread(Group group) {
     var unread =
         group.queue.partitions.values().stream().filter(one -> isUnread(group, one)).toList();
-    require(unread.size() == group.unread(), "a group's unread partitions add up", group.name);
+    require(
+        unread.size() == group.unreadPartitions(),
+        "a group's unread partitions add up",
+        group.name);
     require(
         unread.isEmpty() ? group.firstUnread() == null : unread.contains(group.firstUnread()),
         "a group knows an unread partition",
@@ -289,14 +292,15 @@ final class Invariants {
           group.name);
       for (var partition : queue.partitions.values()) {
         var cursor = partition.cursor(group);
-        fetching += cursor != null && cursor.fetching() ? 1 : 0;
+        fetching += cursor != null && cursor.isFetching() ? 1 : 0;
         open += JobInvariants.inMemory(cursor);
         offloaded += JobInvariants.offloadedRedeliveries(cursor);
       }
       require(
           open + offloaded == group.openMessages(), "a group's open messages add up", group.name);
       openMessages += open;
-      require(fetching == group.fetching(), "a group counts the reads of its cursors", group.name);
+      require(
+          fetching == group.readsUnderWay(), "a group counts the reads of its cursors", group.name);
     }
   }
 
@@ -308,7 +312,7 @@ final class Invariants {
         "a partition with messages is listed as filled",
         partition);
     require(
-        partition.isUnread()
+        partition.hasSubscriberWithoutCursor()
             == partition.queue.groups.values().stream()
                 .anyMatch(group -> group.subscribes() && partition.cursor(group) == null),
         "a partition knows of the groups without a cursor",
@@ -348,7 +352,7 @@ final class Invariants {
         cursor.inReady() || ((Lap) cursor.group.rotation).isWaiting(cursor) || !isReady(cursor),
         "a ready partition is listed as ready",
         partition);
-    require(!cursor.dirty(), "no change of a cursor waits for a later commit", row);
+    require(!cursor.isDirty(), "no change of a cursor waits for a later commit", row);
     var stored = storedCursors.get(List.of(partition.id, cursor.group.id));
     require(row.revision() == (stored == null ? 0 : stored.revision()), "revisions agree", row);
     if (lags(row)) {

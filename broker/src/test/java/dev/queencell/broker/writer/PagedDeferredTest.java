@@ -270,7 +270,7 @@ class PagedDeferredTest extends PagingFixture {
         .tell(
             TENANT,
             writer ->
-                writer.subscriptions.register(
+                writer.subscriptions.registerOnce(
                     writer.directory.group(writer.directory.find(TENANT, "orders"), "successor"),
                     request));
     simulation.holdReads(false);
@@ -296,8 +296,8 @@ class PagedDeferredTest extends PagingFixture {
             writer -> {
               var heir =
                   writer.directory.group(writer.directory.find(TENANT, "orders"), "successor");
-              heir.poppedUnder(SimulatedQueue.ORDINARY.deferring(7 * 350));
-              writer.subscriptions.register(heir, request);
+              heir.noteTerms(SimulatedQueue.ORDINARY.deferring(7 * 350));
+              writer.subscriptions.registerOnce(heir, request);
             });
     simulation.pass(Duration.ofSeconds(1));
     groups().delete(TENANT, "billing", "orders", true);

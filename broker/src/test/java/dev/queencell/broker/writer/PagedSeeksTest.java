@@ -214,7 +214,7 @@ class PagedSeeksTest {
           .tell(
               TENANT,
               writer ->
-                  writer.subscriptions.register(
+                  writer.subscriptions.registerOnce(
                       writer.directory.group(writer.directory.find(TENANT, QUEUE), group),
                       request));
       return "subscribe %s from %d, new %b".formatted(group, time, request.subscriber().fromNew());

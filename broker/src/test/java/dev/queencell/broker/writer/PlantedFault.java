@@ -38,7 +38,7 @@ public enum PlantedFault {
     @Override
     void afterLoad(Term term, UUID tenant) {
       for (var cursor : cursors(term.parts, tenant)) {
-        if (cursor.processing() > 0) {
+        if (cursor.leasedCount() > 0) {
           term.parts.cursors.move(cursor, cursor.committed(), Seek.TO_THE_END);
         }
       }
@@ -82,7 +82,7 @@ public enum PlantedFault {
   void afterPass(Term term) {}
 
   private static boolean skips(GroupCursor cursor) {
-    return cursor.committed() == 2 && cursor.processing() == 0 && cursor.hasPending();
+    return cursor.committed() == 2 && cursor.leasedCount() == 0 && cursor.hasPending();
   }
 
   private static List<GroupCursor> cursors(WriterParts writer, UUID tenant) {

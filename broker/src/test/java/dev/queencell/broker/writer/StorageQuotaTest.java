@@ -179,7 +179,7 @@ class StorageQuotaTest {
     var tenant = queue.tenant();
     var calls = simulation.engine().calls();
     BooleanSupplier isOver =
-        () -> calls.onWriter(tenant, w -> w.appends.quota().isAbove(tenant, 1));
+        () -> calls.onWriter(tenant, w -> w.appends.quota().isAboveShare(tenant, 1));
     Executable storeState =
         () ->
             EngineResults.await(

@@ -55,13 +55,13 @@ class WhenDurableTest {
       stage.whenDurable(() -> events.add("first"));
       host.commits.remove().run();
       stage.whenDurable(() -> events.add("second"));
-      stage.await();
+      stage.awaitDurable();
       stage.whenDurable(() -> events.add("at once"));
       assertEquals(List.of("write", "wake", "durable", "first", "second", "at once"), events);
 
       events.clear();
       stage.send(commit, false);
-      stage.await();
+      stage.awaitDurable();
       assertEquals(List.of("write", "durable"), events);
     }
   }
@@ -74,9 +74,9 @@ class WhenDurableTest {
       host.commits.remove().run();
       assertTrue(stage.isWritten());
       stage.whenDurable(() -> events.add("after the write"));
-      assertSame(failure, assertThrows(SQLException.class, stage::await));
+      assertSame(failure, assertThrows(SQLException.class, stage::awaitDurable));
       stage.whenDurable(() -> events.add("after the failure"));
-      assertThrows(SQLException.class, stage::await);
+      assertThrows(SQLException.class, stage::awaitDurable);
 
       assertSame(commit, stage.pending());
       assertEquals(List.of("write", "wake"), events);

@@ -130,7 +130,7 @@ class WriterPartsTest {
       writer.add(UUID.randomUUID(), Slice.utf8(key), null, null, Slice.utf8("1"), 0, null);
     }
     var lease = new Lease(UUID.randomUUID(), keys.length - 1, 0);
-    lease.index(List.of(new Run(0, 0, writer.toBytes(), 0, keys.length, 1, 0, false, false)));
+    lease.indexKeys(List.of(new Run(0, 0, writer.toBytes(), 0, keys.length, 1, 0, false, false)));
     return lease;
   }
 

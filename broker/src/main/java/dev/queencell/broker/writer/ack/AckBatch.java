@@ -144,7 +144,7 @@ public final class AckBatch {
       case CONTRADICTED ->
           new AckOutcome(false, AckOutcome.CONTRADICTED, leaseReleased, false, false);
       case NOT_HELD -> AckOutcome.refused(AckOutcome.LEASE_INVALID);
-      case NOT_FILED -> AckOutcome.refused(AckOutcome.DLQ_REJECTED); // No dead letter made.
+      case NOT_FILED -> AckOutcome.refused(AckOutcome.DLQ_REJECTED);
       case UNKNOWN, BEYOND_LEASE -> AckOutcome.refused(AckOutcome.UNRESOLVABLE);
     };
   }

@@ -29,12 +29,20 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
       FailedBatches failed) {
     super(tenant, CommandKind.ACK);
     messages = items.size();
-    // Outside a transaction (the last argument), an item that names no lease needs none.
-    batch = new AckBatch(partitionId, groupName, grants, LeaseRule.NONE, items, failed, false);
+    // Outside a transaction, an item that names no lease needs none.
+    batch =
+        new AckBatch(
+            partitionId,
+            groupName,
+            grants,
+            LeaseRule.NONE,
+            items,
+            failed,
+            /* inTransaction= */ false);
   }
 
   @Override
-  public void fail() { // The database has rejected the commit.
+  public void failAsRejected() {
     future.complete(refused(AckOutcome.FLUSH_FAILED));
   }
 
@@ -42,10 +50,10 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
     // The client may still use an id from before its tenant moved to this broker.
     batch.partitionId = formerIds.present(tenant, batch.partitionId);
     var step = acks.prepare(batch, this);
-    if (step != Step.READING) { // Else this method runs again after the read.
+    if (step != Step.READING) {
       var outcomes = step == Step.READY ? batch.acks.apply() : refused(batch.refusal);
       acks.count(tenant, batch, outcomes);
-      finish(outcomes); // Responds once the commit is durable.
+      finish(outcomes);
     }
   }
 
@@ -57,6 +65,6 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
 
   @Override
   public void namePartitions(PartitionNames names) {
-    names.add(batch.partitionId); // The writer has it in memory before process() runs.
+    names.add(batch.partitionId);
   }
 }

@@ -28,7 +28,7 @@ public final class AckLookup {
   private static final long STEP_BYTES = 256 * 1024;
 
   /** The cursor's position when the search began; it may have moved since. */
-  final long committed;
+  final long passed;
 
   /** How often the batch acknowledges each key; several messages may have the same id. */
   private final Map<TransactionKey, Integer> keys = new HashMap<>();
@@ -52,13 +52,13 @@ public final class AckLookup {
 
   /** Also notes the batch's other keys, whose messages may leave memory during the search. */
   AckLookup(GroupCursor cursor, AckBatch batch) {
-    this.committed = cursor.passed(); // The last offset that is completed or tracked by itself.
+    this.passed = cursor.passed();
     Stream.of(batch.keys).forEach(key -> keys.merge(key, 1, Integer::sum));
     this.missing = Set.copyOf(batch.missing);
-    this.source = cursor.partition.source();
+    this.source = cursor.partition.segmentSource();
     this.firstOffset = cursor.partition.firstOffset();
     this.nextOffset = cursor.partition.nextOffset();
-    this.from = Math.max(committed + 1, firstOffset);
+    this.from = Math.max(passed + 1, firstOffset);
     this.to = from;
   }
 
@@ -79,12 +79,12 @@ public final class AckLookup {
   }
 
   private void scan(Segment segment) {
-    var frame = new Frames.Reader(segment.frames()); // A frame is one stored message.
+    var frame = new Frames.Reader(segment.frames());
     for (long offset = segment.base(); frame.next(); offset++) {
       var key = TransactionKey.of(frame);
       if (keys.containsKey(key)) {
         first.merge(key, offset, Math::min);
-        if (offset > committed) {
+        if (offset > passed) {
           var above = firstAbove.computeIfAbsent(key, none -> new TreeSet<>());
           above.add(offset);
           if (above.size() > keys.get(key)) {

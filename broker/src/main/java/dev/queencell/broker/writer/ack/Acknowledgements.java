@@ -19,7 +19,7 @@ public record Acknowledgements(
     QueueDirectory directory, Source source, ColdReader reader, QueueMinutes history) {
   public interface Source {
     /** The cursor of a group that reads a partition, which may be made for this; else null. */
-    GroupCursor need(Partition partition, String groupName);
+    GroupCursor findOrAddCursor(Partition partition, String groupName);
 
     Acks acks(GroupCursor cursor, AckBatch batch);
   }
@@ -31,15 +31,16 @@ public record Acknowledgements(
         || !batch.grants.mayConsume(partition.queue.key.name(), partition.name, batch.groupName)) {
       return batch.refused(AckOutcome.NOT_OWNED);
     }
-    var cursor = source.need(partition, batch.groupName);
+    var cursor = source.findOrAddCursor(partition, batch.groupName);
     if (cursor == null) {
       return batch.refused(AckOutcome.CONSUMER_NOT_FOUND);
     }
-    if (!cursor.equals(batch.cursor)) { // The first try, or the cursor was replaced since.
+    boolean isNewToBatch = !cursor.equals(batch.cursor);
+    if (isNewToBatch) {
       batch.cursor = cursor;
       batch.acks = source.acks(cursor, batch);
       batch.lookedUp = null;
-    } else if (batch.lookedUp != null && cursor.passed() < batch.lookedUp.committed) {
+    } else if (batch.lookedUp != null && cursor.passed() < batch.lookedUp.passed) {
       // The cursor was moved back: what was below it may be above now.
       batch.lookedUp = null;
     }
@@ -57,11 +58,11 @@ public record Acknowledgements(
     reader.read(
         waiter.tenant,
         lookup::step,
-        over -> {
-          if (over) { // The search has found all keys, or reached its limits.
+        isSearchOver -> {
+          if (isSearchOver) {
             batch.lookedUp = lookup;
             waiter.resume();
-          } else if (waiter.future.isDone()) { // The request has timed out.
+          } else if (waiter.hasTimedOut()) {
             waiter.abandon();
           } else {
             search(batch, lookup, waiter);

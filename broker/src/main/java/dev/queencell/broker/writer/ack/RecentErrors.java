@@ -50,7 +50,7 @@ public final class RecentErrors {
     var tenant = cursor.tenant();
     var own = byTenant.computeIfAbsent(tenant, _ -> new LinkedHashMap<>());
     own.putLast(CursorId.of(cursor), new Failure(offset, cut(text), commit.nowMicros()));
-    byTenant.putLast(tenant, own); // Both maps keep the latest failure last, and evict their first.
+    byTenant.putLast(tenant, own);
     if (own.size() > ERRORS_PER_TENANT_MAX) {
       own.pollFirstEntry();
     }

@@ -38,9 +38,9 @@ import java.util.stream.Stream;
  * tenant, nor many healthy groups take all places. A group is <em>dormant</em>, and only adds to a
  * sum, after a day without a pop, an acknowledgement or a message.
  *
- * <p>Alerts must also outlast a tenant's unloading. So {@link #leave} caches snapshots
- * (<em>copies</em>) of its lagging groups, which are ranked like groups in memory. Without copies,
- * a tenant only adds the backlog in its summary to the sums.
+ * <p>Alerts must also outlast a tenant's unloading. So {@link #copySeriesAndSumLag} caches
+ * snapshots (<em>copies</em>) of its lagging groups, which are ranked like groups in memory.
+ * Without copies, a tenant only adds the backlog in its summary to the sums.
  */
 public final class BacklogRanking {
   private static final long DORMANT_MICROS = TimeUnit.DAYS.toMicros(1);
@@ -138,17 +138,18 @@ public final class BacklogRanking {
       ranked.addAll(dormant);
       dormant.clear();
     }
-    int withAges = Math.min(ranked.size(), ListedBacklogs.GROUPS_MAX); // These get cursors too.
+    int withAges = Math.min(ranked.size(), ListedBacklogs.GROUPS_MAX);
     ranked.addAll(caughtUp);
     int shown = all ? ranked.size() : Math.min(ranked.size(), Math.max(withAges, FILLED_TO));
     var listed = new ArrayList<GroupBacklog>();
-    var cursors = states.lagging(); // Finds the lagging cursors of groups.
+    var cursors = states.laggingCursors();
     for (var count : ranked.subList(0, shown)) {
       listed.add(backlog(count, cursors, listed.size() < withAges ? AGES_MAX / withAges : 0));
     }
+    long ofUnlisted = sum(ranked.stream().skip(shown));
     return new ListedBacklogs(
         listed,
-        sum(ranked.stream().skip(shown)) // The messages of unlisted groups that are not dormant.
+        ofUnlisted
             + sumOfUnloaded(lag -> nowMicros < lag.dormantAtMicros())
             - sum(copies.stream()), // The summaries include the copies, which are ranked already.
         sum(dormant.stream()) + sumOfUnloaded(lag -> nowMicros >= lag.dormantAtMicros()));
@@ -171,14 +172,14 @@ public final class BacklogRanking {
   }
 
   /** Makes copies for queues that are being unloaded, perhaps in parts; returns their lag. */
-  public Lag leave(UUID tenant, Collection<Queue> queues) {
+  public Lag copySeriesAndSumLag(UUID tenant, Collection<Queue> queues) {
     long nowMicros = commit.nowMicros();
     unloadedGroups.expire(nowMicros);
     unloadedDeadLetters.expire(nowMicros);
     var counts = lagging(queues);
-    int available = unloadedGroups.available(tenant); // Places in the cache, one a cursor.
+    int available = unloadedGroups.placesFor(tenant);
     int cursorsMax = Math.clamp(available / Math.max(1, counts.size()), 1, COPIED_CURSORS_MAX);
-    var cursors = states.lagging();
+    var cursors = states.laggingCursors();
     var groups =
         counts.stream()
             .filter(count -> nowMicros < count.dormantAtMicros())
@@ -237,7 +238,7 @@ public final class BacklogRanking {
     var groups =
         counts.stream()
             .filter(count -> count.copy != null)
-            .map(count -> count.copy.later(now, COPIED_CURSORS_MAX)); // As of now.
+            .map(count -> count.copy.later(now, COPIED_CURSORS_MAX));
     return sum(counts.stream()) == lag.backlog() ? Optional.of(groups.toList()) : Optional.empty();
   }
 
@@ -267,7 +268,7 @@ public final class BacklogRanking {
     long pushedMicros = backlogs.newestMicros();
     for (var group : queue.groups.values()) {
       long lastMicros = Math.max(group.lastPopMicros(), group.lastAckMicros());
-      long seenMicros = // A waiting pop is a sign of life now.
+      long seenMicros =
           group.consumers.count() > 0 ? nowMicros : Math.max(lastMicros, group.createdAtMicros);
       var consumer = nowMicros - seenMicros < ABSENT_MICROS ? Consumer.PRESENT : Consumer.ABSENT;
       long messages = backlogs.byGroup().get(group);
@@ -319,15 +320,15 @@ public final class BacklogRanking {
 
   /** A group with the cursors that have the longest backlogs. */
   private GroupState stateOf(Group group, LaggingCursors cursors, int cursorsMax) {
-    var longest = new PriorityQueue<>(Comparator.comparingLong(GroupCursor::pending));
+    var longestSoFar = new PriorityQueue<>(Comparator.comparingLong(GroupCursor::pending));
     if (cursorsMax > 0) {
       for (var cursor : cursors.of(group).cursors()) {
-        longest.add(cursor);
-        if (longest.size() > cursorsMax) {
-          longest.remove(); // Drops the shortest.
+        longestSoFar.add(cursor);
+        if (longestSoFar.size() > cursorsMax) {
+          longestSoFar.remove();
         }
       }
     }
-    return states.of(group, longest);
+    return states.of(group, longestSoFar);
   }
 }

@@ -80,7 +80,7 @@ public final class BacklogSamples {
 
   private void dropGapsBefore(int number) {
     gaps.forEach((tenant, own) -> {
-      own.removeIf(gap -> gap.endSample() <= number); // The end is exclusive.
+      own.removeIf(gap -> gap.endSample() <= number);
       gapBudget.giveBack(tenant, gapBudget.held(tenant) - own.size());
     });
     gaps.values().removeIf(List::isEmpty);
@@ -105,7 +105,8 @@ public final class BacklogSamples {
   public void fillIn(Tenant tenant) {
     int first = tenant.firstMissedSample();
     tenant.missSamplesFrom(nextNumber);
-    if (samples.isEmpty() || first == nextNumber) { // No kept sample lacks it.
+    boolean missedNone = samples.isEmpty() || first == nextNumber;
+    if (missedNone) {
       return;
     }
     var backlogs = backlogsOf(directory.queuesOf(tenant.id).stream());

@@ -70,9 +70,13 @@ public final class ExpiryForecast {
     this.ageMicros =
         ifShorter(RetentionPolicy.of(changed).allSeconds(), queue.retention().allSeconds());
     long ttlMicros = ifShorter(changed.ttl(), queue.options().ttl());
-    this.visibility = // The last argument is windowBuffer, which discards nothing.
+    this.visibility =
         new Visibility(
-            commit.timeline(), commit.nowMicros(), ttlMicros, Visibility.delayMicros(changed), 0);
+            commit.timeline(),
+            commit.nowMicros(),
+            ttlMicros,
+            Visibility.delayMicros(changed),
+            /* windowMicros= */ 0);
   }
 
   /** A new limit in microseconds; 0, which is no limit, unless it is shorter than before. */
@@ -97,8 +101,9 @@ public final class ExpiryForecast {
     }
     if (reads.isEmpty()) {
       PagedQueue.of(queue)
-          .list( // True asks for the partitions' cursors too.
-              new PagedReads.Listing(Order.LAST_WRITE, pagedOutAfter, READ_ROWS_MAX, true),
+          .list(
+              new PagedReads.Listing(
+                  Order.LAST_WRITE, pagedOutAfter, READ_ROWS_MAX, /* withCursors= */ true),
               page -> {
                 page.partitions().forEach(this::plan);
                 pagedOutAfter = page.next();
@@ -110,27 +115,30 @@ public final class ExpiryForecast {
         queue.key.tenant(),
         stored -> {
           reads.remove().run(stored);
-          return then; // Becomes the argument of the next step, on the writer thread.
+          return null;
         },
-        this::step);
+        _ -> step(then));
   }
 
   private void plan(Partition partition) {
-    long end = partition.sealedEnd(); // Leaves out the messages that are not stored yet.
-    long undelivered = // The first offset that some group has yet to receive.
-        partition.cursors().length == 0 || partition.isUnread() ? partition.firstOffset() : end;
+    long end = partition.sealedEnd();
+    long firstUndelivered =
+        partition.cursors().length == 0 || partition.hasSubscriberWithoutCursor()
+            ? partition.firstOffset()
+            : end;
     for (var cursor : partition.cursors()) {
-      undelivered = Math.min(undelivered, cursor.nextWanted());
+      firstUndelivered = Math.min(firstUndelivered, cursor.nextWanted());
     }
-    long from = undelivered;
-    var source = partition.source();
-    if (from < end && partition.newestAtMicros() < keptFromMicros() && !mayBeDelayed) {
-      count += end - from; // Even the newest is too old, so no read is needed.
+    long from = firstUndelivered;
+    var source = partition.segmentSource();
+    boolean areAllTooOld = partition.newestAtMicros() < keptFromMicros() && !mayBeDelayed;
+    if (from < end && areAllTooOld) {
+      count += end - from;
     } else if (from < end && (mayBeDelayed || partition.oldestAtMicros() < keptFromMicros())) {
       reads.add(stored -> countSegments(stored, source, from, end));
     }
     // A message may be open in several groups, and is counted only for the first of them.
-    var planned = new Roaring64NavigableMap(false, false); // A compact set of offsets.
+    var planned = new Roaring64NavigableMap(false, false);
     for (var cursor : partition.cursors()) {
       if (cursor.openCount() > 0) {
         var offsets = new Roaring64NavigableMap(false, false);
@@ -169,7 +177,7 @@ public final class ExpiryForecast {
     var segments = stored.segments().forward(source, from, end, READ_ROWS_MAX, READ_BYTES_MAX);
     for (var segment : segments) {
       long createdAt = segment.createdAtMicros();
-      var frame = new Frames.Reader(segment.frames()); // One frame is one message.
+      var frame = new Frames.Reader(segment.frames());
       for (long offset = segment.base(); frame.next(); offset++) {
         boolean expires =
             isTooOld(createdAt, createdAt + frame.delaySeconds() * MICROS)

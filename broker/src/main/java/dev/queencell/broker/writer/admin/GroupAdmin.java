@@ -54,8 +54,8 @@ public record GroupAdmin(
    * Dead-letters a group's next message, an open one, or any pending one of a group that gets only
    * the newest; any other is {@code NOT_FIRST}. It may need three reads: of the message's state
    * ({@code loads}), its content ({@code reads}) and an SQS dead-letter queue ({@code
-   * looksUpTarget}). Each returns true if it has started one; the command then calls this again,
-   * with the same {@code lookup}.
+   * looksUpRedriveQueue}). Each returns true if it has started one; the command then calls this
+   * again, with the same {@code lookup}.
    */
   public void deadLetter(
       CursorKey key,
@@ -72,7 +72,8 @@ public record GroupAdmin(
       command.finish(Outcome.OVER_QUOTA);
     } else if (!cursors.modeOf(cursor).loads(cursor, offset, command::resume)
         && !deadLetters.reads(lookup, cursor, offset, command::resume)
-        && !deadLetters.looksUpTarget(cursor, DeadLetterFiling.policyOf(cursor), command::resume)) {
+        && !deadLetters.looksUpRedriveQueue(
+            cursor, DeadLetterFiling.policyOf(cursor), command::resume)) {
       if (lookup.holds(offset)) { // Else retention has deleted the message meanwhile.
         giveUp(cursor, lookup.segment(), offset, cause);
       }
@@ -81,11 +82,13 @@ public record GroupAdmin(
   }
 
   private void giveUp(GroupCursor cursor, Segment segment, long offset, String cause) {
-    var failure = errors.of(cursor); // The last error that a consumer reported; or null.
+    var lastReported = errors.of(cursor);
     var error =
-        failure != null && failure.offset() == offset ? cause + ": " + failure.text() : cause;
+        lastReported != null && lastReported.offset() == offset
+            ? cause + ": " + lastReported.text()
+            : cause;
     deadLetters.file(cursor, segment, offset, error, cursor.status().failuresOf(offset));
-    cursors.modeOf(cursor).giveUp(cursor, offset); // Completes the message.
+    cursors.modeOf(cursor).giveUp(cursor, offset);
   }
 
   public Outcome endLease(CursorKey key, UUID leaseId) {
@@ -99,7 +102,7 @@ public record GroupAdmin(
   /** Null if the group does not read the partition; creates a subscriber's missing cursor. */
   private GroupCursor find(CursorKey key) {
     var partition = directory.find(key.tenant(), key.queue(), key.partition());
-    return partition == null ? null : cursors.need(partition, key.group());
+    return partition == null ? null : cursors.findOrAddCursor(partition, key.group());
   }
 
   /** Changes the start time of a group's subscriptions, and returns their number. */
@@ -164,15 +167,15 @@ public record GroupAdmin(
     if (queue == null) {
       return true;
     }
-    growth.requireCapacity(key.tenant(), queue.charge.ofCursors(key.group(), 0));
+    growth.requireMemory(key.tenant(), queue.charge.ofCursors(key.group(), 0));
     var group = directory.soughtGroup(queue, key.group());
     if (seek.isByTime() && PagedQueue.of(queue).awaitsCleanup(group)) {
       return false;
     }
     PagedQueue.of(queue).seek(group, seek.sinceMicros(), neverSkips(seek, queue));
-    PartitionWalk.sought(group, null, seek); // Tells running backfills; null: all paged out.
+    PartitionWalk.noteSeek(group, /* partition= */ null, seek);
     errors.forget(group, id -> !queue.partitionsById.containsKey(id));
-    queue.size.readersChanged(); // Has the queue's backlog counted anew.
+    queue.size.recountSoon();
     return true;
   }
 
@@ -183,7 +186,8 @@ public record GroupAdmin(
 
   /** Makes pops begin at the oldest partitions again, after the seek of a whole queue. */
   public void restartLap(CursorKey key) {
-    named(key.tenant(), key.group(), key.queue()).forEach(group -> group.rotation.restart());
+    named(key.tenant(), key.group(), key.queue())
+        .forEach(group -> group.rotation.restartAtOldest());
   }
 
   /** The progress of one step of a seek: the partitions processed, and how many of them existed. */
@@ -200,12 +204,12 @@ public record GroupAdmin(
       return null;
     }
     if (queue != null) {
-      long missing = // The cursors that may be created, for which the tenant needs memory.
+      long missingCursors =
           starts.stream()
               .map(start -> queue.partitionsById.get(start.getKey()))
               .filter(partition -> partition != null && partition.cursor(key.group()) == null)
               .count();
-      growth.requireCapacity(key.tenant(), queue.charge.ofCursors(key.group(), missing));
+      growth.requireMemory(key.tenant(), queue.charge.ofCursors(key.group(), missingCursors));
     }
     int moved = 0;
     int taken = 0;
@@ -217,8 +221,8 @@ public record GroupAdmin(
       if (partition != null) {
         var group = directory.soughtGroup(queue, key.group());
         var cursor = partition.cursor(group);
-        long committed = start.getValue() - 1; // A cursor stands just before its next message.
-        PartitionWalk.sought(group, partition, seek); // Tells running backfills.
+        long committed = start.getValue() - 1;
+        PartitionWalk.noteSeek(group, partition, seek);
         if (!seek.back()) {
           // The sweep may have stopped the group from setting delayed messages aside, which would
           // carry a cursor forward again. After a seek back, that pause ends only by its timeout.
@@ -249,7 +253,7 @@ public record GroupAdmin(
   }
 
   private int delete(Group group, boolean deleteMetadata) {
-    parked.endEmpty(group); // Its waiting pops return without messages.
+    parked.endEmpty(group);
     int deleted = (int) group.queue.pagedOut().totals().readBy(group).partitions();
     for (var partition : group.queue.partitions.values()) {
       var cursor = partition.cursor(group);
@@ -261,12 +265,12 @@ public record GroupAdmin(
       retention.lostReader(partition);
       deleted += cursor != null || group.subscribes() ? 1 : 0;
     }
-    group.rotation.clear(); // Its line of cursors that are ready for pops.
+    group.rotation.clear();
     directory.remove(group);
-    group.queue.activity.groupRemoved(); // Partitions may have become idle.
-    group.queue.size.readersChanged();
+    group.queue.activity.groupRemoved();
+    group.queue.size.recountSoon();
     if (!deleteMetadata && group.isRegistered()) {
-      directory.resubscribe(group); // A new group without cursors takes over the subscription.
+      directory.recreateWithSubscription(group);
     }
     // A queue that was only popped, and never pushed to or configured, goes with its last group.
     if (group.queue.awaited() && group.queue.groups.isEmpty()) {

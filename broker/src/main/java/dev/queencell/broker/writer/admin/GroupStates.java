@@ -80,7 +80,7 @@ public record GroupStates(
   }
 
   public List<GroupState> of(UUID tenant, List<Name> names, Detail detail) {
-    var lagging = lagging();
+    var lagging = laggingCursors();
     var states = new ArrayList<GroupState>();
     for (var name : names) {
       var queue = directory.findPopped(tenant, name.queue());
@@ -107,7 +107,7 @@ public record GroupStates(
   private GroupState withLagging(Group group, LaggingCursors.Found found) {
     int partitions = group.subscribes() ? group.queue.partitions.size() : group.cursorCount();
     boolean consumed = group.cursors().stream().anyMatch(GroupStates::hasConsumed);
-    int others = partitions - found.cursors().size(); // Of these, otherPartitions() have a backlog.
+    int others = partitions - found.cursors().size();
     var pagedOut = new QueueTotals(group.queue).unlisted(group);
     var unlisted = pagedOut.plus(others, found.otherPartitions(), found.otherMessages(), consumed);
     return snapshot(group, found.cursors(), unlisted);
@@ -125,11 +125,11 @@ public record GroupStates(
     return new GroupState(
         group.name,
         group.queue.key.name(),
-        group.conflation(), // It gets only each partition's newest message.
+        group.conflates(),
         group.queue.options(),
         instantOf(commit.nowMicros()),
         subscription,
-        group.consumers.count() + discovery.waitingFor(group), // The pops that wait now.
+        group.consumers.count() + discovery.waitingFor(group),
         group.lastPopMicros() == 0 ? null : instantOf(group.lastPopMicros()),
         group.lastAckMicros() == 0 ? null : instantOf(group.lastAckMicros()),
         unlisted,
@@ -137,7 +137,7 @@ public record GroupStates(
   }
 
   public GroupState in(Group group, List<Partition> partitions) {
-    var views = partitions.stream().map(one -> cursors.view(group, one)); // Null if not a reader.
+    var views = partitions.stream().map(one -> cursors.view(group, one));
     return of(group, views.filter(Objects::nonNull).toList());
   }
 
@@ -157,9 +157,9 @@ public record GroupStates(
         hasConsumed(cursor),
         new GroupState.Open(
             cursor.openCount(),
-            cursor.processing(), // The leased messages.
+            cursor.leasedCount(),
             cursor.waitingCount(),
-            cursor.nextWanted(), // The first message beyond the open ones.
+            cursor.nextWanted(),
             nextDueAt(cursor)),
         head.hold().leaseId() != null || cursor.hasPending()
             ? delivery(cursor, head)
@@ -196,7 +196,8 @@ public record GroupStates(
   private Instant nextDueAt(GroupCursor cursor) {
     var ofNew = cachedDueAt(cursor, cursor.nextWanted());
     long deferredMicros = cursor.status().deferredDueMicros();
-    if (deferredMicros != Long.MAX_VALUE) { // A message that waits only in its row is due.
+    boolean isDeferredDue = deferredMicros != Long.MAX_VALUE;
+    if (isDeferredDue) {
       var ofDeferred = instantOf(deferredMicros);
       return ofNew == null || ofDeferred.isBefore(ofNew) ? ofDeferred : ofNew;
     }
@@ -225,8 +226,8 @@ public record GroupStates(
         head.failures(),
         head.retryInNanos() == 0 ? null : now.plusNanos(head.retryInNanos()),
         head.postponedUntilMicros() == 0 ? null : instantOf(head.postponedUntilMicros()),
-        cursor.suspension().isGathering(), // It is held back for a fuller batch.
-        head.limited(), // A rate, concurrency or open-message limit holds messages back.
+        cursor.suspension().isGathering(),
+        head.limited(),
         failure == null
             ? null
             : new GroupState.Failure(
@@ -251,7 +252,7 @@ public record GroupStates(
 
   private QueueBacklog backlog(Queue queue) {
     var view = QueueViews.of(queue, commit.timeline());
-    var lagging = lagging();
+    var lagging = laggingCursors();
     List<GroupState> groups =
         view.pending() == 0
             ? List.of()
@@ -261,7 +262,7 @@ public record GroupStates(
     return new QueueBacklog(queue.key.tenant(), view.pending(), view.deadLetters(), groups);
   }
 
-  LaggingCursors lagging() {
+  LaggingCursors laggingCursors() {
     return new LaggingCursors(cursors);
   }
 

@@ -74,10 +74,11 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
     long rows = 0;
     while (listed.size() < ids.size() && rows < rowsMax) {
       var tenant = ids.get(listed.size());
-      var summary = tenants.summary(tenant); // Null for a loaded tenant.
-      if (summary != null || tenants.moveRefusal(tenant) != null) {
+      var summary = tenants.summary(tenant);
+      boolean isUnloaded = summary != null;
+      if (isUnloaded || tenants.isMoving(tenant)) {
         listed.add(new Inventory(tenant, fingerprint(tenant), null, 0, null));
-        rows += summary == null ? 0 : summary.queues();
+        rows += isUnloaded ? summary.queues() : 0;
       } else {
         listed.add(inventory(tenant, fingerprint(tenant), sizes(tenant)));
         rows += listed.getLast().queues().size();
@@ -102,7 +103,8 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
         tenant, fingerprint, rows, bytesBesideQueues(tenant), holdings(tenant, sizes));
   }
 
-  public Holdings holdingsOf(UUID tenant) { // The tenant must be loaded.
+  /** The tenant must be loaded. */
+  public Holdings holdingsOf(UUID tenant) {
     return holdings(tenant, sizes(tenant));
   }
 

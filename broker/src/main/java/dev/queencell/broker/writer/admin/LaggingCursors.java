@@ -48,7 +48,7 @@ final class LaggingCursors {
 
   /** An upper bound of the cursors that {@link #of} visits. */
   static int countOf(Group group) {
-    return group.cursorCount() + Math.min(group.unread(), unreadMax(group.queue));
+    return group.cursorCount() + Math.min(group.unreadPartitions(), unreadMax(group.queue));
   }
 
   private static int unreadMax(Queue queue) {
@@ -63,20 +63,20 @@ final class LaggingCursors {
   Found of(Group group) {
     var own = group.cursors();
     var lagging = new ArrayList<>(own.stream().filter(GroupCursor::hasPending).toList());
-    if (group.unread() == 0) { // It counts only the unread partitions that are filled.
+    if (group.unreadPartitions() == 0) {
       return new Found(lagging, 0, 0);
     }
     var all = filled.computeIfAbsent(group.queue, Filled::of);
     var unread =
         all.oldestFirst.stream()
             .filter(partition -> partition.cursor(group) == null)
-            .limit(Math.min(group.unread(), unreadMax(group.queue)))
+            .limit(Math.min(group.unreadPartitions(), unreadMax(group.queue)))
             .toList();
-    unread.forEach(partition -> lagging.add(cursors.view(group, partition))); // Temporary cursors.
+    unread.forEach(partition -> lagging.add(cursors.view(group, partition)));
     long covered = unread.stream().mapToLong(LaggingCursors::stored).sum();
-    for (var cursor : own) { // Sums up the partitions with a cursor; the rest were left out.
+    for (var cursor : own) {
       covered += cursor.partition.isFilled() ? stored(cursor.partition) : 0;
     }
-    return new Found(lagging, group.unread() - unread.size(), all.messages - covered);
+    return new Found(lagging, group.unreadPartitions() - unread.size(), all.messages - covered);
   }
 }

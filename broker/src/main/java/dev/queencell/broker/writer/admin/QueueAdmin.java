@@ -44,7 +44,7 @@ public record QueueAdmin(
             ? directory.withChoice(tenant, sent.queue(), directory.underPlan(tenant, DEFAULTS))
             : queue.options();
     var options = OptionsJson.apply(before, sent.options(), sent.replace());
-    encryption.check(options); // Refuses encryption that this broker can't provide.
+    encryption.requireKeyFor(options);
     checkDelivery(directory.findPopped(tenant, sent.queue()), options);
     boolean keeps = queue != null && !sent.replace();
     var newNamespace = sentOr(sent.namespace(), keeps ? queue.namespace() : "");
@@ -102,14 +102,14 @@ public record QueueAdmin(
       UUID tenant, String name, String namespace, String task, QueueOptions options) {
     requireCapacity(tenant, name, namespace, task, options);
     var queue = directory.create(tenant, name, namespace, task, options);
-    discovery.mark(queue); // Waiting discovery pops may match it.
+    discovery.wakePopsFor(queue);
     return queue;
   }
 
   private void requireCapacity(
       UUID tenant, String name, String namespace, String task, QueueOptions options) {
-    var old = directory.findPopped(tenant, name); // The tenant needs memory for what it grows by.
-    growth.requireCapacity(tenant, QueueCharge.ofConfiguring(old, name, namespace, task, options));
+    var old = directory.findPopped(tenant, name);
+    growth.requireMemory(tenant, QueueCharge.ofConfiguring(old, name, namespace, task, options));
   }
 
   /** Changes a queue's settings; unchanged ones, as sent at each client's start, cost nothing. */
@@ -123,24 +123,24 @@ public record QueueAdmin(
     modes.change(queue, namespace, task, options);
     // The new options may release messages that the old ones held back.
     for (var partition : queue.partitions.values()) {
-      retention.watchAnew(partition); // Computes its next expiry again.
+      retention.reschedule(partition);
       for (var cursor : partition.cursors()) {
-        if (cursor.suspension().awaitsRetry()) { // Its delivery pauses after a failure.
+        if (cursor.suspension().awaitsRetry()) {
           if (options.hasBackoffOf(before)) {
             continue; // The retry delays are unchanged, so the pause holds.
           }
           cursor.markDirty(); // Of all pauses only this one is in the cursor's row.
         }
         cursor.endSuspension();
-        cursor.reconsider(); // Recomputes its readiness for pops and its deadlines.
+        cursor.reconsider();
       }
     }
     // No cursor wakes the pops for unread partitions, or the delivery to an HTTP target.
     queue.groups.values().stream()
-        .filter(group -> group.unread() > 0 || options.target() != null)
-        .forEach(group -> group.consumers.touchAll());
+        .filter(group -> group.unreadPartitions() > 0 || options.target() != null)
+        .forEach(group -> group.consumers.wakeAllPops());
     // A new namespace or task may match other discovery pops.
-    discovery.touch(queue.key.tenant());
+    discovery.wakeAllPops(queue.key.tenant());
   }
 
   /** Refuses a change of {@code delivery} that the queue's groups don't allow. */
@@ -148,7 +148,7 @@ public record QueueAdmin(
     if (queue == null || queue.options().delivery().equals(options.delivery())) {
       return;
     }
-    if (queue.groups.values().stream().anyMatch(group -> group.conflation())) {
+    if (queue.groups.values().stream().anyMatch(group -> group.conflates())) {
       throw new OptionRefusedException(DeliveryOptions.conflationRefusal(options));
     }
     var obstacle = modes.obstacle(queue, options);
@@ -176,7 +176,7 @@ public record QueueAdmin(
       if (partition == null) {
         continue;
       }
-      deleted += partition.retained(); // With the stragglers.
+      deleted += partition.retained();
       long inSegments = partition.nextOffset() - partition.firstOffset();
       if (inSegments > 0) {
         retention.purge(partition);
@@ -184,7 +184,7 @@ public record QueueAdmin(
       for (var cursor : partition.cursors()) {
         // A straggler outlives the segments of its partition.
         if (inSegments > 0 || cursor.openCount() > 0) {
-          rows += 1 + cursor.openCount(); // The cursor's row, and one for each open message.
+          rows += 1 + cursor.openCount();
           cursors.move(cursor, partition.nextOffset() - 1, Seek.TO_THE_END);
         }
       }

@@ -48,7 +48,7 @@ public final class QueueViews {
     long pending = backlog.messages();
     long processing = 0;
     long segments = pagedOut.stored().segments();
-    long retainedBytes = new QueueTotals(queue).bytesBesidePartitions(); // The loop adds the rest.
+    long retainedBytes = new QueueTotals(queue).bytesBesidePartitions();
     long pendingPartitions = backlog.partitions();
     long readyPartitions = backlog.readyPartitions();
     long ready = backlog.ready();
@@ -70,8 +70,9 @@ public final class QueueViews {
       }
     }
     partitions.sort(Comparator.comparing(PartitionView::name, Position::compareNames));
+    var version8Id = new UUID(0x8000L, 0x8000_0000_0000_0000L | queue.id);
     return new QueueView(
-        new UUID(0x8000L, 0x8000_0000_0000_0000L | queue.id), // The id as a version 8 UUID.
+        version8Id,
         queue.key.name(),
         queue.namespace(),
         queue.task(),
@@ -84,7 +85,7 @@ public final class QueueViews {
         segments,
         retainedBytes,
         queue.deadLetters.get(),
-        group != null && group.conflation(),
+        group != null && group.conflates(),
         pendingPartitions,
         readyPartitions,
         ready,
@@ -95,24 +96,26 @@ public final class QueueViews {
   public static PartitionView of(Partition partition, String groupName, Timeline timeline) {
     long retained = partition.retained();
     var group = groupName == null ? null : partition.queue.groups.get(groupName);
-    boolean hasReader = // A subscriber without a cursor has all pending. The loop adds cursors.
+    boolean hasReaderAtStart =
         groupName == null
-            ? partition.isUnread()
+            ? partition.hasSubscriberWithoutCursor()
             : group != null && group.subscribes() && partition.cursor(group) == null;
-    long pending = hasReader ? partition.nextOffset() - partition.firstOffset() : 0;
+    boolean hasReader = hasReaderAtStart;
+    long pending = hasReaderAtStart ? partition.nextOffset() - partition.firstOffset() : 0;
     long processing = 0;
     long notWaiting = pending;
     for (var cursor : partition.cursors()) {
       if (groupName == null || cursor.group.name.equals(groupName)) {
         hasReader = true;
         pending = Math.max(pending, cursor.pending());
-        processing = Math.max(processing, cursor.processing());
+        processing = Math.max(processing, cursor.leasedCount());
         notWaiting = Math.max(notWaiting, cursor.pending() - cursor.waitingCount());
       }
     }
-    if (!hasReader) { // All that is stored awaits a first reader.
+    if (!hasReader) {
       pending = retained;
     }
+    long waiting = hasReader ? pending - notWaiting : 0;
     return new PartitionView(
         partition.uuid(),
         partition.name,
@@ -120,7 +123,7 @@ public final class QueueViews {
         retained,
         pending,
         Math.min(processing, pending),
-        hasReader ? pending - notWaiting : 0, // The waiting messages.
+        waiting,
         partition.segmentCount(),
         partition.storedBytes(),
         partition.segmentCount() == 0 ? null : timeline.instant(partition.oldestAtMicros()),

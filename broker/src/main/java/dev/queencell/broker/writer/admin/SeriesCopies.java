@@ -29,6 +29,8 @@ final class SeriesCopies<T> {
   /** The shared budget. A place is some hundred bytes; a tenant's first one is free. */
   private static final int PLACES = 5_000;
 
+  private static final int FREE_PLACES = 1;
+
   /**
    * Four times the 500 groups that the page shows. The page prefers the groups that have lost their
    * consumer most recently, so the oldest tenants are the ones to drop.
@@ -52,15 +54,15 @@ final class SeriesCopies<T> {
     this.placesOf = placesOf;
   }
 
-  synchronized int available(UUID tenant) {
-    return 1 + (int) Math.max(0, places.available(tenant)); // The free place, and its share.
+  synchronized int placesFor(UUID tenant) {
+    return FREE_PLACES + (int) Math.max(0, places.available(tenant));
   }
 
   /** Merges more copies with a tenant's own, and keeps those that fit, trying them in order. */
   synchronized void add(UUID tenant, Stream<T> more, Comparator<T> order, long untilMicros) {
     var all = Stream.concat(of(tenant).stream(), more).sorted(order).toList();
     remove(tenant); // Frees its places, and makes it the newest when it is put back.
-    int available = available(tenant);
+    int available = placesFor(tenant);
     int taken = 0;
     var kept = new ArrayList<T>();
     for (var copy : all) {
@@ -78,8 +80,8 @@ final class SeriesCopies<T> {
         remove(inLane.getFirst());
       }
     }
-    if (taken > 1) {
-      places.take(tenant, taken - 1); // The first place is free.
+    if (taken > FREE_PLACES) {
+      places.take(tenant, taken - FREE_PLACES);
     }
   }
 

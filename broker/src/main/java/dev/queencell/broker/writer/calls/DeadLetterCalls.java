@@ -36,7 +36,7 @@ public record DeadLetterCalls(Term term) {
 
   /** Decrypts a letter's stored payload or headers, if they are encrypted; null stays null. */
   public Slice opened(Slice stored) {
-    return term.parts.encryption.opened(stored);
+    return term.parts.encryption.decrypted(stored);
   }
 
   /** Removes rows of one queue; returns how many, or 0 if they are gone with their queue. */
@@ -63,7 +63,7 @@ public record DeadLetterCalls(Term term) {
         new TransactionParticipant() {
           @Override
           public boolean decide(ParticipantContext context) {
-            return hasQueue(row.queueId()); // False refuses the whole transaction.
+            return hasQueue(row.queueId());
           }
 
           @Override
@@ -97,7 +97,7 @@ public record DeadLetterCalls(Term term) {
   /** Waits for a tenant's queued commands: a replay from the previous term holds no lock. */
   public void awaitQueuedCommand(UUID tenant) {
     try {
-      term.call(tenant, _ -> true); // An empty task, which queues behind them.
+      WriterCalls.joined(term.takeEmptyTurn(tenant));
     } catch (EngineUnavailableException e) {
       if (!e.isForMove() && !e.isForLoad()) { // Else the earlier commands were refused as well.
         throw e;
@@ -117,7 +117,7 @@ public record DeadLetterCalls(Term term) {
       return value;
     } catch (RuntimeException | Error e) {
       // A command that timed out may still run, so the lock is held until a task behind it ends.
-      var _ = term.ask(tenant, writer -> true).whenComplete((done, failure) -> turn.end());
+      var _ = term.takeEmptyTurn(tenant).whenComplete((done, failure) -> turn.end());
       throw e;
     }
   }

@@ -154,8 +154,8 @@ public abstract class EngineCalls implements Engine {
       var quota = term.parts.appends.quota();
       if (!quota.isKnownToPass(tenant, caps, term.nowMicros())) {
         // The caller needs no commit, so only a tenant that was full waits for the measurement.
-        boolean wasFull = terms.tenants().wasFull(tenant); // The verdict of the last measurement.
-        var measured = term.tell(tenant, _ -> quota.require(tenant, caps));
+        boolean wasFull = terms.tenants().wasFull(tenant);
+        var measured = term.tell(tenant, _ -> quota.requireRoom(tenant, caps));
         if (wasFull) {
           EngineResults.await(
               measured,
@@ -185,7 +185,7 @@ public abstract class EngineCalls implements Engine {
   @Override
   public PopTicket pop(PopRequest request) {
     terms.counters.popRequests.increment();
-    if (terms.role() == Role.STANDBY) { // Another broker owns the database.
+    if (terms.role() == Role.STANDBY) {
       throw terms.refusal();
     }
     // If too many pops wait (are parked), a long poll returns at once; its client polls again.
@@ -202,9 +202,10 @@ public abstract class EngineCalls implements Engine {
     try {
       id = UUID.fromString(leaseId);
     } catch (IllegalArgumentException e) {
-      return CompletableFuture.completedFuture(new ExtendOutcome(0, null)); // No such lease.
+      var noSuchLease = new ExtendOutcome(0, null);
+      return CompletableFuture.completedFuture(noSuchLease);
     }
-    int bounded = Math.clamp(seconds, 0, Limits.LEASE_SECONDS_MAX); // 0: the queue's lease time.
+    int bounded = Math.clamp(seconds, 0, Limits.LEASE_SECONDS_MAX);
     return calls.start(
         tenant, term -> term.ask(tenant, writer -> writer.leases.renew(tenant, id, bounded)));
   }
@@ -218,7 +219,7 @@ public abstract class EngineCalls implements Engine {
     var outcomes = new AckOutcome[items.size()];
     // Each part fills in its outcomes, and then completes with null, or else with its refusal.
     var parts = new ArrayList<CompletableFuture<EngineUnavailableException>>();
-    var failed = FailedBatches.of(items); // Tells each part whether a pop's whole batch has failed.
+    var failed = FailedBatches.of(items);
     for (var indices : byPartitionAndLease(items)) {
       var own = new ArrayList<AckItem>(indices.size());
       for (int index : indices) {
@@ -392,7 +393,7 @@ public abstract class EngineCalls implements Engine {
     public void enter(PopCommand pop) {
       var term = calls.termNow();
       if (term == null) {
-        pop.waitForTerm(); // It comes here again once nextTerm has completed.
+        pop.waitForTerm();
       } else {
         term.post(pop);
       }
@@ -400,7 +401,7 @@ public abstract class EngineCalls implements Engine {
 
     @Override
     public CompletableFuture<?> nextTerm(PopCommand pop) {
-      return pop.waits // A long poll has its own timeout.
+      return pop.isLongPoll
           ? calls.terms.servingParked(pop.tenant)
           : calls.terms.serving(pop.tenant, pop.cameNanos + WriterCalls.RESPONSE_NANOS_MAX);
     }
@@ -416,7 +417,7 @@ public abstract class EngineCalls implements Engine {
 
     @Override
     public void giveBack(PopCommand pop, UUID leaseId) {
-      if (leaseId != null) { // Null if the pop has leased nothing.
+      if (leaseId != null) {
         Consumer<WriterParts> giveBack =
             writer -> writer.leases.giveBack(pop.tenant, leaseId, pop.number);
         var _ = calls.start(pop.tenant, term -> term.tell(pop.tenant, giveBack));

@@ -44,7 +44,7 @@ public record EntryCalls(Term term) {
     var loads =
         tenants.stream()
             .filter(term.tenants::isUnloaded)
-            .map(tenant -> term.tell(tenant, _ -> {}).exceptionally(_ -> null)) // An empty task.
+            .map(tenant -> term.takeEmptyTurn(tenant).exceptionally(_ -> null))
             .toArray(CompletableFuture[]::new);
     CompletableFuture.allOf(loads).completeOnTimeout(null, waitMs, TimeUnit.MILLISECONDS).join();
     return tenants.stream().filter(term.tenants::isUnloaded).collect(Collectors.toSet());
@@ -57,10 +57,10 @@ public record EntryCalls(Term term) {
 
   /**
    * Makes all tenants with timers due, and returns them, so that cron times are recomputed after a
-   * jump of the wall clock. The empty task waits until the open commit's timers are stored.
+   * jump of the wall clock. The empty turn waits until the open commit's timers are stored.
    */
   public CompletableFuture<List<UUID>> wakeTimers() {
-    return term.tell(null, _ -> {}).thenApplyAsync(_ -> term.parts.entries.wakeTimers());
+    return term.takeEmptyTurn(null).thenApplyAsync(_ -> term.parts.entries.wakeTimers());
   }
 
   /** The earliest instant on the schedule; {@link Entry#NEVER} without one. */

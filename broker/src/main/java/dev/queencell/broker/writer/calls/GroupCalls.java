@@ -69,12 +69,12 @@ public record GroupCalls(WriterCalls calls) {
         calls.onQueue(
             tenant, queue, found -> found.pagedOut().backlogAfter(found.groups.get(group)));
     return new PartitionLists(calls, tenant, queue)
-        .pages(Order.LAST_WRITE, after.orElse(Position.END), stateOf(group)); // END: no page.
+        .pages(Order.LAST_WRITE, after.orElse(Position.END), stateOf(group));
   }
 
   private static PartitionLists.Copier<List<GroupState>> stateOf(String name) {
     return (writer, queue, page) ->
-        Stream.ofNullable(queue.groups.get(name)) // The list is empty without such a group.
+        Stream.ofNullable(queue.groups.get(name))
             .map(group -> writer.groupStates.in(group, page))
             .toList();
   }
@@ -84,14 +84,14 @@ public record GroupCalls(WriterCalls calls) {
   }
 
   private List<GroupState> copy(UUID tenant, List<GroupStates.Name> names, Detail detail) {
-    var pace = calls.shares().pace; // Makes a tenant rest after steps that took much writer time.
-    LockSupport.parkNanos(pace.waitNanos(tenant));
+    var writerTime = calls.shares().pace;
+    LockSupport.parkNanos(writerTime.waitNanos(tenant));
     return calls.onWriter(
         tenant,
         writer -> {
           long beginNanos = writer.clock.nanoTime();
           var states = writer.groupStates.of(tenant, names, detail);
-          pace.charge(tenant, writer.clock.nanoTime() - beginNanos);
+          writerTime.charge(tenant, writer.clock.nanoTime() - beginNanos);
           return states;
         });
   }
@@ -138,9 +138,10 @@ public record GroupCalls(WriterCalls calls) {
    * pending offset is accepted, and completes the offsets below it.
    */
   public Outcome deadLetter(CursorKey key, long offset, String cause) {
-    var lookup = new DeadLetterFiling.Lookup(); // Keeps the message between reruns of the task.
+    var keptOverReruns = new DeadLetterFiling.Lookup();
     WriterTask.Steps<Outcome> steps =
-        (writer, command) -> writer.groupAdmin.deadLetter(key, offset, cause, lookup, command);
+        (writer, command) ->
+            writer.groupAdmin.deadLetter(key, offset, cause, keptOverReruns, command);
     return calls.run(
         key.tenant(), () -> new WriterTask<>(key.tenant(), steps).using(partitionOf(key)));
   }
@@ -198,7 +199,7 @@ public record GroupCalls(WriterCalls calls) {
             var groups = writer.groupAdmin.beginDeletion(tenant, name, queue, deleteMetadata);
             writer.handover.requeue(groups, () -> command.finish(true));
           };
-      var _ = calls.inSteps(tenant, requeue); // The value only signals its end.
+      var _ = calls.inSteps(tenant, requeue);
     }
   }
 
@@ -223,6 +224,6 @@ public record GroupCalls(WriterCalls calls) {
           var counting = queues.filter(one -> new QueueTotals(one).isCounting());
           return new Attempt(deleted, counting.map(one -> one.key.name()).toList(), null);
         };
-    return calls.run(tenant, () -> WriterTask.of(tenant, body).flushing()); // It calls flush().
+    return calls.run(tenant, () -> WriterTask.of(tenant, body).flushing());
   }
 }

@@ -40,7 +40,7 @@ public record HistoryCalls(WriterCalls calls) {
 
   /** Writes all counts, though their minute is not over; returns of how many queues. */
   public int flush() {
-    return calls.onWriter(null, writer -> writer.history.flush());
+    return calls.onWriter(null, writer -> writer.history.writeAllCounts());
   }
 
   public List<Activity> activity(Scope scope) {
@@ -103,12 +103,12 @@ public record HistoryCalls(WriterCalls calls) {
   public Optional<UUID> record(UUID tenant, Trace trace, boolean owned, QueueCaps caps) {
     var id = PartitionId.parse(trace.partitionId());
     var term = calls.term();
-    if (term.disk.refuses(tenant)) { // The disk is too full for this tenant's data to grow.
+    if (term.disk.refuses(tenant)) {
       throw EngineUnavailableException.diskFull();
     }
     WriterTask.Body<Optional<UUID>> store =
         writer -> {
-          writer.appends.quota().require(tenant, caps); // Throws 403 if its storage is full.
+          writer.appends.quota().requireRoom(tenant, caps);
           if (owned && writer.directory.find(tenant, id) == null) {
             return Optional.empty();
           }
@@ -122,10 +122,10 @@ public record HistoryCalls(WriterCalls calls) {
 
   private static UUID write(WriterParts writer, UUID tenant, Trace trace, long queueId) {
     var commit = writer.commit;
-    var key = TransactionKey.of(trace.transactionId()); // A 16-byte hash, by which it is found.
+    var key = TransactionKey.of(trace.transactionId());
     var row =
         new TraceRow(
-            commit.mint(), // A new id.
+            commit.mintId(),
             tenant,
             queueId,
             UUID.fromString(trace.partitionId()),
@@ -137,8 +137,8 @@ public record HistoryCalls(WriterCalls calls) {
             trace.names(),
             commit.nowMicros());
     commit.rows().traces.add(row);
-    commit.countRow(tenant, row.storedBytes()); // Towards its use of the disk.
-    writer.tenants.addTraceBytes(tenant, row.storedBytes()); // Towards the storage quota.
+    commit.countDiskUse(tenant, row.storedBytes());
+    writer.tenants.addTraceBytes(tenant, row.storedBytes());
     return row.id();
   }
 }

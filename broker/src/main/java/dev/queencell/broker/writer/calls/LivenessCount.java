@@ -62,7 +62,7 @@ final class LivenessCount {
   }
 
   private void addWrite(long micros) {
-    if (micros > 0) { // 0 stands for a partition that never had a message.
+    if (micros > 0) {
       writes.accept(micros);
     }
   }

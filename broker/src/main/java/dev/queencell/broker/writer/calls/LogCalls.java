@@ -95,7 +95,7 @@ public record LogCalls(WriterCalls calls) {
      * partitions one time, and pages order those by name, but this list does so by id.
      */
     void addPagedOut(PartitionLists lists) {
-      var next = addPage(lists, Position.END); // Null once no page is left.
+      var next = addPage(lists, Position.END);
       long micros = next == null ? 0 : next.micros();
       while (next != null && next.micros() == micros && micros >= horizon.micros()) {
         next = addPage(lists, next);
@@ -109,7 +109,12 @@ public record LogCalls(WriterCalls calls) {
       PartitionLists.Copier<Newest> copier =
           (_, queue, page) -> addAll(page).addAll(queue.partitions.values());
       return lists
-          .page(Order.LAST_WRITE_DESCENDING, after, partitionsMax + 1, false, copier) // No cursors.
+          .page(
+              Order.LAST_WRITE_DESCENDING,
+              after,
+              partitionsMax + 1,
+              /* withCursors= */ false,
+              copier)
           .map(PartitionLists.Copied::next)
           .orElse(null);
     }
@@ -129,8 +134,9 @@ public record LogCalls(WriterCalls calls) {
       if (name == null) {
         newest.addPagedOut(lists);
       } else {
-        var filter = new PartitionFilter(name, /* limit= */ 0); // A name needs no limit or group.
-        var _ = lists.of(filter, null, (_, _, page) -> newest.addAll(page)).toList(); // Runs it.
+        var filter = new PartitionFilter(name, /* limit= */ 0);
+        var lazyPages = lists.of(filter, /* group= */ null, (_, _, page) -> newest.addAll(page));
+        var _ = lazyPages.toList();
       }
     }
     var listed = List.copyOf(newest.byEnd.descendingMap().values());
@@ -152,7 +158,7 @@ public record LogCalls(WriterCalls calls) {
         queue.namespace(),
         queue.task(),
         queue.options(),
-        PagedQueue.of(queue).purgedEpoch()); // Tells which rows a purge has emptied.
+        PagedQueue.of(queue).purgedEpoch());
   }
 
   public List<PartitionState> states(UUID tenant, List<PartitionId> ids) {
@@ -178,7 +184,7 @@ public record LogCalls(WriterCalls calls) {
       QueueDirectory directory, Scope scope, String name, int partitionsMax) {
     var newest = new Newest(partitionsMax);
     var pagedQueues = new ArrayList<String>();
-    var groups = new HashSet<String>(); // The mode reports if pops name a group, or none, or both.
+    var groups = new HashSet<String>();
     for (var queue : directory.queuesOf(scope.tenant())) {
       if (queue.isIn(scope)) {
         groups.addAll(queue.groups.keySet());
@@ -229,7 +235,7 @@ public record LogCalls(WriterCalls calls) {
 
   private static StoredLog logOf(Partition partition) {
     var groupIds = partition.readers().stream().map(group -> group.id).toList();
-    return new StoredLog(stateOf(partition), partition.source(), groupIds);
+    return new StoredLog(stateOf(partition), partition.segmentSource(), groupIds);
   }
 
   /** What each group's cursor says of one job; empty when its partition is gone. */
@@ -244,13 +250,13 @@ public record LogCalls(WriterCalls calls) {
     long dueMicros =
         Visibility.of(partition.queue.options(), writer.commit.timeline(), now)
             .dueAfterDelays(job.createdAtMicros(), job.delaySeconds());
-    var undelivered = JobState.undelivered(dueMicros, now); // For groups that have not reached it.
+    var undelivered = JobState.undelivered(dueMicros, now);
     var groups = new ArrayList<JobState.OfGroup>();
     for (var cursor : writer.cursors.views(partition).toList()) {
       var state = cursor.status().stateAt(job.offset(), undelivered, now);
       groups.add(new JobState.OfGroup(cursor.group.id, cursor.group.name, state));
     }
-    boolean hasSegment = job.offset() >= partition.firstOffset(); // Else retention deleted it.
+    boolean hasSegment = job.offset() >= partition.firstOffset();
     return new JobState.Snapshot(now, hasSegment, undelivered, List.copyOf(groups));
   }
 
@@ -310,11 +316,11 @@ public record LogCalls(WriterCalls calls) {
     }
     return new LogView(
         entry,
-        partition.source(), // The tables from which the caller reads what is not cached.
+        partition.segmentSource(),
         partition.uuid(),
         /* recreated= */ entry.partitionId() != null && !hasId(former, entry, partition),
         partition.firstOffset(),
-        partition.sealedEnd(), // Leaves out the messages that the open commit still gathers.
+        partition.sealedEnd(),
         cached);
   }
 
@@ -373,8 +379,16 @@ public record LogCalls(WriterCalls calls) {
 
   /** Translates a client's sort key to the position in the stored rows where the list begins. */
   private static Position storedBefore(Timeline timeline, long sinceMicros, SortKey after) {
-    long wanted = Math.max(sinceMicros, after.micros());
-    long low = 0; // A binary search finds the first broker time that is shown as wanted or later.
+    long from = firstShownFrom(timeline, Math.max(sinceMicros, after.micros()));
+    boolean nameMatters =
+        sinceMicros == PartitionWrite.BY_NAME || timeline.ascendingMicros(from) == after.micros();
+    // PostgreSQL takes no NUL, and no name has one.
+    return new Position(from, nameMatters ? after.name().split("\0", 2)[0] : "");
+  }
+
+  /** The first broker time that is shown as an ascending time, or as a later one. */
+  private static long firstShownFrom(Timeline timeline, long wanted) {
+    long low = 0;
     for (long high = Long.MAX_VALUE / 2; low < high; ) {
       long middle = (low + high) >>> 1;
       if (timeline.ascendingMicros(middle) < wanted) {
@@ -383,10 +397,7 @@ public record LogCalls(WriterCalls calls) {
         high = middle;
       }
     }
-    boolean isTie = // Only at the key's own time does its name matter.
-        sinceMicros == PartitionWrite.BY_NAME || timeline.ascendingMicros(low) == after.micros();
-    // PostgreSQL takes no NUL, and no name has one.
-    return new Position(low, isTie ? after.name().split("\0", 2)[0] : "");
+    return low;
   }
 
   /** Scans for the first {@code count} after a key; an index by time would slow every push. */

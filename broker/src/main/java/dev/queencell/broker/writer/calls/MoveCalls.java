@@ -39,7 +39,7 @@ public record MoveCalls(Term term) {
   /** Serves a tenant again, and loads it in the background if it is unloaded. */
   public void open(UUID tenant) {
     term.tenants.open(tenant);
-    var _ = term.tell(null, writer -> writer.residency.wakeAt(tenant, 0)); // Time 0: at once.
+    var _ = term.tell(null, writer -> writer.residency.wakeAt(tenant, /* micros= */ 0));
   }
 
   /** The refusal of a tenant's commands; null for a tenant that is served. Does not wait. */
@@ -62,7 +62,7 @@ public record MoveCalls(Term term) {
 
   /** Reloads a shut tenant's limits and totals, after its rows were imported or deleted. */
   public void refresh(UUID tenant, Connection session) throws SQLException {
-    var tx = new Tx(session, QueueCalls.SQL); // The statements of this package.
+    var tx = new Tx(session, QueueCalls.SQL);
     var sums = tx.list("moved/entry_sums", Snapshot.EntrySum.class, tenant);
     var limits = tx.one("moved/limits", String.class, tenant).map(TenantLimits::parse);
     long traceBytes = tx.one("moved/trace_bytes", Long.class, tenant).orElse(0L);

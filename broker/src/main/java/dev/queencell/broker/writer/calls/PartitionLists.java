@@ -103,8 +103,9 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
    */
   private <T> Optional<Copied<T, Ranking>> busiest(
       Ranking ranking, int limit, String groupName, Copier<T> copier) {
-    return read( // True asks for the cursors too, which tell the backlogs.
-        new PagedReads.Listing(Order.LAST_WRITE_DESCENDING, ranking.after, limit, true),
+    return read(
+        new PagedReads.Listing(
+            Order.LAST_WRITE_DESCENDING, ranking.after, limit, /* withCursors= */ true),
         (writer, queue, page) -> {
           var group = queue.groups.get(groupName);
           var candidates = ranking.candidates(queue, page, group, limit);

@@ -81,17 +81,17 @@ public record QueueCalls(WriterCalls calls) {
       return OptionalLong.empty();
     }
     var names = begun.names;
-    Function<Partition, Long> committed = // The cursors' new position; null if not purged.
+    Function<Partition, Long> committed =
         one -> partition == null || partition.equals(one.name) ? one.nextOffset() - 1 : null;
     Function<Queue, List<DeferredSweep.SweptCursor>> toSweep =
         found -> DeferredSweep.cursorsToSweep(found, /* group= */ null, committed, Seek.TO_THE_END);
-    long deleted = begun.emptiedAtOnce;
-    deleted += // Of the swept messages, this counts only those that no segment has.
+    long withoutSegment =
         new Seeks(calls).sweepDeferred(tenant, queue, toSweep, Seek.TO_THE_END, Long.MAX_VALUE);
+    long deleted = begun.emptiedAtOnce + withoutSegment;
     for (int from = 0; from < names.size(); ) {
       var some = names.subList(from, Math.min(names.size(), from + PARTITIONS_PER_COMMIT));
       var step = empty(tenant, queue, some);
-      from += step.partitions(); // A step may stop before the end of its list.
+      from += step.partitions();
       deleted += step.messages();
     }
     return OptionalLong.of(deleted);
@@ -129,9 +129,9 @@ public record QueueCalls(WriterCalls calls) {
     return calls.inOneTerm(term -> {
       loadUnknown(term, tenants);
       var listed = term.call(null, writer -> writer.inventories.list(tenants, rowsMax));
-      var unloaded = // Null queues mean that a tenant is unloaded, or moves.
+      var unloaded =
           listed.stream()
-              .filter(one -> one.queues() == null && term.tenants.moveRefusal(one.tenant()) == null)
+              .filter(one -> one.queues() == null && !term.tenants.isMoving(one.tenant()))
               .collect(toMap(Inventory::tenant, one -> one, (first, _) -> first));
       var stored = unloaded.isEmpty() ? Map.<UUID, Inventory>of() : stored(term, unloaded);
       return listed.stream().map(one -> stored.getOrDefault(one.tenant(), one)).toList();
@@ -150,7 +150,7 @@ public record QueueCalls(WriterCalls calls) {
 
   private Map<UUID, Inventory> stored(Term term, Map<UUID, Inventory> unloaded) {
     var tenants = List.copyOf(unloaded.keySet());
-    Tx.Row<Inventory> inventory = // A row has the tenant, and its queues' sizes as JSON.
+    Tx.Row<Inventory> inventory =
         row ->
             term.parts.inventories.ofUnloaded(
                 unloaded.get(row.getObject(1, UUID.class)), row.getString(2));
@@ -161,7 +161,7 @@ public record QueueCalls(WriterCalls calls) {
   /** Deletes all queues of a tenant that can't be loaded; does nothing to any other tenant. */
   public void deleteIfNotLoadable(UUID tenant) {
     var term = calls.term();
-    WriterCalls.joined(term.tell(tenant, _ -> {}).exceptionally(_ -> null)); // Tries to load it.
+    WriterCalls.joined(term.takeEmptyTurn(tenant).exceptionally(_ -> null));
     term.call(
         null,
         writer -> writer.residency.hasFailed(tenant) && writer.removals.deleteStoredQueues(tenant));
@@ -185,9 +185,9 @@ public record QueueCalls(WriterCalls calls) {
 
   /** The tenants that store anything, as a new set. Does not wait for the writer. */
   public static Set<UUID> tenants(Term term) {
-    var tenants = term.tenants.withFigures(); // Unloaded, or with groups, dead letters or traces.
+    var tenants = term.tenants.withFigures();
     term.queues.all().forEach(queue -> tenants.add(queue.key.tenant()));
-    term.parts.entries.tenants().forEach(tenants::add); // With key-value pairs or timers.
+    term.parts.entries.tenants().forEach(tenants::add);
     return tenants;
   }
 

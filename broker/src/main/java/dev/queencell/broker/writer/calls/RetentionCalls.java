@@ -115,7 +115,8 @@ public final class RetentionCalls {
   /** Ends a round whose reads or deletions failed; its partitions become due again. */
   public void putBack() {
     var partitions = endRound();
-    WriterCalls.joined(term.tell(null, writer -> partitions.forEach(writer.retention::leave)));
+    WriterCalls.joined(
+        term.tell(null, writer -> partitions.forEach(writer.retention::rescheduleIfInMemory)));
   }
 
   private List<Partition> endRound() {
@@ -127,16 +128,16 @@ public final class RetentionCalls {
 
   /** Whether a deleted queue, group or partition may have left rows. */
   public boolean hasOrphanedRows() {
-    return term.queues.rowsLeft.get();
+    return term.queues.hasOrphanedRows.get();
   }
 
   /** The same, and forgets it until the next deletion or {@link #orphanedRowsRemain}. */
   public boolean takeOrphanedRows() {
-    return term.queues.rowsLeft.getAndSet(false);
+    return term.queues.hasOrphanedRows.getAndSet(false);
   }
 
   public void orphanedRowsRemain() {
-    term.queues.rowsLeft.set(true);
+    term.queues.hasOrphanedRows.set(true);
   }
 
   /** Removes the stream state of deleted partitions, unless it has changed since it was read. */
@@ -158,7 +159,7 @@ public final class RetentionCalls {
   }
 
   public boolean isSlotWritten(Ring ring) {
-    return term.call(null, writer -> writer.slots.isWritten(ring));
+    return term.call(null, writer -> writer.slots.isCurrentSlotWritten(ring));
   }
 
   /** Sends a ring's new rows to another slot; returns a time that no row of the former exceeds. */

@@ -72,7 +72,7 @@ public record Seeks(WriterCalls calls) {
                 moves -> moveCursors(key, rest.queueId, starts(moves, offsets), seek, groupsMax))
             .sum();
     backfill(key, seek);
-    wait.untilCounted(key.queue()); // The paged-out backlog may need a recount.
+    wait.untilCounted(key.queue());
     return moved + (rest.readsPart ? 0 : rest.pagedOut);
   }
 
@@ -107,7 +107,8 @@ public record Seeks(WriterCalls calls) {
         };
     do {
       var rest = calls.inSteps(key.tenant(), steps);
-      if (rest != null) { // Null while too many earlier seeks await their cleanup.
+      boolean awaitsCleanup = rest == null;
+      if (!awaitsCleanup) {
         return rest;
       }
     } while (wait.pause());
@@ -163,7 +164,7 @@ public record Seeks(WriterCalls calls) {
   private int moveCursors(
       CursorKey key, long queueId, Map<Long, Long> starts, Seek seek, int groupsMax) {
     var tenant = key.tenant();
-    Function<Partition, Long> committed = // The offset before the start; null if unaffected.
+    Function<Partition, Long> committed =
         found -> starts.containsKey(found.id) ? starts.get(found.id) - 1 : null;
     Function<Queue, List<SweptCursor>> toSweep =
         queue ->
@@ -171,7 +172,7 @@ public record Seeks(WriterCalls calls) {
                     DeferredSweep.cursorsToSweep(queue, key.group(), committed, seek).stream(),
                     pagedOutSince(queue, key.group(), starts, seek))
                 .toList();
-    var _ = sweepDeferred(tenant, key.queue(), toSweep, seek, Long.MAX_VALUE); // No count needed.
+    var _ = sweepDeferred(tenant, key.queue(), toSweep, seek, Long.MAX_VALUE);
     var all = List.copyOf(starts.entrySet());
     int moved = 0;
     for (int done = 0; done < all.size(); ) {
@@ -184,14 +185,14 @@ public record Seeks(WriterCalls calls) {
               writer -> {
                 var result = writer.groupAdmin.move(key, some, seek, groupsMax);
                 if (result != null && result.taken() == left && key.partition() == null) {
-                  writer.groupAdmin.restartLap(key); // Pops begin at the oldest partitions again.
+                  writer.groupAdmin.restartLap(key);
                 }
                 return result;
               });
-      if (step == null) { // The group is new, and the plan allows no further one.
+      if (step == null) {
         throw GroupCommands.tooManyGroups(groupsMax);
       }
-      done += step.taken(); // A step may stop before the end of its list.
+      done += step.taken();
       moved += step.found();
     }
     if (seek.isByTime()) {
@@ -240,7 +241,7 @@ public record Seeks(WriterCalls calls) {
         var step = calls.run(tenant, () -> new DeferredSweep(tenant, cursor, seek, from));
         below = step.below();
         ofCursor += step.copies();
-      } while (below > 0); // 0 says that the cursor is done.
+      } while (below > 0);
       // Several groups may have copies of the same messages, so only the largest count is taken.
       copies.merge(cursor.partitionId().partition(), ofCursor, Math::max);
     }
@@ -312,9 +313,9 @@ public record Seeks(WriterCalls calls) {
     // The times of the newest and the oldest message often spare the read. They cover only stored
     // (sealed) segments, and not the open one, which gathers the pushes of the current commit.
     boolean skipsAll =
-        since == Long.MAX_VALUE || (one.open() == null && since > one.newestAtMicros());
+        since == Long.MAX_VALUE || (!one.hasOpenSegment() && since > one.newestAtMicros());
     boolean readsAll = one.firstOffset() < one.sealedEnd() && since <= one.oldestAtMicros();
-    long passed = cursor == null ? -1 : cursor.status().passedByPops(); // -1: it has had none.
+    long passed = cursor == null ? -1 : cursor.status().passedByPops();
     long start = readsAll ? one.firstOffset() : one.nextOffset();
     return new Move(one.id, passed, start, !skipsAll && !readsAll);
   }

@@ -77,7 +77,7 @@ public record SqsCalls(WriterCalls calls) {
     return term == null
         ? List.of()
         : term.queues.sqsWithRunningMove().stream()
-            .filter(queue -> term.tenants.moveRefusal(queue.tenant()) == null)
+            .filter(queue -> !term.tenants.isMoving(queue.tenant()))
             .toList();
   }
 
@@ -200,7 +200,7 @@ public record SqsCalls(WriterCalls calls) {
     long bytes = 2 * sends.stream().mapToLong(send -> send.item().contentBytes()).sum();
     return sent.thenCompose(outcomes -> {
       var turn = holds.hold(queue.tenant(), queue.name(), sends.size(), bytes);
-      return turn == null ? sent : turn.thenApply(_ -> outcomes); // Null: respond now.
+      return turn == null ? sent : turn.thenApply(_ -> outcomes);
     });
   }
 

@@ -90,7 +90,7 @@ public record TransactionCalls(WriterCalls calls) {
                 command.future.completeExceptionally(WriterCalls.cause(failure));
               } else if (refusal != null) {
                 command.future.complete(refusal);
-              } else if (!command.future.isDone()) { // Else the caller's deadline has passed.
+              } else if (!command.hasTimedOut()) { // Else the caller's deadline has passed.
                 term.post(command);
               }
             });
@@ -98,7 +98,8 @@ public record TransactionCalls(WriterCalls calls) {
   }
 
   private static Outcome counted(Request request, Outcome outcome, EngineCounters counters) {
-    if (outcome.reason() == null) { // It has no reason for a refusal, so it was applied.
+    boolean wasApplied = outcome.reason() == null;
+    if (wasApplied) {
       long acks = ackCount(request);
       counters.ackMessages.add(acks);
       long duplicates = outcome.results().stream().filter(Result::duplicate).count();
@@ -135,7 +136,7 @@ public record TransactionCalls(WriterCalls calls) {
       UUID tenant, TransactionParticipant participant, QueueCaps caps) {
     var request =
         new Request(tenant == null ? Payer.BROKER_ITSELF : tenant, List.of(), List.of(), caps);
-    return new TransactionCommand(request, List.of(participant), null); // Tracks no retries.
+    return new TransactionCommand(request, List.of(participant), /* repeats= */ null);
   }
 
   private static boolean isApplied(Outcome outcome) {
@@ -148,26 +149,26 @@ public record TransactionCalls(WriterCalls calls) {
   /** Adds the acknowledgements to the command; returns the refusal of an invalid one, or null. */
   private static Outcome addAcks(
       Request request, UnaryOperator<PartitionId> presentId, TransactionCommand command) {
-    Map<AckKey, Map<Integer, AckItem>> acks = new LinkedHashMap<>(); // By operation index.
+    Map<AckKey, Map<Integer, AckItem>> acksByIndex = new LinkedHashMap<>();
     for (int i = 0; i < request.operations().size(); i++) {
       if (request.operations().get(i) instanceof Ack(var group, var item)) {
-        var id = presentId.apply(PartitionId.parse(item.partitionId())); // Null if it is no UUID.
+        var id = presentId.apply(PartitionId.parse(item.partitionId()));
         var key = new AckKey(id, group);
-        acks.computeIfAbsent(key, none -> new LinkedHashMap<>()).put(i, item);
+        acksByIndex.computeIfAbsent(key, none -> new LinkedHashMap<>()).put(i, item);
       }
     }
     // An acknowledgement that names no lease is bound by the leases that the request names
     // elsewhere: in requiredLeases, or in its other acknowledgements. LeaseRule says how.
     var named = new HashSet<>(request.requiredLeases());
-    var all = acks.values().stream().flatMap(items -> items.values().stream()).toList();
+    var all = acksByIndex.values().stream().flatMap(items -> items.values().stream()).toList();
     var leaseIds = all.stream().map(AckItem::leaseId);
     leaseIds.filter(id -> id != null && !id.isEmpty()).forEach(named::add);
     var accepted = named.stream().map(AckBatch::leaseId).collect(Collectors.toSet());
     var unnamed =
         new LeaseRule(
             null, request.requiredLeases().isEmpty() ? Set.of() : accepted, !named.isEmpty());
-    var failed = FailedBatches.of(all); // Tells whether a pop's whole batch has failed.
-    for (var entry : acks.entrySet()) {
+    var failed = FailedBatches.of(all);
+    for (var entry : acksByIndex.entrySet()) {
       var indices = List.copyOf(entry.getValue().keySet());
       var items = List.copyOf(entry.getValue().values());
       var text = items.getFirst().partitionId();
@@ -175,8 +176,15 @@ public record TransactionCalls(WriterCalls calls) {
       if (id == null) {
         return TransactionCommand.rejected(indices.getFirst(), AckOutcome.noUuid(text), null);
       }
-      var batch = // True says that it is part of a transaction.
-          new AckBatch(id, entry.getKey().group(), request.grants(), unnamed, items, failed, true);
+      var batch =
+          new AckBatch(
+              id,
+              entry.getKey().group(),
+              request.grants(),
+              unnamed,
+              items,
+              failed,
+              /* inTransaction= */ true);
       command.batches.put(batch, indices);
     }
     return null;

@@ -58,7 +58,7 @@ public final class BrokerTime {
       }
       ignoresWallClock = row.equals(ClockRow.NONE) && timeline.isYearsAheadOf(clock.wallMicros());
       row = new ClockRow(clock.bootId(), start, startNanos, timeline);
-    } else if (now() <= last) { // only slightly behind, so it skips ahead
+    } else if (now() <= last) {
       row = new ClockRow(row.bootId(), last + 1, clock.nanoTime(), row.timeline());
     }
     if (ignoresWallClock) {
@@ -94,7 +94,7 @@ public final class BrokerTime {
   /** The timeline, with every step of the wall clock up to now. */
   public Timeline timeline() {
     if (ignoresWallClock && !row.timeline().isYearsAheadOf(clock.wallMicros())) {
-      ignoresWallClock = false; // The wall clock has been corrected.
+      ignoresWallClock = false;
     }
     if (!ignoresWallClock && stepMicros() != 0) {
       recordStep();

@@ -18,7 +18,7 @@ public final class Wakeups<T> {
   /** A subject with its deadline. Cancelling frees the subject; the entry leaves the heap later. */
   public static class Wakeup<T> {
     public final long at;
-    private T subject; // null once cancelled
+    private T subject;
     private int rank;
 
     public Wakeup(long at, T subject) {
@@ -28,6 +28,10 @@ public final class Wakeups<T> {
 
     public void cancel() {
       subject = null;
+    }
+
+    private boolean isCancelled() {
+      return subject == null;
     }
   }
 
@@ -47,7 +51,7 @@ public final class Wakeups<T> {
 
   public void add(Wakeup<T> wakeup) {
     if (heap.size() > sweepSize) {
-      heap.removeIf(old -> old.subject == null);
+      heap.removeIf(Wakeup::isCancelled);
       sweepSize = SWEEP_MIN + 2 * heap.size(); // so that sweeps cost O(1) for each add
     }
     heap.add(wakeup);
@@ -55,8 +59,8 @@ public final class Wakeups<T> {
 
   /** The time until the next wakeup, at most {@code max}; 0 when one is due. */
   public long untilNext(long now, long max) {
-    while (!heap.isEmpty() && heap.peek().subject == null) {
-      heap.remove(); // cancelled
+    while (!heap.isEmpty() && heap.peek().isCancelled()) {
+      heap.remove();
     }
     return heap.isEmpty() ? max : Math.clamp(heap.peek().at - now, 0, max);
   }

@@ -28,7 +28,7 @@ public final class WriterClock {
   }
 
   /** Adds the clock's row to a commit that has other rows, if the row has changed. */
-  public void addRow(Commit rows) {
+  public void addRowIfChanged(Commit rows) {
     if (!last.clock().equals(stored)) {
       stored = last.clock();
       rows.clock = stored;
@@ -71,8 +71,13 @@ public final class WriterClock {
     return now + Math.max(0, leftNanos);
   }
 
+  /** Makes sure that the writer begins a pass at a broker time, even without a command. */
+  public void causePassAt(long micros) {
+    atMicros(micros, () -> {});
+  }
+
   public long untilWakeupNanos(long nanoTime, long nanosMax) {
-    return wakeups.untilNext(nanoTime, nanosMax); // at most nanosMax; 0 when one is due
+    return wakeups.untilNext(nanoTime, nanosMax);
   }
 
   public void runDueWakeups(long nanoTime) {

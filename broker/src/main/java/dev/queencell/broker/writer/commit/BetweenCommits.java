@@ -32,23 +32,23 @@ public record BetweenCommits(
     Inbox inbox) {
 
   /** Follows the commit of these rows, which may still be in flight. */
-  void run(Commit rows) {
+  void trimAndStartReads(Commit rows) {
     publishGauges();
     dedupBudget.trim();
-    entries.closed(stage::whenDurable); // schedules the timers that the commit stores
+    entries.scheduleAndTrim(stage::whenDurable);
     reader.start(stage::whenDurable); // Reads must see what the commit writes.
-    if (rows.leavesRows()) { // It deletes a queue, group or partition, but not its dependent rows.
-      stage.whenDurable(() -> queues.rowsLeft.set(true)); // tells retention to delete those
+    if (rows.leavesRows()) {
+      stage.whenDurable(() -> queues.hasOrphanedRows.set(true));
     }
-    inbox.expedite(commit.behind, clock.nanoTime()); // tenants whose consumers lag skip pauses
-    commit.behind.clear();
+    inbox.expedite(commit.laggingTenants, clock.nanoTime());
+    commit.laggingTenants.clear();
   }
 
   /** Shows other threads what memory holds, for metrics and the heap's budgets. */
   private void publishGauges() {
     cache.bytesAtCommit.set(cache.bytes());
     queues.partitionsAtCommit.set(directory.allPartitionCount());
-    shares.ledgerHolds(accounting.use().used()); // the heap of the tenants' queues
+    shares.ledgerHolds(accounting.use().used());
     shares.timerNameBytes.set(entries.timerDestinations.heapBytes());
   }
 }

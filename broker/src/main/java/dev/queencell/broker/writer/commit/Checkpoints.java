@@ -64,7 +64,7 @@ public final class Checkpoints {
 
   /** Whether rows that the last term left lagging are still to be written. */
   public boolean rollsForward() {
-    return !rolledForward.isEmpty() || cursorWrites.isRestoring(); // partitions, or the log
+    return !rolledForward.isEmpty() || cursorWrites.isRestoring();
   }
 
   void addRolledForward() {
@@ -74,16 +74,16 @@ public final class Checkpoints {
     }
     cursorWrites.restore(commit.rows(), CHECKPOINT_ROWS_MAX);
     if (rolledForward.isEmpty()) {
-      commit.rows().checkpointMicros = commit.nowMicros() + 1; // covers all older segments
+      coverAllOlderSegments();
     }
   }
 
   /** Adds the changed cursors to the open commit, and a step of the checkpoint if one is due. */
-  void addOffsets(long nanoTime) {
+  void addChangedCursors(long nanoTime) {
     boolean isDue = !rollsForward() && untilDueNanos(nanoTime) == 0;
     // No logging while a checkpoint empties the log, or on a nearly full disk, as the log grows.
     boolean mayLog = !isDue && !stopping && disk.marksPassed() == 0;
-    long logStamp = mayLog ? commit.nowMicros() : 0; // 0 writes the cursors to their rows
+    long logStamp = mayLog ? commit.nowMicros() : 0;
     // Retention learns of each changed cursor, since old segments may have waited for it.
     cursorWrites.close(commit.rows(), logStamp, retention::completed);
     if (isDue) {
@@ -94,21 +94,25 @@ public final class Checkpoints {
   /** Adds a step. Unless it is the last, the checkpoint stays due for the next commit. */
   private void addCheckpoint(long nanoTime) {
     if (commit.checkpoint(stopping ? CHECKPOINT_ROWS_MAX : CHECKPOINT_STEP_ROWS)) {
-      commit.rows().checkpointMicros = commit.nowMicros() + 1; // covers all older segments
+      coverAllOlderSegments();
       nextCheckpointNanos = nanoTime + CHECKPOINT_INTERVAL_NANOS;
     }
+  }
+
+  private void coverAllOlderSegments() {
+    commit.rows().checkpointMicros = commit.nowMicros() + 1;
   }
 
   public long untilDueNanos(long nanoTime) {
     if (cursorWrites.isLogFull()) {
       return 0;
     }
-    return commit.isCheckpointDue() // whether any row lags
+    return commit.hasLaggingRows()
         ? Math.clamp(nextCheckpointNanos - nanoTime, 0, WAIT_NANOS_MAX)
         : WAIT_NANOS_MAX;
   }
 
-  void beginLast(long nanoTime) {
+  void makeDueForStop(long nanoTime) {
     stopping = true;
     nextCheckpointNanos = nanoTime;
   }

@@ -43,26 +43,24 @@ public record Committer(
    * this may return while another thread writes it. One without rows is not sent, and stays open.
    */
   public void flush(long nanoTime, boolean overlaps) throws SQLException {
-    sealer.seal();
-    checkpoints.addOffsets(nanoTime); // the changed cursors
-    commit.closeContents(); // the rows of changed partitions and queues
+    sealer.sealNewMessages();
+    checkpoints.addChangedCursors(nanoTime);
+    commit.addPartitionAndQueueRows();
 
-    stage.await(); // for the commit before
+    stage.awaitDurable();
     var carried = List.copyOf(commit.responses);
     commit.responses.clear();
     var rows = commit.rows();
     if (!rows.isEmpty()) {
-      clock.addRow(rows); // the state of the clock, if it has changed
+      clock.addRowIfChanged(rows);
       stage.send(new Closed(rows, carried, commit.messagesAppended()), overlaps);
-      if (!stage.isOverlapping()) { // no overlap is wanted, or the stage has no thread for it
-        stage.await(); // writes it on this thread, since send has only made it pending
-      }
-      commit.begin(); // opens the next one
+      stage.writeUnlessOverlapping();
+      commit.beginNext();
       // Messages that are appended next go to a new segment, which needs a later time.
       commit.stamp(clock, clock.nanoTime());
     }
     try {
-      between.run(rows); // trims caches and starts reads; the rows may still be in flight
+      between.trimAndStartReads(rows);
     } finally { // The commit's outcome alone decides the responses.
       if (!carried.isEmpty()) {
         stage.whenDurable(() -> responding.accept(() -> carried.forEach(Command::respond)));
@@ -71,7 +69,7 @@ public record Committer(
   }
 
   public void flushLast(long nanoTime) throws SQLException {
-    checkpoints.beginLast(nanoTime); // the writer is stopping, so a checkpoint is due at once
+    checkpoints.makeDueForStop(nanoTime);
     flush(nanoTime, /* overlaps= */ false);
   }
 }

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 /**
  * Writes the writer's commits to PostgreSQL (the {@code journal}), one at a time. If the host has a
  * thread for that, a commit may <em>overlap</em>: the writer decides the next one meanwhile. A
- * commit is <em>pending</em> from {@link #send} until {@link #await} finds it durable.
+ * commit is <em>pending</em> from {@link #send} until {@link #awaitDurable} finds it durable.
  *
  * <p>A commit is sent only after the one before is durable. So at most one commit is in doubt, and
  * nothing that was decided after a failed commit reaches the database. Responses and other visible
@@ -67,7 +67,10 @@ public final class JournalStage implements AutoCloseable {
     return executor != null;
   }
 
-  /** Makes a commit pending, after {@link #await}. Unless it overlaps, the next await writes it. */
+  /**
+   * Makes a commit pending, after {@link #awaitDurable}. Unless it overlaps, the next such wait
+   * writes it.
+   */
   public void send(Closed commit, boolean overlaps) {
     var writing = new FutureTask<>(() -> write(commit));
     sent = new Sent(commit, writing, overlaps && executor != null);
@@ -106,7 +109,7 @@ public final class JournalStage implements AutoCloseable {
     return sent != null && sent.overlaps;
   }
 
-  /** Whether a commit is pending, and {@link #await} would not block. */
+  /** Whether a commit is pending, and {@link #awaitDurable} would not block. */
   public boolean isWritten() {
     return sent != null && sent.writing.isDone();
   }
@@ -115,7 +118,7 @@ public final class JournalStage implements AutoCloseable {
    * Returns once the pending commit is durable, and the tasks that waited for it have run. If the
    * commit has failed, this throws, and the commit stays pending.
    */
-  public void await() throws SQLException {
+  public void awaitDurable() throws SQLException {
     if (sent == null) {
       return;
     }
@@ -127,6 +130,13 @@ public final class JournalStage implements AutoCloseable {
     waiting.clear();
     durable.accept(written);
     tasks.forEach(Runnable::run);
+  }
+
+  /** Writes the pending commit on this thread, unless it was left to the journal's thread. */
+  void writeUnlessOverlapping() throws SQLException {
+    if (!isOverlapping()) {
+      awaitDurable();
+    }
   }
 
   private static Written outcome(FutureTask<Written> writing) throws SQLException {

@@ -31,21 +31,21 @@ public record SegmentSealer(
     DiscoveryPops discovery,
     AppendWatch appendWatch) {
 
-  public void seal() {
+  public void sealNewMessages() {
     for (var partition : commit.created) {
-      if (partition.open() == null) {
+      if (!partition.hasOpenSegment()) {
         // It has no messages: a pop has created it, or they were refused.
-        retention.leave(partition); // schedules its cleanup, as a segment would have
+        retention.rescheduleIfInMemory(partition); // schedules its cleanup, as a segment would have
       }
     }
     commit.created.clear();
-    var opened = commit.opened; // the partitions with new messages
+    var opened = commit.appendedTo;
     if (opened.isEmpty()) {
       return;
     }
     var segments = new Segment[opened.size()];
     Arrays.setAll(segments, i -> opened.get(i).open().seal(commit.nowMicros()));
-    var packed = packer.pack(segments); // compresses them
+    var packed = packer.pack(segments);
     for (int i = 0; i < segments.length; i++) {
       addSealed(opened.get(i), segments[i], packed[i]);
     }
@@ -53,33 +53,33 @@ public record SegmentSealer(
   }
 
   private void addSealed(Partition partition, Segment segment, SegmentCodec.Packed packed) {
-    var open = partition.closeSegment(); // the new messages, which it now lets go of
+    var newMessages = partition.closeSegment();
     long createdAt = segment.createdAtMicros();
     var rows = commit.rows();
     var row =
         new SegmentRow(
             partition.id,
-            segment.base(), // the offset of its first message
+            segment.base(),
             segment.count(),
             packed.codec(),
-            slots.slot(partition.queue.segmentRing()), // the child table for rows of its lifetime
+            slots.slot(partition.queue.segmentRing()),
             createdAt,
             packed.bytes());
     rows.segment(row);
-    commit.countRow(partition.queue.key.tenant(), packed.bytes().length); // its use of the disk
-    var keys = open.keyBytes(); // for deduplication; null if none are kept
+    commit.countDiskUse(partition.queue.key.tenant(), packed.bytes().length);
+    var keys = newMessages.keyBytes();
     if (keys != null) {
       short slot = slots.slot(partition.queue.hashRing());
       rows.hashes.add(new HashRow(partition.id, segment.base(), slot, createdAt, keys));
-      commit.countRow(partition.queue.key.tenant(), keys.length);
+      commit.countDiskUse(partition.queue.key.tenant(), keys.length);
     }
     cache.add(partition, segment);
-    partition.sealed(createdAt, packed.bytes().length); // updates its totals in memory
-    commit.checkpointDue(partition); // Its row lags until then.
-    retention.watch(partition); // schedules the expiry
-    overload.appended(partition.queue, segment); // measures the producers, to slow them if needed
-    cursors.appended(partition, /* isFirst= */ segment.base() == 0); // readies it for pops
-    discovery.mark(partition.queue); // for pops that wait on many queues
-    appendWatch.appended(partition); // wakes long-polling fetches
+    partition.countSealed(createdAt, packed.bytes().length);
+    commit.markForCheckpoint(partition);
+    retention.schedule(partition);
+    overload.measureAppend(partition.queue, segment);
+    cursors.readyForReaders(partition, /* isFirst= */ segment.base() == 0);
+    discovery.wakePopsFor(partition.queue);
+    appendWatch.wakeFetchesOf(partition);
   }
 }

@@ -71,7 +71,7 @@ public final class DedupBudget {
     }
   }
 
-  public void remove(Partition partition) {
+  public void freeWindow(Partition partition) {
     if (byUse.remove(partition)) {
       uncount(partition);
     }
@@ -99,7 +99,7 @@ public final class DedupBudget {
     }
     for (var oldest = byUse.iterator(); bytes > budget && oldest.hasNext(); ) {
       var partition = oldest.next();
-      if (PartitionKeys.of(partition).pins == 0) { // No waiting command needs it.
+      if (!PartitionKeys.of(partition).isPinned()) {
         oldest.remove();
         uncount(partition);
       }
@@ -109,8 +109,8 @@ public final class DedupBudget {
   /** Expires one large window in rotation, so that an idle one frees its memory too. */
   private void expireOne() {
     if (!large.isEmpty()) {
-      var partition = large.getFirst();
-      large.addLast(partition); // Moves it to the end.
+      var partition = large.removeFirst();
+      large.addLast(partition);
       shrink(partition, window -> window.expire(sinceMicros.applyAsLong(partition)));
     }
   }
@@ -120,8 +120,10 @@ public final class DedupBudget {
     long free = budget - bytes;
     for (var partition : crowded) {
       long size = windowOf(partition).bytes();
-      if (size < WINDOW_BYTES_MAX && (size <= free || 2 * size <= claimBytes(budget))) {
-        free -= size; // It may double, which takes as much again.
+      boolean mayDouble =
+          size < WINDOW_BYTES_MAX && (size <= free || 2 * size <= claimBytes(budget));
+      if (mayDouble) {
+        free -= size;
       } else {
         shrink(partition, DedupWindow::makeRoom);
       }
@@ -130,15 +132,15 @@ public final class DedupBudget {
   }
 
   private long claimBytes(long budget) {
-    return budget / 2 / Math.max(1, large.size()); // One large window's claim.
+    return budget / 2 / Math.max(1, large.size());
   }
 
   private void shrink(Partition partition, Consumer<DedupWindow> how) {
     long bytesBefore = windowOf(partition).bytes();
-    long from = windowOf(partition).forgottenBelow(); // The offset after the last evicted key.
+    long evictedFrom = windowOf(partition).forgottenBelow();
     how.accept(windowOf(partition));
     resized(partition, bytesBefore);
-    forgot.accept(partition, from);
+    forgot.accept(partition, evictedFrom);
   }
 
   private static DedupWindow windowOf(Partition partition) {

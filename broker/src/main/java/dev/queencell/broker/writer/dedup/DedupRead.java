@@ -87,7 +87,7 @@ final class DedupRead {
   DedupRead(Partition partition, long sinceMicros) {
     this.tenant = partition.queue.key.tenant();
     this.keySource = partition.keySource();
-    this.segmentSource = partition.source();
+    this.segmentSource = partition.segmentSource();
     this.nextOffset = partition.nextOffset();
     this.sinceMicros = sinceMicros;
     this.timeShift = partition.queue.options().timeShift();
@@ -152,11 +152,11 @@ final class DedupRead {
               read.sinceMicros,
               into(windows.getLast())));
     }
-    var tooShort = stored.keyTails(tails); // Fills the windows, and names the incomplete ones.
+    var incomplete = stored.keyTails(tails);
     return IntStream.range(0, reads.size())
         .mapToObj(i ->
             Optional.of(windows.get(i))
-                .filter(_ -> !tooShort.contains(reads.get(i).keySource.partitionId())))
+                .filter(_ -> !incomplete.contains(reads.get(i).keySource.partitionId())))
         .toList();
   }
 
@@ -170,7 +170,7 @@ final class DedupRead {
       return;
     }
     var ranges = storedRanges();
-    long from = keys.firstSince(0, nextOffset, sinceMicros); // The window's first offset.
+    long from = keys.firstSince(0, nextOffset, sinceMicros);
     // Stored ranges show that the window has outgrown memory before, so a summary must do.
     if (!ranges.isEmpty() || nextOffset - from > keysMax) {
       survey(ranges); // Adds steps, so the next one sees the finished ranges.
@@ -216,10 +216,12 @@ final class DedupRead {
             saw(key, offset, at);
           }
         };
-    if (mark.newestAtMicros() >= sinceMicros) { // Some indexed keys are in the window.
+    boolean indexReachesWindow = mark.newestAtMicros() >= sinceMicros;
+    if (indexReachesWindow) {
       keys.probe(sinceMicros, asked.stream().map(DedupRead::bytes).toList(), match);
     }
-    if (mark.nextOffset() >= below) { // The index covers all that was asked for.
+    boolean indexCoversAll = mark.nextOffset() >= below;
+    if (indexCoversAll) {
       return;
     }
     var ranges = storedRanges();
@@ -235,7 +237,7 @@ final class DedupRead {
             (from, to) -> keys.each(from, to, match));
       }
       for (int i = growsIndex ? steps.size() / PAGES_PER_INDEX_STEP : 0; i > 0; i--) {
-        steps.add(() -> indexStep(below)); // In proportion to the pages just planned.
+        steps.add(() -> indexStep(below));
       }
     });
   }
@@ -281,7 +283,7 @@ final class DedupRead {
         if (segment.createdAtMicros() >= toMicros) {
           return;
         }
-        var frame = new Frames.Reader(segment.frames()); // A frame is one message.
+        var frame = new Frames.Reader(segment.frames());
         for (long offset = segment.base(); frame.next(); offset++) {
           if (frame.transactionIsId() && TransactionKey.of(frame).equals(key)) {
             saw(key, offset, segment.createdAtMicros());

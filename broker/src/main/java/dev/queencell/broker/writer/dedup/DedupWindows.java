@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
 /**
  * Tells a push whether its partition got a message with its transaction id within the time window,
  * as when a producer retries. A command calls {@link #find}; if memory can't tell, {@link #load},
- * and then {@code find} again. It may {@link #add} its key, and ends with {@link #release}.
+ * and then {@code find} again. It may {@link #add} its key, and ends with {@link #unpinKeys}.
  *
  * <p>A load reads the partition's window if that is not in memory, and otherwise searches the
  * database for single keys. A partition has one such read at a time, for all waiting commands. The
@@ -111,20 +111,21 @@ public final class DedupWindows {
     }
   }
 
+  /** Null if the window must be read. */
   private DedupWindow window(Partition partition) {
-    if (Partition.NOTHING_STORED.equals(partition.dedupPart())) { // A partition just created.
-      budget.admit(partition, new DedupWindow(Long.MIN_VALUE)); // Empty, and covers all time.
+    if (Partition.NOTHING_STORED.equals(partition.dedupPart())) {
+      budget.admit(partition, new DedupWindow(/* sinceMicros= */ Long.MIN_VALUE));
     }
-    return PartitionKeys.of(partition).window; // Null if it must be read.
+    return PartitionKeys.of(partition).window;
   }
 
   private LookupResult resultOf(Partition partition, TransactionKey key) {
-    return PartitionKeys.of(partition).pins == 0 // Only a pinned partition has results.
-        ? null
-        : results.get(new PartitionKey(partition, key));
+    return PartitionKeys.of(partition).isPinned()
+        ? results.get(new PartitionKey(partition, key))
+        : null;
   }
 
-  /** Reads what deciding on some keys needs, and pins it until the command's {@link #release}. */
+  /** Reads what deciding on some keys needs, and pins it until the command's {@link #unpinKeys}. */
   public void load(Partition partition, List<TransactionKey> keys, Command command, Runnable then) {
     var own = pins.computeIfAbsent(command, none -> new Pins(new HashSet<>(2), new HashSet<>()));
     if (own.windows().add(partition)) {
@@ -153,13 +154,13 @@ public final class DedupWindows {
     if (keys.window != null && keys.window.covers(since(partition))) {
       search(partition);
     } else {
-      readWindow(partition); // It is not in memory, or dedupWindowSeconds has been raised.
+      readWindow(partition);
     }
   }
 
   /** Drops the window and reads it anew. No key is added without one, so the read misses none. */
   private void readWindow(Partition partition) {
-    budget.remove(partition);
+    budget.freeWindow(partition);
     var read = new DedupRead(partition, since(partition));
     long keysMax = budget.readKeysMax();
     var keys = PartitionKeys.of(partition);
@@ -186,11 +187,12 @@ public final class DedupWindows {
     run(
         read,
         () -> {
-          if (read.measuredKeys == 0) { // The window has been read.
-            admit.run();
-          } else {
-            read.planMeasured(); // Only its size is known; it is read once the heap has room.
+          boolean isOnlyMeasured = read.measuredKeys != 0;
+          if (isOnlyMeasured) {
+            read.planMeasured();
             wholeReads.enter(read.measuredKeys, () -> run(read, admit));
+          } else {
+            admit.run();
           }
         });
   }
@@ -258,7 +260,7 @@ public final class DedupWindows {
         });
   }
 
-  public void release(Command command) {
+  public void unpinKeys(Command command) {
     var own = pins.isEmpty() ? null : pins.remove(command);
     if (own != null) {
       for (var partition : own.windows()) {

@@ -26,12 +26,17 @@ public final class PartitionKeys implements Partition.Part {
     return keys;
   }
 
+  boolean isPinned() {
+    return pins > 0;
+  }
+
   public static boolean areBeingRead(Partition partition) {
     return partition.dedupPart() instanceof PartitionKeys keys && keys.isReading;
   }
 
   /** Whether a read or a command needs a partition's keys to stay in memory. */
   public static boolean areInUse(Partition partition) {
-    return partition.dedupPart() instanceof PartitionKeys keys && (keys.isReading || keys.pins > 0);
+    return partition.dedupPart() instanceof PartitionKeys keys
+        && (keys.isReading || keys.isPinned());
   }
 }

@@ -52,7 +52,7 @@ public final class Basket {
   /** The bytes that the tenant's heap budget allows this response; 0 when it is used up. */
   private final long allowance;
 
-  /** The response's byte limit: the allowance, or more after {@code allow}. */
+  /** The response's byte limit: the allowance, or more after {@code allowFetched}. */
   private long bytesMax;
 
   private long bytes; // Of the offers so far, as is the number of messages.
@@ -106,10 +106,10 @@ public final class Basket {
     this.nowMicros = commit.nowMicros();
     this.timeline = commit.timeline();
     this.nanoTime = nanoTime;
-    this.mayWaitForReads = pop.reads().mayGoOn();
+    this.mayWaitForReads = pop.reads().mayWaitForMore();
   }
 
-  public Visibility visibility(GroupCursor cursor) { // Which messages are due or expired now.
+  public Visibility visibility(GroupCursor cursor) {
     return Visibility.of(cursor.options(), timeline, nowMicros);
   }
 
@@ -137,17 +137,17 @@ public final class Basket {
     return mayWaitForReads && bytes < allowance;
   }
 
-  public void count(int frameBytes) { // Counts one stored message towards the byte limit.
+  public void countBytes(int frameBytes) {
     bytes += frameBytes + PopResult.MESSAGE_OVERHEAD_BYTES;
   }
 
   /** Counts messages from a segment's index {@code skip} on; returns how many fit, at least 1. */
-  public int fit(Segment segment, int skip, int count) {
+  public int countFitting(Segment segment, int skip, int count) {
     var frames = new Frames.Reader(segment.frames());
     frames.skip(skip);
     int taken = 0;
     do {
-      count(frames.skipOne());
+      countBytes(frames.skipOne());
       taken++;
     } while (taken < count && bytes < bytesMax);
     return taken;
@@ -171,13 +171,13 @@ public final class Basket {
   }
 
   public long leaseSeconds(GroupCursor cursor) {
-    int exact = request.terms().leaseSeconds();
-    if (exact != MessageLimits.QUEUE_LEASE) { // The pop sets an exact length, which may be 0.
-      return Math.min(exact, Limits.LEASE_SECONDS_MAX);
+    int exactSeconds = request.terms().leaseSeconds();
+    if (exactSeconds != MessageLimits.QUEUE_LEASE) {
+      return Math.min(exactSeconds, Limits.LEASE_SECONDS_MAX);
     }
-    int wished = request.lease().seconds(); // 0 leaves it to the queue.
-    int own = cursor.options().leaseTime();
-    return Math.clamp(wished > 0 ? wished : own, 1, Limits.LEASE_SECONDS_MAX);
+    int wished = request.lease().seconds();
+    int ofQueue = cursor.options().leaseTime();
+    return Math.clamp(wished > 0 ? wished : ofQueue, 1, Limits.LEASE_SECONDS_MAX);
   }
 
   public boolean wantsMore(int partitionsMax) {
@@ -195,7 +195,7 @@ public final class Basket {
    */
   public void awaitRead(GroupCursor cursor, long messagesMax, boolean mayBeShort) {
     reading.add(cursor);
-    boolean readsForward = mayBeShort && !cursor.group.conflation();
+    boolean readsForward = mayBeShort && !cursor.group.conflates();
     longReads += readsForward && ColdReader.isShort(cursor.partition, cursor.pending()) ? 0 : 1;
     if (mayWaitForReads) {
       coming += (int) Math.min(wanted(), Math.max(1, messagesMax));
@@ -203,7 +203,7 @@ public final class Basket {
   }
 
   /** Raises the byte limit for segments read for this pop, whose heap is charged already. */
-  public void allow(long fetchedBytes, long ceiling) {
+  public void allowFetched(long fetchedBytes, long ceiling) {
     bytesMax = Math.max(bytesMax, Math.clamp(bytes + fetchedBytes, 1, ceiling));
   }
 
@@ -211,7 +211,7 @@ public final class Basket {
     return bytesMax == 0;
   }
 
-  public void close() { // No further partition is tried.
+  public void close() {
     isClosed = true;
   }
 

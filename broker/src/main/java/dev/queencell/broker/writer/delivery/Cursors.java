@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 /**
  * Creates the cursors of consumer groups, each of its queue's {@link DeliveryMode}. To save memory
  * and rows, a subscriber has no cursor in a partition that it has yet to read from its beginning;
- * {@link #need} makes one. {@link Subscriptions} places those that start elsewhere. A cursor at
- * {@code firstOffset() - 1} gets all kept messages; at {@code nextOffset() - 1}, none.
+ * {@link #findOrAddCursor} makes one. {@link Subscriptions} places those that start elsewhere. A
+ * cursor at {@code firstOffset() - 1} gets all kept messages; at {@code nextOffset() - 1}, none.
  */
 public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, DeliveryMode jobs)
     implements Acknowledgements.Source {
@@ -45,7 +45,7 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
   void convert(GroupCursor cursor) {
     var partition = cursor.partition;
     var next = modeOf(partition).newCursor(cursor.group, partition, cursor.passed());
-    reader.drop(cursor);
+    reader.freeFetched(cursor);
     cursor.endSuspension();
     commit.replace(cursor, next);
     cursor.discard();
@@ -54,14 +54,14 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
   }
 
   @Override
-  public GroupCursor need(Partition partition, String groupName) {
+  public GroupCursor findOrAddCursor(Partition partition, String groupName) {
     var group = partition.queue.groups.get(groupName);
     var cursor = group == null ? null : partition.cursor(group);
     if (cursor == null && group != null && group.subscribes()) {
       cursor = add(group, partition, partition.firstOffset() - 1);
       cursor.followHead();
     }
-    return cursor; // Null if the group does not read the partition.
+    return cursor;
   }
 
   /** A cursor for each partition that a group reads, only to be looked at. */
@@ -98,29 +98,28 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
 
   /** Makes a cursor if {@code needsCursorAtOnce}; called after a load or a subscription. */
   public void addIfNeeded(Group group, Partition partition) {
-    if (partition.isFilled()
-        && needsCursorAtOnce(group, partition)) { // Filled: it has stored messages.
-      var _ = need(partition, group.name); // Called only to make the cursor.
+    if (partition.isFilled() && needsCursorAtOnce(group, partition)) {
+      var _ = findOrAddCursor(partition, group.name);
     }
   }
 
   /** Moves a cursor and ends its leases and suspension; later messages count as undelivered. */
   public void move(GroupCursor cursor, long committed, Seek seek) {
-    reader.drop(cursor); // Frees the segments that were read for it.
+    reader.freeFetched(cursor);
     cursor.move(committed, seek);
   }
 
   /** Makes a partition with new messages, perhaps its first ever, ready for all its readers. */
-  public void appended(Partition partition, boolean isFirst) {
-    if (partition.isUnread()) { // Some subscriber has no cursor here.
+  public void readyForReaders(Partition partition, boolean isFirst) {
+    if (partition.hasSubscriberWithoutCursor()) {
       placeNew(partition.queue.filled.subscribers(), partition, isFirst);
     }
     // These groups have a pop that waits for this partition by name.
-    placeNew(partition.queue.groupsAwaiting(partition.name), partition, isFirst);
+    placeNew(partition.queue.groupsParkedOn(partition.name), partition, isFirst);
     for (var cursor : partition.cursors()) {
-      cursor.group.rotation.pushed(cursor); // New messages may earn it an early turn.
+      cursor.group.rotation.notePush(cursor);
       if (cursor.suspension().isGathering() && cursor.pending() >= Suspension.WINDOW_MESSAGES) {
-        cursor.endSuspension(); // Enough messages have gathered to end windowBuffer's wait.
+        cursor.endSuspension();
       }
       cursor.followHead();
     }
@@ -138,9 +137,9 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
       } else if (!group.subscribes()) { // It reads by name, so only a stored cursor says so.
         add(group, partition, partition.firstOffset() - 1).markDirty();
       } else if (needsCursorAtOnce(group, partition)) {
-        var _ = add(group, partition, partition.firstOffset() - 1); // The caller makes it ready.
+        var _ = add(group, partition, partition.firstOffset() - 1);
       } else {
-        group.consumers.touch(partition.name); // Wakes its pops, which will make the cursor.
+        group.consumers.wakePopsFor(partition.name);
       }
     }
   }

@@ -113,22 +113,22 @@ public record DeadLetterFiling(
     var text = cause.replace('\0', ' '); // PostgreSQL's text can't hold NUL.
     var letter =
         new DeadLetterRow(
-            commit.mint(), // A new id.
+            commit.mintId(),
             partition.queue.id,
             partition.id,
             cursor.group.name,
             offset,
             frame.id(),
             frame.transactionId().toBytes(),
-            encryption.moved(frame.payload(), cursor.options()).toBytes(), // Encrypted if required.
+            encryption.encryptedIfRequired(frame.payload(), cursor.options()).toBytes(),
             text.substring(0, Math.min(text.length(), CAUSE_CHARS_MAX)),
             failures,
             segment.createdAtMicros(),
             frame.traceId(),
             producer == null ? null : producer.toBytes(),
-            encryption.movedHeaders(frame.headers(), cursor.options()));
-    commit.copied(letter.storedBytes()); // Counts towards the bound in cached().
-    appends.quota().copied(partition.queue.key.tenant(), letter.storedBytes());
+            encryption.headersEncryptedIfRequired(frame.headers(), cursor.options()));
+    commit.countCopiedBytes(letter.storedBytes());
+    appends.quota().countStored(partition.queue.key.tenant(), letter.storedBytes());
     directory.file(partition, letter);
   }
 
@@ -148,7 +148,7 @@ public record DeadLetterFiling(
    * queue that has taken the name of a deleted SQS queue counts as missing, since SQS could not
    * read it.
    */
-  public Queue target(GroupCursor cursor, Redrive redrive) {
+  public Queue redriveQueue(GroupCursor cursor, Redrive redrive) {
     var source = cursor.partition.queue;
     var queue = directory.find(source.key.tenant(), redrive.toQueue());
     boolean takes =
@@ -156,17 +156,17 @@ public record DeadLetterFiling(
             && queue != source
             && (queue.options().sqs() == null) == (source.options().sqs() == null)
             && !queue.options().paused().pushes()
-            && growth.admitsCopy(queue, cursor.partition.name) // The plan's cap on partitions.
-            && encryption.refusal(queue.options()) == null // It lacks no encryption key.
-            && encryption.refusal(source.options()) == null;
+            && growth.planAdmitsCopy(queue, cursor.partition.name)
+            && encryption.missingKeyRefusal(queue.options()) == null
+            && encryption.missingKeyRefusal(source.options()) == null;
     if (!takes) {
       return null;
     }
-    var name = targetName(cursor.partition);
-    boolean fits = // The partition exists, or the tenant has memory for it.
+    var name = redrivePartitionName(cursor.partition);
+    boolean hasMemory =
         queue.partitions.containsKey(name)
-            || growth.hasCapacity(queue.key.tenant(), QueueCharge.ofPartition(queue, name));
-    return fits ? queue : null;
+            || growth.hasMemory(queue.key.tenant(), QueueCharge.ofPartition(queue, name));
+    return hasMemory ? queue : null;
   }
 
   /** The redrive of the messages that a cursor gives up on; null for none. */
@@ -180,15 +180,16 @@ public record DeadLetterFiling(
    * Loads or creates the partition that a redrive appends to, since {@link #file} can't wait for a
    * read. True if the caller must wait, and {@code then} runs afterwards; false for a null redrive.
    */
-  public boolean looksUpTarget(GroupCursor cursor, Redrive redrive, Runnable then) {
-    var queue = redrive != null && needsLookup(cursor, redrive) ? target(cursor, redrive) : null;
+  public boolean looksUpRedriveQueue(GroupCursor cursor, Redrive redrive, Runnable then) {
+    var queue =
+        redrive != null && needsLookup(cursor, redrive) ? redriveQueue(cursor, redrive) : null;
     if (queue != null) {
-      var name = targetName(cursor.partition);
+      var name = redrivePartitionName(cursor.partition);
       queue.lookUp(
           name,
           () -> {
-            if (target(cursor, redrive) == queue) { // It may have changed during the lookup.
-              directory.partition(queue, name);
+            if (redriveQueue(cursor, redrive) == queue) { // It may have changed during the lookup.
+              directory.findOrCreatePartition(queue, name);
             }
             then.run();
           });
@@ -198,23 +199,23 @@ public record DeadLetterFiling(
 
   private boolean needsLookup(GroupCursor cursor, Redrive redrive) {
     var queue = directory.find(cursor.tenant(), redrive.toQueue());
-    return queue != null && queue.needsLookup(targetName(cursor.partition));
+    return queue != null && queue.needsLookup(redrivePartitionName(cursor.partition));
   }
 
-  private static String targetName(Partition from) {
+  private static String redrivePartitionName(Partition from) {
     return RedriveHistory.partitionAfterMove(from.queue.key.name(), from.name);
   }
 
   /** Appends a message to a redrive's queue, for the caller to complete; false if it is refused. */
   public boolean redrive(GroupCursor cursor, Redrive redrive, Segment segment, long offset) {
-    var target = target(cursor, redrive);
+    var target = redriveQueue(cursor, redrive);
     if (target == null || needsLookup(cursor, redrive)) {
       return false;
     }
     var source = cursor.partition.queue;
-    var item = redrive.moved().apply(received(cursor, segment, offset)); // The copy to append.
-    appends.move(source, target, item.id(), item);
-    commit.copied(item.contentBytes());
+    var copy = redrive.moved().apply(received(cursor, segment, offset));
+    appends.move(source, target, copy.id(), copy);
+    commit.countCopiedBytes(copy.contentBytes());
     history.add(source, QueueCount.DEAD_LETTERS, 1);
     return true;
   }
@@ -230,8 +231,8 @@ public record DeadLetterFiling(
         deliveries.createdAtMicros(),
         /* index= */ 0,
         frame,
-        encryption.opened(frame.payload()), // Decrypted.
-        encryption.opened(frame.headers()),
+        encryption.decrypted(frame.payload()),
+        encryption.decrypted(frame.headers()),
         commit.timeline());
   }
 }

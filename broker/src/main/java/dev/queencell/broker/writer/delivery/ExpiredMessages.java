@@ -15,27 +15,26 @@ public record ExpiredMessages(GroupCursor cursor, Basket basket, ColdReader read
    * only when the pop is about to take new messages. If a pop called it while it waits to read
    * redeliveries that will fill it, what expires would depend on what happened to be cached.
    */
-  public void skip() {
+  public void completePastTtl() {
     if (cursor.options().ttl() <= 0) {
       return;
     }
     // A conflating pop judges expiry as of its first read. Otherwise more old messages could expire
     // during each read, and it would go on reading them instead of delivering the newest.
     var visible =
-        cursor.group.conflation()
-            ? basket.visibilityBeforeReads(cursor)
-            : basket.visibility(cursor);
+        cursor.group.conflates() ? basket.visibilityBeforeReads(cursor) : basket.visibility(cursor);
     long start = cursor.nextWanted();
     long offset = start;
-    boolean cold = false; // Stopped at a segment that is not in memory.
+    boolean isAtUncachedSegment = false;
     while (offset < cursor.partition.nextOffset()) {
       var segment = cursor.segmentAt(offset);
       if (segment == null) {
-        cold = true;
+        isAtUncachedSegment = true;
         break;
       }
       offset += visible.expiredCount(segment, (int) (offset - segment.base()));
-      if (offset < segment.end()) { // The message at offset has not expired.
+      boolean isAtLiveMessage = offset < segment.end();
+      if (isAtLiveMessage) {
         break;
       }
     }
@@ -43,7 +42,7 @@ public record ExpiredMessages(GroupCursor cursor, Basket basket, ColdReader read
       cursor.completeBelow(offset);
       // A query skips the rest without reading it, but knows nothing of messages' own delays. With
       // those, the pop's offer reads the next segment, and the pop's next try continues here.
-      if (cold && !cursor.options().delaysMessages()) {
+      if (isAtUncachedSegment && !cursor.options().delaysMessages()) {
         skipByQuery(offset, visible.aliveFromMicros());
       }
     }
@@ -51,14 +50,14 @@ public record ExpiredMessages(GroupCursor cursor, Basket basket, ColdReader read
 
   /** Asks the database for the first offset that is young enough, and completes all before. */
   private void skipByQuery(long from, long aliveFromMicros) {
-    reader.drop(cursor); // Frees the segments that were read for it.
-    int moves = cursor.beginFetch(); // Pops wait until endFetch. A seek or purge changes moves.
+    reader.freeFetched(cursor);
+    int seeksBefore = cursor.beginFetch();
     reader.startSince(
         cursor.partition,
         from,
         aliveFromMicros,
         start -> {
-          if (cursor.moves() == moves && start > cursor.nextWanted()) {
+          if (cursor.seekCount() == seeksBefore && start > cursor.nextWanted()) {
             cursor.completeBelow(start);
           }
           cursor.endFetch();

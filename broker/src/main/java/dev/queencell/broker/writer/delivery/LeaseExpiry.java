@@ -20,19 +20,20 @@ public record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean
   /** The counts after the expiry of a lease on a {@code single} message or on several. */
   public static LeaseExpiry decide(
       QueueOptions options, boolean single, int retries, int unanswered) {
-    if (options.countsDeliveries()) { // An expiry counts as a failure.
+    if (options.countsDeliveries()) {
       boolean spent = retries >= options.retryLimit();
       int expiries = Math.min(unanswered + 1, SUSPECT_EXPIRIES); // Here only isSuspect() needs it.
       return single
           ? new LeaseExpiry(spent ? retries : retries + 1, expiries, false, spent)
           : new LeaseExpiry(retries, expiries, true, false); // Nobody knows yet which one to blame.
     }
-    int most = options.unansweredMax();
-    if (most == 0) { // No bound: the messages just come again.
+    int unansweredMax = options.unansweredMax();
+    if (unansweredMax == 0) {
       return new LeaseExpiry(retries, 0, false, false);
     }
-    int now = Math.min(unanswered + 1, most); // A batch is split one expiry before the bound.
-    return new LeaseExpiry(retries, now, !single && now >= most - 1, single && now == most);
+    int now = Math.min(unanswered + 1, unansweredMax); // A batch is split one expiry earlier.
+    return new LeaseExpiry(
+        retries, now, !single && now >= unansweredMax - 1, single && now == unansweredMax);
   }
 
   /**

@@ -41,13 +41,14 @@ public final class Leases {
   }
 
   /** Before a stop or unload, stores what {@code leaseDurability=relaxed} keeps only in memory. */
-  public void writeAll() {
-    byId.values().forEach(covered -> covered.cursors.forEach(one -> one.stored().writeLease()));
+  public void writeRelaxed() {
+    byId.values()
+        .forEach(covered -> covered.cursors.forEach(one -> one.stored().writeRelaxedLease()));
   }
 
   /** Keeps pops away from a cursor until an instant of the monotonic clock. */
   public void suspend(GroupCursor cursor, Suspension.Why why, long untilNanos) {
-    reader.drop(cursor); // Frees the segments that were read for it.
+    reader.freeFetched(cursor);
     Runnable resume =
         () -> {
           cursor.endSuspension();
@@ -86,7 +87,7 @@ public final class Leases {
     }
   }
 
-  public long recounted() { // The bytes charged here, for tests of the accounting.
+  public long recountChargedBytes() {
     return byId.values().stream().mapToLong(Covered::bytes).sum();
   }
 
@@ -101,16 +102,17 @@ public final class Leases {
   /** Extends the deadlines of a lease, and never shortens them; 0 seconds mean the default. */
   public ExtendOutcome renew(UUID tenant, UUID leaseId, int seconds) {
     int renewed = 0;
-    long earliest = Long.MAX_VALUE; // Nanoseconds from now until the first expiry.
+    long earliestNanos = Long.MAX_VALUE;
     for (var cursor : held(tenant, leaseId)) {
       int byDefault =
           Math.clamp(
               cursor.options().leaseTime(), DEFAULT_RENEWAL_SECONDS_MIN, Limits.LEASE_SECONDS_MAX);
       var renewal = cursor.renew(leaseId, seconds == 0 ? byDefault : seconds);
       renewed += renewal.count();
-      earliest = Math.min(earliest, renewal.earliestNanos());
+      earliestNanos = Math.min(earliestNanos, renewal.earliestNanos());
     }
-    return new ExtendOutcome(renewed, renewed == 0 ? null : clock.instant().plusNanos(earliest));
+    return new ExtendOutcome(
+        renewed, renewed == 0 ? null : clock.instant().plusNanos(earliestNanos));
   }
 
   /** Releases what was leased to a pop whose response never reached its consumer. */
@@ -122,7 +124,7 @@ public final class Leases {
   public void releaseRepeated(PopRequest pop) {
     for (var cursor : held(pop.tenant(), pop.lease().id())) {
       if (cursor.group.name.equals(pop.group())) {
-        cursor.giveBack(pop.lease().id(), 0); // 0: whichever pop took them
+        cursor.giveBack(pop.lease().id(), GroupCursor.ANY_POP);
       }
     }
   }

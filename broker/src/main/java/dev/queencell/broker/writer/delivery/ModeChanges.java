@@ -37,7 +37,7 @@ public record ModeChanges(QueueDirectory directory, Cursors cursors) {
       change(queue, queue.namespace(), queue.task(), jobs);
       queue.groups.values().forEach(group -> group.cursors().forEach(GroupCursor::reconsider));
     } else {
-      directory.note(queue, OptionsJson.choosing(options, QueueOptions.DELIVERY_SPAN));
+      directory.storeOptions(queue, OptionsJson.choosing(options, QueueOptions.DELIVERY_SPAN));
     }
   }
 
@@ -57,9 +57,10 @@ public record ModeChanges(QueueDirectory directory, Cursors cursors) {
           + " and try again when each group has drained the queue";
     }
     boolean isBusy =
-        queue.activity.isWalked()
+        queue.activity.hasWalkUnderWay()
             || (!groups.isEmpty() && queue.pagedOut().hasOpenRows())
-            || groups.stream().anyMatch(group -> group.fetching() > 0 || group.isBeingDeleted());
+            || groups.stream()
+                .anyMatch(group -> group.readsUnderWay() > 0 || group.isBeingDeleted());
     return isBusy ? "a pop, a seek or a group's deletion is under way; try again" : null;
   }
 
@@ -68,7 +69,7 @@ public record ModeChanges(QueueDirectory directory, Cursors cursors) {
     var paged = group.queue.pagedOut();
     return (paged.hasDelayedBacklog(group) && paged.totals().backlogOf(group).messages() > 0)
         || group.cursors().stream()
-            .anyMatch(cursor -> cursor.processing() > 0 || cursor.suspension().awaitsRetry());
+            .anyMatch(cursor -> cursor.leasedCount() > 0 || cursor.suspension().awaitsRetry());
   }
 
   private static boolean needsDraining(Group group, QueueOptions next) {
@@ -77,7 +78,7 @@ public record ModeChanges(QueueDirectory directory, Cursors cursors) {
     boolean hasRead =
         paged.hasConsumed(group) || all.stream().anyMatch(one -> one.status().passedByPops() >= 0);
     boolean hasBacklog =
-        group.unread() > 0
+        group.unreadPartitions() > 0
             || paged.totals().backlogOf(group).messages() > 0
             || all.stream().anyMatch(GroupCursor::hasPending);
     // A delayed job is set aside before any pop, and stays so where its partition keeps no order.
@@ -103,7 +104,7 @@ public record ModeChanges(QueueDirectory directory, Cursors cursors) {
         group.cursors().forEach(cursors::convert);
       }
       queue.partitions.values().forEach(partition -> cursors.addIfNeeded(group, partition));
-      group.consumers.touchAll();
+      group.consumers.wakeAllPops();
     }
   }
 }

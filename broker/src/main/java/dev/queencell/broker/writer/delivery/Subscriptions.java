@@ -43,12 +43,12 @@ public record Subscriptions(
 
   private static final long SECONDS_MAX = 253_402_300_799L; // The end of the year 9999.
 
-  public void register(Group group, PopRequest request) {
+  public void registerOnce(Group group, PopRequest request) {
     seedOnce(group, () -> fixStart(group, request));
   }
 
   /** Subscribes a group without a pop, to all stored messages or to none of them. */
-  public void register(Group group, boolean skipsStored) {
+  public void registerOnce(Group group, boolean skipsStored) {
     Runnable all = () -> group.register(Group.MODE_ALL, 0, /* conflates= */ false);
     seedOnce(group, skipsStored ? () -> fixStartAtNew(group, /* conflates= */ false) : all);
   }
@@ -57,7 +57,7 @@ public record Subscriptions(
     if (group.isSeeding() || group.subscribes()) {
       return;
     }
-    boolean isNew = !group.isRegistered(); // Else its start is stored, but not its cursors.
+    boolean isNew = !group.isRegistered();
     if (isNew) {
       fixStart.run();
     }
@@ -78,7 +78,7 @@ public record Subscriptions(
         group.beginSeeding();
         writeAndBackfill(group, List.of(), toBackfill);
       }
-      group.consumers.touch(null); // Wakes the queue-wide pops.
+      group.consumers.wakeQueueWidePops();
     } else if (skipsAll) {
       storePlaced(group, addCursorsAtEnds(group));
     } else {
@@ -95,7 +95,7 @@ public record Subscriptions(
             && !group.isQueueMode()
             && group.queue.options().leasesSpans();
     if (request.subscribesToAll()) {
-      group.register(Group.MODE_ALL, 0, conflates); // 0: no start time
+      group.register(Group.MODE_ALL, /* fromMicros= */ 0, conflates);
     } else if (request.subscriber().from() == null) {
       fixStartAtNew(group, conflates);
     } else {
@@ -107,7 +107,7 @@ public record Subscriptions(
     boolean isOnly = // Groups whose deletion is under way don't count.
         group.queue.groups.values().stream()
             .allMatch(one -> one == group || (one.hasOrphaned() && !one.isDeletionAbandoned()));
-    long orphanedAt = isOnly ? group.queue.options().orphanedAtMicros() : 0; // 0 for none.
+    long orphanedAt = isOnly ? group.queue.options().orphanedAtMicros() : 0;
     group.register(NEW, orphanedAt == 0 ? commit.nowMicros() : orphanedAt, conflates);
   }
 
@@ -134,8 +134,8 @@ public record Subscriptions(
   }
 
   private void sortReady(Group group) {
-    group.rotation.sort(Map.of()); // Only for an SQS FIFO queue: oldest message group first.
-    group.rotation.restart(); // Pops begin at the oldest partitions again.
+    group.rotation.sortIfFifo(Map.of());
+    group.rotation.restartAtOldest();
   }
 
   /** A crash during the backfill leaves the group unseeded, so that its next pop resumes it. */
@@ -167,7 +167,7 @@ public record Subscriptions(
     boolean goesOn = isWanted.getAsBoolean();
     for (int i = 0; i < CURSORS_PER_COMMIT && goesOn && left.hasNext(); i++) {
       var cursor = left.next();
-      if (!cursor.gone()) {
+      if (!cursor.isGone()) {
         write(cursor);
       }
     }
@@ -180,27 +180,27 @@ public record Subscriptions(
 
   private void endSeeding(Group group) {
     if (group.endSeeding()) {
-      group.queue.size.readersChanged(); // The backlog for maxSize must be counted anew.
+      group.queue.size.recountSoon();
       commit.rows().groups.add(group.toRow());
       group.cursors().forEach(GroupCursor::followHead);
       resumeRetention(group);
       sortReady(group);
-      group.consumers.touchAll(); // Wakes all its pops.
+      group.consumers.wakeAllPops();
     } else {
       // The group's cursors were deleted meanwhile; a pop may still wait for the seeding to end.
-      group.consumers.touch(null); // Wakes the queue-wide pops.
+      group.consumers.wakeQueueWidePops();
     }
   }
 
   /** Retention keeps all messages during a seeding. Storing a cursor makes it look again. */
   private void resumeRetention(Group group) {
-    group.queue.reconsiderCompleted(); // For the partitions that are not in memory.
+    group.queue.reconsiderCompletedPagedOut();
     var waiting =
         group.cursors().stream()
             .filter(cursor -> Appointment.waitsForGroup(cursor.partition))
             .toList();
     // Some of these partitions may leave memory between two commits, so retention looks once more.
-    writeWhile(group::exists, waiting.iterator(), () -> group.queue.reconsiderCompleted());
+    writeWhile(group::exists, waiting.iterator(), () -> group.queue.reconsiderCompletedPagedOut());
   }
 
   private static void write(GroupCursor placed) {
@@ -208,7 +208,7 @@ public record Subscriptions(
     // without one. A group that pops by name always does, or its next pop would place it anew.
     boolean needsRow =
         placed.committed() >= placed.partition.firstOffset() || !placed.group.subscribes();
-    if (needsRow && !placed.gone()) {
+    if (needsRow && !placed.isGone()) {
       if (placed.group.subscribes()) {
         // This must not postpone the removal of an empty partition that is unused.
         placed.partition.withoutUse(placed::markDirty);
@@ -222,13 +222,13 @@ public record Subscriptions(
   /** Reads where each partition reaches the group's start time, and moves the cursors there. */
   private void placeSince(Group group, Handover.Plan toBackfill) {
     group.beginSeeding();
-    boolean hasLeftMemory = !group.queue.hasStayedWhole(); // Some partition, at any time.
-    if (group.inherits() || !toBackfill.isEmpty() || hasLeftMemory) {
+    boolean hasPagedOut = !group.queue.hasNeverPagedOut();
+    if (group.inherits() || !toBackfill.isEmpty() || hasPagedOut) {
       // After a crash, the row must say that the backfill is missing, even where a cursor is
       // stored. It also keeps the start, which inheriting and partitions not in memory rely on.
       commit.rows().groups.add(group.toRow());
     }
-    var _ = addCursorsAtEnds(group); // The callback finds these again by isUnplaced().
+    var _ = addCursorsAtEnds(group);
     long sinceMicros = group.subscribedFromMicros();
     var ids = group.queue.partitionsById.keySet().stream().mapToLong(Long::longValue).toArray();
     reader.read(
@@ -239,7 +239,7 @@ public record Subscriptions(
           for (var partition : group.queue.partitions.values()) {
             var cursor = partition.cursor(group);
             if (cursor != null && cursor.isUnplaced()) {
-              long start = starts.getOrDefault(partition.id, Long.MAX_VALUE); // None: stay put.
+              long start = starts.getOrDefault(partition.id, Long.MAX_VALUE);
               cursor.startBehind(Math.min(cursor.committed(), start - 1));
               if (isNeedless(cursor)) {
                 cursor.discard();
@@ -250,7 +250,7 @@ public record Subscriptions(
             }
           }
           if (group.isSeeding()) {
-            group.queue.filled.recount(group); // Counts the partitions where it has no cursor.
+            group.queue.filled.recountUnread(group);
           }
           writeAndBackfill(group, placed, toBackfill);
         });
@@ -260,7 +260,7 @@ public record Subscriptions(
   private static boolean isNeedless(GroupCursor cursor) {
     return cursor.committed() < cursor.partition.firstOffset()
         && cursor.group.isSeeding()
-        && !(cursor.status().wasDelivered() || cursor.inReady() || cursor.fetching())
+        && !(cursor.status().wasDelivered() || cursor.inReady() || cursor.isFetching())
         && !cursor.suspension().isOn()
         && !Cursors.needsCursorAtOnce(cursor.group, cursor.partition);
   }
@@ -269,19 +269,20 @@ public record Subscriptions(
    * Places a cursor for a pop by name, if the group has none there. The start "new" skips nothing
    * in a partition younger than the group, which may replace one that was removed with its cursor.
    */
-  public void seedByName(Group group, Partition partition, PopRequest request) {
+  public void placeByNameOnce(Group group, Partition partition, PopRequest request) {
     if (partition.cursor(group) != null) {
       return;
     }
-    Instant from = request.subscriber().from(); // The pop's start time, or null.
-    if (partition.nextOffset() == 0) { // It has never had a message.
+    Instant from = request.subscriber().from();
+    boolean isUnwritten = partition.nextOffset() == 0;
+    if (isUnwritten) {
       // A future start gets no cursor yet: messages that arrive before it must be skipped.
       if (from == null || micros(from, commit.timeline()) <= commit.nowMicros()) {
-        write(cursors.add(group, partition, -1)); // -1: before the first offset
+        write(cursors.add(group, partition, /* committed= */ -1));
       }
       return;
     }
-    long sinceMicros = 0; // From the beginning, unless a branch below says otherwise.
+    long sinceMicros = 0;
     if (group.isRegistered()) {
       sinceMicros = group.subscribedFromMicros();
     } else if (!group.isQueueMode() && from != null) {
@@ -296,13 +297,13 @@ public record Subscriptions(
   }
 
   private void placeByName(Group group, Partition partition, long sinceMicros) {
-    group.queue.size.readersChanged();
+    group.queue.size.recountSoon();
     if (sinceMicros <= 0 && !handover.needsBackfill(group, partition)) {
       write(cursors.add(group, partition, partition.firstOffset() - 1));
       return;
     }
     var cursor = cursors.add(group, partition, partition.nextOffset() - 1);
-    cursor.beginFetch(); // Holds off pops until the start is read and the backfill has ended.
+    cursor.beginFetch();
     reader.startSince(
         partition,
         partition.firstOffset(),
@@ -310,7 +311,7 @@ public record Subscriptions(
         start -> {
           if (cursor.isUnplaced()) { // Else it was moved or deleted during the read.
             cursor.startBehind(start - 1);
-            group.queue.size.readersChanged();
+            group.queue.size.recountSoon();
             cursor.markDirty();
           }
           handover.backfill(group, partition.name, sinceMicros, cursor::endFetch);
@@ -319,7 +320,7 @@ public record Subscriptions(
 
   /** Changes the instant from which a group subscribes; moves no cursor. */
   public void resubscribe(Group group, Instant from) {
-    group.resubscribe(TIMESTAMP, micros(from, commit.timeline()));
+    group.setStart(TIMESTAMP, micros(from, commit.timeline()));
     commit.rows().groups.add(group.toRow());
   }
 

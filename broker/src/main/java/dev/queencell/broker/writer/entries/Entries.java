@@ -20,9 +20,9 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /**
- * The writer's store of keyed entries. A command first has its keys cached, by {@link #knows}, and
- * then reads and changes them. A change goes to the cache and to the open commit at once. Used by
- * the writer thread, unless a method says otherwise.
+ * The writer's store of keyed entries. A command first has its keys cached, by {@link
+ * #knowsOrReads}, and then reads and changes them. A change goes to the cache and to the open
+ * commit at once. Used by the writer thread, unless a method says otherwise.
  *
  * <p>Each change takes the next <em>version</em> from one counter. The commit stores its last one,
  * so that after a lost connection the next writer can tell whether that commit became durable.
@@ -116,20 +116,22 @@ public final class Entries {
   }
 
   /** Whether all keys are cached; if not, the command is resumed once they are. */
-  public boolean knows(List<EntryKey> keys, WriterCommand<?> command) {
-    return cache.knows(keys, command);
+  public boolean knowsOrReads(List<EntryKey> keys, WriterCommand<?> command) {
+    return cache.knowsOrReads(keys, command);
   }
 
-  /** As {@code knows}, but needs no read while all of the tenant's SQS entries are cached. */
-  public boolean knowsSqs(List<EntryKey> keys, WriterCommand<?> command) {
+  /**
+   * As {@code knowsOrReads}, but needs no read while all of the tenant's SQS entries are cached.
+   */
+  public boolean knowsOrReadsSqs(List<EntryKey> keys, WriterCommand<?> command) {
     cache.inferAbsent(command.tenant, keys, sum(command.tenant, EntryKey.Kind.SQS).entries());
-    return knows(keys, command);
+    return knowsOrReads(keys, command);
   }
 
   /** The entry of a key, or null. Only an entry of the key-value state comes with its value. */
   public Entry get(EntryKey key) {
     var stored = cache.get(key);
-    return stored == null ? null : stored.on(commit.timeline()); // Corrects its expiry time.
+    return stored == null ? null : stored.on(commit.timeline());
   }
 
   /** Whether an entry that was read earlier is unchanged, and was not prolonged either. */
@@ -146,7 +148,8 @@ public final class Entries {
     long now = commit.nowMicros();
     int bytes = Slice.utf8(key.key() + attributes).length() + value.length;
     long created = before == null ? now : before.createdAtMicros();
-    var entry = new Entry(key, nextVersion(), created, now, dueAtMicros, bytes, attributes, value);
+    markCommitWithNextVersion();
+    var entry = new Entry(key, version, created, now, dueAtMicros, bytes, attributes, value);
     write(entry, before == null ? 1 : 0, before == null ? bytes : bytes - before.bytes());
     cache.put(key, entry);
     if (fallsDue(key.kind())) {
@@ -157,7 +160,7 @@ public final class Entries {
 
   /** Gives an entry of the key-value state another expiry, and keeps its version. */
   public Entry prolong(Entry before, long dueAtMicros) {
-    nextVersion(); // Only marks the commit.
+    markCommitWithNextVersion();
     var entry =
         new Entry(
             before.key(),
@@ -168,7 +171,7 @@ public final class Entries {
             before.bytes(),
             before.attributes(),
             before.value());
-    write(entry, 0, 0); // The number and the size of the entries stay.
+    write(entry, /* moreEntries= */ 0, /* moreBytes= */ 0);
     cache.put(entry.key(), entry);
     dueInCommit.merge(new Holder(entry.key().tenant(), entry.key().kind()), dueAtMicros, Math::min);
     return entry;
@@ -177,8 +180,8 @@ public final class Entries {
   public void remove(EntryKey key) {
     var before = get(key);
     if (before != null) {
-      nextVersion(); // Only marks the commit.
-      write(before.withoutValue(), -1, -before.bytes()); // One entry fewer: deletes the row.
+      markCommitWithNextVersion();
+      write(before.withoutValue(), /* moreEntries= */ -1, -before.bytes());
       cache.put(key, null);
     }
   }
@@ -194,17 +197,16 @@ public final class Entries {
   }
 
   /** Versions follow the time, so that they also rise after a restore and in another broker. */
-  private long nextVersion() {
+  private void markCommitWithNextVersion() {
     version = Math.max(version + 1, commit.nowMicros() + versionLead);
     commit.rows().entries.mark(epoch, version);
-    return version;
   }
 
   /** Writes and counts a change: {@code moreEntries} is 1 to create, 0 to replace, -1 to delete. */
   private void write(Entry entry, int moreEntries, int moreBytes) {
     commit.rows().entries.add(entry, moreEntries, moreBytes);
     if (moreEntries >= 0) {
-      commit.countRow(entry.key().tenant(), entry.bytes()); // Towards its use of the disk.
+      commit.countDiskUse(entry.key().tenant(), entry.bytes());
     }
     count(entry.key().tenant(), entry.key().kind(), new EntrySum(moreEntries, moreBytes));
     if (entry.key().kind() == EntryKey.Kind.TIMER) {
@@ -226,7 +228,7 @@ public final class Entries {
   }
 
   /** Trims the cache, and schedules the entries of the closed commit once that is durable. */
-  public void closed(Executor whenDurable) {
+  public void scheduleAndTrim(Executor whenDurable) {
     if (!dueInCommit.isEmpty()) {
       dueInCommit.forEach((holder, micros) ->
           whenDurable.execute(() -> schedule(holder.kind).notAfter(holder.tenant, micros)));
@@ -252,7 +254,7 @@ public final class Entries {
 
   private static EntrySum plus(EntrySum sum, EntrySum more) {
     long entries = sum.entries() + more.entries();
-    return entries == 0 ? null : new EntrySum(entries, sum.bytes() + more.bytes()); // Null: no sum.
+    return entries == 0 ? null : new EntrySum(entries, sum.bytes() + more.bytes());
   }
 
   /** Makes all tenants with timers due, and returns them. For any thread. */

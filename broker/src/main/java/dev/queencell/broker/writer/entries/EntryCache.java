@@ -92,10 +92,10 @@ public final class EntryCache {
   }
 
   /** Whether all keys are known; if not, the command is resumed once they are. */
-  boolean knows(List<EntryKey> keys, WriterCommand<?> command) {
+  boolean knowsOrReads(List<EntryKey> keys, WriterCommand<?> command) {
     boolean all = known.keySet().containsAll(keys);
     if (!all) {
-      awaitingSharedRead.add(new WaitingCommand(keys, command)); // Read as the commit closes.
+      awaitingSharedRead.add(new WaitingCommand(keys, command));
     }
     return all;
   }
@@ -155,8 +155,8 @@ public final class EntryCache {
       readShared();
     }
     while (largeReadKeys.isEmpty() && !awaitingLargeRead.isEmpty()) {
-      var next = awaitingLargeRead.poll(_ -> true); // Every tenant is eligible.
-      if (next.command.future.isDone()) { // Its request has timed out.
+      var next = awaitingLargeRead.poll(_ -> true);
+      if (next.command.hasTimedOut()) {
         next.command.abandon();
       } else {
         largeReadKeys.addAll(next.keys);
@@ -223,7 +223,7 @@ public final class EntryCache {
               readFollowUp(read);
             }
           }
-          sharedReadKeys.clear(); // Unpins them, and allows the next shared read.
+          sharedReadKeys.clear();
         });
   }
 
@@ -239,7 +239,7 @@ public final class EntryCache {
               key -> followUpReadsByKey.compute(key, (_, reads) -> reads == 1 ? null : reads - 1));
           evictedDuringFollowUp.retainAll(followUpReadsByKey.keySet());
           if (known.keySet().containsAll(read.keys)) {
-            read.command.resumeInTime(); // Abandons it instead, if its request has timed out.
+            read.command.resumeUnlessTimedOut();
           } else {
             awaitingLargeRead.add(read);
           }
@@ -253,8 +253,8 @@ public final class EntryCache {
         largeReadKeys,
         Set.of(),
         () -> {
-          if (read.command.future.isDone() || known.keySet().containsAll(largeReadKeys)) {
-            read.command.resumeInTime();
+          if (read.command.hasTimedOut() || known.keySet().containsAll(largeReadKeys)) {
+            read.command.resumeUnlessTimedOut();
             largeReadKeys.clear();
           } else {
             readLarge(read);
@@ -271,7 +271,7 @@ public final class EntryCache {
    */
   private void read(UUID payer, Collection<EntryKey> keys, Set<EntryKey> ignored, Runnable then) {
     var unknown = keys.stream().filter(key -> !known.containsKey(key)).toList();
-    reader.askInSteps( // Takes the query, its result's size for throttling, and the callback.
+    reader.askInSteps(
         payer,
         stored -> stored.entries(unknown, READ_BYTES_MAX),
         found -> found.stream().filter(row -> row.value() != null).mapToLong(Entry::bytes).sum(),
@@ -280,9 +280,9 @@ public final class EntryCache {
           found.forEach(entry -> rows.put(entry.key(), entry));
           for (var key : unknown) {
             var row = rows.get(key);
-            boolean isComplete = // The key is absent, has its value, or needs none.
-                row == null || row.value() != null || key.kind() != EntryKey.Kind.KV;
-            if (isComplete && !known.containsKey(key) && !ignored.contains(key)) {
+            boolean lacksValue =
+                row != null && row.value() == null && key.kind() == EntryKey.Kind.KV;
+            if (!lacksValue && !known.containsKey(key) && !ignored.contains(key)) {
               put(key, row);
             }
           }

@@ -55,7 +55,7 @@ public final class EntrySchedule {
     byTenant.put(tenant, slot);
     byTime.add(slot);
     if (byTime.first().equals(slot)) {
-      notifyAll(); // The waiting thread must wake sooner.
+      notifyAll();
     }
   }
 
@@ -82,7 +82,7 @@ public final class EntrySchedule {
       long untilDue = Math.min(end, firstMicros()) - now + lateMicros; // The min avoids overflow.
       TimeUnit.MICROSECONDS.timedWait(this, Math.min(end - now, untilDue));
     }
-    var due = byTime.headSet(new Slot(clock.now(), LAST_TENANT, false), true); // All up to now.
+    var due = byTime.headSet(new Slot(clock.now(), LAST_TENANT, false), true);
     var newest = due.reversed().stream().filter(slot -> !slot.leftBehind).limit(tenantsMax / 2);
     var taken = Stream.concat(newest, due.stream()).distinct().limit(tenantsMax).toList();
     for (var slot : taken) {

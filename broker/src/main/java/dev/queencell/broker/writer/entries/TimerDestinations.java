@@ -77,11 +77,12 @@ public final class TimerDestinations {
   }
 
   void added(EntryKey timer, String attributes) {
+    var queue = timer.space();
     var queues = cached.get(new Scope(timer.tenant(), null));
     if (queues != null) {
-      queues.add(timer.space()); // A timer's space is the name of its queue.
+      queues.add(queue);
     }
-    var partitions = cached.get(new Scope(timer.tenant(), timer.space()));
+    var partitions = cached.get(new Scope(timer.tenant(), queue));
     if (partitions != null) {
       partitions.add(Json.mapper().readTree(attributes).path("partition").asString());
     }
@@ -154,10 +155,10 @@ public final class TimerDestinations {
     }
 
     /** Rereads stale names, unless that was done too recently; true if the command must wait. */
-    public boolean refresh(WriterCommand<?> command) {
+    public boolean rereadsIfStale(WriterCommand<?> command) {
       boolean isDue =
           isStale
-              && readAtMicros < command.awaitedTimersAtMicros() // At most once for a command.
+              && readAtMicros < command.awaitedTimersAtMicros()
               && nowMicros() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
       if (isDue) {
         await(command);
@@ -178,7 +179,7 @@ public final class TimerDestinations {
 
     /** Makes a command wait for a read of all names; the first to wait starts that read. */
     private void await(WriterCommand<?> command) {
-      command.awaitTimers(nowMicros()); // Records when it first waited.
+      command.noteWaitForTimers(nowMicros());
       if (!isReading()) {
         weight -= size();
         hashes = new HashSet<>();
@@ -199,7 +200,7 @@ public final class TimerDestinations {
         readAtMicros = nowMicros();
         var resumed = List.copyOf(waiting);
         waiting.clear();
-        resumed.forEach(WriterCommand::resumeInTime); // Abandons those that have timed out.
+        resumed.forEach(WriterCommand::resumeUnlessTimedOut);
       }
     }
   }

@@ -10,7 +10,8 @@ import java.util.UUID;
 /**
  * A request as the writer thread processes it. It waits in the {@link Inbox}, is decided in memory,
  * and gets {@link #respond} once its commit is durable. If the term ends first, it gets {@link
- * #refuse}, or {@link #again} and a retry in the next term, or {@link #fail} if its rows are bad.
+ * #refuse}, or {@link #prepareRetry} and a retry in the next term, or {@link #failAsRejected} if
+ * its rows are bad.
  *
  * <p>A command that has to wait for a database read or for memory runs again from its start. Its
  * four private fields record what it has been through, so that no kind of retry goes on for ever.
@@ -88,11 +89,11 @@ public abstract class Command {
     return isNew;
   }
 
-  public void awaitTimers(long nowMicros) {
+  public void noteWaitForTimers(long nowMicros) {
     awaitedTimersAtMicros = Math.min(awaitedTimersAtMicros, nowMicros);
   }
 
-  public boolean lacksCapacity(Disk disk) { // Whether to refuse it because the disk is too full.
+  public boolean lacksDiskSpace(Disk disk) {
     return false;
   }
 
@@ -107,12 +108,12 @@ public abstract class Command {
   public abstract void refuse(EngineUnavailableException why);
 
   /** Prepares a retry in the next term, after a refused commit; false if none is possible. */
-  public boolean again() {
+  public boolean prepareRetry() {
     return false;
   }
 
   /** Fails the request for good, because PostgreSQL refuses its rows. */
-  public void fail() {
+  public void failAsRejected() {
     refuse(new EngineUnavailableException("the database has refused the commit", null));
   }
 

@@ -37,12 +37,12 @@ public final class CommandMeters {
     }
   }
 
-  void arrived(Command command, long nanoTime) {
+  void countArrived(Command command, long nanoTime) {
     command.arrivedNanos = nanoTime;
     byKind.get(command.kind).arrived.increment();
   }
 
-  void admitted(Command command, int batchRounds, long nanoTime) {
+  void countAdmitted(Command command, int batchRounds, long nanoTime) {
     command.admittedNanos = nanoTime;
     command.batchRounds = batchRounds;
     var counters = byKind.get(command.kind);
@@ -50,7 +50,7 @@ public final class CommandMeters {
     counters.waitNanos.add(Math.max(0, nanoTime - command.arrivedNanos));
   }
 
-  void refused(Command command) {
+  void countRefused(Command command) {
     byKind.get(command.kind).refused.increment();
   }
 
@@ -79,8 +79,9 @@ public final class CommandMeters {
     var counters = byKind.get(kind);
     // Departures are read before arrivals, so that the difference is never too low.
     long left = counters.admitted.sum() + counters.refused.sum();
+    long waiting = Math.max(0, counters.arrived.sum() - left);
     return new Metering.Commands(
-        Math.max(0, counters.arrived.sum() - left), // those that wait now
+        waiting,
         counters.admitted.sum(),
         counters.waitNanos.sum(),
         counters.commits.sum(),

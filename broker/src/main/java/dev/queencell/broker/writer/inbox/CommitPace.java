@@ -69,7 +69,7 @@ public final class CommitPace {
     }
     boolean wellShared = requests.size() >= WELL_SHARED_REQUESTS && messages <= requests.size();
     long nextWaitNanosMax = wellShared ? waitNanosMax / 2 : waitNanosMax;
-    allCommits.limitWait(nextWaitNanosMax, endNanos); // forgives the debt beyond that
+    allCommits.limitWait(nextWaitNanosMax, endNanos);
     deliveryCommits.limitWait(nextWaitNanosMax, endNanos);
   }
 

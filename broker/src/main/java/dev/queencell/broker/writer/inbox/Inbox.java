@@ -21,7 +21,8 @@ import java.util.function.Predicate;
  * The queue of commands that wait for the writer thread. Each batch takes commands from all tenants
  * in round robin, so that one tenant's flood can't starve another's acknowledgement; {@link
  * TenantCommands} orders the commands of one tenant. Any thread may {@link #put}. The writer waits
- * in {@link #pause}, or during a commit in {@link #awaitEnough}, and then calls {@link #gather}.
+ * in {@link #letAccumulate}, or during a commit in {@link #awaitEnough}, and then calls {@link
+ * #gather}.
  *
  * <p>A <i>round</i> of turns ends at about 1 MiB of request bodies, and a batch usually has one
  * round ({@link #roundsAllowed}). The batch then takes the small commands of every tenant too, so
@@ -116,7 +117,7 @@ public final class Inbox {
       if (closed) {
         return false;
       }
-      meters.arrived(command, clock.nanoTime());
+      meters.countArrived(command, clock.nanoTime());
       noteSender(command);
       if (!held.isEmpty() && held.containsKey(command.tenant)) {
         held.get(command.tenant).add(command);
@@ -165,7 +166,8 @@ public final class Inbox {
     } else {
       hasAck |= command.kind == CommandKind.ACK;
       var untilNanos = expedited.get(command.tenant);
-      urgent |= untilNanos != null && command.arrivedNanos - untilNanos < 0; // still expedited
+      boolean isExpedited = untilNanos != null && command.arrivedNanos - untilNanos < 0;
+      urgent |= isExpedited;
     }
   }
 
@@ -192,20 +194,20 @@ public final class Inbox {
    * Lets commands accumulate for as long as the pace requires; urgent or enough commands end the
    * wait early. Everything waits during its first part, and only acknowledgements during the rest.
    */
-  public void pause(CommitPace pace) throws InterruptedException {
+  public void letAccumulate(CommitPace pace) throws InterruptedException {
     long start = clock.nanoTime();
-    long waitNanos = pace.waitNanos(start); // for acknowledgements
-    if (waitNanos == 0) {
+    long ackWaitNanos = pace.waitNanos(start);
+    if (ackWaitNanos == 0) {
       return;
     }
-    long deliveryWaitNanos = pace.deliveryWaitNanos(start); // for pushes and pops; at most as long
+    long deliveryWaitNanos = pace.deliveryWaitNanos(start);
     lock.lockInterruptibly();
     try {
       awaitUntil(this::mustCommitNow, deliveryWaitNanos);
-      awaitUntil(() -> needsDelivery() || mustCommitNow(), waitNanos - deliveryWaitNanos);
+      awaitUntil(() -> needsDelivery() || mustCommitNow(), ackWaitNanos - deliveryWaitNanos);
       long end = clock.nanoTime();
       // The pace stops pausing if pauses gather nothing. One that ended early is no evidence.
-      boolean cutShort = deliveryWaitNanos == 0 && end - start < waitNanos / 2;
+      boolean cutShort = deliveryWaitNanos == 0 && end - start < ackWaitNanos / 2;
       if (!mustCommitNow() && !cutShort) {
         pace.waited(start, end, commands, lastWriteNanos);
       }
@@ -299,7 +301,7 @@ public final class Inbox {
       for (var command : into) {
         commands = Counts.add(commands, -1, "commands in the inbox");
         bytes = Counts.add(bytes, -command.bytes, "bytes in the inbox");
-        meters.admitted(command, batchRounds, now);
+        meters.countAdmitted(command, batchRounds, now);
       }
       urgent = commands > 0; // What did not fit goes next, without a pause.
       hasPush = false;
@@ -411,7 +413,7 @@ public final class Inbox {
       byTenant.values().forEach(queue -> queue.addAllTo(left));
       held.values().forEach(queue -> queue.addAllTo(left));
       held.clear();
-      left.forEach(meters::refused); // only counts them; the caller responds
+      left.forEach(meters::countRefused);
       byTenant.clear();
       turns.clear();
       commands = 0;

@@ -18,7 +18,7 @@ public abstract class WriterCommand<T> extends Command {
   /** Null unless the command is undecided, so that it keeps no ended term's memory reachable. */
   private Processor processor;
 
-  /** The callbacks by which a command has the writer finish, resume or abandon it. */
+  /** The callbacks by which a command has the writer finish, resume or release it. */
   public interface Processor {
     /** The command is decided, and gets its response after the open commit. */
     void finished(WriterCommand<?> command);
@@ -26,8 +26,8 @@ public abstract class WriterCommand<T> extends Command {
     /** Processes a waiting command again from its start. */
     void resume(Command command);
 
-    /** Forgets a waiting command, and sends no response. */
-    void abandon(WriterCommand<?> command);
+    /** Frees what is held for a waiting command, and sends no response. */
+    void release(WriterCommand<?> command);
   }
 
   public WriterCommand(UUID tenant, CommandKind kind) {
@@ -39,7 +39,12 @@ public abstract class WriterCommand<T> extends Command {
   }
 
   public final boolean isWaiting() {
-    return processor != null; // begun, and neither finished nor abandoned
+    return processor != null;
+  }
+
+  /** Whether the request has ended without the command, as at its deadline. */
+  public final boolean hasTimedOut() {
+    return future.isDone();
   }
 
   public final void resume() {
@@ -47,8 +52,8 @@ public abstract class WriterCommand<T> extends Command {
   }
 
   /** The same unless the request has timed out, for a command that may need many reads. */
-  public final void resumeInTime() {
-    if (future.isDone()) {
+  public final void resumeUnlessTimedOut() {
+    if (hasTimedOut()) {
       abandon();
     } else {
       resume();
@@ -57,7 +62,7 @@ public abstract class WriterCommand<T> extends Command {
 
   /** Gives up the command, whose request has timed out or was refused. */
   public final void abandon() {
-    processor.abandon(this);
+    processor.release(this);
     processor = null;
   }
 
@@ -79,19 +84,19 @@ public abstract class WriterCommand<T> extends Command {
   }
 
   @Override
-  public boolean again() {
-    processor = null; // The next term begins it anew.
+  public boolean prepareRetry() {
+    processor = null;
     return true;
   }
 
   /** Refused rows of a management command are the broker's fault, so the error is not retryable. */
   @Override
-  public void fail() {
+  public void failAsRejected() {
     if (kind == CommandKind.MAINT) {
       future.completeExceptionally(
           new IllegalStateException("the database has refused the commit"));
     } else {
-      super.fail();
+      super.failAsRejected();
     }
   }
 

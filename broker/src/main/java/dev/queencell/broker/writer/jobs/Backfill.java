@@ -42,7 +42,7 @@ final class Backfill {
   private final Consumer<Boolean> then;
 
   private final MessageCursor target;
-  private final int targetMoves;
+  private final int targetSeeksBefore;
   private final boolean isInheritance; // The target inherited jobs when the backfill began.
   private final ArrayDeque<MessageCursor> sources = new ArrayDeque<>();
 
@@ -78,7 +78,7 @@ final class Backfill {
     this.skippedUntilMicros = skippedUntilMicros;
     this.sinceMicros = sinceMicros;
     this.then = then;
-    targetMoves = target.moves(); // A later seek changes this count, and cancels the backfill.
+    targetSeeksBefore = target.seekCount();
     isInheritance = inherits(target);
     scanFrom = isInheritance ? target.partition.firstOffset() : Long.MAX_VALUE;
     sources(target.group, target.partition).forEach(sources::add);
@@ -136,7 +136,7 @@ final class Backfill {
   }
 
   private void scan() {
-    var tables = target.partition.source(); // Where the partition's segments are stored.
+    var tables = target.partition.segmentSource();
     long from = scanFrom;
     long to = Math.min(from + SCAN_MESSAGES_MAX, target.passed() + 1);
     reader.readInSteps(
@@ -160,7 +160,7 @@ final class Backfill {
           continue;
         }
         if (budget.isFull(target.group)) {
-          scanFrom = offset; // A later step goes on here.
+          scanFrom = offset;
           waitOrGiveUp();
           return;
         }
@@ -188,8 +188,8 @@ final class Backfill {
   private boolean isCancelled() {
     // A group stops inheriting when the backfill of another partition gives up (waitOrGiveUp).
     return (isInheritance && !target.group.inherits())
-        || target.gone()
-        || target.moves() != targetMoves
+        || target.isGone()
+        || target.seekCount() != targetSeeksBefore
         || target.group.isBeingDeleted();
   }
 
@@ -230,7 +230,7 @@ final class Backfill {
       return;
     }
     var group = target.group;
-    group.resubscribe(group.mode(), commit.nowMicros()); // Moves no cursor.
+    group.setStart(group.mode(), commit.nowMicros());
     if (!group.isSeeding()) { // A seeding writes the row when it ends.
       commit.rows().groups.add(group.toRow());
     }

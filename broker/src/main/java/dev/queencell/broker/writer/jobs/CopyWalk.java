@@ -53,7 +53,7 @@ final class CopyWalk {
   }
 
   boolean hasNext() {
-    return !cursor.gone() && (!toRead.isEmpty() || offsets.hasNext());
+    return !cursor.isGone() && (!toRead.isEmpty() || offsets.hasNext());
   }
 
   /**
@@ -70,7 +70,7 @@ final class CopyWalk {
       }
     }
     var asked = List.copyOf(toRead);
-    reader.askInSteps( // Counts the bytes, so that the reader does not run ahead of the commits.
+    reader.askInSteps(
         cursor.tenant(),
         stored -> read(stored.deferred(cursor.partition.id, cursor.group.id), asked),
         Batch::bytes,

@@ -18,7 +18,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   long planNext() {
     // An overdue cursor's deadlines need no wakeup, since MessageTimeouts comes back to it.
     var nextDue = cursor.overdue ? null : cursor.open.nextDue();
-    long at = // MessageTimeouts adds the times of dead letters and copies.
+    long at =
         Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, MessageTimeouts.due(cursor));
     at = cursor.headDueMicros == 0 ? at : Math.min(at, cursor.headDueMicros);
     at = cursor.defers() ? Math.min(at, deferralDueMicros()) : at;
@@ -29,13 +29,13 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
   private long deferralDueMicros() {
     long now = cursor.nowMicros();
     if (cursor.deferred.isIdle()) {
-      cursor.deferred = DeferredMessages.NONE; // Frees its heap.
+      cursor.deferred = DeferredMessages.NONE;
     }
     long at = cursor.deferred.dueMicros(now);
-    if (!cursor.awaitsRead // MessageTimeouts reads one batch at a time.
+    if (!cursor.awaitsRead
         && !cursor.open.waiting.isEmpty()
         && MessageCursor.waitsLong(cursor.open.waiting.last(), now)) {
-      at = Math.min(at, cursor.defersFromMicros); // If that has passed, it defers at once.
+      at = Math.min(at, cursor.defersFromMicros);
     }
     if (cursor.lookAhead == null && cursor.options().delaysMessages()) {
       cursor.lookAhead = new LookAhead(cursor);
@@ -45,7 +45,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
 
   /** When visible messages are next to be offloaded, or the offloaded ones reviewed. */
   private long offloadDueMicros() {
-    cursor.offloadsAtMicros = // Pops get a few seconds from when the first became visible.
+    cursor.offloadsAtMicros =
         cursor.open.visible.isEmpty()
             ? Long.MAX_VALUE
             : Math.min(
@@ -71,7 +71,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
 
   void runDue(MessageTimeouts timeouts, ColdReader reader) {
     cursor.headDueMicros = cursor.headDueMicros <= cursor.nowMicros() ? 0 : cursor.headDueMicros;
-    timeouts.begin(cursor); // Ends leases and waits; starts dead letters, deferrals or copies.
+    timeouts.handleDue(cursor);
     cursor.deferred.review(cursor.nowMicros());
     if (cursor.offloadsAtMicros <= cursor.nowMicros()) {
       cursor.offloaded().offloadVisible();
@@ -129,7 +129,7 @@ record CursorSchedule(MessageCursor cursor) implements CursorTimes {
 
   @Override
   public boolean hasDue() {
-    return !isDelayed() && !cursor.isWaiting() && !isAboutToDefer();
+    return !isDelayed() && !cursor.hasOnlyWaiting() && !isAboutToDefer();
   }
 
   @Override

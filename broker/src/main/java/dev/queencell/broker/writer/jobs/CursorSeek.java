@@ -15,9 +15,9 @@ record CursorSeek(Seek seek, long handedOut, long firstOffset, boolean skips) {
   static CursorSeek of(GroupCursor cursor, long newCommitted, Seek seek) {
     long firstOffset = cursor.partition.firstOffset();
     long passed = cursor.nextWanted() - 1;
-    long place = Math.max(newCommitted, firstOffset - 1); // Not among deleted messages.
-    long handedOut = seek.back() ? Math.min(place, passed) : place; // Back never moves forward.
-    return new CursorSeek(seek, handedOut, firstOffset, place > passed);
+    long placeAmongStored = Math.max(newCommitted, firstOffset - 1);
+    long handedOut = seek.back() ? Math.min(placeAmongStored, passed) : placeAmongStored;
+    return new CursorSeek(seek, handedOut, firstOffset, placeAmongStored > passed);
   }
 
   /** Whether a message comes again from its copy, since the seek wants it and no segment has it. */

@@ -221,7 +221,7 @@ final class DeferredMessages {
 
   /** Charges the kept rows of a cursor that has been attached, and deletes the ended ones. */
   void attach() {
-    charge(0); // No new bytes, but those that were free while detached now count.
+    charge(/* moreBytes= */ 0);
     countDueBefore(cursor.nowMicros() + 1);
     detached.ended.forEach(row -> cursor.deleteRow(row.offset()));
     detached = null;
@@ -236,7 +236,7 @@ final class DeferredMessages {
   }
 
   void save(StateOutput out) {
-    out.flag(this != NONE); // The caller of restore(StateInput) reads this flag.
+    out.flag(this != NONE);
     if (this == NONE) {
       return;
     }
@@ -337,7 +337,7 @@ final class DeferredMessages {
   /** Forgets which rows are due; the next {@link #review} counts them from {@link #loaded}. */
   private void recount() {
     counted = loaded;
-    upcoming = first(); // A stand-in until then.
+    upcoming = first();
     dueCount = 0;
     outdated = true;
     reads.forEach(read -> read.isVoid = true);
@@ -350,7 +350,7 @@ final class DeferredMessages {
 
   /** Loads the only due message from {@link #firstDue}, without a read, if its row is written. */
   void loadIfOnlyDue() {
-    if (dueCount == 1 && isSettled() && !cursor.dirty() && contains(firstDue.offset())) {
+    if (dueCount == 1 && isSettled() && !cursor.isDirty() && contains(firstDue.offset())) {
       loaded = counted;
       load(firstDue);
       outdated = false; // No counted row is left, so there is no successor to find.
@@ -423,12 +423,12 @@ final class DeferredMessages {
           if (!read.isVoid && count > 0) {
             countDue(read, due);
             boolean foundAllDue = due.size() < rowsMax;
-            var next = due.size() < rows.size() ? rows.getLast() : null; // The first not due.
+            var firstNotDue = due.size() < rows.size() ? rows.getLast() : null;
             if (fromLoaded) {
               loadFirst(read, due, loadsMax, foundAllDue);
             }
             if (count > 0) { // The load may have taken the last.
-              noteUpcoming(read, foundAllDue ? next : due.getLast(), foundAllDue);
+              noteUpcoming(read, foundAllDue ? firstNotDue : due.getLast(), foundAllDue);
             }
           }
           cursor.settle();
@@ -438,7 +438,7 @@ final class DeferredMessages {
 
   private void countDue(Read read, List<OpenRow> due) {
     for (var row : due) {
-      if (DueKey.of(row).compareTo(counted) > 0) { // Earlier rows are counted already.
+      if (DueKey.of(row).compareTo(counted) > 0) {
         counted = DueKey.of(row);
         if (read.isCurrent(row) && dueCount++ == 0) {
           firstDue = row;
@@ -472,7 +472,7 @@ final class DeferredMessages {
     if (!foundAllDue) {
       // A row that is known to wait stays, so that its wakeup is not lost.
       upcoming = upcoming == null || upcomingIsDue ? earlier(upcoming, next) : upcoming;
-      nextReviewMicros = 0; // The next review counts on at once.
+      nextReviewMicros = 0;
     } else if (count == dueCount) {
       upcoming = null;
     } else {
@@ -495,7 +495,8 @@ final class DeferredMessages {
     countIfOnly();
     // Wake when the next row falls due, or for a needed review once its pause is over.
     long next = upcomingMicros();
-    long review = outdated || upcomingIsDue ? 0 : expiryMicros(); // 0 means at once.
+    boolean reviewsAtOnce = outdated || upcomingIsDue;
+    long review = reviewsAtOnce ? 0 : expiryMicros();
     return inReview || count == 0 ? next : Math.min(next, Math.max(review, nextReviewMicros));
   }
 

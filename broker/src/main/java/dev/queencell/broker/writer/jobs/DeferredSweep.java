@@ -141,11 +141,11 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   private long sweep(Cursors cursors, MessageCursor cursor, List<OpenRow> rows) {
     long firstOffset = cursor.partition.firstOffset();
     long place = Math.max(subject.committed, firstOffset - 1);
-    boolean skips = place >= cursor.nextWanted(); // The seek passes new messages.
+    boolean skipsNew = place >= cursor.nextWanted();
     long copies = 0;
     long repeatsFrom = Long.MAX_VALUE;
     for (var row : rows) {
-      if (seek.ends(row, place + 1, skips)) { // It is completed, or comes again as new.
+      if (seek.ends(row, place + 1, skipsNew)) {
         cursor.deferred().close(row);
         copies += row.offset() < firstOffset ? 1 : 0;
         repeatsFrom = row.offset() > place ? Math.min(repeatsFrom, row.offset()) : repeatsFrom;

@@ -90,7 +90,7 @@ record DueMessages(MessageCursor cursor) {
       return false;
     }
     if (cursor.redeliveries == OffloadedRedeliveries.NONE && !cursor.keepsOrder()) {
-      return true; // No redelivery is offloaded, and no message blocks another.
+      return true;
     }
     return cursor.open.at(inOrderFrom(0)) != null || nextRedeliveries().findFirst().isPresent();
   }
@@ -115,7 +115,7 @@ record DueMessages(MessageCursor cursor) {
     int untilLoad = Math.max(0, turns.untilLoad() - returned);
     if (!anyReturned()) { // The round is over; the two constants save heap.
       cursor.turns = othersFirst && returned > 0 ? Turns.OTHERS_FIRST : Turns.START;
-    } else if (returned == 0) { // The round stays where it is.
+    } else if (returned == 0) {
       cursor.turns = new Turns(turns.next(), turns.roundEnd(), untilLoad, othersFirst);
     } else {
       boolean isSameRound = last >= turns.next() && last < turns.roundEnd();

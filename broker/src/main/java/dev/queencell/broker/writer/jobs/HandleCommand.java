@@ -51,7 +51,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
       var message = cursor == null ? null : cursor.open.at(handles.get(i).offset());
       outcomes[i] = queue == null ? HandleOutcome.NO_QUEUE : act(history, i, cursor, message);
       if (message != null) {
-        cursor.group.acknowledged(); // Notes that the group has an active consumer.
+        cursor.group.noteAck();
         cursor.settle();
       }
     }
@@ -64,7 +64,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
       var cursor = cursor(directory, queue, handle);
       if (cursor != null && cursor.redeliveries.contains(handle.offset())) {
         var same = handles.stream().filter(each -> each.partitionId().equals(handle.partitionId()));
-        cursor.offloaded().loadAt(same.map(Handle::offset).toList(), this::resumeInTime);
+        cursor.offloaded().loadAt(same.map(Handle::offset).toList(), this::resumeUnlessTimedOut);
         return true;
       }
     }
@@ -103,7 +103,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
       }
       boolean late =
           cursor.keepsOrder() && (!isLast(index, message) || hasEnded(message, cursor.nowMicros()));
-      history.ackedByHandle(cursor.partition.queue, !late); // Only counts it, for the statistics.
+      history.countAckByHandle(cursor.partition.queue, !late);
       if (late) {
         return HandleOutcome.EXPIRED;
       }
@@ -125,8 +125,8 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
 
     @Override
     HandleOutcome act(QueueMinutes history, int index, MessageCursor cursor, OpenMessage message) {
-      if (message == null
-          || message.leaseId == null // Never delivered, or its consumer has given it up.
+      boolean knowsLastLease = message != null && message.leaseId != null;
+      if (!knowsLastLease
           || message.state() == State.SPENT
           || (cursor.keepsOrder() && !isLast(index, message))) {
         return HandleOutcome.NOT_HELD;

@@ -38,7 +38,7 @@ public record JobDelivery(
   public void offer(GroupCursor any, Basket basket) {
     var cursor = (MessageCursor) any;
     new MessageOffer(cursor, basket, reader, budget, timeouts).offerNext();
-    if (cursor.fetching()) { // The offer has started a read; tell the pop how much that may bring.
+    if (cursor.isFetching()) { // The pop must know how much the read may bring.
       int inRows = cursor.redeliveries.count + cursor.deferred.dueCount();
       // deliverable() leaves out the new messages that wait behind offloaded redeliveries.
       long behind = cursor.offloaded().anyBeforeNew() ? cursor.undelivered() : 0;
@@ -67,7 +67,7 @@ public record JobDelivery(
     if (isInRow) {
       offloaded.loadAt(List.of(offset), then);
     }
-    return isInRow; // If so, the caller waits for the load, and then gives the message up.
+    return isInRow;
   }
 
   @Override

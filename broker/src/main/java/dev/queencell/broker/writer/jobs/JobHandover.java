@@ -51,25 +51,25 @@ public record JobHandover(
             queue.options().leasesSpans() ? Stream.empty() : unplaced, // Spans have no copies.
             one -> needsBackfill(group, one) || Backfill.inherits(one.cursor(group)));
     if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && queue.defersJobs())) {
-      long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group); // 0 if never placed.
-      Predicate<Partition> wasPlaced = // The group had a cursor there before this subscription.
+      long placedEpoch = PagedQueue.of(queue).lastPlacedEpoch(group);
+      Predicate<Partition> hadCursorBefore =
           one ->
               BuiltPartition.rowOf(one).epoch() < placedEpoch
                   || (one.cursor(group) != null && one.cursor(group).stored().hasRow());
       walk.addPagedOut(one ->
-          !(isFirstTry && wasPlaced.test(one))
+          !(isFirstTry && hadCursorBefore.test(one))
               && (needsBackfillSince(group, one, sinceMicros)
                   || (queue.defersJobsIn(one.name)
                       && new DueTimes(one).hasOrphanedJobs(commit.timeline()))));
     }
-    return new Plan() { // The caller runs it once the cursors are placed, or closes it.
+    return new Plan() {
       @Override
       public boolean isEmpty() {
         return walk.isEmpty();
       }
 
       @Override
-      public void run(long fromMicros, Runnable then) { // The group's start, read anew.
+      public void run(long fromMicros, Runnable then) {
         backfill(walk, fromMicros, then);
       }
 
@@ -101,7 +101,8 @@ public record JobHandover(
   public void backfill(Group group, String partition, long sinceMicros, Runnable then) {
     Predicate<Partition> isWanted = one -> needsBackfillSince(group, one, sinceMicros);
     var walk = walk(group, group.queue.partitionsNamed(partition).filter(isWanted), isWanted);
-    if (partition == null && mayHavePagedSources(group, sinceMicros)) { // Null stands for all.
+    boolean isWholeQueue = partition == null;
+    if (isWholeQueue && mayHavePagedSources(group, sinceMicros)) {
       walk.addPagedOut(_ -> true);
     }
     backfill(walk, sinceMicros, then);
@@ -113,11 +114,11 @@ public record JobHandover(
           Consumer<Boolean> end =
               hadCapacity -> {
                 if (!hadCapacity || walk.group.isBeingDeleted()) {
-                  walk.cancel(); // The group never gets the copies of the other partitions.
+                  walk.cancel();
                 }
                 done.run();
               };
-          if (cursors.need(partition, walk.group.name) instanceof MessageCursor target) {
+          if (cursors.findOrAddCursor(partition, walk.group.name) instanceof MessageCursor target) {
             new Backfill(
                     commit, reader, budget, clock, target, sinceMicros, skippedUntilMicros, end)
                 .step();
@@ -176,9 +177,10 @@ public record JobHandover(
     if (last.isBeingDeleted()) {
       return firstTryMicros(last, last.deletion().startedAtMicros);
     }
+    boolean hasPagedOutBacklog = !last.queue.pagedOut().backlogAfter(last).isEnd();
     boolean hasBacklog =
-        last.unread() > 0 // Partitions with messages in which it has no cursor yet.
-            || !last.queue.pagedOut().backlogAfter(last).isEnd() // A paged-out backlog.
+        last.unreadPartitions() > 0
+            || hasPagedOutBacklog
             || last.cursors().stream().anyMatch(GroupCursor::hasPending);
     boolean mayHaveJobs = last.queue.defersJobs() && last.queue.options().sqs() == null;
     return hasBacklog // Only jobs and copies are inherited.

@@ -44,7 +44,7 @@ final class LookAhead {
   long dueMicros() {
     if (reading
         || isBlocked()
-        || cursor.nextWanted() >= cursor.partition.sealedEnd() // No finished segment has it.
+        || cursor.nextWanted() >= cursor.partition.sealedEnd()
         || cursor.nextWanted() == stoppedAt) {
       return Long.MAX_VALUE;
     }
@@ -73,7 +73,7 @@ final class LookAhead {
   }
 
   private boolean isBlocked() {
-    return cursor.gone() || cursor.fetching() || cursor.group.isSeeding();
+    return cursor.isGone() || cursor.isFetching() || cursor.group.isSeeding();
   }
 
   /** The head's due time if a look has stopped there, else 0. Pops don't wait for this time. */
@@ -101,14 +101,14 @@ final class LookAhead {
       return;
     }
 
-    int moves = cursor.moves(); // A seek during the read changes this count.
+    int seeksBefore = cursor.seekCount();
     reading = true;
     reader.segmentAt(
         cursor.partition,
         head,
         found -> {
           reading = false;
-          if (cursor.moves() == moves && cursor.nextWanted() == head) {
+          if (cursor.seekCount() == seeksBefore && cursor.nextWanted() == head) {
             afterRead(reader, head, found.isEmpty() ? null : found.getFirst());
           }
           cursor.settle();
@@ -121,7 +121,7 @@ final class LookAhead {
       return;
     }
     passDelayed(found);
-    if (cursor.group.rotation.isChosen(cursor) // It is among the group's next to be popped.
+    if (cursor.group.rotation.isChosen(cursor)
         && !isBlocked()
         && found.holds(cursor.nextWanted())) {
       // Spares the pop that is about to come here a second read.
@@ -164,11 +164,11 @@ final class LookAhead {
       // To the user, a job that no pop has passed still lies ahead, so a seek to it is no seek
       // back. pass() forgets where pops had left the cursor, so that is put back below.
       long before = Math.min(cursor.beforeLookAhead, cursor.passed());
-      cursor.headDueMicros = 0; // Pops need not wait for this head any more.
+      cursor.headDueMicros = 0;
       cursor.pass(next);
       cursor.beforeLookAhead = before;
     }
-    nextMicros = now; // The whole segment is deferred, so the next look follows at once.
+    nextMicros = now;
   }
 
   void save(StateOutput out) {

@@ -117,21 +117,21 @@ final class MessageAcks implements Acks {
     for (int i = 0; i < leaseIds.length; i++) {
       var text = batch.items.get(i).leaseId();
       boolean same = i > 0 && Objects.equals(text, batch.items.get(i - 1).leaseId());
-      leaseIds[i] = same ? leaseIds[i - 1] : AckBatch.LeaseRule.of(text).id(); // Parses once.
+      leaseIds[i] = same ? leaseIds[i - 1] : AckBatch.LeaseRule.of(text).id();
     }
   }
 
   @Override
   public Step prepare(WriterCommand<?> waiter) {
     long now = commit.nowMicros();
-    var lookup = batch.lookedUp(); // What a search in the segments has found; null before one.
-    var named = new HashMap<Name, OpenMessage>(); // The message that each name has found last.
+    var lookup = batch.lookedUp();
+    var lastByName = new HashMap<Name, OpenMessage>();
     deciding.clear();
     if (cursor.openCount() > cursor.open.size() && loadsFromRows(waiter, now)) {
       return Step.READING;
     }
     for (int i = 0; i < messages.length; i++) {
-      messages[i] = find(i, named, now);
+      messages[i] = find(i, lastByName, now);
       verdicts[i] = messages[i] == null ? whyNot(i, lookup, now) : AckVerdict.DONE;
       if (verdicts[i] == null) {
         batch.missing.add(batch.keys[i]);
@@ -146,13 +146,13 @@ final class MessageAcks implements Acks {
       }
     }
     if (!batch.missing.isEmpty()) {
-      return Step.SEARCH; // The caller looks for those keys in the segments, and prepares again.
+      return Step.SEARCH;
     }
     firstUnfinished = Long.MAX_VALUE;
     hasUnblamed = false;
     deciding.forEach((message, index) -> {
       hasUnblamed |= message.failures == 0;
-      if (cursor.keepsOrder() && status(index).isUnfinished()) { // Failed or postponed.
+      if (cursor.keepsOrder() && status(index).isUnfinished()) {
         firstUnfinished = Math.min(firstUnfinished, message.offset);
       }
     });
@@ -165,7 +165,7 @@ final class MessageAcks implements Acks {
       }
       var letter = letters.get(messages[i].offset);
       if (becomesLetter(messages[i]) && (letter == null || letter.count() == 0)) {
-        verdicts[i] = AckVerdict.NOT_FILED; // Refused: no room for the letter, or it is deleted.
+        verdicts[i] = AckVerdict.NOT_FILED;
       } else if (status(i) == AckStatus.COMPLETED) { // Another ack may fail the same message.
         boolean wins = status(deciding.get(messages[i])) == AckStatus.COMPLETED;
         verdicts[i] = wins ? AckVerdict.DONE : AckVerdict.CONTRADICTED;
@@ -179,21 +179,22 @@ final class MessageAcks implements Acks {
     var offsets = new TreeSet<Long>();
     var byKey = new ArrayList<Integer>(0);
     for (int i = 0; i < messages.length; i++) {
-      long offset = batch.items.get(i).offset(); // -1 if the ack has only a key.
+      long offset = batch.items.get(i).offset();
+      boolean namesOffset = offset >= 0;
       boolean mayBeInRow =
-          offset >= 0 ? cursor.offloaded().contains(offset) : !notInRows.get(i) && isNotInMemory(i);
+          namesOffset ? cursor.offloaded().contains(offset) : !notInRows.get(i) && isNotInMemory(i);
       if (mayBeInRow && !isOver(leaseIds[i], now)) {
-        var _ = offset >= 0 ? offsets.add(offset) : byKey.add(i);
+        var _ = namesOffset ? offsets.add(offset) : byKey.add(i);
       }
     }
     if (!offsets.isEmpty()) {
-      cursor.offloaded().loadAt(List.copyOf(offsets), waiter::resumeInTime);
+      cursor.offloaded().loadAt(List.copyOf(offsets), waiter::resumeUnlessTimedOut);
     } else if (!byKey.isEmpty()) {
       var keys = byKey.stream().map(index -> batch.keys[index]).distinct().toList();
       Runnable then =
           () -> {
             byKey.stream().filter(this::isNotInMemory).forEach(notInRows::set);
-            waiter.resumeInTime();
+            waiter.resumeUnlessTimedOut();
           };
       cursor.offloaded().loadByKeys(keys, then);
     } else {
@@ -225,7 +226,7 @@ final class MessageAcks implements Acks {
   }
 
   /** The open message that an acknowledgement may act on, or null. */
-  private OpenMessage find(int index, Map<Name, OpenMessage> named, long now) {
+  private OpenMessage find(int index, Map<Name, OpenMessage> lastByName, long now) {
     var key = batch.keys[index];
     var leaseId = leaseIds[index];
     if (batch.items.get(index).offset() >= 0) {
@@ -235,9 +236,9 @@ final class MessageAcks implements Acks {
           : null;
     }
     var name = new Name(leaseId, key);
-    var last = named.get(name);
-    if (last == null && named.containsKey(name)) {
-      return null; // An earlier ack with this name has found nothing.
+    var last = lastByName.get(name);
+    if (last == null && lastByName.containsKey(name)) {
+      return null;
     }
     var message = last;
     do {
@@ -247,17 +248,19 @@ final class MessageAcks implements Acks {
               ? cursor.open.withKey(key, above)
               : cursor.open.withKey(leaseId, key, above);
     } while (message != null && !mayActOn(message, leaseId, now));
-    named.put(name, message == null ? last : message);
+    lastByName.put(name, message == null ? last : message);
     return message == null ? last : message; // Surplus acks go to the last message found.
   }
 
   private boolean mayActOn(OpenMessage message, UUID leaseId, long now) {
-    var accepted = batch.unnamed.accepted(); // The leases that its transaction requires, if any.
-    if (leaseId == null && accepted.isEmpty()) {
+    var requiredLeases = batch.unnamed.accepted();
+    if (leaseId == null && requiredLeases.isEmpty()) {
       return message.wasDelivered(); // An ack without any lease acts in every state.
     }
     return message.isHeld(now)
-        && (leaseId == null ? accepted.contains(message.leaseId) : leaseId.equals(message.leaseId));
+        && (leaseId == null
+            ? requiredLeases.contains(message.leaseId)
+            : leaseId.equals(message.leaseId));
   }
 
   /** Why an ack matches no open message; null when only a search in the segments can decide. */
@@ -265,7 +268,7 @@ final class MessageAcks implements Acks {
     var key = batch.keys[index];
     long offset = batch.items.get(index).offset();
     var atOffset = offset < 0 ? cursor.open.withKey(key, -1) : cursor.open.at(offset);
-    if (atOffset != null) { // It is open, but the ack has the wrong lease or key, or is too early.
+    if (atOffset != null) {
       boolean unseen = leaseIds[index] == null && !atOffset.wasDelivered();
       return atOffset.hasKey(key) && !unseen ? AckVerdict.NOT_HELD : AckVerdict.UNKNOWN;
     }
@@ -290,11 +293,11 @@ final class MessageAcks implements Acks {
   /** Decides on retry or giving up. The rules are for ranges, so it passes a range of one. */
   private AckRules.Decision decide(OpenMessage message) {
     var options = cursor.options();
-    var call = batch.items.get(deciding.get(message)).call(); // Null unless a target was called.
+    var targetCall = batch.items.get(deciding.get(message)).call();
     boolean usesNoRetry =
         failsWithItsBatch(message)
             || (fate(message) == AckStatus.FAILED
-                && TargetRules.usesNoRetry(options.target(), targets.backoff(), call));
+                && TargetRules.usesNoRetry(options.target(), targets.backoff(), targetCall));
     var before =
         new AckRules.Before(
             /* committed= */ message.offset - 1,
@@ -324,7 +327,7 @@ final class MessageAcks implements Acks {
     return hasUnblamed
         && (cursor.options().retryLimit() > 0 || fate(message) != AckStatus.FAILED)
         && countsAsFailure(message)
-        && cursor.singlesOut() // Not in an SQS queue.
+        && cursor.singlesOut()
         && batch.failedBatches.contains(batch.items.get(deciding.get(message)), message.leaseSize);
   }
 
@@ -336,7 +339,7 @@ final class MessageAcks implements Acks {
 
   private boolean becomesLetter(OpenMessage message) {
     return status(deciding.get(message)) != AckStatus.COMPLETED
-        && decide(message).deadLetter() >= 0; // Its offset, or -1 for none.
+        && decide(message).deadLetter() >= 0;
   }
 
   /** Loads the SQS dead-letter queue's partition; only once, or a transaction might never end. */
@@ -345,7 +348,7 @@ final class MessageAcks implements Acks {
       return false;
     }
     hasLookedUpRedrive =
-        deadLetters.looksUpTarget(cursor, DeadLetterFiling.policyOf(cursor), waiter::resume);
+        deadLetters.looksUpRedriveQueue(cursor, DeadLetterFiling.policyOf(cursor), waiter::resume);
     return hasLookedUpRedrive;
   }
 
@@ -388,7 +391,8 @@ final class MessageAcks implements Acks {
         offsets,
         found -> {
           found.forEach(this::keep);
-          if (found.size() < offsets.size() && hasLetterCapacity()) { // A read may stop short.
+          boolean hasStoppedShort = found.size() < offsets.size();
+          if (hasStoppedShort && hasLetterCapacity()) {
             read(waiter, offsets.subList(found.size(), offsets.size()));
           } else {
             waiter.resume();
@@ -428,11 +432,11 @@ final class MessageAcks implements Acks {
   public AckOutcome[] apply() {
     reportCalls();
     long now = commit.nowMicros();
-    var filed = new boolean[messages.length]; // The ack's message becomes a dead letter.
-    var heldBy = new UUID[messages.length]; // The response says whether this lease has ended here.
+    var isDeadLettered = new boolean[messages.length];
+    var leaseBefore = new UUID[messages.length];
     for (int i = 0; i < messages.length; i++) {
-      filed[i] = verdicts[i] == AckVerdict.DONE && becomesLetter(messages[i]);
-      heldBy[i] =
+      isDeadLettered[i] = verdicts[i] == AckVerdict.DONE && becomesLetter(messages[i]);
+      leaseBefore[i] =
           messages[i] != null && messages[i].state() == State.LEASED ? messages[i].leaseId : null;
     }
     deciding.forEach((message, index) -> {
@@ -449,12 +453,12 @@ final class MessageAcks implements Acks {
         fail(message, item);
       }
     });
-    cursor.group.acknowledged(); // Notes that the group has an active consumer.
+    cursor.group.noteAck();
     cursor.settle();
     var outcomes = new AckOutcome[messages.length];
     for (int i = 0; i < outcomes.length; i++) {
-      boolean released = heldBy[i] != null && cursor.open.anyOf(heldBy[i]) == null;
-      outcomes[i] = AckBatch.outcome(verdicts[i], released, filed[i]);
+      boolean released = leaseBefore[i] != null && cursor.open.anyOf(leaseBefore[i]) == null;
+      outcomes[i] = AckBatch.outcome(verdicts[i], released, isDeadLettered[i]);
     }
     return outcomes;
   }
@@ -476,7 +480,7 @@ final class MessageAcks implements Acks {
     boolean wasCalled = item.call() != null && message.state() == State.LEASED;
     var outcome = wasCalled ? item.call().outcome() : TargetCall.Outcome.NONE;
     if (outcome == TargetCall.Outcome.CUT) { // The handler may still run, so the lease stays.
-      cursor.cut(message, item.backoffMs(Integer.MAX_VALUE)); // The ack has the call's time left.
+      cursor.cut(message, /* timeLeftMs= */ item.backoffMs(Integer.MAX_VALUE));
       return;
     }
     boolean holdsUpOthers = !cursor.keepsOrder() && cursor.pending() > 1;
@@ -501,7 +505,7 @@ final class MessageAcks implements Acks {
     var decision = decide(message);
     long offset = message.offset;
     boolean isGivenUp = decision.committed() == offset;
-    errors.failed(cursor, offset, isGivenUp ? null : error); // Counts it; null keeps no text.
+    errors.failed(cursor, offset, isGivenUp ? null : error);
     if (decision.deadLetter() >= 0) {
       var cause = Objects.requireNonNullElse(error, AckBatch.RETRIES_EXHAUSTED);
       deadLetters.file(cursor, letters.get(offset), offset, cause, message.failures);
@@ -510,7 +514,7 @@ final class MessageAcks implements Acks {
       cursor.close(message);
       return;
     }
-    long delayMicros = item.backoffMs(backoffMs(message, item)) * 1_000; // The ack's own wins.
+    long delayMicros = item.backoffMs(backoffMs(message, item)) * 1_000;
     message.alone |= comesAlone(message, item, decision.retries());
     message.failures = decision.retries();
     message.unanswered = 0;

@@ -233,7 +233,7 @@ final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  public long processing() {
+  public long leasedCount() {
     return open.leased.size();
   }
 
@@ -249,13 +249,13 @@ final class MessageCursor extends GroupCursor {
   @Override
   protected boolean needs(Segment segment) {
     var first = open.after(segment.base() - 1);
-    return super.needs(segment) // It has new messages.
+    return super.needs(segment)
         || (first != null && first.offset < segment.end())
         || redeliveries.firstFrom(segment.base()) < segment.end();
   }
 
   boolean wasDelivered() {
-    return revision() > 0 || dirty(); // The cursor has a row, or is about to get its first.
+    return revision() > 0 || isDirty();
   }
 
   @Override
@@ -298,7 +298,7 @@ final class MessageCursor extends GroupCursor {
     return permits;
   }
 
-  void delivered(int messages, long nowMicros) {
+  void countTowardsRate(int messages, long nowMicros) {
     if (options().partitionRate() > 0) {
       rate = rate.plus(options(), messages, nowMicros);
       charge();
@@ -313,14 +313,15 @@ final class MessageCursor extends GroupCursor {
   /** Whether a limit of the partition, or the bound of open messages, holds messages back. */
   boolean isLimited() {
     boolean usedUp = rate.permits(options(), nowMicros()) == 0;
-    return pending() > processing() && (lacksCapacity() || usedUp || concurrencyLeft() == 0);
+    return pending() > leasedCount() && (lacksCapacity() || usedUp || concurrencyLeft() == 0);
   }
 
   /** Whether the budget holds messages back, even if no pop has just run into the open limit. */
   private boolean lacksCapacity() {
+    boolean cannotDeferHead = headDueMicros != 0 && defers() && budget.isFull(group);
     return isAtOpenLimit()
-        || (headDueMicros != 0 && defers() && budget.isFull(group)) // A job can't be deferred.
-        || (group.terms() != null // Null until a pop has brought the limits.
+        || cannotDeferHead
+        || (group.terms() != null
             && undelivered() + deferred.dueCount() > 0
             && budget.available(group, group.terms(), /* redelivering= */ 0) == 0);
   }
@@ -331,15 +332,15 @@ final class MessageCursor extends GroupCursor {
   }
 
   void setAtOpenLimit(boolean waits) {
-    group.atOpenLimit(Boolean.compare(waits, isAtOpenLimit)); // Adds 1, 0 or -1 to a count.
+    group.countAtOpenLimit(Boolean.compare(waits, isAtOpenLimit));
     isAtOpenLimit = waits;
   }
 
   void retryAtOpenLimit() {
-    budget.endWaitAtLimit(this); // The next pop finds out whether there is capacity.
+    budget.endWaitAtLimit(this);
   }
 
-  boolean mayLoad() {
+  boolean hasHeapToLoad() {
     return budget.capacityToLoad(group) > 0;
   }
 
@@ -361,7 +362,7 @@ final class MessageCursor extends GroupCursor {
     message.dueMicros = dueMicros;
     message.openedAtMicros = nowMicros();
     keep(message);
-    changed(message);
+    markRowDirty(message);
   }
 
   void keep(OpenMessage message) {
@@ -371,7 +372,7 @@ final class MessageCursor extends GroupCursor {
     open.add(message);
     list(message);
     budget.opened(this);
-    partition.queue.copied(message.copyBytes); // The queue sums up the bytes of all copies.
+    partition.queue.addCopyBytes(message.copyBytes);
   }
 
   /** Gives an open message another state, lease or due time. */
@@ -383,10 +384,10 @@ final class MessageCursor extends GroupCursor {
     message.become(state);
     message.leaseId = leaseId;
     message.dueMicros = dueMicros;
-    message.deferred = false; // The rewritten row is an ordinary one again.
+    message.deferred = false;
     message.holder = state == State.LEASED ? message.holder : null;
     list(message);
-    changed(message);
+    markRowDirty(message);
   }
 
   /** Makes a waiting message visible. Its row needs no update, since it has the due time. */
@@ -406,30 +407,31 @@ final class MessageCursor extends GroupCursor {
     message.leaseSize = OpenMessage.CUT;
     message.dueMicros = Math.min(message.dueMicros, nowMicros() + timeLeftMs * 1_000);
     list(message);
-    changed(message);
+    markRowDirty(message);
   }
 
   void close(OpenMessage message) {
     release(message);
     message.become(State.CLOSED);
-    changed(message);
+    markRowDirty(message);
   }
 
   void release(OpenMessage message) {
     unlist(message);
     open.remove(message);
     budget.closed(this);
-    partition.queue.copied(-message.copyBytes);
+    partition.queue.addCopyBytes(-message.copyBytes);
   }
 
   /** Enters a message into the indexes and counts of its state; {@link #unlist} undoes that. */
   private void list(OpenMessage message) {
     if (message.state() == State.LEASED) {
-      if (open.anyOf(message.leaseId) == null) { // The lease's first message in this partition.
+      boolean isFirstOfLease = open.anyOf(message.leaseId) == null;
+      if (isFirstOfLease) {
         leases.add(message.leaseId, message.holder, this);
       }
       budget.leased(this, 1);
-      group.cut(message.isCut() ? 1 : 0);
+      group.countCut(message.isCut() ? 1 : 0);
     }
     open.list(message);
   }
@@ -438,7 +440,7 @@ final class MessageCursor extends GroupCursor {
     open.unlist(message);
     if (message.state() == State.LEASED) {
       budget.leased(this, -1);
-      group.cut(message.isCut() ? -1 : 0);
+      group.countCut(message.isCut() ? -1 : 0);
       if (open.anyOf(message.leaseId) == null) {
         leases.remove(message.leaseId, this);
       }
@@ -451,10 +453,10 @@ final class MessageCursor extends GroupCursor {
     }
   }
 
-  void changed(OpenMessage message) {
+  void markRowDirty(OpenMessage message) {
     if (unwritten.isEmpty()) {
       unwritten = new ArrayList<>();
-      markDirty(); // The commit calls written() when it closes.
+      markDirty();
     }
     if (!message.dirty) {
       message.dirty = true;
@@ -488,20 +490,20 @@ final class MessageCursor extends GroupCursor {
 
   /** Counts stored bytes of deferred messages; fewer for a negative number. */
   void chargeDeferred(long moreBytes) {
-    partition.queue.copied(moreBytes);
+    partition.queue.addCopyBytes(moreBytes);
     budget.deferred(this, moreBytes);
   }
 
   /** Gives the row of a message in memory a copy, so that the message's segment may go. */
   void copy(OpenMessage message, Segment content) {
-    partition.queue.copied(content.frames().length - message.copyBytes);
+    partition.queue.addCopyBytes(content.frames().length - message.copyBytes);
     message.copyBytes = content.frames().length;
     writeCopy(message.offset, content);
   }
 
   void writeCopy(long offset, Segment content) {
     commit.rows().open.copies.add(new CopyRow(partition.id, group.id, offset, content.frames()));
-    commit.countRow(partition.queue.key.tenant(), content.frames().length);
+    commit.countDiskUse(partition.queue.key.tenant(), content.frames().length);
     markDirty();
   }
 
@@ -517,7 +519,7 @@ final class MessageCursor extends GroupCursor {
 
   @Override
   protected void addCopiedOffsets(Roaring64NavigableMap offsets) {
-    open.below(partition.firstOffset()).forEach(offsets::addLong); // Their segments are gone.
+    open.below(partition.firstOffset()).forEach(offsets::addLong);
     offloaded().addOffsetsTo(offsets);
   }
 
@@ -533,7 +535,7 @@ final class MessageCursor extends GroupCursor {
 
   /** After open messages have changed: sets committed offset, charge, wakeup and readiness. */
   void settle() {
-    if (gone()) {
+    if (isGone()) {
       return;
     }
     advance();
@@ -574,7 +576,7 @@ final class MessageCursor extends GroupCursor {
 
   void charge() {
     int bytes = (int) heldBytes();
-    partition.queue.charge.hold(bytes - chargedBytes);
+    partition.queue.charge.addHeldBytes(bytes - chargedBytes);
     chargedBytes = bytes;
   }
 
@@ -608,8 +610,8 @@ final class MessageCursor extends GroupCursor {
   @Override
   public void giveBack(UUID leaseId, long popNumber) {
     for (var message : open.of(leaseId)) {
-      // Pops may share a lease id. The caller's 0 means any pop, and the message's an unknown one.
-      if (popNumber == 0 || message.popNumber == 0 || message.popNumber == popNumber) {
+      // Pops may share a lease id. The number 0 in a message stands for an unknown pop.
+      if (popNumber == ANY_POP || message.popNumber == 0 || message.popNumber == popNumber) {
         giveBack(message);
       }
     }
@@ -661,7 +663,7 @@ final class MessageCursor extends GroupCursor {
 
   /** Applies a seek: passed becomes the new position, and committed follows the messages left. */
   @Override
-  protected void reset(long newCommitted, Seek seek) {
+  protected void applySeek(long newCommitted, Seek seek) {
     var move = CursorSeek.of(this, newCommitted, seek);
     handedOut = move.handedOut();
     List.copyOf(open.all()).forEach(message -> apply(move, message));
@@ -720,7 +722,7 @@ final class MessageCursor extends GroupCursor {
 
   @Override
   public void discard() {
-    retire(); // Sets gone(), so that no pending read or wakeup revives the cursor.
+    markGone();
     budget.endWaitAtLimit(this);
     for (var message : List.copyOf(open.all())) {
       release(message);
@@ -744,7 +746,7 @@ final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  protected void written(Commit rows) {
+  protected void addDetailRows(Commit rows) {
     new StoredMessageCursor(this).write(unwritten, rows);
     unwritten = List.of();
     if (rate.isUnwritten()) {

@@ -137,15 +137,15 @@ final class MessageOffer implements Basket.Offer {
       // The proxy calls the target with all messages of a pop at once, which would break the order.
       left = Math.min(left, 1);
     }
-    if (left == 0 || timeouts.redrives(cursor, basket.request.terms().redrive(), left)) {
-      return; // A redrive is a read, after which the pop tries again.
+    if (left == 0 || timeouts.beginsRedrive(cursor, basket.request.terms().redrive(), left)) {
+      return;
     }
     if (cursor.deferred.dueCount() == 1
         && !due.anyInOrder()
         && !cursor.isAtOpenLimit()
         && wantsMore()
         && (autoAck || available() > 0)) {
-      cursor.deferred().loadIfOnlyDue(); // Needs no read: memory keeps the first due row.
+      cursor.deferred().loadIfOnlyDue();
     }
     finish(due.anyReturned() ? addInTurns() : addOthers());
   }
@@ -208,7 +208,7 @@ final class MessageOffer implements Basket.Offer {
     if (end == End.READING) {
       cursor.settle();
     } else if (pieces.isEmpty()) {
-      reader.drop(cursor); // Frees the segments that were read for the cursor.
+      reader.freeFetched(cursor);
       pass();
     } else {
       // The cursor's heap may have changed, and nothing settles it if the offer is dropped.
@@ -225,7 +225,7 @@ final class MessageOffer implements Basket.Offer {
     for (int i = 0; i < added; i++) {
       offsets.nextLong();
     }
-    var walk = new Segment.Walk(); // Finds ascending frames without scanning anew for each.
+    var walk = new Segment.Walk();
     var end = End.GO_ON;
     while (end == End.GO_ON && offsets.hasNext()) {
       long offset = offsets.nextLong();
@@ -261,13 +261,14 @@ final class MessageOffer implements Basket.Offer {
       tooOld.add(message);
       return End.GO_ON;
     }
-    if (visible.ageFrom(segment) > segment.createdAtMicros() // The clock was corrected since.
+    boolean wasClockCorrected = visible.ageFrom(segment) > segment.createdAtMicros();
+    if (wasClockCorrected
         && message.deliveries == 0
         && visible.delayEndMicros(segment, frame) > visible.nowMicros()) {
       tooEarly.put(message, visible.delayEndMicros(segment, frame));
       return End.GO_ON;
     }
-    basket.count(frame.sizeBytes());
+    basket.countBytes(frame.sizeBytes());
     if (!autoAck) {
       basket.countLease(/* isNew= */ false);
     }
@@ -347,9 +348,9 @@ final class MessageOffer implements Basket.Offer {
     if (cannotLoad || !wantsMore() || !readsMore()) {
       return End.STOP;
     }
-    var known = cursor.redeliveries.first(); // Memory has the row of only this one.
-    if (pieces.isEmpty() && known.offset == first) {
-      closeIfAlone(known);
+    var firstOffloaded = cursor.redeliveries.first();
+    if (pieces.isEmpty() && firstOffloaded.offset == first) {
+      closeIfAlone(firstOffloaded);
     }
     load(
         (messages, then) -> {
@@ -371,12 +372,12 @@ final class MessageOffer implements Basket.Offer {
     int messages =
         Math.min(autoAck ? left : Math.min(left, available), READ_AHEAD_MESSAGES)
             + (isHalfFree ? LOAD_AHEAD_MESSAGES : 0);
-    budget.loading(cursor, messages); // Reserves their capacity during the read.
+    budget.reserveForLoad(cursor, messages);
     cursor.beginFetch();
     rows.accept(
         messages,
         () -> {
-          budget.loading(cursor, -messages);
+          budget.reserveForLoad(cursor, -messages);
           cursor.endFetch();
         });
   }
@@ -399,9 +400,10 @@ final class MessageOffer implements Basket.Offer {
       keepTurn();
       return End.STOP;
     }
-    if (wantsMore() && mayOpen() && next == cursor.nextWanted()) { // The offer is at the head.
-      new ExpiredMessages(cursor, basket, reader).skip(); // Completes those past the ttl.
-      if (cursor.fetching()) {
+    boolean isAtHead = next == cursor.nextWanted();
+    if (wantsMore() && mayOpen() && isAtHead) {
+      new ExpiredMessages(cursor, basket, reader).completePastTtl();
+      if (cursor.isFetching()) {
         return End.READING;
       }
       next = cursor.nextWanted();
@@ -428,16 +430,16 @@ final class MessageOffer implements Basket.Offer {
   }
 
   private void addNew(Segment segment) {
-    long hiddenMicros = visible.untilVisibleMicros(segment); // The queue's delay.
-    if (hiddenMicros > 0) {
-      headDueMicros = visible.nowMicros() + hiddenMicros;
+    long queueDelayLeftMicros = visible.untilVisibleMicros(segment);
+    if (queueDelayLeftMicros > 0) {
+      headDueMicros = visible.nowMicros() + queueDelayLeftMicros;
       return;
     }
     var frame = new Frames.Reader(segment.frames());
     frame.skip((int) (next - segment.base()));
     for (; wantsMore() && frame.next(); next++) {
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
-      message.dueMicros = visible.delayEndMicros(segment, frame); // Its own delay.
+      message.dueMicros = visible.delayEndMicros(segment, frame);
       if (message.dueMicros > visible.nowMicros()) {
         if (!setsAside(message, segment, frame)) {
           return;
@@ -451,9 +453,9 @@ final class MessageOffer implements Basket.Offer {
           openingsLeft--;
           basket.countLease(/* isNew= */ true);
         }
-        basket.count(frame.sizeBytes());
+        basket.countBytes(frame.sizeBytes());
         add(new Piece(message, segment, /* isNew= */ true));
-      } // An expired message is just passed, which completes it.
+      }
     }
   }
 
@@ -463,7 +465,7 @@ final class MessageOffer implements Basket.Offer {
 
   private End readNew() {
     if (pieces.isEmpty()) {
-      seen.clear(); // None of them has a message of the offer.
+      seen.clear();
     }
     reader.fetch(basket.pop::isOver, cursor, seen, next, Math.max(left, READ_AHEAD_MESSAGES));
     if (pieces.isEmpty()) {
@@ -480,8 +482,8 @@ final class MessageOffer implements Basket.Offer {
    */
   private boolean setsAside(OpenMessage delayed, Segment segment, Frames.Reader frame) {
     long now = visible.nowMicros();
-    if (cursor.keepsOrder() || !basket.request.terms().passesDelayed()) { // SQS pops pass none.
-      headDueMicros = delayed.dueMicros; // No later message may pass it.
+    if (cursor.keepsOrder() || !basket.request.terms().passesDelayed()) {
+      headDueMicros = delayed.dueMicros;
       return false;
     }
     boolean fitsMemory = // What the tenant could still open must exceed what it would then hold.
@@ -492,10 +494,10 @@ final class MessageOffer implements Basket.Offer {
         !cursor.defers() || (fitsMemory && !waitsLong)
             ? OpenBudget.Deferral.NO
             : budget.defers(cursor.group, frame.sizeBytes());
-    if (deferral == OpenBudget.Deferral.NOW) { // frame.alone() is the bytes of just this message.
+    if (deferral == OpenBudget.Deferral.NOW) {
       var content = new Segment(delayed.offset, 1, segment.createdAtMicros(), frame.alone());
       toDefer.add(new Piece(delayed, content, true));
-    } else if (deferral == OpenBudget.Deferral.LATER) { // Deferrals are throttled for now.
+    } else if (deferral == OpenBudget.Deferral.LATER) {
       headDueMicros = Math.min(delayed.dueMicros, now + deferral.pauseMicros);
     } else if (fitsMemory
         && (!waitsLong || cursor.group.queue.activity.hasRoomFor(cursor.partition))) {
@@ -573,13 +575,13 @@ final class MessageOffer implements Basket.Offer {
       } else if (!piece.isNew()) {
         cursor.close(message);
       }
-      boolean suspect = // It may crash its consumer, which is told to run nothing beside it.
+      boolean suspect =
           message.alone
               && LeaseExpiry.isSuspect(cursor.options(), message.failures, message.unanswered);
       boolean isLast = !autoAck && message.failures >= cursor.options().retryLimit();
       extend(runs, message, piece.segment(), suspect, isLast);
     }
-    cursor.delivered(pieces.size(), now); // Counts towards partitionRate.
+    cursor.countTowardsRate(pieces.size(), now);
     due.served(returnedCount, pieces.size() - returnedCount, lastReturned);
     pass();
     return runs;
@@ -590,7 +592,7 @@ final class MessageOffer implements Basket.Offer {
     message.leasedAtMicros = now;
     message.holder = basket.request.lease().holder();
     message.popNumber = basket.pop.number();
-    message.leaseSize = basket.messages(); // Of all partitions.
+    message.leaseSize = basket.messages();
     if (isNew) {
       cursor.add(message, State.LEASED, basket.leaseId, until);
     } else {
@@ -605,14 +607,14 @@ final class MessageOffer implements Basket.Offer {
     toDefer.forEach(piece -> cursor.offloaded().addDeferred(piece.message(), piece.segment()));
     toDefer.clear();
     if (next > cursor.nextWanted()) {
-      cursor.completeBelow(next); // Those that are open stay open.
+      cursor.completeBelow(next);
     }
     if (headDueMicros != 0) {
       cursor.headDueMicros = headDueMicros;
     }
     if (isAtOpenLimit) {
       budget.waitAtLimit(cursor);
-      basket.pop.markLimited(); // The response says that a limit has held messages back.
+      basket.pop.markLimited();
     }
     cursor.settle();
   }
@@ -621,16 +623,15 @@ final class MessageOffer implements Basket.Offer {
   static void extend(
       List<Run> runs, OpenMessage message, Segment segment, boolean suspect, boolean isLast) {
     var last = runs.isEmpty() ? null : runs.getLast();
-    int skip = (int) (message.offset - segment.base()); // The message's index in its segment.
-    int before = // The length of the last run, if the message continues it.
+    int skip = (int) (message.offset - segment.base());
+    boolean continuesLast =
         last != null
-                && last.firstOffset() + last.count() == message.offset
-                && last.skip() + last.count() == skip
-                && last.deliveries() == message.deliveries
-                && last.lastAttempt() == isLast
-                && last.firstDeliveredMicros() == message.firstDeliveredMicros
-            ? runs.removeLast().count()
-            : 0;
+            && last.firstOffset() + last.count() == message.offset
+            && last.skip() + last.count() == skip
+            && last.deliveries() == message.deliveries
+            && last.lastAttempt() == isLast
+            && last.firstDeliveredMicros() == message.firstDeliveredMicros;
+    int before = continuesLast ? runs.removeLast().count() : 0;
     runs.add(
         Run.of(segment, skip - before, before + 1)
             .delivered(message.deliveries, message.firstDeliveredMicros, suspect, isLast));

@@ -37,9 +37,10 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
       deferred.become(State.VISIBLE);
       first = first == null || since(deferred) < since(first) ? deferred : first;
     }
-    long newDueMicros = cursor.firstNewDueMicros(); // 0 for unknown.
-    if (first != null) { // It is the head, unless a new message has been due for longer.
-      return newDueMicros != 0 && newDueMicros <= since(first) ? null : first;
+    long newDueMicros = cursor.firstNewDueMicros();
+    if (first != null) {
+      boolean isNewDueLonger = newDueMicros != 0 && newDueMicros <= since(first);
+      return isNewDueLonger ? null : first;
     }
     // All open messages wait. The head is the first to fall due, unless a new one is due before.
     first = cursor.open.waiting.isEmpty() ? null : cursor.open.waiting.first();
@@ -114,12 +115,12 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     }
     long leftNanos = Math.max(0, message.dueMicros - cursor.nowMicros()) * 1_000;
     boolean leased = message.state() == State.LEASED;
-    boolean wasDelayed = // It waits, or is a deferred job that has fallen due.
+    boolean wasDelayed =
         message.state() == State.WAITING || (message.deferred && message.deliveries == 0);
     return new Head(
         message.offset,
         /* dueMicros= */ wasDelayed && !cursor.keepsOrder() ? message.dueMicros : 0,
-        since(message), // For the lag.
+        since(message),
         leased
             ? new Hold(message.leaseId, message.holder, message.leasedAtMicros, leftNanos)
             : Hold.NONE,
@@ -128,7 +129,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
         /* retryInNanos= */ awaitsRetry(message) ? leftNanos : 0,
         // When a postponement ends. Only a postponed message was delivered and yet counts 0.
         message.deliveries == 0 && message.wasDelivered() ? message.dueMicros : 0,
-        cursor.isLimited()); // The rate, the concurrency or the open limit holds messages back.
+        cursor.isLimited());
   }
 
   @Override
@@ -139,7 +140,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
 
   @Override
   public long passedByPops() {
-    return Math.min(cursor.beforeLookAhead, cursor.passed()); // Tells whether a seek goes back.
+    return Math.min(cursor.beforeLookAhead, cursor.passed());
   }
 
   @Override
@@ -152,7 +153,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
   public Deliveries deliveriesOf(Segment segment, long offset) {
     var message = cursor.open.at(offset);
     return message == null
-        ? CursorStatus.super.deliveriesOf(segment, offset) // No deliveries.
+        ? CursorStatus.super.deliveriesOf(segment, offset)
         : new Deliveries(
             message.deliveries,
             message.firstDeliveredMicros,
@@ -198,7 +199,7 @@ record MessageStatus(MessageCursor cursor) implements CursorStatus {
     }
     var message = cursor.open.at(offset);
     if (message == null) {
-      return null; // It is offloaded, so the caller must read its row.
+      return null;
     }
     // A spent message is about to become a dead letter, and no retry follows.
     boolean leased = message.state() == State.LEASED || message.state() == State.SPENT;

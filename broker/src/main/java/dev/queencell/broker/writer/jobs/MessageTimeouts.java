@@ -20,10 +20,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Does what falls due for open messages, in all cursors. A cursor's wakeup calls {@link #begin},
- * which first handles the <em>deadlines</em> that have passed: leases expire, and waiting messages
- * become visible. Then it reads the content of one batch of messages: spent ones to become dead
- * letters, else long-waiting ones to be deferred, else stragglers to be copied.
+ * Does what falls due for open messages, in all cursors. A cursor's wakeup calls {@link
+ * #handleDue}, which first handles the <em>deadlines</em> that have passed: leases expire, and
+ * waiting messages become visible. Then it reads the content of one batch of messages: spent ones
+ * to become dead letters, else long-waiting ones to be deferred, else stragglers to be copied.
  *
  * <p>A commit handles a bounded number of deadlines, so that a mass expiry delays no other tenant.
  * Cursors with more are <em>overdue</em>, and take turns in later commits without a wakeup.
@@ -136,7 +136,7 @@ public final class MessageTimeouts {
         return;
       }
     }
-    commit.later(this::catchUp); // This commit is full.
+    commit.later(this::catchUp);
   }
 
   private void expire(MessageCursor cursor, OpenMessage message) {
@@ -144,15 +144,16 @@ public final class MessageTimeouts {
     boolean single = !cursor.singlesOut() || singleOutLease(cursor, message);
     var decision = LeaseExpiry.decide(options, single, message.failures, message.unanswered);
     history.leaseExpired(cursor.partition.queue);
-    var state = State.SPENT; // Unless it has tries left, or the quota has no room for a letter.
-    if (!decision.givesUp() || (options.deadLetters() && deadLetters.isOverQuota(cursor))) {
-      state = State.VISIBLE;
+    boolean comesAgain =
+        !decision.givesUp() || (options.deadLetters() && deadLetters.isOverQuota(cursor));
+    if (comesAgain) {
       message.failures = decision.retries();
-      message.unanswered = decision.unanswered(); // Its leases that have expired in a row.
+      message.unanswered = decision.unanswered();
       message.alone |= cursor.singlesOut() && message.unanswered > 0;
     }
     // The message keeps its lease's id, since an SQS client may still use its receipt handle.
-    cursor.place(message, state, message.leaseId, message.dueMicros);
+    cursor.place(
+        message, comesAgain ? State.VISIBLE : State.SPENT, message.leaseId, message.dueMicros);
   }
 
   /**
@@ -178,14 +179,14 @@ public final class MessageTimeouts {
       for (var holder : holders) {
         for (var each : holder.open.of(message.leaseId)) {
           each.alone = true;
-          holder.changed(each);
+          holder.markRowDirty(each);
         }
       }
     }
     return held == 1;
   }
 
-  void begin(MessageCursor cursor) {
+  void handleDue(MessageCursor cursor) {
     long now = commit.nowMicros();
     passDeadlines(cursor, now);
     while (copyExpiry(cursor) <= now) {
@@ -208,7 +209,7 @@ public final class MessageTimeouts {
     }
     if (due.isEmpty()) {
       action = cursor::copy;
-      var next = cursor.open.at(cursor.committed() + 1); // It holds the committed offset back.
+      var next = cursor.open.at(cursor.committed() + 1);
       while (copyMicros(cursor, next) <= now && due.size() < ScatteredRead.MESSAGES_MAX) {
         due.add(next);
         next = cursor.open.after(next.offset);
@@ -250,7 +251,7 @@ public final class MessageTimeouts {
         cursor,
         messages.stream().map(message -> message.offset).toList(),
         found -> {
-          if (!deadLetters.looksUpTarget(cursor, redrive, () -> act.accept(found))) {
+          if (!deadLetters.looksUpRedriveQueue(cursor, redrive, () -> act.accept(found))) {
             act.accept(found);
           }
         });
@@ -275,7 +276,8 @@ public final class MessageTimeouts {
       return;
     }
     long pauseMicros = cursor.requestDeferral(content.frames().length).pauseMicros;
-    if (pauseMicros > 0) { // The budget throttles or refuses it.
+    boolean isThrottledOrRefused = pauseMicros > 0;
+    if (isThrottledOrRefused) {
       cursor.defersFromMicros = now + pauseMicros;
       return;
     }
@@ -290,23 +292,23 @@ public final class MessageTimeouts {
    * Called by a pop: begins to move those of its next messages that have had all their deliveries
    * to the SQS dead-letter queue ({@code redrive}, or null). True if the pop must wait for that.
    */
-  boolean redrives(MessageCursor cursor, Redrive redrive, int messagesMax) {
+  boolean beginsRedrive(MessageCursor cursor, Redrive redrive, int messagesMax) {
     if (redrive == null || cursor.open.visible.isEmpty()) {
       return false;
     }
     var due = new ArrayList<OpenMessage>();
     var next = cursor.due().nextRedeliveries().iterator();
-    for (int kept = 0;
-        kept < messagesMax && due.size() < ScatteredRead.MESSAGES_MAX && next.hasNext(); ) {
+    for (int deliverable = 0;
+        deliverable < messagesMax && due.size() < ScatteredRead.MESSAGES_MAX && next.hasNext(); ) {
       var message = next.next();
       if (message.deliveries >= redrive.deliveriesMax()) {
         due.add(message);
       } else {
-        kept++; // The pop will deliver this one.
+        deliverable++;
       }
     }
     if (due.isEmpty()
-        || deadLetters.target(cursor, redrive) == null // No such queue, or no room in it.
+        || deadLetters.redriveQueue(cursor, redrive) == null
         || deadLetters.isOverQuota(cursor)) {
       return false;
     }

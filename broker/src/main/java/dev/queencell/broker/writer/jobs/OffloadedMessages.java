@@ -36,15 +36,15 @@ record OffloadedMessages(MessageCursor cursor) {
    * copy that is not deferred prevents that, since only the cursor's wakeup would expire it.
    */
   boolean isAllInRows() {
-    return cursor.processing() == 0
+    return cursor.leasedCount() == 0
         && !cursor.awaitsRead
-        && !cursor.overdue // No passed deadline waits for a later commit.
+        && !cursor.overdue
         && cursor.open.waiting.size() <= WAITING_REBUILT_MAX
         && cursor.open.all().stream()
             .allMatch(message -> message.copyBytes == 0 && message.state() != State.SPENT)
         && !cursor.redeliveries.isReading()
         && !cursor.redeliveries.hasCopies()
-        && cursor.deferred.isSettled(); // No read of deferred rows is under way or needed.
+        && cursor.deferred.isSettled();
   }
 
   /** Whether an offloaded redelivery must be delivered before new messages. */
@@ -98,14 +98,14 @@ record OffloadedMessages(MessageCursor cursor) {
   /** Defers a waiting message that has a copy, and is not in memory. */
   void storeDeferred(OpenMessage message) {
     message.deferred = true;
-    cursor.changed(message); // The open commit writes its row.
+    cursor.markRowDirty(message);
     cursor.deferred().add(message.toRow(cursor));
   }
 
   /** Offloads some visible messages whose rows are written, unless a read is under way. */
   void offloadVisible() {
     cursor.offloadsAtMicros = cursor.nowMicros() + OFFLOAD_PAUSE_MICROS;
-    if (cursor.gone() || cursor.fetching() || cursor.redeliveries().isReading()) {
+    if (cursor.isGone() || cursor.isFetching() || cursor.redeliveries().isReading()) {
       return;
     }
     var durable = cursor.open.visible.stream().filter(message -> !message.dirty);
@@ -144,7 +144,7 @@ record OffloadedMessages(MessageCursor cursor) {
   void close(CursorSeek move, Predicate<Long> hasRow) {
     // Of a seek by time, a DeferredSweep decides on the messages whose segments are gone.
     long from = move.seek().isByTime() ? move.firstOffset() : 0;
-    cursor.redeliveries.closeBetween( // A seek back keeps those up to its new position.
+    cursor.redeliveries.closeBetween(
         move.seek().back() ? move.handedOut() + 1 : from, Long.MAX_VALUE);
     if (cursor.deferred != DeferredMessages.NONE) {
       cursor.deferred.closeAbove(move.closesDeferredAbove(), hasRow);

@@ -127,8 +127,8 @@ final class OffloadedRedeliveries {
     count = Counts.add(count, moreMessages, "offloaded redeliveries");
     long bytes = count == 0 ? -copyBytes : moreBytes; // Drops what closeBetween() has left.
     copyBytes += bytes;
-    cursor.partition.queue.copied(bytes);
-    cursor.group.opened(moreMessages); // They count towards the group's limit of open messages.
+    cursor.partition.queue.addCopyBytes(bytes);
+    cursor.group.countOpen(moreMessages);
   }
 
   private void close(long offset, int bytes) {
@@ -172,7 +172,7 @@ final class OffloadedRedeliveries {
   private void readAt(List<Long> wanted, Consumer<OpenRow> action, Runnable then) {
     var asked = new TreeSet<>(wanted);
     long other = offsetsFrom(0).filter(offset -> !asked.contains(offset)).findFirst().orElse(-1);
-    asked.add(other); // -1 finds no row.
+    asked.add(other);
     var offsets = List.copyOf(asked);
     read(
         rows -> rows.byOffsets(offsets),
@@ -272,7 +272,7 @@ final class OffloadedRedeliveries {
       copyStragglers();
       return;
     }
-    int expiring = expiryMicros(first) <= nowMicros ? EXPIRY_ROWS_MAX : 0; // 0 reads the first.
+    int expiring = expiryMicros(first) <= nowMicros ? EXPIRY_ROWS_MAX : 0;
     readAt(offsetsFrom(0).limit(expiring).boxed().toList(), this::expire, () -> {});
   }
 
@@ -305,7 +305,7 @@ final class OffloadedRedeliveries {
 
   private void copy(Segment content) {
     if (content.count() == 0) {
-      close(content.base(), 0); // Retention has deleted the message.
+      close(content.base(), 0);
       return;
     }
     runs.add(content.base(), /* copied= */ true, runs.remove(content.base()).returned());
@@ -314,7 +314,7 @@ final class OffloadedRedeliveries {
   }
 
   void save(StateOutput out) {
-    out.flag(this != NONE); // The caller of restore() reads this flag.
+    out.flag(this != NONE);
     if (this != NONE) {
       runs.save(out);
       out.number(count).number(copyBytes).number(openedMicros).optional(first, out::row);

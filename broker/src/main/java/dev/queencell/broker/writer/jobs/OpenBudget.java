@@ -128,15 +128,14 @@ public final class OpenBudget {
   public int available(Group group, MessageLimits terms, int redelivering) {
     var tenant = group.queue.key.tenant();
     var account = accounts.get(tenant);
-    long max = terms.openMax(); // The plan's limit on the tenant's leased messages.
+    long planMax = terms.openMax();
     long leased = account == null ? 0 : account.leased;
-    long ofPlan = // The tenant's rest, or the group's reserve up to twice the plan in all.
-        Math.max(
-            max - leased, Math.min(max / GROUP_PARTS - group.leasedMessages(), 2 * max - leased));
-    long ofHeap = // Likewise; the reserve ends when the tenant holds twice what is free.
-        Math.max(
-            heapLeft(open, tenant),
-            Math.min(TENANT_MESSAGES_MIN - group.openMessages(), 2 * open.free() - held(group)));
+    long planReserve =
+        Math.min(planMax / GROUP_PARTS - group.leasedMessages(), 2 * planMax - leased);
+    long ofPlan = Math.max(planMax - leased, planReserve);
+    long heapReserve =
+        Math.min(TENANT_MESSAGES_MIN - group.openMessages(), 2 * open.free() - held(group));
+    long ofHeap = Math.max(heapLeft(open, tenant), heapReserve);
     long ofTenant =
         Math.min(ofPlan - redelivering, ofHeap) - (account == null ? 0 : account.loading);
     int ofGroup = Limits.OPEN_MESSAGES_MAX - group.openMessages();
@@ -219,7 +218,7 @@ public final class OpenBudget {
   }
 
   /** Reserves capacity for messages that are being read; a negative number releases it. */
-  void loading(MessageCursor cursor, int more) {
+  void reserveForLoad(MessageCursor cursor, int more) {
     var account = account(cursor);
     account.loading = Counts.add(account.loading, more, "messages being loaded");
     forgetIfEmpty(cursor, account);
@@ -233,21 +232,21 @@ public final class OpenBudget {
 
   void leased(MessageCursor cursor, int more) {
     account(cursor).leased += more;
-    cursor.group.leased(more);
+    cursor.group.countLeased(more);
     if (more < 0 && cursor.options().target() != null) {
       // One more call of the target is possible, in any partition, so the group is matched anew.
-      cursor.group.consumers.touch(null); // Null names no partition.
+      cursor.group.consumers.wakeQueueWidePops();
     }
   }
 
   void opened(MessageCursor cursor) {
     open.take(cursor.tenant(), 1);
-    cursor.group.opened(1);
+    cursor.group.countOpen(1);
   }
 
   void closed(MessageCursor cursor) {
     open.giveBack(cursor.tenant(), 1);
-    cursor.group.opened(-1);
+    cursor.group.countOpen(-1);
     capacityFreed(cursor);
   }
 

@@ -118,7 +118,7 @@ final class OpenMessages {
   }
 
   Collection<OpenMessage> all() {
-    return byOffset.values(); // A view, not a copy.
+    return byOffset.values();
   }
 
   /** The first visible offset of a kind from one on; {@link Long#MAX_VALUE} for none. */

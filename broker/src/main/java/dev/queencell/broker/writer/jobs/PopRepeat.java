@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.jobs;
 
 import dev.queencell.broker.engine.CommandKind;
-import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.engine.PopResult.Repeated;
@@ -58,7 +57,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
     var held = new LinkedHashMap<MessageCursor, List<OpenMessage>>();
     for (var holder : leases.held(tenant, leaseId)) {
       if (holder instanceof MessageCursor cursor
-          && cursor.group.name.equals(PopRequest.QUEUE_MODE) // The default group, which SQS uses.
+          && cursor.group.isQueueMode()
           && cursor.group.queue.key.name().equals(queueName)) {
         var messages = cursor.open.of(leaseId);
         messages.sort(Comparator.comparingLong(message -> message.offset));
@@ -73,7 +72,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
         || !all.stream().allMatch(message -> isIntact(message, all.size(), now))) {
       finish(new Repeated(PopResult.EMPTY, /* leaseIdFree= */ all.isEmpty()));
     } else if (held.entrySet().stream().anyMatch(e -> reads(reader, e.getKey(), e.getValue()))) {
-      share.resize(all.size() * UNREAD_BYTES); // The read resumes the command.
+      share.resize(all.size() * UNREAD_BYTES);
     } else {
       all.forEach(message -> message.leaseSize = all.size()); // It may have been unknown.
       var result = renew(held, now);

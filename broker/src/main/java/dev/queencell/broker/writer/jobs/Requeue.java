@@ -67,7 +67,7 @@ final class Requeue {
         groups.stream().filter(one -> one.isBeingDeleted() && !one.deletion().requeued()).findAny();
     running.map(one -> one.deletion()).orElse(deletion).waiting.add(then);
     if (running.isPresent()) {
-      return; // The request is a retry, and goes on when that requeue ends.
+      return;
     }
     for (var group : groups) {
       group.beginDeletion(deletion);
@@ -96,7 +96,7 @@ final class Requeue {
         return;
       }
     }
-    deletion.finishRequeue(); // Runs the waiting requests.
+    deletion.finishRequeue();
   }
 
   private void step(CopyWalk walk, Runnable done) {
@@ -136,7 +136,7 @@ final class Requeue {
 
   /** Whether the next group has come during the last one's deletion, and inherits its jobs. */
   private static boolean hasHeir(Group deleted, List<Group> others) {
-    return deleted.hasOrphaned() // Its deletion began while it was the queue's last group.
+    return deleted.hasOrphaned()
         && others.stream().anyMatch(one -> one.inherits() && !one.isBeingDeleted());
   }
 

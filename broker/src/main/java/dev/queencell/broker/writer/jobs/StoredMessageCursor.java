@@ -54,7 +54,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     if (wasSaved) {
       cursor.settle();
     } else {
-      cursor.reconsider(); // Also closes the messages that retention has deleted meanwhile.
+      cursor.reconsider();
     }
   }
 
@@ -122,7 +122,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
     var uncharged = cursor.open;
     cursor.open = OpenMessages.NONE;
     for (var message : uncharged.all()) {
-      if (cursor.mayLoad()) { // The heap has room. If not, load() leaves visible messages in rows.
+      if (cursor.hasHeapToLoad()) {
         keep(message.toRow(cursor), cursor.nowMicros());
       } else {
         load(message.toRow(cursor), cursor.nowMicros());
@@ -147,7 +147,7 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
   }
 
   @Override
-  public boolean hasStateToSave() { // If false, the cursor's row is enough to rebuild it.
+  public boolean hasStateToSave() {
     return StoredCursor.super.hasStateToSave()
         || cursor.openCount() > 0
         || cursor.headDueMicros != 0
@@ -187,10 +187,12 @@ record StoredMessageCursor(MessageCursor cursor) implements StoredCursor {
       }
       cursor.keep(message);
     });
-    if (in.flag()) { // The save() of each of these two begins with a flag.
+    boolean hasDeferred = in.flag();
+    if (hasDeferred) {
       cursor.deferred().restore(in);
     }
-    if (in.flag()) {
+    boolean hasRedeliveries = in.flag();
+    if (hasRedeliveries) {
       cursor.redeliveries().restore(in);
     }
     cursor.lookAhead = in.optional(() -> new LookAhead(cursor).restore(in));

@@ -19,7 +19,7 @@ public final class BuiltPartition extends Partition {
       long deadLetters) {
     super(queue, row.identity(), contents);
     this.row = row;
-    copyOfRows(lastDueMicros, usedMicros, deadLetters); // Also marks it as detached.
+    becomeDetachedCopy(lastDueMicros, usedMicros, deadLetters);
   }
 
   /** The row of a partition that is built and not paged in; else null. */
@@ -32,7 +32,7 @@ public final class BuiltPartition extends Partition {
     var row = rowOf(partition);
     return partition.retained() > 0
         || (row != null
-            && row.deferred().outliving() > 0 // It had copies without a segment at its page-out.
+            && row.deferred().outliving() > 0
             && partition.queue.pagedOut().totals().outliving() > 0); // Else all have ended since.
   }
 

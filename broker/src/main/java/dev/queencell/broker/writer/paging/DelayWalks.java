@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * calls four methods in turn; each may start the read of one page, and returns whether it did:
  *
  * <ul>
- *   <li>{@link #due} pages in the partitions in which a message falls due.
+ *   <li>{@link #pageInDue} pages in the partitions in which a message falls due.
  *   <li>{@link #pageInUndeferred} finds jobs that a cursor has yet to defer, as after a
  *       subscription or a seek back. Only a cursor in memory can defer a job, and so get past it.
  *   <li>{@link #pageInOutdated} finds deferred messages that a seek, a purge or new options have
@@ -48,12 +48,12 @@ public record DelayWalks(
   }
 
   /** A tenant that is leaving memory (not {@code isLoaded}) gets a page only if a pop awaits it. */
-  boolean due(Queue queue, boolean isLoaded) {
+  boolean pageInDue(Queue queue, boolean isLoaded) {
     var paged = PagedQueue.of(queue);
     boolean isDue =
         isLoaded
             && paged.dueMicros() <= commit.nowMicros()
-            && IdlePartitions.of(queue).admitsPage();
+            && IdlePartitions.of(queue).hasMemoryForPage();
     if (!isDue && !paged.isDuePageAwaited) {
       return false;
     }
@@ -64,18 +64,19 @@ public record DelayWalks(
   private void takeDueBacklog(PartitionRead read, PagedReads.Page page) {
     var paged = PagedQueue.of(read.queue);
     paged.isDuePageAwaited = false;
-    read.queue.groups.values().forEach(group -> group.consumers.touch(null));
+    read.queue.groups.values().forEach(group -> group.consumers.wakeQueueWidePops());
     for (int i = 0; i < read.rows.size(); i++) {
       long dueMicros = read.rows.get(i).dueMicros();
-      if (dueMicros > commit.nowMicros() + GroupCursor.DUE_LEAD_MICROS) {
-        paged.dueAfter = Position.before(dueMicros); // The rest is not due soon, so the walk stops.
+      boolean isDueSoon = dueMicros <= commit.nowMicros() + GroupCursor.DUE_LEAD_MICROS;
+      if (!isDueSoon) {
+        paged.dueAfter = Position.before(dueMicros);
         return;
       }
       pageIn.take(page.partitions().get(i));
     }
     paged.dueAfter = page.reached();
     if (paged.dueAfter.isEnd()) {
-      paged.groups.values().forEach(own -> own.delayedAfter = Position.END); // All are paged in.
+      paged.groups.values().forEach(own -> own.delayedAfter = Position.END);
     }
   }
 
@@ -99,21 +100,22 @@ public record DelayWalks(
   }
 
   private static boolean hasUndelivered(Partition partition) {
-    return (partition.isUnread() && partition.firstOffset() < partition.nextOffset())
+    return (partition.hasSubscriberWithoutCursor()
+            && partition.firstOffset() < partition.nextOffset())
         || Stream.of(partition.cursors()).anyMatch(cursor -> cursor.undelivered() > 0);
   }
 
   private boolean hasCapacityForPage(Queue queue) {
-    return !queue.activity.isOverfull() // Not too many idle partitions wait for a page-out.
+    return !queue.activity.isOverfull()
         && queue.groups.values().stream().noneMatch(Group::isSeeding)
-        && !lacksStorageToDefer.test(queue); // The tenant's quota allows more rows.
+        && !lacksStorageToDefer.test(queue);
   }
 
   boolean pageInOutdated(Queue queue) {
     var paged = PagedQueue.of(queue);
     if (!paged.hasOutdatedRows()
-        || !IdlePartitions.of(queue).admitsPage() // Memory has no capacity for a page.
-        || IdlePartitions.of(queue).hasHeldBacklog()) { // Some wait in memory for a PartitionWalk.
+        || !IdlePartitions.of(queue).hasMemoryForPage()
+        || IdlePartitions.of(queue).isAnyAwaitingWalk()) {
       return false;
     }
     search(queue, paged.outdatedAfter, DelayWalks::isOutdated, next -> paged.outdatedAfter = next);
@@ -122,7 +124,8 @@ public record DelayWalks(
 
   private static boolean isOutdated(Partition partition) {
     var row = BuiltPartition.rowOf(partition);
-    return partition.openCount() != row.deferred().rows() // Building has ended some messages.
+    boolean hasEndedSome = partition.openCount() != row.deferred().rows();
+    return hasEndedSome
         || Stream.of(partition.cursors())
             .anyMatch(cursor -> cursor.times().nextDueOrExpiryMicros() < row.wakeMicros());
   }
@@ -149,20 +152,22 @@ public record DelayWalks(
   boolean pageInNextDue(Queue queue) {
     var paged = PagedQueue.of(queue);
     if (!paged.hasDeferred() || paged.dueMicros() <= commit.nowMicros()) {
-      return false; // Nothing waits, or the method "due" has to catch up first.
+      return false; // Nothing waits, or pageInDue has to catch up first.
     }
     for (var entry : paged.groups.entrySet()) {
       var group = entry.getKey();
       var own = entry.getValue();
-      var best = Lap.of(group).samples.nextDue(); // The best result so far, or null.
-      var after = best == null ? own.waitingAfter : own.nextDueSearchedUpTo;
-      if (after.micros() < dueMicrosOf(best) && paged.sums.backlogOf(group).open().waiting() > 0) {
+      var soonest = Lap.of(group).samples.nextDue();
+      var after = soonest == null ? own.waitingAfter : own.nextDueSearchedUpTo;
+      if (after.micros() < dueMicrosOf(soonest)
+          && paged.sums.backlogOf(group).open().waiting() > 0) {
         pageIn.read(
             queue,
             Order.DUE,
             after,
             (_, page) -> {
-              if (Objects.equals(best, Lap.of(group).samples.nextDue())) { // Else it is stale.
+              boolean isCurrent = Objects.equals(soonest, Lap.of(group).samples.nextDue());
+              if (isCurrent) {
                 takeNextDue(group, own, page);
               }
             });
@@ -189,7 +194,7 @@ public record DelayWalks(
       samples.setNextDue(first);
       pageIn.take(first.partition);
     } else if (samples.nextDue() == null) {
-      own.waitingAfter = own.nextDueSearchedUpTo; // The group has nothing waiting up to here.
+      own.waitingAfter = own.nextDueSearchedUpTo;
     }
   }
 }

@@ -108,14 +108,14 @@ public final class IdlePartitions implements Activity {
   }
 
   @Override
-  public void review() {
+  public void wakePager() {
     all.due.add(queue);
   }
 
   @Override
   public void loaded() {
     if (queue.pagedOut().hasBegun() || isWorthReview() || hasSurplus()) { // A walk may be due.
-      review();
+      wakePager();
     }
   }
 
@@ -146,17 +146,18 @@ public final class IdlePartitions implements Activity {
     return withWork + queue.pagedOut().withWork();
   }
 
-  int count() { // The idle partitions in memory.
+  int idleCount() {
     return queue.partitions.size() - fresh - resident;
   }
 
   @Override
-  public void appended(Partition partition) {
+  public void noteNewWork(Partition partition) {
     if (!Mark.FRESH.isOn(partition)) {
-      Mark.RECURS.set(partition, partition.nextOffset() > 0); // It has had messages before.
+      boolean hasHadMessages = partition.nextOffset() > 0;
+      Mark.RECURS.set(partition, hasHadMessages);
       addWork(partition);
       if (hasSurplus()) {
-        review();
+        wakePager();
       }
     }
   }
@@ -168,8 +169,9 @@ public final class IdlePartitions implements Activity {
 
   @Override
   public void load(Partition partition, long idleOffset) {
-    Mark.STORED_IDLE.set(partition, idleOffset == partition.nextOffset()); // No message came since.
-    if (!Mark.STORED_IDLE.isOn(partition)) {
+    boolean isStillIdle = idleOffset == partition.nextOffset();
+    Mark.STORED_IDLE.set(partition, isStillIdle);
+    if (!isStillIdle) {
       addWork(partition);
     }
   }
@@ -182,13 +184,13 @@ public final class IdlePartitions implements Activity {
   }
 
   @Override
-  public void follow(Partition partition) {
+  public void recheckWork(Partition partition) {
     storeIfIdleWithBacklog(partition);
     recheck(partition);
   }
 
   private void recheck(Partition partition) {
-    Mark.setReviews(partition, 0); // It was used, so its idle time starts over.
+    Mark.setIdleReviews(partition, 0);
     if (Mark.HAS_WORK.isOn(partition) && partition.isFinished()) {
       setWork(partition, false);
     }
@@ -251,7 +253,7 @@ public final class IdlePartitions implements Activity {
     if ((reviewAtMicros == Long.MAX_VALUE && isWorthReview())
         || excess() > 0
         || queue.pagedOut().totals().backlog().messages() > 0) { // A lap may wait for capacity.
-      review();
+      wakePager();
     }
   }
 
@@ -266,7 +268,7 @@ public final class IdlePartitions implements Activity {
       return false;
     }
     int partitionsMax =
-        queue.charge.admitsExtraPartitions() ? few : Math.min(few, RESIDENT_PER_GROUP_MIN);
+        queue.charge.hasMemoryToSpare() ? few : Math.min(few, RESIDENT_PER_GROUP_MIN);
     return Stream.of(partition.cursors())
         .map(cursor -> cursor.group)
         .anyMatch(group ->
@@ -275,7 +277,7 @@ public final class IdlePartitions implements Activity {
   }
 
   @Override
-  public boolean isWalked() {
+  public boolean hasWalkUnderWay() {
     return !walks.isEmpty();
   }
 
@@ -284,16 +286,16 @@ public final class IdlePartitions implements Activity {
     walks.forEach(PartitionWalk::cancel);
   }
 
-  boolean isHeld(Partition partition) {
-    return isWalked() && walks.stream().anyMatch(walk -> walk.holds(partition));
+  boolean isHeldByWalk(Partition partition) {
+    return hasWalkUnderWay() && walks.stream().anyMatch(walk -> walk.holds(partition));
   }
 
-  boolean hasHeldBacklog() { // Whether partitions wait in memory for their turn in a walk.
+  boolean isAnyAwaitingWalk() {
     return walks.stream().anyMatch(PartitionWalk::hasBacklog);
   }
 
   private boolean isPageable() {
-    return !queue.hasFewPartitions(); // A standard SQS queue keeps its few partitions in memory.
+    return !queue.isStandardSqs();
   }
 
   /** The thresholds, which are smaller while the tenant's memory is short. */
@@ -338,7 +340,7 @@ public final class IdlePartitions implements Activity {
     resident += Mark.RESIDENT.set(partition, false);
     for (var cursor : partition.cursors()) {
       Lap.of(cursor.group).stopWaiting(cursor);
-      Lap.of(cursor.group).served(cursor); // Takes it out of the lap's window.
+      Lap.of(cursor.group).endTurn(cursor);
     }
     if (Mark.LISTED.isOn(partition)
         && recent.size() + recurring.size() > 2 * queue.partitions.size()) {
@@ -350,18 +352,18 @@ public final class IdlePartitions implements Activity {
 
   /** Whether enough partitions could leave to be worth a commit. */
   boolean isWorthReview() {
-    return Math.min(count(), recent.size() + recurring.size()) > all.sizes.kept() * 3 / 2;
+    return Math.min(idleCount(), recent.size() + recurring.size()) > all.sizes.kept() * 3 / 2;
   }
 
   /** How many idle partitions exceed the bound, and so must leave early; may be negative. */
   private int excess() {
-    if (count() <= all.shortSizes.waiting()) {
-      return 0; // Even the smaller bound, for short memory, is kept.
+    if (idleCount() <= all.shortSizes.waiting()) {
+      return 0;
     }
     var sizes = sizes();
     // While memory allows, any number of recurring partitions may wait.
     int waiting = recent.size() + (sizes.keepsRecurring() ? 0 : recurring.size());
-    return Math.min(count(), waiting) - sizes.waiting();
+    return Math.min(idleCount(), waiting) - sizes.waiting();
   }
 
   @Override
@@ -371,16 +373,17 @@ public final class IdlePartitions implements Activity {
 
   @Override
   public boolean isCrowded() {
-    return count() > sizes().waiting() + sizes().slack();
+    return idleCount() > sizes().waiting() + sizes().slack();
   }
 
   /** Whether a group gets no more leases, since they pin far more partitions than the plan has. */
   @Override
   public boolean hasTooManyLeases(Group group) {
     long max = queue.options().partitionsMax() + (long) OVERFLOW_FACTOR * all.sizes.slack();
-    return queue.options().partitionsMax() > 0 // It is 0 until the queue outgrows its plan.
+    boolean hasOutgrownPlan = queue.options().partitionsMax() > 0;
+    return hasOutgrownPlan
         && queue.partitions.size() > max
-        && !queue.charge.admitsExtraPartitions() // The tenant has no memory to spare.
+        && !queue.charge.hasMemoryToSpare()
         && leasedPartitions(_ -> true) > max
         // A group with few leases of its own is spared while its tenant may still grow.
         && (leasedPartitions(one -> one == group) > all.sizes.slack()
@@ -393,7 +396,7 @@ public final class IdlePartitions implements Activity {
 
   private static boolean isLeased(Partition partition, Predicate<Group> by) {
     for (var cursor : partition.cursors()) {
-      if (cursor.processing() > 0 && by.test(cursor.group)) { // It has leased messages.
+      if (cursor.leasedCount() > 0 && by.test(cursor.group)) {
         return true;
       }
     }
@@ -404,19 +407,19 @@ public final class IdlePartitions implements Activity {
    * Whether a group's pops may have partitions paged in. The leases of other groups don't stop a
    * group that has few of its own, while the tenant is within its share of memory.
    */
-  boolean admitsPageFor(Group group) {
-    return admitsPage()
+  boolean hasMemoryForPageOf(Group group) {
+    return hasMemoryForPage()
         || (queue.groups.size() > 1
             && leasedPartitions(one -> one == group) <= sizes().slack()
-            && count() - leasedPartitions(one -> one != group)
+            && idleCount() - leasedPartitions(one -> one != group)
                 < (long) OVERFLOW_FACTOR * sizes().slack()
             && queue.charge.isWithinShare());
   }
 
   /** Whether more partitions may be paged in that no request names. */
-  boolean admitsPage() {
-    return Math.min(count(), recent.size()) < OVERFLOW_FACTOR * sizes().slack()
-        || queue.charge.admitsExtraPartitions(); // The tenant has memory to spare.
+  boolean hasMemoryForPage() {
+    return Math.min(idleCount(), recent.size()) < OVERFLOW_FACTOR * sizes().slack()
+        || queue.charge.hasMemoryToSpare();
   }
 
   /** When partitions may next be paged out; {@code Long.MAX_VALUE} for never. */
@@ -426,8 +429,9 @@ public final class IdlePartitions implements Activity {
     } else if (reviewAtMicros == Long.MAX_VALUE) {
       reviewAtMicros = (commit.nowMicros() / REVIEW_MICROS + 1) * REVIEW_MICROS;
     }
-    if (recentToReview + recurringToReview > 0) {
-      return 0; // A review is under way.
+    boolean isInReview = recentToReview + recurringToReview > 0;
+    if (isInReview) {
+      return 0;
     }
     long due = Math.min(reviewAtMicros, sheddingDueMicros());
     return excess() > 0 ? Math.min(backoffUntilMicros, due) : due;
@@ -438,50 +442,51 @@ public final class IdlePartitions implements Activity {
    * an excess, to {@code evicts}, which pages one out or returns false. Returns how many have left.
    */
   int evict(int partitionsMax, Predicate<Partition> evicts) {
-    if (reviewAtMicros <= commit.nowMicros()) { // A review begins, and may take several calls.
+    boolean beginsReview = reviewAtMicros <= commit.nowMicros();
+    if (beginsReview) {
       reviewAtMicros = Long.MAX_VALUE;
       recentToReview = recent.size();
       recurringToReview = recurring.size();
     }
-    int before = count();
-    int floor = Math.max(all.sizes.kept(), before - partitionsMax); // So many idle ones stay.
+    int before = idleCount();
+    int idleMin = Math.max(all.sizes.kept(), before - partitionsMax);
     if (excess() > 0) {
-      trim(floor, evicts);
+      trim(idleMin, evicts);
     }
-    continueReview(floor, evicts);
-    int removed = before - count();
+    continueReview(idleMin, evicts);
+    int removed = before - idleCount();
     // Back off when few partitions could leave, so that not every commit scans the rest.
-    boolean foundFew = removed < all.sizes.kept() && count() > floor && excess() > 0;
+    boolean foundFew = removed < all.sizes.kept() && idleCount() > idleMin && excess() > 0;
     backoffUntilMicros =
         removed == 0 || foundFew ? commit.nowMicros() + BACKOFF_MICROS / (1 + removed) : 0;
     return removed;
   }
 
-  /** Offers the oldest partitions during an excess, but leaves {@code floor} idle ones. */
-  private void trim(int floor, Predicate<Partition> evicts) {
+  /** Offers the oldest partitions during an excess, but leaves {@code idleMin} idle ones. */
+  private void trim(int idleMin, Predicate<Partition> evicts) {
     boolean takesRecurring = !sizes().keepsRecurring();
     for (var list : takesRecurring ? List.of(recurring, recent) : List.of(recent)) {
       for (int visits = Math.min(list.size(), STEP_VISITS_MAX);
-          visits > 0 && count() > floor && excess() > -EXCESS_MARGIN;
+          visits > 0 && idleCount() > idleMin && excess() > -EXCESS_MARGIN;
           visits--) {
         visit(list.remove(), one -> (takesRecurring || !Mark.RECURS.isOn(one)) && evicts.test(one));
       }
     }
   }
 
-  private void continueReview(int floor, Predicate<Partition> evicts) {
+  private void continueReview(int idleMin, Predicate<Partition> evicts) {
     Predicate<Partition> leaves =
         one -> {
-          Mark.setReviews(one, Math.min(IDLE_REVIEWS_IF_RECURRING, Mark.reviews(one) + 1));
-          return Mark.reviews(one)
+          Mark.setIdleReviews(one, Math.min(IDLE_REVIEWS_IF_RECURRING, Mark.idleReviews(one) + 1));
+          return Mark.idleReviews(one)
                   >= (Mark.RECURS.isOn(one) ? IDLE_REVIEWS_IF_RECURRING : IDLE_REVIEWS)
               && evicts.test(one);
         };
     for (int visits = 0; visits < STEP_VISITS_MAX; visits++) {
-      boolean hasSpare = count() > all.sizes.kept();
+      boolean hasSpare = idleCount() > all.sizes.kept();
       recentToReview = hasSpare ? Math.min(recentToReview, recent.size()) : 0;
       recurringToReview = hasSpare ? Math.min(recurringToReview, recurring.size()) : 0;
-      if (count() <= floor || recentToReview + recurringToReview == 0) {
+      if (idleCount() <= idleMin || recentToReview + recurringToReview == 0) {
         return;
       }
       if (recentToReview > 0) {
@@ -516,12 +521,12 @@ public final class IdlePartitions implements Activity {
               micros,
               () -> {
                 wakeup = null;
-                review();
+                wakePager();
               });
     }
   }
 
   void retryIn(long micros, Runnable task) {
-    var _ = clock.atMicros(commit.nowMicros() + micros, task); // It is never cancelled.
+    var _ = clock.atMicros(commit.nowMicros() + micros, task);
   }
 }

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  *   <li>It <em>waits</em>, outside the ready list, until the lap reaches its partition.
  *   <li>It is in the <em>window</em> (is <em>chosen</em>): the lap has reached it, and no pop has
  *       served it yet. It is in the ready list, unless its segments are being read ({@code
- *       fetching}), or its group may open no more messages (the <em>open limit</em>).
+ *       isFetching}), or its group may open no more messages (the <em>open limit</em>).
  *   <li>It has an <em>early turn</em>: it is in the ready list, but not chosen. A few cursors with
  *       newly <em>pushed</em> messages get one, so that live traffic passes an old backlog.
  * </ul>
@@ -106,12 +106,12 @@ public final class Lap extends Rotation {
 
   @Override
   public boolean search() {
-    return refill().refillIfEmpty(); // True if more cursors have lined up, or may still.
+    return refill().refillIfEmpty();
   }
 
   @Override
   public boolean isSearching() {
-    return PagedQueue.of(group.queue).pagesInFor(group); // Pages are requested for the window.
+    return PagedQueue.of(group.queue).awaitsPagesFor(group);
   }
 
   /** Whether a search may pass any number of partitions whose messages are all delayed. */
@@ -128,26 +128,26 @@ public final class Lap extends Rotation {
 
   /** When a delayed backlog next falls due; the queue keeps one such time for all its groups. */
   @Override
-  public long dueMicros() {
+  public long pagedOutDueMicros() {
     var paged = PagedQueue.of(group.queue);
     return paged.hasDelayedBacklog(group) ? paged.dueMicros() : Long.MAX_VALUE;
   }
 
   @Override
-  public long deferredDueMicros() {
+  public long pagedOutDeferredDueMicros() {
     var paged = PagedQueue.of(group.queue);
     return paged.hasDeferred(group) ? paged.dueMicros() : Long.MAX_VALUE;
   }
 
   @Override
   protected GroupCursor beginReading(Partition unread) {
-    return cursors.add(group, unread, unread.firstOffset() - 1); // It has completed nothing.
+    return cursors.add(group, unread, /* committed= */ unread.firstOffset() - 1);
   }
 
   @Override
   public void added(GroupCursor cursor) {
     if (Mark.FRESH.isOn(cursor.partition)) {
-      pushed(cursor); // The push came before the cursor, and may still earn an early turn.
+      notePush(cursor); // The push came before the cursor, and may still earn an early turn.
     }
   }
 
@@ -213,7 +213,8 @@ public final class Lap extends Rotation {
     }
     while (true) {
       advanceTo(own.ready.afterId(), size); // Up to that id, no paged-out partition is ready.
-      if (windowSize() >= size || atId < endId) { // It is full, or stands before paged-out ones.
+      boolean isBeforePagedOut = atId < endId;
+      if (windowSize() >= size || isBeforePagedOut) {
         return windowSize() < size;
       }
       if (!isExtended) {
@@ -237,19 +238,19 @@ public final class Lap extends Rotation {
 
   /** After a seek or subscription, makes all but fresh partitions wait for a new lap. */
   @Override
-  public void restart() {
+  public void restartAtOldest() {
     if (IdlePartitions.of(group.queue).mayPageOut()) { // A small queue needs no laps.
       atId = NOT_BEGUN;
-      List.copyOf(window).forEach(this::served);
+      List.copyOf(window).forEach(this::endTurn);
       putBack(ready.stream().filter(one -> !Mark.FRESH.isOn(one.partition)));
-      group.consumers.touch(null);
+      group.consumers.wakeQueueWidePops();
     }
   }
 
   @Override
   public void clear() {
     atId = NOT_BEGUN;
-    List.copyOf(window).forEach(this::served);
+    List.copyOf(window).forEach(this::endTurn);
     waiting = NONE;
     ready.clear();
   }
@@ -269,17 +270,18 @@ public final class Lap extends Rotation {
 
   /** Whether few enough entries of the ready list are early turns, and not of the window. */
   private boolean admitsEarly() {
-    int chosenInReady = Math.max(0, window.size() - group.fetching() - group.cursorsAtOpenLimit());
+    int chosenInReady =
+        Math.max(0, window.size() - group.readsUnderWay() - group.cursorsAtOpenLimit());
     return ready.size() - chosenInReady
         < Math.ceilDiv(IdlePartitions.of(group.queue).sizes().windowStep(), EARLY_PARTS);
   }
 
   private void addWaiting(GroupCursor cursor) {
-    waiting = waiting.isEmpty() ? new TreeMap<>() : waiting; // Replaces the immutable NONE.
+    waiting = waiting.isEmpty() ? new TreeMap<>() : waiting;
     waiting.put(cursor.partition.id, cursor);
   }
 
-  /** Whether a cursor waits for the lap; {@code cursor.isWaiting()} is about delayed messages. */
+  /** Whether a cursor waits for the lap to reach it. */
   public boolean isWaiting(GroupCursor cursor) {
     return cursor.equals(waiting.get(cursor.partition.id));
   }
@@ -296,7 +298,7 @@ public final class Lap extends Rotation {
       stopWaiting(cursor);
       if (needsTurn(cursor)) {
         putLast(cursor);
-        group.consumers.touch(null);
+        group.consumers.wakeQueueWidePops();
       }
     }
   }
@@ -312,35 +314,38 @@ public final class Lap extends Rotation {
       }
       atId = next.getKey();
       var cursor = waiting.remove(atId);
-      if (needsTurn(cursor)) { // It still has something to deliver, and nothing blocks it.
+      if (needsTurn(cursor)) {
         addToWindow(cursor);
-        cursor.markReady(); // Calls offer, which now puts it into the ready list.
+        cursor.markReady();
       }
     }
     return false;
   }
 
   private void addToWindow(GroupCursor cursor) {
-    window = window.isEmpty() ? new LinkedHashSet<>() : window; // Replaces the immutable one.
+    window = window.isEmpty() ? new LinkedHashSet<>() : window;
     window.add(cursor);
   }
 
   /** The cursors of the window, without those that a pop is reading for. */
   public int windowSize() {
-    if (window.size() > ready.size() + group.fetching() + group.cursorsAtOpenLimit()) {
+    if (window.size() > ready.size() + group.readsUnderWay() + group.cursorsAtOpenLimit()) {
       dropUnserved(); // Some must have left the ready list without being served.
     }
-    return Math.max(0, window.size() - group.fetching());
+    return Math.max(0, window.size() - group.readsUnderWay());
   }
 
   /** Ends the turns of the cursors in which a pop has found nothing to deliver. */
   private void dropUnserved() {
-    window.stream().filter(one -> !isInLine(one) && !one.fetching()).toList().forEach(this::served);
+    window.stream()
+        .filter(one -> !isInLine(one) && !one.isFetching())
+        .toList()
+        .forEach(this::endTurn);
   }
 
   /** Ends a cursor's turn, and its claim to an early one. */
   @Override
-  public void served(GroupCursor cursor) {
+  public void endTurn(GroupCursor cursor) {
     forgetPush(cursor);
     if (!window.isEmpty()) {
       window.remove(cursor);
@@ -349,7 +354,10 @@ public final class Lap extends Rotation {
 
   /** Whether pops will soon reach the partitions in which the group has no cursor yet. */
   boolean needsUnread() {
-    return group.unread() > 0 && !group.isSeeding() && !group.isBeingDeleted() && isTurnNear(null);
+    return group.unreadPartitions() > 0
+        && !group.isSeeding()
+        && !group.isBeingDeleted()
+        && isTurnNear(null);
   }
 
   /** Whether a cursor must stay in memory: the group's status shows it, or its turn is near. */
@@ -360,8 +368,8 @@ public final class Lap extends Rotation {
     if (samples.has(cursor)) {
       return true;
     }
-    if (group.isSeeding() || group.isBeingDeleted() || cursor.isWaiting()) {
-      return false; // The group can't pop, or all pending messages wait for a delay or retry.
+    if (group.isSeeding() || group.isBeingDeleted() || cursor.hasOnlyWaiting()) {
+      return false;
     }
     long now = group.nowMicros();
     if (cursor.times().isDelayed()
@@ -379,9 +387,9 @@ public final class Lap extends Rotation {
       return true; // A page-out would be undone at once.
     }
     boolean waitsForLap = cursor == null ? isOn() : isWaiting(cursor);
-    return !waitsForLap // Without a lap to wait for, its turn is near if any pop is waiting.
-        && (group.consumers.awaitsAny() // A pop waits for whichever partition is ready.
-            // awaitsAny misses a pop of many queues (a namespace) that waits at the open limit.
+    return !waitsForLap
+        && (group.consumers.hasQueueWidePop()
+            // The test above misses a discovery pop that waits at the open limit.
             || (group.cursorsAtOpenLimit() > 0 && group.hasPoppedLately())
             || isSearching());
   }
@@ -392,22 +400,22 @@ public final class Lap extends Rotation {
    */
   private boolean keepsPlace(GroupCursor cursor) {
     var queue = group.queue;
-    int readyMax = IdlePartitions.of(queue).sizes().ready(); // So many may keep their places.
+    int placesMax = IdlePartitions.of(queue).sizes().ready();
     if (group.hasPoppedLately()) {
       int inLine = isChosen(cursor) ? windowSize() : ready.size();
-      return inLine <= readyMax && IdlePartitions.of(queue).admitsPage(); // Memory has capacity.
+      return inLine <= placesMax && IdlePartitions.of(queue).hasMemoryForPage();
     }
     return isChosen(cursor)
         && queue.filled.subscribers().stream().mapToInt(one -> of(one).windowSize()).sum()
-            <= Math.min(WINDOW_MAX, readyMax)
+            <= Math.min(WINDOW_MAX, placesMax)
         && !queue.charge.isMemoryShort();
   }
 
   void pagedOut(GroupCursor cursor) {
-    if (isChosen(cursor) && isInLine(cursor)) { // In the ready list, or at the open limit.
+    if (isChosen(cursor) && isInLine(cursor)) {
       returnTo(cursor);
     }
-    ready.detached(cursor); // Its entry stays until dropPagedOut sweeps the list.
+    ready.detached(cursor);
   }
 
   void dropPagedOut() {
@@ -419,9 +427,9 @@ public final class Lap extends Rotation {
     var behind =
         window.stream()
             .dropWhile(one -> !one.equals(cursor))
-            .filter(one -> !one.fetching() && one.fetched().isEmpty())
+            .filter(one -> !one.isFetching() && one.fetched().isEmpty())
             .toList();
-    behind.forEach(this::served);
+    behind.forEach(this::endTurn);
     putBack(behind.stream());
     // A cursor above atId was admitted by the previous lap, so returning to it skips ids.
     hasGap |= cursor.partition.id > atId;
@@ -430,7 +438,7 @@ public final class Lap extends Rotation {
 
   /** Lets cursors of the ready list wait for the lap again. */
   private void putBack(Stream<GroupCursor> cursors) {
-    for (var cursor : ready.remove(cursors.filter(one -> !one.gone()))) {
+    for (var cursor : ready.remove(cursors.filter(one -> !one.isGone()))) {
       forgetPush(cursor);
       addWaiting(cursor);
     }
@@ -438,12 +446,12 @@ public final class Lap extends Rotation {
 
   @Override
   public void save(StateOutput out) {
-    out.number(atId + 1).number(endId).flag(isExtended); // NOT_BEGUN is stored as 0.
+    out.number(atId - NOT_BEGUN).number(endId).flag(isExtended);
   }
 
   @Override
   public void restore(StateInput in) {
-    atId = in.number() - 1;
+    atId = in.number() + NOT_BEGUN;
     endId = in.number();
     isExtended = in.flag();
     hasGap = true;

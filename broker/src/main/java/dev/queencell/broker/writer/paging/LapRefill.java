@@ -28,17 +28,17 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
       return;
     }
     // Each unread partition gets a cursor while memory allows, or it would be offered out of turn.
-    while (group.unread() > 0 && group.queue.charge.admitsSpareCursors()) {
-      var _ = cursors.need(group.firstUnread(), group.name);
+    while (group.unreadPartitions() > 0 && group.queue.charge.admitsSpareCursors()) {
+      var _ = cursors.findOrAddCursor(group.firstUnread(), group.name);
     }
-    int step = IdlePartitions.of(group.queue).sizes().windowStep(); // A refill adds this reserve.
+    int step = IdlePartitions.of(group.queue).sizes().windowStep();
     int needed = Math.max(width, step);
     int neededFromPages = Math.min(needed, Lap.PAGED_WIDTH_MAX);
     int before = lap.windowSize();
     // fillFromMemory returns true if it has stopped at a paged-out partition. A page is worth its
     // read only if the window held less than a step, or less than this pop may take from pages.
     if (before < needed && lap.fillFromMemory(needed + step) && before < neededFromPages) {
-      if (admitsPage()) {
+      if (mayReadPage()) {
         requestPages(neededFromPages + step);
       } else if (lap.size() < neededFromPages) {
         lap.lineUpEarly(_ -> true); // No page may be read, so those in memory go out of turn.
@@ -47,15 +47,15 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     if (group.cursorsAtOpenLimit() > 0 && lap.size() == 0) {
       // The group may open no more messages until it completes some. So the cursors go first that
       // can redeliver one which is open already.
-      lap.lineUpEarly(one -> one.openCount() > one.waitingCount() + one.processing());
+      lap.lineUpEarly(one -> one.openCount() > one.waitingCount() + one.leasedCount());
     }
   }
 
   private void requestPages(int size) {
     var own = PagedQueue.of(group.queue).of(group);
-    own.askedMicros = own.wantedSize == 0 ? group.nowMicros() : own.askedMicros;
-    own.wantedSize = Math.max(own.wantedSize, size);
-    group.queue.activity.review();
+    own.askedMicros = own.wantedWindowSize == 0 ? group.nowMicros() : own.askedMicros;
+    own.wantedWindowSize = Math.max(own.wantedWindowSize, size);
+    group.queue.activity.wakePager();
   }
 
   /** Refills an empty window; true if that has added partitions, or a page is on its way. */
@@ -65,18 +65,18 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
       refillFor(1);
     }
     if (lap.size() > before) {
-      group.touchLater();
+      group.wakeQueueWidePopsLater();
       return true;
     }
     var paged = PagedQueue.of(group.queue);
     if (paged.hasDelayedBacklog(group)
         && paged.dueAfter.micros() <= group.nowMicros()
-        && admitsPage()) {
-      paged.isDuePageAwaited = true; // A delayed backlog is due, and the pager reads it.
-      group.queue.activity.review();
+        && mayReadPage()) {
+      paged.isDuePageAwaited = true;
+      group.queue.activity.wakePager();
       return true;
     }
-    return paged.pagesInFor(group); // Pages are requested, and may be under way.
+    return paged.awaitsPagesFor(group);
   }
 
   /** Fills the window from memory; true if a page must be read to bring it near {@code size}. */
@@ -87,7 +87,7 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
         && delivers()
         && lap.fillFromMemory(size)
         && lap.windowSize() < enough
-        && admitsPage();
+        && mayReadPage();
   }
 
   /**
@@ -100,10 +100,10 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     }
     for (var partition : page) {
       if (!lap.advanceTo(partition.id - 1, size)) {
-        return; // The window is full, or the lap has ended.
+        return;
       }
       reached.accept(partition);
-      lap.advanceTo(partition.id, size); // Admits the cursor that the page-in has made ready.
+      lap.advanceTo(partition.id, size);
     }
     if (page.isEmpty()) {
       lap.advanceTo(Long.MAX_VALUE, size);
@@ -113,7 +113,7 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
   /** Until when a pop for {@code width} partitions must wait for the next page; else 0. */
   long waitEndMicros(int width) {
     var paged = PagedQueue.of(group.queue);
-    if (!paged.pagesInFor(group)) {
+    if (!paged.awaitsPagesFor(group)) {
       return 0;
     }
     var own = paged.of(group);
@@ -124,8 +124,8 @@ record LapRefill(Lap lap, Cursors cursors, Group group) {
     return group.nowMicros() < endMicros || (isShort && !own.foundNothing) ? endMicros : 0;
   }
 
-  private boolean admitsPage() {
-    return delivers() && IdlePartitions.of(group.queue).admitsPageFor(group);
+  private boolean mayReadPage() {
+    return delivers() && IdlePartitions.of(group.queue).hasMemoryForPageOf(group);
   }
 
   private boolean delivers() {

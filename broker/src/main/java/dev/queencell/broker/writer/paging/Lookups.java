@@ -37,7 +37,7 @@ public final class Lookups {
   private final QueueDirectory directory;
   private final ColdReader reader;
   private final PageIn pageIn;
-  private final List<Asked> shared = new ArrayList<>(); // The reads that wait for askShared.
+  private final List<Asked> shared = new ArrayList<>(); // The reads that wait for startSharedRead.
   private int sharedRows; // Their estimated size.
 
   /** Stands for this term (the writer's state until it is next loaded anew) in a command. */
@@ -68,7 +68,7 @@ public final class Lookups {
   /** Whether a command must wait for a lookup; it resumes with its partitions in memory. */
   public boolean holds(Command command, Consumer<Command> resume) {
     if (directory.pagedOutCount() == 0 || term.equals(command.lookedUpIn())) {
-      return false; // No queue has anything paged out, or the command has had its lookup.
+      return false;
     }
     var unknown = new Collector(directory, command.tenant, /* onlyUnknown= */ true);
     command.namePartitions(unknown);
@@ -121,7 +121,7 @@ public final class Lookups {
 
     @Override
     public void add(PartitionId named) {
-      var id = directory.formerIds.present(tenant, named); // A move between brokers changes ids.
+      var id = directory.formerIds.present(tenant, named);
       var queue = id == null ? null : directory.find(tenant, id.queue());
       if (queue != null
           && (!onlyUnknown
@@ -155,16 +155,16 @@ public final class Lookups {
       shared.add(asked);
       sharedRows += rows;
       if (sharedRows >= SHARED_ROWS_MAX) {
-        askShared();
+        startSharedRead();
       }
     }
     return true;
   }
 
   /** Starts the read that the queues of this pass share. */
-  void askShared() {
+  void startSharedRead() {
     if (!shared.isEmpty()) {
-      ask(Payer.BROKER_ITSELF, List.copyOf(shared)); // It counts as no tenant's read.
+      ask(Payer.BROKER_ITSELF, List.copyOf(shared));
       shared.clear();
       sharedRows = 0;
     }
@@ -200,7 +200,7 @@ public final class Lookups {
       return; // The read is discarded. The lookups stay, and the pager reads again.
     }
     pageIn.takeAll(asked.read);
-    for (var row : asked.read.leftOut) { // These did not fit, and need another read.
+    for (var row : asked.read.leftOut) {
       asked.named.names.remove(row.identity().name());
       asked.named.ids.remove(row.identity().id());
     }

@@ -38,11 +38,11 @@ enum Mark {
   }
 
   /** The reviews in a row that have found a partition unused. */
-  static int reviews(Partition partition) {
+  static int idleReviews(Partition partition) {
     return partition.activityBits() >> Byte.SIZE;
   }
 
-  static void setReviews(Partition partition, int reviews) {
+  static void setIdleReviews(Partition partition, int reviews) {
     partition.setActivityBits((short) ((reviews << Byte.SIZE) | (partition.activityBits() & ALL)));
   }
 }

@@ -43,7 +43,7 @@ public record PageIn(
 
   /** Ends a read; false if it was discarded, or its queue is gone, so its rows must not be used. */
   boolean end(PartitionRead read) {
-    read.queue.activity.review(); // The pager can start the queue's next read.
+    read.queue.activity.wakePager();
     return PagedQueue.of(read.queue).reads.end(read.rows)
         && directory.find(read.queue.key.tenant(), read.queue.id) == read.queue;
   }
@@ -93,9 +93,9 @@ public record PageIn(
             bounds.includesUnready(),
             /* scannedMax= */ SCAN_PAGES_MAX * pageSize(queue),
             /* rowsMax= */ pageSize(queue),
-            isAheadOfOthers(group) ? group.id : 0, // Omits what this group has finished; 0: none.
+            /* unfinishedFor= */ isAheadOfOthers(group) ? group.id : 0,
             placedEpoch);
-    var slots = queue.slots(); // The tables that may hold the queue's segments.
+    var slots = queue.slots();
     reader.askInSteps(
         queue.key.tenant(),
         stored -> {
@@ -108,7 +108,8 @@ public record PageIn(
             var page = read.partitions(cursors);
             then.accept(page);
             for (var partition : page) {
-              if (!partition.isDetached()) { // It was paged in.
+              boolean wasPagedIn = !partition.isDetached();
+              if (wasPagedIn) {
                 segments
                     .getOrDefault(partition.id, List.of())
                     .forEach(segment -> reader.cache(partition, segment));
@@ -164,24 +165,24 @@ public record PageIn(
     var idle = IdlePartitions.of(partition.queue);
     idle.walks.forEach(walk -> walk.beforePageIn(partition));
     PagedQueue.of(partition.queue).remove(partition);
-    ((BuiltPartition) partition).row = null; // It is an ordinary partition from now on.
-    commit.rows().paging.pagedIn.add(partition.id); // Clears the epoch in its row.
+    ((BuiltPartition) partition).row = null;
+    commit.rows().paging.pagedIn.add(partition.id);
     Mark.STORED_IDLE.set(partition, true); // The page-out has stored it as without work.
     directory.attach(partition);
     idle.add(partition);
-    if (partition.sweepDue()) {
+    if (partition.hasExpiredRows()) {
       commit.contentsChanged(partition); // A purge has emptied it, which its row does not say yet.
     }
     for (var cursor : partition.cursors()) {
-      cursor.stored().attach(); // Starts its wakeups, and writes it if building has moved it.
-      cursor.reconsider(); // Offers it to pops if it has a due message.
+      cursor.stored().attach();
+      cursor.reconsider();
     }
     for (var group : partition.queue.filled.subscribers()) {
       if (partition.cursor(group) == null && partition.pendingFor(group) > 0) {
-        cursors.addIfNeeded(group, partition); // Most groups get a cursor only when they pop.
-        group.consumers.touch(partition.name);
+        cursors.addIfNeeded(group, partition);
+        group.consumers.wakePopsFor(partition.name);
       }
     }
-    retention.watch(partition);
+    retention.schedule(partition);
   }
 }

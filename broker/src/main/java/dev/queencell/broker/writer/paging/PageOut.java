@@ -45,22 +45,25 @@ public record PageOut(
     if (idle.sheddingDueMicros() <= commit.nowMicros()) {
       shed(queue);
     }
-    int rowsEach = 1 + PagedQueue.cursorsEach(queue); // The partition's row, and its cursors'.
-    var beginning = // The subscribers whose pops will soon reach their unread partitions.
+    int rowsEach = 1 + PagedQueue.cursorsEach(queue);
+    var soonAtUnread =
         queue.filled.subscribers().stream().filter(one -> Lap.of(one).needsUnread()).toList();
     boolean isSettled = queue.filled.subscribers().stream().noneMatch(Group::isPlacingCursors);
     int removed =
         idle.evict(
             Math.ceilDiv(rowsMax, rowsEach),
             one ->
-                isSettled && !isNamed.test(one) && !isNextOfAny(beginning, one) && tryPageOut(one));
+                isSettled
+                    && !isNamed.test(one)
+                    && !isNextOfAny(soonAtUnread, one)
+                    && tryPageOut(one));
     if (removed > 0) {
       // Lists that still refer to the partitions are swept once for all of them.
       commit.dropDetached();
       cache.detached(removed);
       queue.groups.values().forEach(group -> Lap.of(group).dropPagedOut());
       if (PagedQueue.of(queue).sums.backlog().messages() > 0) { // Their pops may now need a page.
-        commit.later(PagedQueue.of(queue)::touchLaggingGroups);
+        commit.later(PagedQueue.of(queue)::wakeLaggingGroups);
       }
     }
     return removed * rowsEach;
@@ -77,7 +80,7 @@ public record PageOut(
             .filter(Mark.FRESH::isOn)
             .collect(Collectors.partitioningBy(one -> isWanted(one, consuming)));
     var wanted = byDemand.get(true);
-    int wantedKept = queue.charge.admitsExtraPartitions() ? wanted.size() : wanted.size() / 2;
+    int wantedKept = queue.charge.hasMemoryToSpare() ? wanted.size() : wanted.size() / 2;
     int kept = Math.max(IdlePartitions.of(queue).sizes().fresh(), wantedKept);
     // Sorting 100,000 partitions would stall the writer, and usually all wanted ones stay.
     var fresh =
@@ -106,16 +109,16 @@ public record PageOut(
       return false;
     }
     retention.cancel(partition); // The queue's walks take over its expiry.
-    windows.remove(partition);
+    windows.freeWindow(partition);
     var queue = partition.queue;
     if (!queue.pagedOut().hasBegun()) {
       directory.beginPaging(queue, open -> new PagedQueue(queue, open));
     }
     var paged = PagedQueue.of(queue);
     partition.readers().forEach(group -> Lap.of(group).beforePageOut(partition));
-    new DueTimes(partition).forgetIfEnded(commit); // Clears a last due time that is of no use.
+    new DueTimes(partition).clearLastDueIfEnded(commit);
     boolean isReady = paged.add(partition);
-    commit.checkpointCursors(partition); // Brings the cursors' rows up to date.
+    commit.writeCursorRows(partition);
     commit.rows().paging.pagedOut.add(toRow(partition, paged.epoch, isReady));
     all.noteDeferred(queue);
     for (var cursor : partition.cursors()) {
@@ -144,32 +147,32 @@ public record PageOut(
   }
 
   private boolean mayLeave(Partition partition) {
-    return partition.open() == null // The open commit appends nothing to it.
-        && !partition.sweepDue() // No expired segments await their deletion.
+    return !partition.hasOpenSegment()
+        && !partition.hasExpiredRows()
         && !commit.willWrite(partition)
-        && !PartitionKeys.areInUse(partition) // Deduplication does not need it now.
+        && !PartitionKeys.areInUse(partition)
         && Stream.of(partition.cursors()).noneMatch(PageOut::needsMemory)
         && partition.openCount() <= PartitionRead.DEFERRED_ROWS_MAX
-        && !IdlePartitions.of(partition.queue).isHeld(partition) // No long task waits for it.
+        && !IdlePartitions.of(partition.queue).isHeldByWalk(partition)
         && !hasDelayedSqsMessages(partition)
         && retention.wakeMicros(partition) > commit.nowMicros() + Walks.EXPIRY_LEAD_MICROS
-        && partition.queue.groupsAwaiting(partition.name).isEmpty() // No pop by name waits for it.
+        && partition.queue.groupsParkedOn(partition.name).isEmpty()
         && Stream.of(partition.cursors()).noneMatch(cursor -> Lap.of(cursor.group).needs(cursor));
   }
 
   /** A backoff or rate limit keeps a cursor, so that status shows it, unless too many are idle. */
   private static boolean needsMemory(GroupCursor cursor) {
-    var suspension = cursor.suspension(); // A pause of its deliveries.
+    var suspension = cursor.suspension();
     boolean mayEndSuspension =
         !suspension.isOn()
             || (cursor.times().isDelayed()
                 && (suspension.why() == Suspension.Why.DELAY
                     || cursor.group.queue.activity.isCrowded()));
-    return cursor.dirty() // The open commit has yet to store it.
-        || cursor.fetching() // Segments are being read for a pop.
-        || !cursor.fetched().isEmpty() // They wait for that pop.
+    return cursor.isDirty()
+        || cursor.isFetching()
+        || !cursor.fetched().isEmpty()
         || !mayEndSuspension
-        || cursor.times().needsMemory(); // A lease or a timeout is running.
+        || cursor.times().needsMemory();
   }
 
   /**

@@ -21,15 +21,15 @@ record PagedChanges(PagedQueue paged) {
 
   /** Places a group's cursors in front of the first messages written since a time. */
   void place(Group group, Kind asked, long sinceMicros) {
-    long read = paged.sums.readBy(group).partitions(); // How many partitions the group reads.
+    long partitionsRead = paged.sums.readBy(group).partitions();
     boolean isBack = asked == Kind.SEEK_BACK;
-    boolean skipsAll = sinceMicros > paged.newestMicros; // It starts after all paged-out messages.
+    boolean skipsAll = sinceMicros > paged.newestMicros;
     boolean onlyAddsCursors = asked == Kind.SUBSCRIPTION || (isBack && skipsAll);
-    if (paged.count() == 0 || (onlyAddsCursors && read == paged.count())) {
-      return; // No paged-out cursor would be added or moved.
+    if (paged.count() == 0 || (onlyAddsCursors && partitionsRead == paged.count())) {
+      return;
     }
     // If the group has no cursor, or seeks back from the end, every cursor moves: a plain seek.
-    var kind = read == 0 || (isBack && paged.isCaughtUp(group)) ? Kind.SEEK : asked;
+    var kind = partitionsRead == 0 || (isBack && paged.isCaughtUp(group)) ? Kind.SEEK : asked;
     // Unlike a seek to the end, a seek to a time behind all messages keeps the scheduled jobs.
     long startMicros = skipsAll && !paged.hasDeferred(group) ? Long.MAX_VALUE : sinceMicros;
     apply(group, new Placement(kind, paged.beginEpoch(), startMicros), skipsAll);
@@ -46,8 +46,8 @@ record PagedChanges(PagedQueue paged) {
     record(group, placement, mayKeepDeferred);
     // In a queue that leases single messages, skipping messages counts as consuming them.
     paged.of(group).hasConsumed |= skipsAll && !paged.queue.options().leasesSpans();
-    sums.readByGroup.put(group, sums.stored); // From now on the group reads every partition.
-    sums.outlivingByGroup.put(group, sums.outliving); // Including their outliving copies.
+    sums.readByGroup.put(group, sums.stored);
+    sums.outlivingByGroup.put(group, sums.outliving);
     if (hadDeferred) {
       searchOutdatedRows();
     }
@@ -55,10 +55,10 @@ record PagedChanges(PagedQueue paged) {
       paged.searchJobsToDefer(); // A cursor may now stand before a job that is not due.
     }
     if (changesBacklog) {
-      boolean isAll = readsAll(placement) && !mayKeepDeferred; // Its backlog is all that is stored.
+      boolean isAllBacklog = readsAll(placement) && !mayKeepDeferred;
       // After record, a group is caught up only if the placement has left it nothing to read.
-      boolean isKnown = isAll || paged.isCaughtUp(group); // All or nothing; else it is recounted.
-      var known = isAll ? sums.stored.unread() : Tally.NONE;
+      boolean isKnown = isAllBacklog || paged.isCaughtUp(group);
+      var known = isAllBacklog ? sums.stored.unread() : Tally.NONE;
       var atMost = sums.backlogAtMost(sums.backlogOf(group).open());
       sums.backlogByGroup.put(group, isKnown ? known : atMost);
       followBacklogOfGroup(isKnown, hadDeferred);
@@ -131,7 +131,7 @@ record PagedChanges(PagedQueue paged) {
    */
   private void resize(StoredSize before, StoredSize size) {
     var stored = paged.sums.stored;
-    long span = paged.spanMicrosMax; // The longest time between two messages of a partition.
+    long span = paged.spanMicrosMax;
     long addedBytes =
         size.overheadBytes(stored.segments(), stored.messages(), span)
             - before.overheadBytes(stored.segments(), stored.messages(), span);
@@ -156,7 +156,7 @@ record PagedChanges(PagedQueue paged) {
       paged.purgedAtMicros = paged.nowMicros();
       paged.sums.purge();
       paged.groups.values().forEach(PagedGroup::clearBacklog);
-      paged.endRecount(); // All totals are known now.
+      paged.endRecount();
     }
     return messages;
   }
@@ -183,7 +183,7 @@ record PagedChanges(PagedQueue paged) {
       if (paged.queue.retention().allSeconds() != RetentionPolicy.of(before).allSeconds()) {
         searchOutdatedRows();
       }
-      paged.touchLaggingGroups();
+      paged.wakeLaggingGroups();
       paged.changed();
     }
   }

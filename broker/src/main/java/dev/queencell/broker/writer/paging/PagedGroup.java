@@ -84,7 +84,7 @@ final class PagedGroup {
   boolean hasConsumed;
 
   /** Pages are read until the lap's window has this size; 0 while no pop has requested any. */
-  int wantedSize;
+  int wantedWindowSize;
 
   /** When a pop requested those pages. */
   long askedMicros;
@@ -161,8 +161,9 @@ final class PagedGroup {
       if (!hasOutdatedRows || sinceMicros == Long.MAX_VALUE) {
         placements.clear();
       }
-    } else if (isFull() && placements.getLast().kind == next.kind) { // Merges the two.
-      sinceMicros = Math.min(sinceMicros, placements.removeLast().sinceMicros);
+    } else if (isFull() && placements.getLast().kind == next.kind) {
+      var merged = placements.removeLast();
+      sinceMicros = Math.min(sinceMicros, merged.sinceMicros);
     }
     placements.add(new Placement(next.kind, next.epoch, sinceMicros));
     addWrittenSince(sinceMicros);

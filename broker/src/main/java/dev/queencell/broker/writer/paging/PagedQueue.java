@@ -21,6 +21,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -61,7 +62,7 @@ public final class PagedQueue implements PagedOut {
   final PagedSums sums = new PagedSums();
 
   final PagedReads reads = new PagedReads(); // The waiting reads, and the one under way.
-  final Map<Group, PagedGroup> groups = new LinkedHashMap<>();
+  final SequencedMap<Group, PagedGroup> groups = new LinkedHashMap<>();
 
   /** For each rule, the position up to which no partition needs it. */
   final Map<Expiry, Position> expiresAfter = new EnumMap<>(Expiry.class);
@@ -192,7 +193,7 @@ public final class PagedQueue implements PagedOut {
   @Override
   public void lookUp(Collection<String> names, Collection<Long> ids, Runnable then) {
     reads.lookups.add(new PagedReads.Lookup(new ArrayDeque<>(names), new ArrayDeque<>(ids), then));
-    queue.activity.review();
+    queue.activity.wakePager();
   }
 
   /** Queues a request for one page of partitions, which are not paged in. */
@@ -201,17 +202,17 @@ public final class PagedQueue implements PagedOut {
       then.accept(PagedReads.Page.EMPTY);
     } else {
       reads.listings.add(new PagedReads.Waiting(request, then));
-      queue.activity.review();
+      queue.activity.wakePager();
     }
   }
 
   /** Marks this state for the open commit, and the queue for the pager. */
   void changed() {
     withWork = (int) Math.min(withWork, sums.backlog().partitions()); // Work implies a backlog.
-    if (!queue.charge.isReleased()) { // A deleted or unloaded queue stores nothing.
+    if (!queue.charge.isReleased()) {
       commit.addWhenClosing(queue, rows -> rows.paging.states.add(PagingState.toRow(this)));
     }
-    queue.activity.review();
+    queue.activity.wakePager();
   }
 
   long nowMicros() {
@@ -230,11 +231,11 @@ public final class PagedQueue implements PagedOut {
    * Forgets the groups without a subscription that read no paged-out partition. Every read and
    * every stored state would pay for them. Call this only between reads.
    */
-  void forgetResidentGroups() {
+  void forgetGroupsThatReadNone() {
     for (var all = groups.entrySet().iterator(); all.hasNext(); ) {
       var entry = all.next();
       var group = entry.getKey();
-      if (!group.isRegistered() // It only pops by name.
+      if (!group.isRegistered()
           && sums.readBy(group).partitions() == 0
           && entry.getValue().placements.isEmpty()) {
         all.remove();
@@ -244,7 +245,7 @@ public final class PagedQueue implements PagedOut {
   }
 
   boolean isCaughtUp(Group group) {
-    return backlogAfter(group).isEnd(); // None of the partitions has a backlog of the group.
+    return backlogAfter(group).isEnd();
   }
 
   List<Group> laggingGroups() {
@@ -275,10 +276,11 @@ public final class PagedQueue implements PagedOut {
   /** Selects the partitions that this search may skip, as the group is not past that time there. */
   public PagedRows.Summable notPassed(Group group, long sinceMicros) {
     var seek = of(group).lastSeek();
+    var none = new PagedRows.Summable(purgedEpoch, /* beforeEpoch= */ 0, 0);
     // A last seek to that time or before ensures this in all partitions that were paged out then.
     // One to a later time ensures it only in those that have no message older than its own time.
     return seek == null
-        ? new PagedRows.Summable(purgedEpoch, /* beforeEpoch= */ 0, 0) // This selects none.
+        ? none
         : new PagedRows.Summable(
             purgedEpoch, seek.epoch(), seek.sinceMicros() <= sinceMicros ? 0 : seek.sinceMicros());
   }
@@ -290,7 +292,7 @@ public final class PagedQueue implements PagedOut {
 
   @Override
   public long backlogAtLeast() {
-    return (isCounting() ? recount.counted : sums).backlog.messages(); // As far as it has come.
+    return (isCounting() ? recount.counted : sums).backlog.messages();
   }
 
   /** Starts a recount. One under way starts over, with the wider of the two scopes. */
@@ -303,7 +305,7 @@ public final class PagedQueue implements PagedOut {
 
   void endRecount() {
     recount = null;
-    queue.size.readersChanged(); // Outdates the queue's cached bound on its backlog.
+    queue.size.recountSoon();
     changed();
   }
 
@@ -337,7 +339,7 @@ public final class PagedQueue implements PagedOut {
     if (count() > 0 && queue.defersJobs()) {
       // If a wrong wall clock made an outage seem longer, earlier delays end later by that excess.
       long excessMicros = LongStream.of(commit.timeline().excesses()).max().orElse(0);
-      undeferredAfter = Position.before(nowMicros() - excessMicros); // Earlier jobs are all due.
+      undeferredAfter = Position.before(nowMicros() - excessMicros);
       discardRead();
     }
   }
@@ -379,7 +381,7 @@ public final class PagedQueue implements PagedOut {
   @Override
   public void lostDeadLetter(long partitionId) {
     if (reads.isUnderWay) {
-      reads.outdated.add(partitionId); // If the read has counted its dead letters, it is repeated.
+      reads.outdated.add(partitionId);
     }
   }
 
@@ -387,7 +389,7 @@ public final class PagedQueue implements PagedOut {
   public long expiryMicros(RetentionSchedule retention) {
     long micros = Long.MAX_VALUE;
     if (count() > 0) {
-      micros = UpgradeGrace.endMicros(queue); // The end of the grace period, if one runs.
+      micros = UpgradeGrace.endMicros(queue);
       for (var rule : Expiry.values()) {
         micros = Math.min(micros, reachesMicros(retention, rule, expiresAfter.get(rule)));
       }
@@ -401,7 +403,7 @@ public final class PagedQueue implements PagedOut {
       return Long.MAX_VALUE;
     }
     if (rule.order == Order.LAST_USE) {
-      return commit.timeline().ageFrom(position.micros()) // The last use, corrected for outages.
+      return commit.timeline().ageFrom(position.micros())
           + retention.cleanupMicros(queue, rule == Expiry.LONG_DISUSE);
     }
     if (rule == Expiry.AGE && position.micros() <= purgedAtMicros) {
@@ -417,8 +419,9 @@ public final class PagedQueue implements PagedOut {
     withWork += Mark.HAS_WORK.isOn(partition) ? 1 : 0;
     addToSums(partition, 1);
     noteConsumed(partition);
-    if (partition.firstOffset() == partition.nextOffset()) {
-      rewind(Expiry.DISUSE, partition.usedMicros()); // It is empty.
+    boolean isEmpty = partition.firstOffset() == partition.nextOffset();
+    if (isEmpty) {
+      rewind(Expiry.DISUSE, partition.usedMicros());
     } else {
       rewind(Expiry.AGE, partition.oldestAtMicros());
       if (!Appointment.waitsForGroup(partition)) { // Else its oldest message is not completed.
@@ -437,7 +440,7 @@ public final class PagedQueue implements PagedOut {
   public void remove(Partition partition) {
     if (withWork > 0 && !partition.isFinished()) {
       withWork--;
-      IdlePartitions.of(queue).setWork(partition, true); // It is counted in memory from now on.
+      IdlePartitions.of(queue).setWork(partition, true);
     }
     addToSums(partition, -1);
   }
@@ -445,7 +448,7 @@ public final class PagedQueue implements PagedOut {
   private void addToSums(Partition partition, int sign) {
     sums.count(partition, sign);
     if (isCounting()) {
-      recount.follow(partition, sign); // Corrects the count, if the scan has passed the partition.
+      recount.correctIfScanned(partition, sign);
     }
     changed();
   }
@@ -460,15 +463,18 @@ public final class PagedQueue implements PagedOut {
   /** Rewinds the groups' positions to a leaving partition; true if a message may be due there. */
   private boolean notePositions(Partition partition) {
     boolean isReady = false;
-    long dueMicros = BuiltPartition.dueMicros(partition, nowMicros()); // It is 0 for never.
-    dueAfter = dueMicros == 0 ? dueAfter : dueAfter.rewoundTo(dueMicros);
+    long dueMicros = BuiltPartition.dueMicros(partition, nowMicros());
+    boolean isNeverDue = dueMicros == 0;
+    dueAfter = isNeverDue ? dueAfter : dueAfter.rewoundTo(dueMicros);
     for (var group : partition.readers()) {
       var own = of(group);
       var cursor = partition.cursor(group);
-      if (cursor != null && cursor.passed() >= partition.firstOffset()) { // Past a stored message.
+      boolean hasPassedStored = cursor != null && cursor.passed() >= partition.firstOffset();
+      if (hasPassedStored) {
         own.passedBeforeMicros = Math.max(own.passedBeforeMicros, partition.newestAtMicros() + 1);
       }
-      if (cursor == null && partition.pendingFor(group) > 0) { // A subscriber at the start.
+      boolean isUnread = cursor == null && partition.pendingFor(group) > 0;
+      if (isUnread) {
         isReady |= own.addBacklog(partition, /* isDelayed= */ false);
       } else if (cursor != null && cursor.hasPending()) {
         isReady |= noteBacklog(cursor, dueMicros);
@@ -481,18 +487,18 @@ public final class PagedQueue implements PagedOut {
   private boolean noteBacklog(GroupCursor cursor, long partitionDueMicros) {
     var own = of(cursor.group);
     boolean isReady = false;
-    if (cursor.undelivered() > 0) { // It has messages that were never handed out.
+    if (cursor.undelivered() > 0) {
       isReady |= own.addBacklog(cursor.partition, cursor.times().isDelayed());
     }
     if (cursor.times().isDeferralRefused()) { // Its next job found no storage, so try again.
       undeferredAfter = undeferredAfter.rewoundTo(cursor.partition.lastDueMicros());
     }
-    if (cursor.openCount() > cursor.waitingCount()) { // Some are due, unless the cursor is blocked.
+    if (cursor.openCount() > cursor.waitingCount()) {
       isReady |=
           own.addBacklog(cursor.partition, cursor.times().blockedUntilMicros() > nowMicros());
     }
     if (cursor.waitingCount() > 0) {
-      own.addBacklog(cursor.partition, /* isDelayed= */ true); // No lap has to visit these.
+      own.addBacklog(cursor.partition, /* isDelayed= */ true);
       own.waitingAfter = own.waitingAfter.rewoundTo(partitionDueMicros);
       // If this message is due before the one that the group's status names, that one is dropped.
       Lap.of(cursor.group).samples.pagedOutUntil(cursor.times().nextWaitingDueMicros());
@@ -504,7 +510,7 @@ public final class PagedQueue implements PagedOut {
   void searchAgainIfMissed(Group group) {
     if (hasBegun() && isCaughtUp(group) && !isCounting() && sums.backlogOf(group).messages() > 0) {
       // A tenant's move to another broker shifts times, and can reorder those around a clock step.
-      of(group).addWrittenSince(0); // Any partition may have a due message.
+      of(group).addWrittenSince(0);
       beginRecount(Recount.Scope.BACKLOGS);
     }
   }
@@ -513,8 +519,8 @@ public final class PagedQueue implements PagedOut {
     expiresAfter.put(rule, expiresAfter.get(rule).rewoundTo(micros));
   }
 
-  boolean pagesInFor(Group group) {
-    return peek(group).wantedSize > 0; // The group's pops have requested pages for its lap.
+  boolean awaitsPagesFor(Group group) {
+    return peek(group).wantedWindowSize > 0;
   }
 
   @Override
@@ -529,7 +535,7 @@ public final class PagedQueue implements PagedOut {
         : Long.MAX_VALUE;
   }
 
-  void touchLaggingGroups() {
-    laggingGroups().forEach(group -> group.consumers.touch(null));
+  void wakeLaggingGroups() {
+    laggingGroups().forEach(group -> group.consumers.wakeQueueWidePops());
   }
 }

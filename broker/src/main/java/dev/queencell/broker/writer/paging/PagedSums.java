@@ -176,11 +176,11 @@ final class PagedSums implements PagedOut.Totals {
     var lagging = backlogByGroup.values().stream().filter(tally -> tally.messages() > 0).toList();
     if (outliving() == 0
         && (isUnread() || lagging.stream().anyMatch(tally -> tally.ready() == stored.messages()))) {
-      backlog = stored.unread(); // No group reads, or one has yet to complete everything.
+      backlog = stored.unread();
       return true;
     }
     if (lagging.size() <= 1 && hasReaderOfAll()) {
-      backlog = lagging.isEmpty() ? Tally.NONE : lagging.getFirst(); // Only that group lags.
+      backlog = lagging.isEmpty() ? Tally.NONE : lagging.getFirst();
       return true;
     }
     return false;
@@ -243,7 +243,7 @@ final class PagedSums implements PagedOut.Totals {
   }
 
   void purge() {
-    stored = new Tally(stored.partitions(), 0, 0, 0, 0); // The partitions remain, but empty.
+    stored = new Tally(stored.partitions(), 0, 0, 0, 0);
     readByGroup.replaceAll((_, read) -> new Tally(read.partitions(), 0, 0, 0, 0));
     backlog = Tally.NONE;
     backlogByGroup.clear();

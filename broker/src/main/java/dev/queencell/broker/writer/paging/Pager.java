@@ -49,7 +49,7 @@ public record Pager(
   }
 
   /** Call this when a pass has served its pops, before its commit closes. */
-  public void run() {
+  public void pageInAndOut() {
     int rowsLeft = COMMIT_ROWS + ROWS_PER_SEGMENT * commit.rows().segmentCount();
     while (isDue()) {
       var queue = all.due.getFirst();
@@ -58,14 +58,14 @@ public record Pager(
       }
       all.due.remove(queue); // Only now, or the visit's own changes would mark it for ever.
     }
-    lookups.askShared(); // Starts the one read for the small lookups of all these queues.
+    lookups.startSharedRead();
   }
 
   /** When the pager next needs a queue's tenant in memory; {@code Long.MAX_VALUE} for never. */
   public long wakeMicros(Queue queue) {
     var paged = PagedQueue.of(queue);
     if (paged.isCounting() || paged.hasOutdatedRows()) {
-      return 0; // A recount or a cleanup is unfinished.
+      return 0;
     }
     long dueMicros = paged.hasDeferred() ? paged.dueMicros() : Long.MAX_VALUE;
     return Math.min(dueMicros, paged.expiryMicros(retention));
@@ -75,26 +75,26 @@ public record Pager(
   private int visit(Queue queue, int rowsMax) {
     var tenant = queue.key.tenant();
     long now = commit.nowMicros();
-    if (directory.find(tenant, queue.id) != queue) {
-      endWaits(queue); // The queue is deleted or unloaded.
+    boolean isDeletedOrUnloaded = directory.find(tenant, queue.id) != queue;
+    if (isDeletedOrUnloaded) {
+      endWaits(queue);
       return 0;
     }
     // A tenant that is to be unloaded or moved gets only the reads that its requests wait for.
-    boolean isLoaded =
-        tenants.state(tenant) == Tenant.State.LOADED && tenants.moveRefusal(tenant) == null;
+    boolean isLoaded = tenants.state(tenant) == Tenant.State.LOADED && !tenants.isMoving(tenant);
     // A task that holds partitions, such as a backfill, goes on paging in meanwhile, so the
     // partitions that it has finished must be able to leave.
-    boolean pagesOut = isLoaded || queue.activity.isWalked();
+    boolean pagesOut = isLoaded || queue.activity.hasWalkUnderWay();
     int rows = 0;
     if (pagesOut && rowsMax > 0 && IdlePartitions.of(queue).dueMicros() <= now) {
       rows =
           pageOut.step(
               queue, lookups.namedBy(waitingCommands.apply(tenant), queue)::contains, rowsMax);
-      walks.scanLoaded(queue); // Now and then tidies the index that a load uses.
+      walks.tidyLoadIndex(queue);
     }
     if (pagesOut && rows >= rowsMax && queue.activity.isOverfull()) {
       // One read may page in more than one commit pages out, so the next commit pages out first.
-      commit.later(queue.activity::review);
+      commit.later(queue.activity::wakePager);
     } else if (!startRead(queue, isLoaded)) {
       long readAt = Math.min(PagedQueue.of(queue).expiryMicros(retention), delays.dueMicros(queue));
       long pageOutAt = Math.max(IdlePartitions.of(queue).dueMicros(), now + STEP_PAUSE_MICROS);
@@ -110,17 +110,17 @@ public record Pager(
     if (!queue.pagedOut().hasBegun()) {
       return false;
     }
-    PagedQueue.of(queue).forgetResidentGroups(); // Those that read no paged-out partition.
+    PagedQueue.of(queue).forgetGroupsThatReadNone();
     List<Predicate<Queue>> kinds =
         List.of(
-            walks::list, // For a caller that lists partitions.
-            one -> walks.laps(one, isLoaded), // For pops, and for samples of the lag.
-            one -> isLoaded && delays.pageInNextDue(one), // For a group's status.
-            one -> isLoaded && delays.pageInOutdated(one), // To clean up deferred rows.
-            one -> isLoaded && delays.pageInUndeferred(one), // To set delayed jobs aside.
-            one -> delays.due(one, isLoaded), // For delayed messages that fall due.
-            one -> (isLoaded || one.activity.isWalked()) && walks.recount(one),
-            one -> isLoaded && walks.expire(one)); // For retention.
+            walks::readForListing,
+            one -> walks.readForLaps(one, isLoaded),
+            one -> isLoaded && delays.pageInNextDue(one),
+            one -> isLoaded && delays.pageInOutdated(one),
+            one -> isLoaded && delays.pageInUndeferred(one),
+            one -> delays.pageInDue(one, isLoaded),
+            one -> (isLoaded || one.activity.hasWalkUnderWay()) && walks.readForRecount(one),
+            one -> isLoaded && walks.readForRetention(one));
     int turn = PagedQueue.of(queue).reads.turn++;
     if (turn % 2 == 0 && lookups.start(queue)) {
       return true;

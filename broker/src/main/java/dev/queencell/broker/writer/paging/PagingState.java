@@ -57,7 +57,7 @@ final class PagingState {
         queue.filled.subscribers().stream().filter(Group::isSeeding).toList(),
         group -> {
           out.text(group.name);
-          group.saveTerms(out); // The limits of its last pop, which a resumed seeding needs.
+          group.saveTerms(out);
         });
     out.number(paged.withWork).number(paged.resumedEpoch).number(paged.cursorsMax);
     out.flag(paged.isCounting() && paged.recount.scope == Recount.Scope.READERS);
@@ -132,10 +132,11 @@ final class PagingState {
     paged.groups.values().forEach(own -> own.passedBeforeMicros = times.getAsLong());
     paged.spanMicrosMax = in.number();
     boolean wasCounting = in.flag();
-    if (in.flag()) { // Whether saveDeferred has run.
+    boolean hasDeferred = in.flag();
+    if (hasDeferred) {
       restoreDeferred(paged, in);
     }
-    in.each(() -> queue.groups.get(in.text()).restoreSeeding(in)); // Unfinished seedings.
+    in.each(() -> queue.groups.get(in.text()).restoreSeeding(in));
     if (in.hasMore()) { // A row of release 0.5 has ended, and leaves both at 0.
       paged.withWork = in.integer();
       paged.resumedEpoch = in.number();
@@ -156,7 +157,7 @@ final class PagingState {
       // A seek or a shorter delay makes messages due in rows without paged_ready. The stored flag
       // doesn't say for which group, so all read those rows; that costs reads, and hides nothing.
       if (!own.placements.isEmpty() || includesUnready) {
-        own.addWrittenSince(own.ready.after().micros()); // Only sets includesUnready.
+        own.addWrittenSince(own.ready.after().micros());
       }
     }
     if (recountsReaders || wasCounting) { // A recount's progress is not stored, so it starts over.
@@ -181,7 +182,7 @@ final class PagingState {
     if (!in.hasMore()) {
       return false;
     }
-    var _ = in.number(); // A field that the present format lacks.
+    var _ = in.number(); // The present format lacks this value.
     return paged.queue.groups.values().stream().anyMatch(group -> !group.isRegistered());
   }
 

@@ -137,7 +137,7 @@ final class PartitionRead {
       int fitting = countFittingRows();
       if (fitting < rows.size()) {
         rows.clear();
-        return sum(stored, scan.limit(fitting), pageSize); // They have too many open messages.
+        return sum(stored, scan.limit(fitting), pageSize);
       }
       readDetails(stored);
     }
@@ -216,7 +216,7 @@ final class PartitionRead {
       if (messages > 0 && ColdReader.isShort(contents.bytes(), contents.segments(), messages)) {
         var offsets = LongStream.range(from, from + messages).boxed().toList();
         var source = new Source(row.identity().id(), slots);
-        reads.add(new ScatteredRead(source, from, /* groupId= */ 0, offsets)); // Reads no copies.
+        reads.add(new ScatteredRead(source, from, /* groupId= */ 0, offsets));
       }
     }
     var found = ScatteredRead.together(stored.segments(), reads, ColdReader.BATCH_BYTES_MAX);
@@ -317,13 +317,13 @@ final class PartitionRead {
     boolean isPurged = isPurged(partition.row);
     var id = new CursorId(partition.id, group.id);
     var row = cursorRows.get(id);
-    boolean isMoved = row != null && isPurged; // The cursor differs from its row.
+    boolean isMoved = row != null && isPurged;
     // The offset of the first message that the group has not been handed.
     long next =
         row == null || isMoved
             ? partition.firstOffset()
-            : Math.max(row.committed(), row.leaseEnd()) + 1; // After what is completed or leased.
-    Predicate<OpenRow> isEnded = _ -> isPurged; // Selects the open messages that have ended.
+            : Math.max(row.committed(), row.leaseEnd()) + 1;
+    Predicate<OpenRow> isEnded = _ -> isPurged;
     for (var placement : paged.of(group).placements) {
       // The row reflects placements up to its epoch, and a subscription moves no existing cursor.
       if (placement.epoch() > partition.row.epoch()
@@ -343,17 +343,17 @@ final class PartitionRead {
     long committed = row == null ? next - 1 : Math.min(row.committed(), next - 1);
     var cursor = cursors.add(group, partition, committed);
     if (row != null) {
-      cursor.stored().builtFrom(row); // Takes the row's revision, which the next write follows.
+      cursor.stored().takeRevision(row);
     }
     if (row != null && partition.row.epoch() < paged.convertedEpoch) {
       cursor.stored().takeOverRow(); // Only its position means the same to both ways of delivery.
-      cursor.stored().outdate();
+      cursor.stored().markDiffersFromRow();
     } else if (row != null) {
-      cursor.stored().load(row); // Takes its lease and counts.
+      cursor.stored().load(row);
       loadDeliveryState(cursor, isMoved, isEnded);
     }
     if (isMoved) {
-      cursor.stored().moveDetached(next - 1); // Also marks it to be written at a page-in.
+      cursor.stored().applyMissedSeek(next - 1);
     }
   }
 
@@ -368,8 +368,8 @@ final class PartitionRead {
     if (retries.containsKey(id)) {
       stored.load(retries.get(id));
       if (cursor.suspension().awaitsRetry() && (isMoved || row.epoch() < paged.resumedEpoch)) {
-        cursor.endSuspension(); // A move or new options have ended the backoff.
-        stored.outdate(); // A page-in writes the cursor.
+        cursor.endSuspension();
+        stored.markDiffersFromRow();
       }
     }
     if (rates.containsKey(id)) {

@@ -120,7 +120,7 @@ public final class PartitionWalk {
       return; // The loop below is on the stack, and goes on by itself.
     }
     onProgress.run();
-    Runnable goOn = () -> run(turn, onProgress, then); // Each turn and page ends with this.
+    Runnable goOn = () -> run(turn, onProgress, then);
     isBeginningTurns = true;
     while (!waiting.isEmpty() && !isOver() && mayBegin(waiting.firstEntry().getKey())) {
       beginNext(turn, goOn);
@@ -167,16 +167,19 @@ public final class PartitionWalk {
     // A group that reads a paged-out backlog may keep the queue at its limit of idle partitions
     // indefinitely, so the walk may exceed that limit.
     idleMax =
-        idle.admitsPage() ? Integer.MAX_VALUE : Math.min(idleMax, idle.count() + SPARE_PARTITIONS);
-    if (idle.count() > idleMax) {
+        idle.hasMemoryForPage()
+            ? Integer.MAX_VALUE
+            : Math.min(idleMax, idle.idleCount() + SPARE_PARTITIONS);
+    if (idle.idleCount() > idleMax) {
       // Raise the limit on each retry, or partitions too large to page out would stall the walk.
       idleMax++;
       idle.retryIn(RETRY_MICROS, then);
     } else {
-      // The true asks for cursors too, and such a listing is cut to the queue's usual page size.
+      // A listing with cursors is cut to the queue's usual page size.
       PagedQueue.of(queue)
           .list(
-              new PagedReads.Listing(PagedRows.Order.LAST_DUE, after, Integer.MAX_VALUE, true),
+              new PagedReads.Listing(
+                  PagedRows.Order.LAST_DUE, after, Integer.MAX_VALUE, /* withCursors= */ true),
               page -> {
                 after = page.next();
                 pageIn(page.partitions(), then);
@@ -215,7 +218,7 @@ public final class PartitionWalk {
   }
 
   /** Tells a queue's walks of a seek in one partition, or for null in all paged-out ones. */
-  public static void sought(Group moved, Partition partition, Seek seek) {
+  public static void noteSeek(Group moved, Partition partition, Seek seek) {
     IdlePartitions.of(moved.queue).walks.forEach(walk -> walk.follow(moved, partition, seek));
   }
 
@@ -225,7 +228,7 @@ public final class PartitionWalk {
       waiting.putIfAbsent(partition, current.get(partition));
     }
     if (moved != group || seek.back()) {
-      return; // Only a seek forward of this group skips messages.
+      return;
     }
     if (partition == null) {
       pagedOutSkippedUntilMicros = Math.max(pagedOutSkippedUntilMicros, seek.sinceMicros());

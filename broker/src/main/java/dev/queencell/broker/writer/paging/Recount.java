@@ -51,10 +51,10 @@ final class Recount {
    * for those groups, and none are for the others. The remaining partitions are built.
    */
   void scan(PageIn pageIn) {
-    var lagging = paged.laggingGroups(); // The groups that may have a paged-out backlog.
-    boolean isRead = paged.sums.hasReaderOfAll(); // Some group reads every partition.
+    var lagging = paged.laggingGroups();
+    boolean hasReaderOfAll = paged.sums.hasReaderOfAll();
     // Unless some group reads all or none reads any, a row can't tell whether it has a reader.
-    boolean maySum = scope != Scope.READERS && (isRead || paged.sums.isUnread());
+    boolean maySum = scope != Scope.READERS && (hasReaderOfAll || paged.sums.isUnread());
     // SQL sums only partitions paged out before this epoch, so 0 selects none.
     long beforeEpoch = maySum ? Long.MAX_VALUE : 0;
     long sinceMicros = 0;
@@ -64,7 +64,7 @@ final class Recount {
       sinceMicros = Math.max(sinceMicros, seek == null ? 0 : seek.sinceMicros());
     }
     var summable = new PagedRows.Summable(paged.purgedEpoch, beforeEpoch, sinceMicros);
-    boolean isBacklog = !isRead || !lagging.isEmpty(); // What no group reads is backlog too.
+    boolean isBacklog = !hasReaderOfAll || !lagging.isEmpty(); // What nobody reads is backlog.
     pageIn.scan(paged.queue, after, summable, (sum, rest) -> add(sum, isBacklog, lagging, rest));
   }
 
@@ -84,7 +84,7 @@ final class Recount {
   }
 
   /** Accounts for a partition that is paged out (1) or in (-1) during the recount. */
-  void follow(Partition partition, int sign) {
+  void correctIfScanned(Partition partition, int sign) {
     // The scan will find a later partition by itself. Subtracting one that the scan has skipped is
     // harmless: it has no backlog, and only a recount of backlogs skips any.
     if (BuiltPartition.writePosition(partition).compareTo(after) <= 0) {

@@ -18,13 +18,13 @@ final class Samples {
 
   /** Whether another sample is needed: there is none, it has left, or it has nothing due. */
   boolean lacksLagging() {
-    return lagging == null || lagging.gone() || lagging.isWaiting();
+    return lagging == null || lagging.isGone() || lagging.hasOnlyWaiting();
   }
 
   /** The cursor that is due next; null if unknown, gone, or its due time has changed. */
   GroupCursor nextDue() {
     return nextDue == null
-            || nextDue.gone()
+            || nextDue.isGone()
             || nextDue.times().nextWaitingDueMicros() != nextDueMicros
         ? null
         : nextDue;

@@ -17,10 +17,11 @@ import java.util.function.Consumer;
 
 /**
  * Finds the work that waits in a queue's paged-out partitions, which the rest of the writer can't
- * see. The pager tries four walks in turn: {@link #list} for a user's request, {@link #laps} for a
- * group's backlog, {@link #recount} for the totals, and {@link #expire} for retention. Each starts
- * the read of one page if it has work, and returns whether it did. The read's callback pages in the
- * partitions that it needs, and advances the walk's position; a discarded read is just repeated.
+ * see. The pager tries four walks in turn: {@link #readForListing} for a user's request, {@link
+ * #readForLaps} for a group's backlog, {@link #readForRecount} for the totals, and {@link
+ * #readForRetention} for retention. Each starts the read of one page if it has work, and returns
+ * whether it did. The read's callback pages in the partitions that it needs, and advances the
+ * walk's position; a discarded read is just repeated.
  */
 public record Walks(
     OpenCommit commit,
@@ -34,18 +35,18 @@ public record Walks(
   /** No further page is read for retention while this many partitions wait for it. */
   private static final int EXPIRING_MAX = 1_536;
 
-  /** {@link #scanLoaded} waits for at least this many page-outs. */
+  /** {@link #tidyLoadIndex} waits for at least this many page-outs. */
   private static final int UNSCANNED_MAX = 5_000;
 
   /** Reads a page for the first caller that waits for a list of partitions; pages nothing in. */
-  boolean list(Queue queue) {
+  boolean readForListing(Queue queue) {
     var listings = PagedQueue.of(queue).reads.listings;
     if (listings.isEmpty()) {
       return false;
     }
     Consumer<PagedReads.Page> finish = page -> listings.remove().then().accept(page);
     switch (listings.element().request()) {
-      case PagedReads.Search(var after, var skipped) -> // A seek's check; it needs no sum.
+      case PagedReads.Search(var after, var skipped) ->
           pageIn.scan(
               queue,
               after,
@@ -66,31 +67,31 @@ public record Walks(
 
   /**
    * Reads a page for the first group that needs one: to refill its lap's window, if its pops have
-   * asked for that ({@code wantedSize}), or else to find a sample that gives its lag an age.
+   * asked for that, or else to find a sample that gives its lag an age.
    */
-  boolean laps(Queue queue, boolean withSamples) {
+  boolean readForLaps(Queue queue, boolean withSamples) {
     var paged = PagedQueue.of(queue);
     for (var entry : paged.groups.entrySet()) {
       var group = entry.getKey();
       var own = entry.getValue();
-      var before = own.ready; // The bounds from which the group's due backlog is searched.
+      var boundsBefore = own.ready;
       if (paged.sums.backlogOf(group).messages() == 0) {
         own.clearBacklog(); // The totals overrule the bounds: there is nothing to search.
       } else if (!paged.isCounting() && paged.sums.backlogOf(group).ready() == 0) {
-        own.delayBacklog(); // Nothing is due, so laps need not search.
+        own.delayBacklog();
       }
-      if (own.wantedSize > 0 && !Lap.of(group).refill().needsPage(own.wantedSize)) {
-        own.wantedSize = 0; // The refill has ended, so the pops that wait for it go on.
-        group.touchLater();
-      } else if (!own.ready.equals(before)) {
-        group.touchLater(); // With nothing left to search, its pops may use what is in memory.
+      if (own.wantedWindowSize > 0 && !Lap.of(group).refill().needsPage(own.wantedWindowSize)) {
+        own.wantedWindowSize = 0;
+        group.wakeQueueWidePopsLater();
+      } else if (!own.ready.equals(boundsBefore)) {
+        group.wakeQueueWidePopsLater(); // No search is left to keep them from what is in memory.
       }
-      if (own.wantedSize > 0
+      if (own.wantedWindowSize > 0
           || (withSamples
               && paged.hasReadyBacklog(group)
               && Lap.of(group).samples.lacksLagging())) {
-        paged.groups.put(group, paged.groups.remove(group)); // Moves it last, so groups take turns.
-        if (own.wantedSize > 0) {
+        paged.groups.putLast(group, own); // So that groups take turns.
+        if (own.wantedWindowSize > 0) {
           readLap(group, own);
         } else {
           pageIn.read(
@@ -104,36 +105,36 @@ public record Walks(
 
   /** Reads the page after a lap's position; its partitions with a backlog join the window. */
   private void readLap(Group group, PagedGroup own) {
-    long afterId = Lap.of(group).atId(); // The id of the last partition that the lap has passed.
+    long afterId = Lap.of(group).atId();
     pageIn.readCandidates(
         group,
         afterId,
         own.ready,
         page -> {
-          own.foundNothing = true; // Until a partition of this page is taken.
+          own.foundNothing = true;
           if (Lap.of(group).atId() == afterId) { // Else the lap has moved during the read.
             Consumer<Partition> reached = one -> own.foundNothing &= !takeIfReady(group, one);
-            Lap.of(group).refill().admit(page, own.wantedSize, reached);
+            Lap.of(group).refill().admit(page, own.wantedWindowSize, reached);
           }
-          if (!Lap.of(group).refill().needsPage(own.wantedSize)) {
-            own.wantedSize = 0; // The window is full enough, or can't grow.
+          if (!Lap.of(group).refill().needsPage(own.wantedWindowSize)) {
+            own.wantedWindowSize = 0;
           }
-          group.consumers.touch(null);
+          group.consumers.wakeQueueWidePops();
         });
   }
 
   /** Pages in the partition with the oldest write in a group's backlog, so the lag has an age. */
   private void takeSample(Group group, PagedReads.Page page) {
     var paged = PagedQueue.of(group.queue);
-    var reached = page.reached(); // The page's end, unless a sample is found before.
+    var reached = page.reached();
     for (var partition : page.partitions()) {
       if (takeIfReady(group, partition)) {
         reached = BuiltPartition.writePosition(partition);
         break;
       }
     }
-    paged.of(group).ready = paged.of(group).ready.from(reached); // Nothing is due before it.
-    group.consumers.touch(null);
+    paged.of(group).ready = paged.of(group).ready.from(reached);
+    group.consumers.wakeQueueWidePops();
     paged.searchAgainIfMissed(group); // In case the search has ended, but the totals have more.
   }
 
@@ -143,16 +144,16 @@ public record Walks(
     if (partition.pendingFor(group) == 0) { // The row may be ready for another group.
       return false;
     }
-    if (cursor != null && cursor.isWaiting()) { // All its pending messages wait for their time.
+    if (cursor != null && cursor.hasOnlyWaiting()) {
       PagedQueue.of(group.queue).of(group).addBacklog(partition, /* isDelayed= */ true);
       return false;
     }
     pageIn.take(partition);
-    Lap.of(group).samples.lagging = cursors.need(partition, group.name); // Creates one if needed.
+    Lap.of(group).samples.lagging = cursors.findOrAddCursor(partition, group.name);
     return true;
   }
 
-  boolean recount(Queue queue) {
+  boolean readForRecount(Queue queue) {
     var recount = PagedQueue.of(queue).recount;
     if (recount != null) {
       recount.scan(pageIn);
@@ -165,16 +166,16 @@ public record Walks(
    * them as usual. It pauses while a backfill or requeue ({@link PartitionWalk}) has partitions
    * waiting in memory, since each page-in could add to those.
    */
-  boolean expire(Queue queue) {
+  boolean readForRetention(Queue queue) {
     var paged = PagedQueue.of(queue);
     long now = commit.nowMicros();
-    retention.followGrace(queue); // Begins or ends the grace period.
+    retention.beginOrEndGrace(queue);
     if (paged.expiryMicros(retention) > now) {
       paged.expiring.clear();
       return false;
     }
     paged.expiring.removeIf(one -> !one.isInQueue() || retention.wakeMicros(one) > now);
-    if (paged.expiring.size() >= EXPIRING_MAX || IdlePartitions.of(queue).hasHeldBacklog()) {
+    if (paged.expiring.size() >= EXPIRING_MAX || IdlePartitions.of(queue).isAnyAwaitingWalk()) {
       return false;
     }
     var rule =
@@ -196,21 +197,21 @@ public record Walks(
       var partition = page.partitions().get(i);
       if (paged.reachesMicros(retention, rule, position)
           > commit.nowMicros() + EXPIRY_LEAD_MICROS) {
-        after = Position.before(position.micros()); // The rest is not due, so the walk stops here.
+        after = Position.before(position.micros());
         break;
       }
       boolean isDue =
           switch (rule) {
             case AGE -> true;
-            case COMPLETION -> RetentionSchedule.isHeadCompleted(partition); // By every group.
-            case DISUSE, LONG_DISUSE -> partition.openCount() == 0; // No copy outlives a segment.
+            case COMPLETION -> RetentionSchedule.isHeadCompletedByAll(partition);
+            case DISUSE, LONG_DISUSE -> partition.openCount() == 0;
           };
       if (isDue && rule == Expiry.DISUSE && isSpared(partition)) {
         paged.rewind(Expiry.LONG_DISUSE, position.micros()); // That later scan comes back to it.
       } else if (isDue) {
         pageIn.take(partition);
         paged.expiring.add(partition);
-        retention.moreFollow.set(true); // Retention's thread runs another round at once.
+        retention.moreFollow.set(true);
       }
     }
     paged.expiresAfter.put(rule, after);
@@ -231,7 +232,7 @@ public record Walks(
    * and PostgreSQL marks those as dead when a scan meets them. So this runs a count, and ignores
    * the result. It may overlap the queue's one read.
    */
-  void scanLoaded(Queue queue) {
+  void tidyLoadIndex(Queue queue) {
     if (PagedQueue.of(queue).unscanned >= Math.max(UNSCANNED_MAX, queue.partitions.size())) {
       PagedQueue.of(queue).unscanned = 0;
       reader.ask(queue.key.tenant(), stored -> stored.paged().countLoaded(queue.id), _ -> {});

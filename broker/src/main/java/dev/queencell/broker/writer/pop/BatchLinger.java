@@ -29,7 +29,7 @@ final class BatchLinger {
   /** Whether the pop is held, and so not served in this pass. Begins or ends the hold as needed. */
   boolean holds(WriterClock clock, Group group, PopCommand pop, long nanoTime) {
     long holdMs = group.queue.options().minPopWaitTime();
-    if (holdMs == 0 || !pop.waits || pop.request.batch().messages() == 1 || awaitsRead) {
+    if (holdMs == 0 || !pop.isLongPoll || pop.request.batch().messages() == 1 || awaitsRead) {
       return false;
     }
     long ready = available(group, pop);
@@ -37,7 +37,8 @@ final class BatchLinger {
       end();
       return false;
     }
-    if (wakeup == null) { // The hold begins.
+    boolean beginsHold = wakeup == null;
+    if (beginsHold) {
       untilNanos = nanoTime + holdMs * NANOS_PER_MS;
     }
     long last = pop.deadlineNanos - BEFORE_END_NANOS;
@@ -48,7 +49,7 @@ final class BatchLinger {
     }
     if (wakeup == null || until - wakeup.at < 0) { // A new first pop may end sooner.
       end();
-      wakeup = clock.at(until, () -> group.consumers.touch(/* partition= */ null));
+      wakeup = clock.at(until, () -> group.consumers.wakeQueueWidePops());
     }
     return true;
   }
@@ -78,14 +79,14 @@ final class BatchLinger {
         && partitionsLeft > 0
         && messages < pop.request.batch().messages()) {
       var cursor = group.rotation.first();
-      counted.add(group.rotation.borrow()); // Takes it out only to see the next.
+      counted.add(group.rotation.borrow());
       if (cursor.isReady()) {
         messages += cursor.deliverable();
         partitionsLeft--;
       }
     }
-    counted.removeIf(cursor -> cursor.gone()); // Deleted ones stay out.
-    counted.reversed().forEach(group.rotation::putFirst); // Restores the ready list.
+    counted.removeIf(cursor -> cursor.isGone());
+    counted.reversed().forEach(group.rotation::putFirst);
     return messages;
   }
 }

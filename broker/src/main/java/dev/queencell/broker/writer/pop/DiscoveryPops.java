@@ -76,7 +76,7 @@ public final class DiscoveryPops {
       }
       // A pop that waits for the database, as a parked short poll does, must be tried when that
       // wait ends, even if the queue has lost its namespace or task meanwhile.
-      boolean waitsForReads = !pop.waits || pop.reads.areAwaited();
+      boolean waitsForReads = !pop.isLongPoll || pop.reads.areAwaited();
       boolean hasBacklog = group.rotation.size() > 0 || group.rotation.hasMore();
       return waitsForReads || (hasBacklog && group.queue.matches(pop.request));
     }
@@ -88,7 +88,7 @@ public final class DiscoveryPops {
       }
       var group = queue.groups.get(pop.request.group());
       if (group != null && group.subscribes()) {
-        pop.asks(group); // The response reports on this group too, even if it is empty.
+        pop.noteFlagsOf(group); // The response reports on this group too, even if it is empty.
         return false;
       }
       return true;
@@ -132,7 +132,7 @@ public final class DiscoveryPops {
 
   /** The least heap that subscribing adds on any queue of a pop; 0 while heap is not short. */
   long bytesToSubscribe(PopRequest request) {
-    return growth.isShortOfCapacity(request.tenant())
+    return growth.isShortOfMemory(request.tenant())
         ? queuesOf(request)
             .mapToLong(queue -> queue.charge.ofRegistering(request.group()))
             .min()
@@ -167,7 +167,7 @@ public final class DiscoveryPops {
     return waited;
   }
 
-  public void touch(UUID tenant) {
+  public void wakeAllPops(UUID tenant) {
     mark(tenant, changes -> changes.everything = true);
   }
 
@@ -176,7 +176,7 @@ public final class DiscoveryPops {
   }
 
   /** Marks a queue that is new or got a message, so that matching pops subscribe to it. */
-  public void mark(Queue queue) {
+  public void wakePopsFor(Queue queue) {
     mark(queue.key.tenant(), changes -> changes.queues.add(queue));
   }
 
@@ -211,17 +211,17 @@ public final class DiscoveryPops {
   }
 
   private void serve(PopCommand pop, ParkedPops parked, PopServer server, long nanoTime) {
-    if (!pop.take()) { // Reserves it; fails if it has ended, perhaps by its client.
+    if (!pop.reserve()) {
       parked.leave(pop);
       return;
     }
     var claims = server.claims(pop, nanoTime);
-    pop.reads.awaitsRotation = false; // collect decides that anew.
+    pop.reads.awaitsRotation = false;
     var found = subscribe(pop);
     // Whether a group is left out only because an earlier round has skipped it.
     boolean mayTrySkipped = found.skipped.stream().anyMatch(group -> !group.isSeeding());
     collect(found, claims, parked);
-    if (server.serve(claims)) { // If false, it has undone take().
+    if (server.serve(claims)) {
       found.offering.forEach(queue -> queue.servedAs(++lastServingNumber));
     } else if (pop.reads.haveBegun()) { // It waits for reads, and its next try skips the same.
       pop.reads.skipped = found.skipped;
@@ -248,16 +248,17 @@ public final class DiscoveryPops {
       if (mayServe(queue, pop.request)) {
         modes.choose(queue, pop.request.subscriber());
         var group = PopArrival.groupOf(directory, queue, pop.request);
-        subscriptions.register(group, pop.request);
-        group.popped(); // Notes the time of its last pop.
-        pop.asks(group); // Notes the flags that the response reports.
-        found.awaitsReads |= group.rotation.isSearching() || group.fetching() > 0;
-        if (group.isSeeding() || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
+        subscriptions.registerOnce(group, pop.request);
+        group.notePop();
+        pop.noteFlagsOf(group);
+        found.awaitsReads |= group.rotation.isSearching() || group.readsUnderWay() > 0;
+        if (group.isSeeding()
+            || (pop.reads.mayWaitForMore() && pop.reads.skipped.contains(group))) {
           found.skipped.add(group);
         } else if (group.rotation.size() > 0
             || group.cursorsAtOpenLimit() > 0
             || group.rotation.hasMore()
-            || !queue.hasStayedWhole()) { // A delayed backlog outside memory may be due by now.
+            || !queue.hasNeverPagedOut()) { // A delayed backlog outside memory may be due by now.
           found.candidates.add(group);
         }
       }
@@ -268,9 +269,9 @@ public final class DiscoveryPops {
 
   private boolean mayServe(Queue queue, PopRequest request) {
     return queue.matches(request)
-        && PopArrival.admitsLeases(queue, request) // There is memory for more leases.
+        && PopArrival.admitsLeases(queue, request)
         && growth.admitsGroup(queue, request)
-        && growth.hasCapacity(request.tenant(), queue.charge.ofRegistering(request.group()));
+        && growth.hasMemory(request.tenant(), queue.charge.ofRegistering(request.group()));
   }
 
   /** Collects offers in order. It stops at a group that must wait, so no later one overtakes it. */
@@ -278,20 +279,23 @@ public final class DiscoveryPops {
     var pop = claims.pop;
     for (var group : found.candidates) {
       var rotation = group.rotation;
-      if (parked.waitsForRotation(pop, group)) { // Also has the rotation fill its ready list.
+      if (parked.waitsForRotation(pop, group)) {
         found.awaitsReads = true;
         return;
       }
       if (rotation.size() > 0 && claims.claimReady(group)) {
         found.offering.add(group.queue);
-      } else if (group.cursorsAtOpenLimit() > 0 && rotation.size() == 0 && group.fetching() == 0) {
+      } else if (group.cursorsAtOpenLimit() > 0
+          && rotation.size() == 0
+          && group.readsUnderWay() == 0) {
         found.skipped.add(group);
       }
-      found.awaitsReads |= group.fetching() > 0; // The number of its cursors that are being read.
-      if (rotation.size() == 0 && rotation.search()) { // True if it has found more, or still may.
+      found.awaitsReads |= group.readsUnderWay() > 0;
+      if (rotation.size() == 0 && rotation.search()) {
         found.awaitsReads = true;
         // What the search finds comes first, if the pop may wait; it marks the group for a new try.
-        if (parked.waitsForSearch(pop, group) || (rotation.size() > 0 && pop.reads.mayGoOn())) {
+        if (parked.waitsForSearch(pop, group)
+            || (rotation.size() > 0 && pop.reads.mayWaitForMore())) {
           return;
         }
       }

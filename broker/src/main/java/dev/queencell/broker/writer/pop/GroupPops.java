@@ -11,8 +11,9 @@ import java.util.Set;
 
 /**
  * The parked pops of one consumer group: those on its whole queue, and those by name on one
- * partition. It is also where every change that may give them messages arrives: {@link #touch}
- * marks the group for the next {@link PopMatch}, for discovery pops, and for the {@link PopHooks}.
+ * partition. It is also where every change that may give them messages arrives: {@link
+ * #wakePopsFor} marks the group for the next {@link PopMatch}, for discovery pops, and for the
+ * {@link PopHooks}.
  */
 public final class GroupPops implements Group.Consumers {
   final Group group;
@@ -34,15 +35,16 @@ public final class GroupPops implements Group.Consumers {
   final EmptyPolls polls = new EmptyPolls();
 
   /** The marked groups: one set for the whole writer, which the next match empties. */
-  private final Set<GroupPops> touched;
+  private final Set<GroupPops> markedGroups;
 
   private final DiscoveryPops discovery;
   private final PopHooks hooks;
 
-  public GroupPops(Group group, Set<GroupPops> touched, DiscoveryPops discovery, PopHooks hooks) {
+  public GroupPops(
+      Group group, Set<GroupPops> markedGroups, DiscoveryPops discovery, PopHooks hooks) {
     this.hooks = hooks;
     this.group = group;
-    this.touched = touched;
+    this.markedGroups = markedGroups;
     this.discovery = discovery;
   }
 
@@ -57,28 +59,28 @@ public final class GroupPops implements Group.Consumers {
 
   @Override
   public boolean arePresent() {
-    return count() > 0 || hooks.popsFor(group); // The deliverer counts even between its pops.
+    return count() > 0 || hooks.hasDeliverer(group); // The deliverer counts even between its pops.
   }
 
   @Override
-  public void touch(String partition) {
-    if (byName.containsKey(partition)) { // Null names no partition, and marks only the group.
+  public void wakePopsFor(String partition) {
+    if (byName.containsKey(partition)) {
       markedNames.add(partition);
     }
-    touched.add(this);
+    markedGroups.add(this);
     discovery.mark(group);
     hooks.changed(group);
   }
 
   @Override
-  public boolean awaitsAny() {
-    return !parked.isEmpty(); // Some pop takes whichever partition is ready.
+  public boolean hasQueueWidePop() {
+    return !parked.isEmpty();
   }
 
   @Override
-  public void touchAll() {
+  public void wakeAllPops() {
     markedNames.addAll(byName.keySet());
-    touch(/* partition= */ null);
+    wakeQueueWidePops();
   }
 
   List<PopCommand> waiting() {
@@ -89,11 +91,11 @@ public final class GroupPops implements Group.Consumers {
 
   void park(PopCommand pop) {
     hooks.parked(pop.request, group);
-    touched.add(this);
+    markedGroups.add(this);
     var name = pop.request.partition();
     if (name == null) {
       parked.add(pop);
-      if (!pop.waits) { // A short poll.
+      if (!pop.isLongPoll) {
         shortPolls.add(pop);
       }
     } else {
@@ -101,7 +103,7 @@ public final class GroupPops implements Group.Consumers {
       markedNames.add(name);
       // So the queue knows who waits for this name, even before the partition exists.
       group.queue.addAwaiting(name, group);
-      if (!pop.waits) {
+      if (!pop.isLongPoll) {
         shortPollsByName.computeIfAbsent(name, _ -> new LinkedHashSet<>(2)).add(pop);
       }
     }
@@ -124,11 +126,11 @@ public final class GroupPops implements Group.Consumers {
       shortPolls.remove(pop);
       boolean waited = parked.remove(pop);
       if (parked.isEmpty()) {
-        linger.end(); // No pop is left to hold.
+        linger.end();
       }
       return waited;
     }
-    shortPollsByName.computeIfPresent( // Removes the pop, and the set once it is empty.
+    shortPollsByName.computeIfPresent(
         partition, (_, pops) -> pops.remove(pop) && pops.isEmpty() ? null : pops);
     var waiting = byName.get(partition);
     boolean waited = waiting != null && waiting.remove(pop);

@@ -79,12 +79,12 @@ public final class ParkedPops {
     if (group == null) {
       discovery.arrive(pop);
     } else {
-      pop.asks(group); // Notes the flags that the response reports.
+      pop.noteFlagsOf(group);
       pop.group = group;
       GroupPops.of(group).park(pop);
-      group.popped(); // Notes the time of its last pop.
+      group.notePop();
     }
-    if (pop.waits) {
+    if (pop.isLongPoll) {
       // Times out after this pass, so that a pop which expired in the inbox still gets messages.
       long now = clock.nanoTime();
       endAt(pop, now + Math.max(1, pop.deadlineNanos - now));
@@ -114,11 +114,12 @@ public final class ParkedPops {
       return;
     }
     leave(pop);
-    if (pop.group == null) { // A discovery pop was its groups' consumer until now.
+    boolean isDiscovery = pop.group == null;
+    if (isDiscovery) {
       directory
           .groupsOf(pop.tenant, pop.request.group())
           .filter(group -> group.queue.matches(pop.request))
-          .forEach(Group::popped);
+          .forEach(Group::notePop);
     }
     if (pop.endEmpty()) {
       countEmpty(pop);
@@ -129,7 +130,7 @@ public final class ParkedPops {
     if (pop.group == null) {
       discovery.mark(pop);
     } else {
-      pop.group.consumers.touch(pop.request.partition());
+      pop.group.consumers.wakePopsFor(pop.request.partition());
     }
   }
 
@@ -152,7 +153,7 @@ public final class ParkedPops {
     if (pop.group == null && discovery.leave(pop)) {
       counters.parked.decrement();
     } else if (pop.group != null && GroupPops.of(pop.group).unpark(pop)) {
-      pop.group.popped();
+      pop.group.notePop();
       counters.parked.decrement();
     }
     Wakeups.cancel(pop.wakeup);
@@ -160,14 +161,14 @@ public final class ParkedPops {
 
   /** Ends a short poll, unless it waits for a read or for response memory. */
   void endIfShortPoll(PopCommand pop, boolean readUnderWay) {
-    if (pop.waits || readUnderWay || pop.isOver() || awaitsCapacity(pop)) {
+    if (pop.isLongPoll || readUnderWay || pop.isOver() || awaitsCapacity(pop)) {
       return;
     }
     leave(pop);
-    if (pop.take()) { // Fails if its client has just ended it.
+    if (pop.reserve()) {
       pop.serve(pop.nothing(), 0);
       countEmpty(pop);
-      commit.respond(pop); // Like any result, it leaves once the open commit is durable.
+      commit.respondWhenDurable(pop);
     }
   }
 
@@ -188,7 +189,7 @@ public final class ParkedPops {
   public void endEmpty(Group group) {
     endEmpty(GroupPops.of(group).waiting());
     // A discovery pop may wait for this group's rotation, and the hooks for its messages.
-    group.consumers.touch(/* partition= */ null);
+    group.consumers.wakeQueueWidePops();
   }
 
   public void endEmpty(Group group, Predicate<PopRequest> ends) {
@@ -228,7 +229,7 @@ public final class ParkedPops {
    * would wrongly say that none is due. A long poll has its own timeout.
    */
   boolean hasSearchedTooLong(PopCommand pop, Group group, long nanoTime) {
-    return !pop.waits
+    return !pop.isLongPoll
         && !awaitsCapacity(pop)
         && !pop.isOver()
         && nanoTime - pop.cameNanos > SEARCH_NANOS_MAX
@@ -242,7 +243,7 @@ public final class ParkedPops {
             429,
             "the broker is still searching the stored partitions for a message that is due; a retry continues the search",
             "rate_limited",
-            1)); // Seconds until the retry.
+            /* retryAfterSeconds= */ 1));
   }
 
   private void scheduleCheck() {
@@ -252,12 +253,16 @@ public final class ParkedPops {
     }
   }
 
+  private boolean hasRoomForSmallResponse(UUID tenant) {
+    return responses.popAllowance(tenant) > 0;
+  }
+
   private void checkCapacity() {
     withoutCapacity.forEach((tenant, pops) -> {
-      if (responses.allowance(tenant) > 0) { // There is room for a response.
+      if (responses.allowance(tenant) > 0) {
         pops.forEach(this::markForMatch);
         pops.clear();
-      } else if (responses.popAllowance(tenant) > 0) { // Only for a very small one.
+      } else if (hasRoomForSmallResponse(tenant)) {
         // Another try for a large message would only read its segment again.
         pops.stream().filter(pop -> !pop.metLargeMessage).forEach(this::markForMatch);
         pops.removeIf(pop -> !pop.metLargeMessage);

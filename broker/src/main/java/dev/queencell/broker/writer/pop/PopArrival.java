@@ -41,7 +41,7 @@ public record PopArrival(
     if (pop.isOver()) {
       return;
     }
-    if (!hooks.admits(request)) { // Only the deliverer's pops may be turned away here.
+    if (!hooks.admits(request)) {
       pop.endEmpty();
       return;
     }
@@ -53,12 +53,12 @@ public record PopArrival(
       pop.reject(GroupCommands.tooManyGroups(request.allowed().groupsMax()));
       return;
     }
-    growth.requireCapacity(pop.tenant, bytesToSubscribe(request)); // Throws if the heap is full.
+    growth.requireMemory(pop.tenant, bytesToSubscribe(request));
     if (request.queue() == null) {
-      parked.park(pop, /* group= */ null); // A discovery pop.
+      parked.park(pop, /* group= */ null);
       return;
     }
-    var queue = directory.popped(pop.tenant, request.queue()); // Creates it as awaited.
+    var queue = directory.findOrAwait(pop.tenant, request.queue());
     if (!admitsLeases(queue, request)) {
       throw EngineUnavailableException.memoryFull();
     }
@@ -73,7 +73,7 @@ public record PopArrival(
     modes.choose(queue, request.subscriber());
     var group = groupOf(directory, queue, request);
     if (request.subscribes()) {
-      subscriptions.register(group, request); // For all pops but plain ones by name.
+      subscriptions.registerOnce(group, request);
     } else {
       recordByName(group, request);
     }
@@ -100,7 +100,7 @@ public record PopArrival(
   }
 
   static boolean admitsLeases(Queue queue, PopRequest request) {
-    return request.autoAck() || queue.charge.admitsLeases(request.group()); // They take heap.
+    return request.autoAck() || queue.charge.admitsLeases(request.group());
   }
 
   /** The memory that a pop adds; for a discovery pop, the least on any of its queues. */
@@ -109,7 +109,7 @@ public record PopArrival(
       return discovery.bytesToSubscribe(request);
     }
     var queue = directory.findPopped(request.tenant(), request.queue());
-    if (queue == null) { // Neither created nor awaited.
+    if (queue == null) {
       return QueueCharge.ofQueue(request.queue());
     }
     if (request.subscribes()) {
@@ -134,17 +134,17 @@ public record PopArrival(
    * partition, the pop records nothing, and goes on.
    */
   private void recordByName(Group group, PopRequest request) {
-    if (group.subscribes()) { // It reads all partitions anyway.
+    if (group.subscribes()) {
       return;
     }
     group.poppedByName();
     var partition = group.queue.partitions.get(request.partition());
     if (partition == null && mayCreate(group, request.partition())) {
-      partition = directory.partition(group.queue, request.partition());
+      partition = directory.findOrCreatePartition(group.queue, request.partition());
     }
     if (partition != null) {
-      partition.usedAt(group.nowMicros()); // Keeps retention from deleting it as unused.
-      subscriptions.seedByName(group, partition, request); // Places the cursor, if it is new.
+      partition.countCleanupFrom(group.nowMicros());
+      subscriptions.placeByNameOnce(group, partition, request);
     }
   }
 
@@ -153,12 +153,12 @@ public record PopArrival(
     var tenant = queue.key.tenant();
     long heapBytes = QueueCharge.ofPartition(queue, name) + queue.charge.ofCursors(group.name, 1);
     return !queue.awaited()
-        && queue.options().sqs() == null // Not an SQS queue.
+        && queue.options().sqs() == null
         && NameShape.problemOf(name) == null
         && !disk.refuses(tenant)
-        && growth.hasCapacity(tenant, heapBytes)
+        && growth.hasMemory(tenant, heapBytes)
         && growth.isBelowPartitionCap(queue)
         // The plan includes some partitions; each further one counts as storage.
-        && (growth.includesAnotherPartition(queue) || !quota.isAbove(tenant, QUOTA_SHARE_MAX));
+        && (growth.includesAnotherPartition(queue) || !quota.isAboveShare(tenant, QUOTA_SHARE_MAX));
   }
 }

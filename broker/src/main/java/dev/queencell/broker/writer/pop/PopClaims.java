@@ -13,7 +13,8 @@ import java.util.Map;
 
 /**
  * Fills the {@link Basket} of one try of a pop. The caller passes a group to {@code claimReady}, or
- * one cursor to {@code claim}; then {@code settle} tells whether the offers may be leased.
+ * one cursor to {@code claim}; then {@code finishCollecting} tells whether the offers may be
+ * leased.
  *
  * <p>Responses take heap until they are sent, so each tenant has a share of a budget for them. What
  * is left of it is the basket's <em>allowance</em>; at 0 the pop must wait for <em>capacity</em>.
@@ -72,14 +73,14 @@ final class PopClaims {
   /** The pop's width: the most partitions that its basket may hold, when it reads this group. */
   private int partitionsMax(Group group) {
     var batch = pop.request.batch();
-    int sent = batch.partitions() <= 0 ? Integer.MAX_VALUE : batch.partitions(); // 0: no limit.
-    if (group.conflation()) {
+    int sentOrUnlimited = batch.partitions() <= 0 ? Integer.MAX_VALUE : batch.partitions();
+    if (group.conflates()) {
       // Each partition gives one message, so the batch is the width, unless the client sent one.
-      int wide = batch.width() == Width.SENT ? sent : batch.messages();
+      int wide = batch.width() == Width.SENT ? sentOrUnlimited : batch.messages();
       return Math.min(wide, Limits.CONFLATED_PARTITIONS_MAX);
     }
     if (batch.width() != Width.AUTOPILOT && batch.width() != Width.SHADOW) {
-      return sent;
+      return sentOrUnlimited;
     }
     // Autopilot divides the ready list among the waiting pops, unless more partitions wait outside.
     int share =
@@ -89,7 +90,7 @@ final class PopClaims {
     // Cursors that an earlier try is reading have left the ready list, so keep that try's width.
     width = Math.clamp(Math.max(share, pop.reads.width(group)), 1, batch.messages());
     widths.put(group, width);
-    return isShadow() ? sent : width;
+    return isShadow() ? sentOrUnlimited : width;
   }
 
   /** Asks for an offer. A held cursor (leased, fetching, paused) lines up again once it is free. */
@@ -97,20 +98,20 @@ final class PopClaims {
     if (basket.isClosed() || cursor.isHeld() || waitsForCapacity(cursor)) {
       return;
     }
-    if (!cursor.fetched().isEmpty()) { // The response may grow by what was read for it.
-      basket.allow(
+    if (!cursor.fetched().isEmpty()) {
+      basket.allowFetched(
           Segment.bytesOf(cursor.fetched()), Math.min(RESPONSE_BYTES_MAX, pressure.popBytesMax()));
     }
-    cursor.skipGap(); // Passes the messages that retention has deleted.
-    cursors.modeOf(cursor).offer(cursor, basket); // Adds an offer, or starts a read.
+    cursor.skipDeleted();
+    cursors.modeOf(cursor).offer(cursor, basket);
   }
 
   /**
    * Ends the collecting. False when there is no offer, or the pop waits for its reads or for
    * memory; the cursors are then ready for others.
    */
-  boolean settle(long nowMicros) {
-    var reading = basket.reading; // The cursors for which this try has started a read.
+  boolean finishCollecting(long nowMicros) {
+    var reading = basket.reading;
     var offers = basket.offers;
     if (!reading.isEmpty()) {
       pop.reads.addRound(reading, widths, nowMicros);

@@ -28,9 +28,9 @@ import java.util.concurrent.atomic.AtomicReference;
  *
  * <pre>
  * from     to       method       thread  when
- * WAITING  TAKEN    take         writer  it begins to collect messages for the pop
- * TAKEN    WAITING  untake       writer  it has found none, or must read them first
- * TAKEN    SERVED   serve        writer  the result, perhaps empty, joins the open commit
+ * WAITING  RESERVED reserve      writer  it begins to collect messages for the pop
+ * RESERVED WAITING  unreserve    writer  it has found none, or must read them first
+ * RESERVED SERVED   serve        writer  the result, perhaps empty, joins the open commit
  * SERVED   DONE     respond      writer  that commit is durable
  *                                owner   a commit in doubt turns out to be durable
  * WAITING  DONE     endEmpty     writer  a timeout, a deletion, a stop
@@ -43,11 +43,11 @@ import java.util.concurrent.atomic.AtomicReference;
  *                                owner   the outcome of its commit stays unknown
  * </pre>
  *
- * <p>The client can't end a pop that is {@code TAKEN} or {@code SERVED}, and leaves a flag instead.
- * {@link #untake} then ends the pop, or {@link #respond} releases the lease of a cancelled one. A
- * refusal that only says that the term is over leads to {@link #waitForTerm}, on the refusing
- * thread. If that wait fails, the thread that ends it calls {@link #endEmpty} for a long poll, and
- * else {@link #reject}.
+ * <p>The client can't end a pop that is {@code RESERVED} or {@code SERVED}, and leaves a flag
+ * instead. {@link #unreserve} then ends the pop, or {@link #respond} releases the lease of a
+ * cancelled one. A refusal that only says that the term is over leads to {@link #waitForTerm}, on
+ * the refusing thread. If that wait fails, the thread that ends it calls {@link #endEmpty} for a
+ * long poll, and else {@link #reject}.
  *
  * <p>One response leaves before {@code DONE}: a long poll without auto-ack whose commit is in doubt
  * may end empty. It stays {@code SERVED}, so that its lease is released if the commit has happened.
@@ -77,7 +77,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
 
   private enum State {
     WAITING,
-    TAKEN, // The writer is searching messages for the pop; the client can't end it meanwhile.
+    RESERVED, // The writer is searching messages for the pop; the client can't end it meanwhile.
     SERVED, // Its result waits for a commit.
     DONE
   }
@@ -91,7 +91,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   final long deadlineNanos;
   final CompletableFuture<PopResult> future = new CompletableFuture<>();
 
-  public final boolean waits; // The pop is a long poll.
+  public final boolean isLongPoll; // The pop is a long poll.
 
   /** The group in which the pop is parked; null for a discovery pop. Set by the writer. */
   Group group;
@@ -133,7 +133,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
     this.request = request;
     this.calls = calls;
     this.cameNanos = calls.clock().nanoTime();
-    this.waits = waits;
+    this.isLongPoll = waits;
     this.deadlineNanos =
         cameNanos + Math.max(0, request.waitMs() * 1_000_000 - RESPONSE_EARLY_NANOS);
   }
@@ -142,14 +142,14 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   public void waitForTerm() {
     CompletableFuture<?> next;
     synchronized (this) {
-      if (nextTerm != null || inDoubt || !untake()) {
-        return; // It waits already, may have been served, or has ended.
+      if (nextTerm != null || inDoubt || !unreserve()) {
+        return;
       }
       group = null; // These belong to the term that has ended.
       wakeup = null;
       served = null;
       closeShare();
-      boolean isLate = waits && calls.clock().nanoTime() - deadlineNanos >= 0;
+      boolean isLate = isLongPoll && calls.clock().nanoTime() - deadlineNanos >= 0;
       next =
           isLate
               ? CompletableFuture.failedFuture(EngineUnavailableException.termOver())
@@ -163,7 +163,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
           }
           if (refusal == null) {
             calls.enter(this);
-          } else if (waits) {
+          } else if (isLongPoll) {
             endEmpty();
           } else {
             reject(refusal);
@@ -186,10 +186,10 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   }
 
   /** Notes a group's conflation policy and whether it is at its limit, for the pop's response. */
-  void asks(Group asked) {
-    policy = policy.and(asked.conflation(), request);
+  void noteFlagsOf(Group asked) {
+    policy = policy.and(asked.conflates(), request);
     limited |= asked.cursorsAtOpenLimit() > 0;
-    asked.poppedUnder(request.terms()); // The group keeps the plan's limits on open messages.
+    asked.noteTerms(request.terms());
   }
 
   @Override
@@ -234,24 +234,27 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
   }
 
   /** Reserves the pop for the writer; false when the pop has ended first. */
-  boolean take() {
-    return state.compareAndSet(State.WAITING, State.TAKEN);
+  boolean reserve() {
+    return state.compareAndSet(State.WAITING, State.RESERVED);
   }
 
-  /** Undoes {@link #take}, and does what the client asked meanwhile; false if the pop has ended. */
-  boolean untake() {
+  /**
+   * Undoes {@link #reserve}, and does what the client asked meanwhile; false if the pop has ended.
+   */
+  boolean unreserve() {
     if (state.updateAndGet(now -> now == State.DONE ? now : State.WAITING) == State.DONE) {
       return false;
     }
     if (waitEnded && endEmpty()) {
       return false;
     }
-    return !cancelled || !state.compareAndSet(State.WAITING, State.DONE); // Ends it if cancelled.
+    boolean endsCancelled = cancelled && state.compareAndSet(State.WAITING, State.DONE);
+    return !endsCancelled;
   }
 
   /** Sets the result that the pop gets once the open commit is durable. */
   void serve(PopResult result, int count) {
-    messages = count; // For the metrics.
+    messages = count;
     served = result;
     state.set(State.SERVED);
   }
@@ -265,7 +268,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
 
   @Override
   public void copied() {
-    served = new PopResult(future.join().leaseId(), List.of()); // Only the lease stays known.
+    served = new PopResult(future.join().leaseId(), List.of());
     future.obtrudeValue(served); // The response has its own copy, so this frees the messages.
   }
 
@@ -316,7 +319,7 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
 
   /** Whether a pop in doubt may end empty. With auto-ack that would hide lost messages. */
   private boolean endsInDoubt() {
-    return waits && !request.autoAck();
+    return isLongPoll && !request.autoAck();
   }
 
   /** Ends the pop empty; if its commit turns out durable, its lease is released. */
@@ -351,13 +354,14 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
     if (state.compareAndSet(State.WAITING, State.DONE)) {
       future.cancel(false);
       calls.forget(this);
-    } else if (state.get() == State.DONE && !future.isCompletedExceptionally()) { // Too late.
-      calls.giveBack(this, future.getNow(PopResult.EMPTY).leaseId());
+    } else if (state.get() == State.DONE && !future.isCompletedExceptionally()) {
+      var alreadyServed = future.getNow(PopResult.EMPTY);
+      calls.giveBack(this, alreadyServed.leaseId());
     }
   }
 
   @Override
   public void namePartitions(PartitionNames names) {
-    names.add(request.queue(), request.partition()); // It is brought into memory first.
+    names.add(request.queue(), request.partition());
   }
 }

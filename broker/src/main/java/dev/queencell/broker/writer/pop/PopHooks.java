@@ -12,7 +12,7 @@ public interface PopHooks {
   int batchMax(PopRequest request, Group group);
 
   /** Whether the deliverer will pop for a group as soon as a message is due. */
-  boolean popsFor(Group group);
+  boolean hasDeliverer(Group group);
 
   /** Notes that an admitted pop begins to wait in a group; not called for a discovery pop. */
   void parked(PopRequest request, Group group);

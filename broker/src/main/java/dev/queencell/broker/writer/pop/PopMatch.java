@@ -20,15 +20,15 @@ import java.util.Set;
  * </ol>
  *
  * <p>A client may end its pop from another thread, so each try first reserves it ({@link
- * PopCommand#take}). It then collects offers in a {@link PopClaims}. The {@link PopServer} leases
- * them and unparks the pop, or else releases the reservation. An unserved long poll stays parked. A
- * short poll ends empty, unless it waits for a database read or for response memory.
+ * PopCommand#reserve}). It then collects offers in a {@link PopClaims}. The {@link PopServer}
+ * leases them and unparks the pop, or else releases the reservation. An unserved long poll stays
+ * parked. A short poll ends empty, unless it waits for a database read or for response memory.
  *
- * @param touched the groups that got a pop or a ready partition since the last pass
+ * @param markedGroups the groups that got a pop or a ready partition since the last pass
  * @param pollHoldNanos how long a short poll is held when its group polls too often
  */
 public record PopMatch(
-    Set<GroupPops> touched,
+    Set<GroupPops> markedGroups,
     long pollHoldNanos,
     WriterClock clock,
     Cursors cursors,
@@ -36,10 +36,10 @@ public record PopMatch(
     ParkedPops parked,
     PopServer server) {
 
-  public void run(long nanoTime) {
-    if (!touched.isEmpty()) {
-      var groups = new ArrayList<>(touched);
-      touched.clear();
+  public void servePops(long nanoTime) {
+    if (!markedGroups.isEmpty()) {
+      var groups = new ArrayList<>(markedGroups);
+      markedGroups.clear();
       for (var pops : groups) {
         matchByName(pops, nanoTime);
         matchWholeQueue(pops, nanoTime);
@@ -53,15 +53,15 @@ public record PopMatch(
     for (var name : pops.takeMarkedNames()) {
       var partition = group.queue.partitions.get(name);
       var cursor = partition == null ? null : partition.cursor(group);
-      if (cursor == null && partition != null && partition.isFilled()) { // It has messages.
+      if (cursor == null && partition != null && partition.isFilled()) {
         // A subscribed group has no cursor in a partition that it has not begun to read.
-        cursor = cursors.need(partition, group.name);
+        cursor = cursors.findOrAddCursor(partition, group.name);
       }
       if (cursor != null) {
         serveByName(pops.byName.get(name), cursor, nanoTime);
       }
       for (var pop : List.copyOf(pops.shortPollsByName.getOrDefault(name, Set.of()))) {
-        parked.endIfShortPoll(pop, cursor != null && (cursor.fetching() || group.isSeeding()));
+        parked.endIfShortPoll(pop, cursor != null && (cursor.isFetching() || group.isSeeding()));
       }
     }
   }
@@ -79,7 +79,7 @@ public record PopMatch(
   }
 
   private boolean serveFromCursor(PopCommand pop, GroupCursor cursor, long nanoTime) {
-    if (!pop.take()) { // It has ended.
+    if (!pop.reserve()) {
       return false;
     }
     var claims = server.claims(pop, nanoTime);
@@ -112,7 +112,7 @@ public record PopMatch(
       }
     }
     // Pops whose reads have returned were tried above, so holds for a fuller batch may begin again.
-    pops.linger.awaitsRead &= group.fetching() > 0;
+    pops.linger.awaitsRead &= group.readsUnderWay() > 0;
     endShortPolls(pops, held, nanoTime);
   }
 
@@ -125,7 +125,7 @@ public record PopMatch(
       if (isFirstHeld && group.rotation.size() > 0) { // A hold for a batch stops no short poll.
         serveFromRotation(pops, pop, nanoTime);
       }
-      boolean reads = refills || group.fetching() > 0;
+      boolean reads = refills || group.readsUnderWay() > 0;
       boolean foundNothing = !pop.isOver() && !reads && !parked.awaitsCapacity(pop);
       if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold) {
         // The group polls too often, so this pop waits briefly for messages, like a long poll. The
@@ -143,18 +143,18 @@ public record PopMatch(
   private void serveFromRotation(GroupPops pops, PopCommand pop, long nanoTime) {
     if (pop.reads.areUnderWay()) {
       moveToEnd(pops, pop);
-    } else if (pop.take()) {
+    } else if (pop.reserve()) {
       var claims = server.claims(pop, nanoTime);
       claims.claimReady(pops.group);
       boolean served = server.serve(claims);
-      if (pop.waits) { // A long poll, past its hold. While it reads, the group starts no new hold.
+      if (pop.isLongPoll) { // While it reads after its hold, the group starts no new one.
         pops.linger.awaitsRead = !served && pop.reads.areUnderWay();
       }
       if (!served) {
         moveToEnd(pops, pop);
       }
     } else {
-      parked.leave(pop); // Its client has ended it.
+      parked.leave(pop);
     }
   }
 

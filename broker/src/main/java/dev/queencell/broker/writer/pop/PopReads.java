@@ -44,17 +44,17 @@ final class PopReads implements Rotation.Reads {
   private boolean hadLastCall;
 
   @Override
-  public boolean mayGoOn() {
-    return rounds < ROUNDS_MAX && !hadLastCall; // Whether it may wait for another round.
+  public boolean mayWaitForMore() {
+    return rounds < ROUNDS_MAX && !hadLastCall;
   }
 
   /** True if the pop waits for its rotation, until {@code untilMicros}; 0 means no wait. */
   boolean awaitRotation(Group group, long untilMicros, WriterClock clock) {
-    awaitsRotation = untilMicros != 0 && mayGoOn();
-    if (awaitsRotation && wakeupMicros != untilMicros) { // One wakeup for each such time.
+    awaitsRotation = untilMicros != 0 && mayWaitForMore();
+    if (awaitsRotation && wakeupMicros != untilMicros) {
       wakeupMicros = untilMicros;
       // Never cancelled: a needless mark of the group does no harm.
-      var _ = clock.atMicros(untilMicros, () -> group.consumers.touch(/* partition= */ null));
+      var _ = clock.atMicros(untilMicros, () -> group.consumers.wakeQueueWidePops());
     }
     return awaitsRotation;
   }
@@ -71,16 +71,16 @@ final class PopReads implements Rotation.Reads {
 
   @Override
   public boolean areUnderWay() {
-    return haveBegun() && !hadLastCall && newestRound.stream().anyMatch(one -> one.fetching());
+    return haveBegun() && !hadLastCall && newestRound.stream().anyMatch(one -> one.isFetching());
   }
 
   boolean haveEnded() {
-    return haveBegun() && cursors.stream().noneMatch(cursor -> cursor.fetching());
+    return haveBegun() && cursors.stream().noneMatch(cursor -> cursor.isFetching());
   }
 
   @Override
   public long sinceMicros(long nowMicros) {
-    return haveBegun() ? sinceMicros : nowMicros; // When it would have been served without reads.
+    return haveBegun() ? sinceMicros : nowMicros;
   }
 
   /** Autopilot's width for a group before the reads; 0 for none. */
@@ -109,7 +109,7 @@ final class PopReads implements Rotation.Reads {
   /** Forgets all rounds, and releases their segments, which may stay in the tail cache. */
   void end(ColdReader reader) {
     if (haveBegun()) {
-      cursors.stream().filter(each -> !each.fetching()).forEach(reader::drop);
+      cursors.stream().filter(each -> !each.isFetching()).forEach(reader::freeFetched);
       cursors = null;
       skipped = List.of();
       widths = Map.of();

@@ -29,12 +29,12 @@ public record PopServer(
     EngineCounters counters,
     Overload overload, // Throttles producers when pops fall behind.
     PopHooks hooks) { // Lets the package targets limit and follow the deliverer's pops.
-  /** Begins a try. {@link PopCommand#take} has reserved the pop, so no other thread ends it. */
+  /** Begins a try. The caller has reserved the pop, so no other thread ends it. */
   PopClaims claims(PopCommand pop, long nanoTime) {
-    var chosen = pop.request.lease().id(); // Null unless the request names its lease.
-    var leaseId = pop.request.autoAck() ? null : chosen == null ? commit.mint() : chosen;
+    var named = pop.request.lease().id();
+    var leaseId = pop.request.autoAck() ? null : named == null ? commit.mintId() : named;
     int batchMax = hooks.batchMax(pop.request, pop.group);
-    var pressure = responses.pressure(pop.tenant); // OVERDRAWN: other tenants hold far too much.
+    var pressure = responses.pressure(pop.tenant);
     int batch = pressure == Pressure.OVERDRAWN ? 1 : pop.request.batch().messages();
     long allowance = Math.min(PopClaims.RESPONSE_BYTES_MAX, responses.popAllowance(pop.tenant));
     var basket = new Basket(pop, leaseId, Math.min(batch, batchMax), allowance, commit, nanoTime);
@@ -44,8 +44,8 @@ public record PopServer(
   /** Serves the pop with its offers. False when there are none, or the pop waits for its reads. */
   boolean serve(PopClaims claims) {
     var pop = claims.pop;
-    if (!claims.settle(commit.nowMicros())) { // It has given any offers back.
-      if (!pop.untake()) { // Ends the reservation; false if the pop has ended meanwhile.
+    if (!claims.finishCollecting(commit.nowMicros())) {
+      if (!pop.unreserve()) {
         parked.leave(pop);
       } else if (claims.awaitsCapacity()) {
         parked.waitForCapacity(pop);
@@ -60,20 +60,20 @@ public record PopServer(
     for (var offer : claims.basket.offers) {
       taken.add(take(claims, offer));
     }
-    int width = claims.isShadow() ? 0 : claims.width; // Autopilot's choice, or 0.
+    int chosenWidth = claims.isShadow() ? 0 : claims.width;
     var result =
-        new PopResult(claims.basket.leaseId, taken, pop.policy, width, claims.basket.bytes());
-    if (result.sharedBytes() > 0) { // A small response is not charged.
+        new PopResult(claims.basket.leaseId, taken, pop.policy, chosenWidth, claims.basket.bytes());
+    if (result.sharedBytes() > 0) {
       var share = responses.open(pop.tenant);
       share.resize(result.sharedBytes());
-      pop.share = share; // The pop releases this heap when it responds.
+      pop.share = share;
     }
     pop.serve(result, claims.basket.messages());
     if (claims.width > 0) {
       (claims.isShadow() ? counters.autopilotShadow : counters.autopilotOn).chose(claims.width);
     }
     counters.popMessages.add(claims.basket.messages());
-    commit.respond(pop);
+    commit.respondWhenDurable(pop);
     return true;
   }
 
@@ -81,10 +81,10 @@ public record PopServer(
     var cursor = offer.cursor();
     int count = offer.count();
     if (!cursor.fetched().isEmpty()) {
-      reader.drop(cursor); // Releases what was read for it; the response is charged instead.
+      reader.freeFetched(cursor);
     }
-    cursor.group.rotation.served(cursor);
-    var runs = offer.take(); // Leases them. A run is consecutive messages of one segment.
+    cursor.group.rotation.endTurn(cursor);
+    var runs = offer.take();
     for (int i = 0; i < runs.size(); i++) {
       if (runs.get(i).deliveries() > 1) {
         counters.redeliveries.add(runs.get(i).count());
@@ -93,7 +93,7 @@ public record PopServer(
     var head = runs.getFirst();
     long delay = Visibility.delayMicros(cursor.options());
     long due = Visibility.dueMicros(head.createdAtMicros(), head.frames(), head.skip(), delay);
-    long lagMicros = commit.nowMicros() - due; // How long the first message had been due.
+    long lagMicros = commit.nowMicros() - due;
     history.popped(cursor.partition.queue, count, lagMicros);
     cursor.group.served(lagMicros);
     overload.taken(cursor.group, count, claims.basket.isFull(), lagMicros, claims.basket.nanoTime);

@@ -41,22 +41,23 @@ public final class AppendWatch {
   }
 
   private void leave(Name partition, Runnable wake) {
-    readers.computeIfPresent( // Removes the reader, and the set once it is empty.
+    readers.computeIfPresent(
         partition, (key, waiting) -> waiting.remove(wake) && waiting.isEmpty() ? null : waiting);
   }
 
-  public void appended(Partition partition) {
+  public void wakeFetchesOf(Partition partition) {
     if (!readers.isEmpty()) {
       var queue = partition.queue.key;
       wake(new Name(queue.tenant(), queue.name(), partition.name));
     }
   }
 
-  public void drop(Queue queue) {
-    wakeIf(name -> name.tenant.equals(queue.key.tenant()) && name.queue.equals(queue.key.name()));
+  public void wakeFetchesOf(Queue queue) {
+    wakeFetchesIf(
+        name -> name.tenant.equals(queue.key.tenant()) && name.queue.equals(queue.key.name()));
   }
 
-  public void wakeIf(Predicate<Name> matches) {
+  public void wakeFetchesIf(Predicate<Name> matches) {
     readers.keySet().stream().filter(matches).forEach(this::wake);
   }
 

@@ -39,8 +39,8 @@ public record Appends(
     StorageQuota quota) {
 
   /** The reason why a queue can't encrypt messages as its options require; null when it can. */
-  public String refusal(Queue queue) {
-    return encryption.refusal(queue.options());
+  public String missingKeyRefusal(Queue queue) {
+    return encryption.missingKeyRefusal(queue.options());
   }
 
   public boolean isFull(Queue queue) {
@@ -57,9 +57,9 @@ public record Appends(
    */
   public UUID append(
       Partition partition, UUID id, PushItem item, UUID traceId, TransactionKey key) {
-    var messageId = id == null ? commit.mint(item.tag()) : id; // The tag lets a retry find it.
+    var messageId = id == null ? commit.mintId(item.tag()) : id; // The tag lets a retry find it.
     var stored = encryption.stored(item, partition.queue.options());
-    partition.queue.activity.appended(partition); // It now counts against the cap on partitions.
+    partition.queue.activity.noteNewWork(partition);
     appendStored(partition, messageId, stored, traceId, key);
     return messageId;
   }
@@ -77,8 +77,8 @@ public record Appends(
             delaySeconds,
             frame.headers(),
             frame.isSqs(),
-            null); // No retry tag.
-    partition.queue.activity.requeued(partition); // Unlike an append, this leaves an idle one idle.
+            /* tag= */ null);
+    partition.queue.activity.requeued(partition);
     appendStored(partition, frame.id(), item, frame.traceId(), /* key= */ null);
   }
 
@@ -87,7 +87,7 @@ public record Appends(
     var queue = partition.queue;
     if (item.delaySeconds() > 0) {
       directory.delaysMessages(partition);
-      new DueTimes(partition).add(item.delaySeconds(), commit); // Tracks when its last delay ends.
+      new DueTimes(partition).extendLastDue(item.delaySeconds(), commit);
     }
     var segment = partition.openSegment(commit);
     boolean deduplicates = key != null && queue.options().dedupWindowSeconds() > 0;
@@ -98,7 +98,7 @@ public record Appends(
     partition.appended(commit);
   }
 
-  public void count(Queue queue, int messages) {
+  public void countPushed(Queue queue, int messages) {
     history.pushed(queue, messages);
   }
 
@@ -106,9 +106,9 @@ public record Appends(
   public void move(Queue source, Queue target, UUID id, PushItem opened) {
     var item =
         target.options().encryptionEnabled() ? opened : encryption.stored(opened, source.options());
-    append(directory.partition(target, item.partition()), id, item, null, null);
-    quota.copied(target.key.tenant(), item.contentBytes()); // Counts towards the storage quota.
-    count(target, 1);
+    append(directory.findOrCreatePartition(target, item.partition()), id, item, null, null);
+    quota.countStored(target.key.tenant(), item.contentBytes());
+    countPushed(target, 1);
   }
 
   /**
@@ -137,7 +137,8 @@ public record Appends(
    * For each item the offset of its original, or {@link DedupWindow#ABSENT}, also for a null key.
    * Null when some keys must be read first; the command is resumed after the last read.
    */
-  public long[] originals(WriterCommand<?> command, List<PushItem> items, TransactionKey[] keys) {
+  public long[] originalsUnlessReading(
+      WriterCommand<?> command, List<PushItem> items, TransactionKey[] keys) {
     var offsets = new long[keys.length];
     Map<Partition, List<TransactionKey>> unread = new LinkedHashMap<>(0);
     for (int i = 0; i < keys.length; i++) {

@@ -42,7 +42,8 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
    * @return false when pending timers must be read first; the command is resumed afterwards
    * @throws HttpProblem 403 when the destinations exceed an enforced cap
    */
-  public boolean admit(WriterCommand<?> command, QueueCaps caps, List<Destination> destinations) {
+  public boolean admitUnlessReading(
+      WriterCommand<?> command, QueueCaps caps, List<Destination> destinations) {
     if (caps.isUnlimited()) {
       return true;
     }
@@ -81,7 +82,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
       WriterCommand<?> command, QueueCaps caps, String queueName, Set<String> added) {
     var queue = directory.find(command.tenant, queueName);
     int loaded = queue == null ? 0 : queue.activity.withWorkInMemory();
-    int cap = growth.partitionsMax(queue, caps.partitionsMax); // Standard SQS may get fewer.
+    int cap = growth.partitionsMax(queue, caps.partitionsMax);
     // Only the partitions in memory are known by name, so the others lower the cap.
     int others = queue == null ? 0 : queue.activity.withWork() - loaded;
     Stream<Partition> inMemory =
@@ -94,7 +95,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
           "one more partition of this queue would exceed max_partitions_per_queue = "
               + cap
               + "; only partitions with uncompleted messages count, so consume some and retry"
-              + (caps.showsUse ? laggard(queue) : "")); // Only if the caller may see groups.
+              + (caps.showsUse ? laggard(queue) : ""));
     }
     return verdict;
   }
@@ -143,11 +144,12 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
       return CapVerdict.READING;
     }
     long unpromised = added.stream().filter(promised::lacks).count();
-    long free = cap - promised.size() - unpromised; // Room for counted names that no timer has.
-    if (count <= free || counted.filter(promised::lacks).limit(cap + 1).count() <= free) {
+    long roomForCounted = cap - promised.size() - unpromised;
+    if (count <= roomForCounted
+        || counted.filter(promised::lacks).limit(cap + 1).count() <= roomForCounted) {
       return CapVerdict.FITS;
     }
-    if (promised.refresh(command)) { // Rereads them if stale, once for a command.
+    if (promised.rereadsIfStale(command)) {
       return CapVerdict.READING;
     }
     return unpromised == 0 ? CapVerdict.FITS : CapVerdict.EXCEEDS; // Promised names add nothing.

@@ -38,18 +38,18 @@ public final class CellLoad {
   /** Whether the cell was saturated since the last measurement. */
   boolean wasFull() {
     var now = pushes.get();
-    long commits = commits(now) - commits(before);
-    boolean waited = // On average, a push waited too long in the inbox.
+    long commits = commitsWithSaved(now) - commitsWithSaved(before);
+    boolean meanWaitIsLong =
         waitNanos(now) - waitNanos(before) > WAIT_NANOS_FULL * (now.admitted() - before.admitted());
-    boolean large = // On average, a commit was large.
+    boolean meanCommitIsLarge =
         now.requests() - before.requests() > COMMIT_PUSHES_FULL * commits
             || now.messages() - before.messages() > COMMIT_MESSAGES_FULL * commits;
     before = now;
-    return cpu.wasFull() || (waited && large);
+    return cpu.wasFull() || (meanWaitIsLong && meanCommitIsLarge);
   }
 
-  private static long commits(Metering.Commands pushes) {
-    return pushes.commits() + pushes.savedCommits(); // With those that larger commits saved.
+  private static long commitsWithSaved(Metering.Commands pushes) {
+    return pushes.commits() + pushes.savedCommits();
   }
 
   private static long waitNanos(Metering.Commands pushes) {

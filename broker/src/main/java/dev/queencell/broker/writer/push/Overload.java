@@ -85,7 +85,7 @@ public final class Overload {
     this.holdNanosMax = pace.pushHoldMs() * 1_000_000L;
   }
 
-  public void appended(Queue queue, Segment segment) {
+  public void measureAppend(Queue queue, Segment segment) {
     if (!watched.isEmpty()) {
       weights.merge(queue, (long) segment.frames().length + SEGMENT_WEIGHT_BYTES, Long::sum);
       var flow = watched.get(queue);
@@ -126,22 +126,22 @@ public final class Overload {
     long now = clock.nanoTime();
     double seconds = (now - reviewedAtNanos) / 1e9;
     reviewedAtNanos = now;
-    boolean full = load.wasFull(); // Saturated since the last review.
+    boolean wasSaturated = load.wasFull();
     var heavy = heavyQueues(weights);
     weights = new HashMap<>();
-    var freed = new ArrayList<CompletableFuture<Void>>(); // Responses to let go now.
+    var freedResponses = new ArrayList<CompletableFuture<Void>>();
     watched.forEach((queue, flow) -> {
       boolean wasSlowed = flow.isSlowed();
       boolean holding = wasSlowed && holds.isHolding(queue.key.tenant(), queue.key.name());
-      flow.review(seconds, now, full, heavy.contains(queue), holding);
+      flow.review(seconds, now, wasSaturated, heavy.contains(queue), holding);
       if (flow.isSlowed()) {
         holds.slow(queue.key.tenant(), queue.key.name(), flow.limit, holdNanosMax, now);
       } else if (wasSlowed) {
-        freed.addAll(holds.free(queue.key.tenant(), queue.key.name()));
+        freedResponses.addAll(holds.free(queue.key.tenant(), queue.key.name()));
       }
     });
-    respond(freed);
-    watched.values().removeIf(QueueFlow::isCalm); // No late group, and no limit.
+    respond(freedResponses);
+    watched.values().removeIf(QueueFlow::isCalm);
     if (!watched.isEmpty()) {
       wakeups.at(now + REVIEW_NANOS, this::review);
     }

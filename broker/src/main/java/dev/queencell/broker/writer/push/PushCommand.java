@@ -94,14 +94,14 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
 
   /** Spooled items were accepted earlier, so only the disk's higher watermark (2) stops them. */
   @Override
-  public boolean lacksCapacity(Disk disk) {
+  public boolean lacksDiskSpace(Disk disk) {
     return disk.refuses(tenant)
         && (disk.marksPassed() == 2 || items.stream().anyMatch(item -> !item.wasSpooled()));
   }
 
   @Override
   public boolean settleForLess() {
-    checksEachItem = true; // Called when memory stays short; the command then runs again.
+    checksEachItem = true;
     return true;
   }
 
@@ -111,49 +111,51 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       QueueDirectory directory,
       GrowthLimits growth,
       ColdReader reader) {
-    appends.quota().require(tenant, caps); // Throws if the storage quota is used up.
-    long newBytes = growth.bytesToAppend(tenant, items); // Heap for new queues and partitions.
-    if (!caps.isUnlimited() && !capCheck.admit(this, caps, Destination.of(items))) {
-      return; // It waits for a read.
+    appends.quota().requireRoom(tenant, caps);
+    long newHeapBytes = growth.bytesToAppend(tenant, items);
+    if (!caps.isUnlimited() && !capCheck.admitUnlessReading(this, caps, Destination.of(items))) {
+      return;
     }
     if (!checksEachItem) {
-      growth.requireCapacity(tenant, newBytes); // Throws, which may lead to settleForLess.
+      growth.requireMemory(tenant, newHeapBytes);
     }
-    originalOffsets = appends.originals(this, items, keys);
+    originalOffsets = appends.originalsUnlessReading(this, items, keys);
     if (originalOffsets == null) {
-      return; // It waits for a read.
+      return;
     }
     Map<RequestKey, PushOutcome> appendedHere = new HashMap<>(0);
     Partition previous = null;
     // A request counts once for each of its queues, which most often is one.
-    Map<Queue, Integer> earlier = new HashMap<>(0); // Items by queue, without the current run.
-    int run = 0; // Consecutive items of the same queue.
+    Map<Queue, Integer> earlierByQueue = new HashMap<>(0);
+    int ofThisQueue = 0;
     for (int i = 0; i < outcomes.length; i++) {
       var item = items.get(i);
       if (checksEachItem && !fits(growth, item)) {
         outcomes[i] = PushOutcome.failed(item.transactionId(), PushOutcome.MEMORY_FULL);
         continue;
       }
-      var partition = directory.partition(tenant, item, previous); // Creates it if need be.
+      var partition = directory.findOrCreatePartition(tenant, item, previous);
       outcomes[i] = append(appends, reader, partition, item, appendedHere, i);
       if (previous != null && partition.queue != previous.queue) {
-        earlier.merge(previous.queue, run, Integer::sum);
-        run = 0;
+        earlierByQueue.merge(previous.queue, ofThisQueue, Integer::sum);
+        ofThisQueue = 0;
       }
-      run++;
+      ofThisQueue++;
       previous = partition;
     }
-    if (!earlier.isEmpty()) {
-      earlier.merge(previous.queue, run, Integer::sum);
-      earlier.forEach(appends::count);
+    if (!earlierByQueue.isEmpty()) {
+      earlierByQueue.merge(previous.queue, ofThisQueue, Integer::sum);
+      earlierByQueue.forEach(appends::countPushed);
     } else if (previous != null) {
-      appends.count(previous.queue, run);
+      appends.countPushed(previous.queue, ofThisQueue);
     }
     finish(Arrays.asList(outcomes));
   }
 
   private boolean fits(GrowthLimits growth, PushItem item) {
-    return item.wasSpooled() ? growth.admitsSpooled(tenant, item) : growth.admits(tenant, item);
+    return item.wasSpooled()
+        ? growth.hasMemoryForSpooled(tenant, item)
+        : growth.hasMemoryFor(tenant, item);
   }
 
   private PushOutcome append(
@@ -163,7 +165,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       PushItem item,
       Map<RequestKey, PushOutcome> appendedHere,
       int index) {
-    var cannotEncrypt = appends.refusal(partition.queue);
+    var cannotEncrypt = appends.missingKeyRefusal(partition.queue);
     if (cannotEncrypt != null) {
       return PushOutcome.failed(item.transactionId(), Failure.refused(cannotEncrypt));
     }
@@ -201,9 +203,9 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     if (blocking != null) {
       return Failure.badRequest(blocking);
     }
-    var tooLate = queue.retention().delayRefusal(item.delaySeconds()); // It would expire first.
-    if (tooLate != null) {
-      return Failure.badRequest(tooLate);
+    var expiresFirst = queue.retention().delayRefusal(item.delaySeconds());
+    if (expiresFirst != null) {
+      return Failure.badRequest(expiresFirst);
     }
     if (queue.options().paused().pushes()) {
       return PushOutcome.QUEUE_PAUSED;
@@ -256,8 +258,8 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   }
 
   @Override
-  public void fail() {
-    future.complete(failed(items, PushOutcome.REFUSED)); // PostgreSQL rejects its rows.
+  public void failAsRejected() {
+    future.complete(failed(items, PushOutcome.REFUSED));
   }
 
   public static List<PushOutcome> failed(List<PushItem> items, Failure why) {
@@ -266,6 +268,6 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
 
   @Override
   public void namePartitions(PartitionNames names) {
-    items.forEach(names::addOf); // These partitions are brought into memory first.
+    items.forEach(names::addOf);
   }
 }

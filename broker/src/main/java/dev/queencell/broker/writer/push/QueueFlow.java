@@ -110,19 +110,19 @@ final class QueueFlow {
    */
   void review(double seconds, long nanoTime, boolean saturated, boolean heavy, boolean holding) {
     readers.values().removeIf(reader -> nanoTime - reader.lateAtNanos > INACTIVE_NANOS);
-    double wanted = UNLIMITED; // The rate that the slowest lagging group can follow.
+    double slowestRate = UNLIMITED;
     for (var reader : readers.values()) {
       reader.review(appended, seconds);
       if (reader.fallsBehind() || (holding && reader.growth > 0)) { // Once held, any growth counts.
-        wanted = Math.min(wanted, reader.steadyRate());
+        slowestRate = Math.min(slowestRate, reader.steadyRate());
       }
     }
     appendedPerSecond = smoothed(appendedPerSecond, appended / seconds);
     appended = 0;
     unsaturatedReviews = saturated ? 0 : unsaturatedReviews + 1;
-    if (saturated && heavy && wanted != UNLIMITED) {
+    if (saturated && heavy && slowestRate != UNLIMITED) {
       double cut = CUT_FACTOR * Math.min(limit, appendedPerSecond);
-      limit = Math.max(MESSAGES_PER_SECOND_MIN, Math.max(cut, wanted)); // Falls gradually.
+      limit = Math.max(MESSAGES_PER_SECOND_MIN, Math.max(cut, slowestRate));
     } else if (!holding && limit > SLACK_FACTOR * appendedPerSecond) {
       limit = UNLIMITED;
     } else {

@@ -53,10 +53,11 @@ public final class ReplayCommand extends WriterCommand<Step> {
       job = job.ended(ReplayJob.State.FAILED, "the queue was deleted");
     } else if (letters.isEmpty()) {
       if (job.isRunning() && job.progress().passed().equals(ReplayJob.Mark.START)) {
-        if (!capCheck.admit(this, caps, List.of(firstDestination(source, destination)))) {
-          return; // It waits for a read.
+        if (!capCheck.admitUnlessReading(
+            this, caps, List.of(firstDestination(source, destination)))) {
+          return;
         }
-        growth.requireCapacity(tenant, growth.bytesToMake(tenant, job.order().destination()));
+        growth.requireMemory(tenant, growth.bytesToMake(tenant, job.order().destination()));
         if (source.options().encryptionEnabled()) {
           directory.queueForEncrypted(tenant, job.order().destination());
         } else {
@@ -68,9 +69,10 @@ public final class ReplayCommand extends WriterCommand<Step> {
       job = job.ended(ReplayJob.State.FAILED, "the destination queue was deleted");
       commit.rows().replayJobs.add(job);
     } else {
-      var originals = appends.originals(this, letters.stream().map(Letter::item).toList(), keys);
+      var originals =
+          appends.originalsUnlessReading(this, letters.stream().map(Letter::item).toList(), keys);
       if (originals == null) {
-        return; // It waits for a read.
+        return;
       }
       if (append(appends, directory, growth, destination, originals)) {
         commit.rows().replayJobs.add(job);
@@ -89,7 +91,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
             .filter(one -> one.deadLetters() > 0 && source != destination)
             .map(one -> one.name)
             .filter(name -> destination == null || !destination.partitions.containsKey(name))
-            .filter(name -> destination == null || !destination.needsLookup(name)); // Surely new.
+            .filter(name -> destination == null || !destination.needsLookup(name));
     return new Destination(job.order().destination(), partitions.findAny().orElse(null));
   }
 
@@ -100,41 +102,41 @@ public final class ReplayCommand extends WriterCommand<Step> {
       GrowthLimits growth,
       Queue destination,
       long[] originals) {
-    int passed = 0; // Letters that were moved or skipped.
+    int handled = 0;
     int moved = 0;
-    var removed = new HashSet<UUID>(); // Ids of siblings that went with an earlier letter.
-    for (; passed < letters.size() && job.isRunning(); passed++) {
-      var letter = letters.get(passed);
-      if (removed.contains(letter.mark().id())) {
+    var removedSiblings = new HashSet<UUID>();
+    for (; handled < letters.size() && job.isRunning(); handled++) {
+      var letter = letters.get(handled);
+      if (removedSiblings.contains(letter.mark().id())) {
         continue;
       }
       waitsFor =
-          growth.admits(tenant, letter.item())
+          growth.hasMemoryFor(tenant, letter.item())
               ? obstacle(appends, growth, destination, letter.item().partition())
               : "the cell has no free memory for a new partition";
       if (waitsFor != null) {
         break;
       }
-      if (originals[passed] < 0) { // A duplicate is skipped, and stays a dead letter.
+      if (originals[handled] < 0) { // A duplicate is skipped, and stays a dead letter.
         var item =
             letter.wasEncrypted() ? appends.keptEncrypted(tenant, letter.item()) : letter.item();
-        var partition = directory.partition(tenant, item, /* previous= */ null);
-        appends.append(partition, /* id= */ null, item, letter.traceId(), keys[passed]);
+        var partition = directory.findOrCreatePartition(tenant, item, /* previous= */ null);
+        appends.append(partition, /* id= */ null, item, letter.traceId(), keys[handled]);
         directory.remove(
             new Row(job.queueId(), letter.partitionId(), letter.mark().id(), letter.storedBytes()));
-        for (var sibling : letter.siblings()) { // Other groups' letters of the same message.
+        for (var sibling : letter.siblings()) {
           directory.remove(sibling);
-          removed.add(sibling.id());
+          removedSiblings.add(sibling.id());
         }
         moved++;
       }
       // Advances the job to this letter (its mark), and counts the letters that are gone.
-      job = job.past(letter.mark(), originals[passed] < 0 ? 1 + letter.siblings().size() : 0);
+      job = job.past(letter.mark(), originals[handled] < 0 ? 1 + letter.siblings().size() : 0);
     }
-    if (passed > 0) {
-      appends.count(destination, moved);
+    if (handled > 0) {
+      appends.countPushed(destination, moved);
     }
-    return passed > 0;
+    return handled > 0;
   }
 
   private static String obstacle(
@@ -145,17 +147,17 @@ public final class ReplayCommand extends WriterCommand<Step> {
     if (appends.isDiskFull(destination.key.tenant())) {
       return "the cell's disk is full";
     }
-    if (!growth.admitsCopy(destination, partition)) {
+    if (!growth.planAdmitsCopy(destination, partition)) {
       return "the plan allows the destination queue no more partitions";
     }
     return appends.isFull(destination)
         ? "the destination queue is full (maxSize)"
-        : appends.refusal(destination);
+        : appends.missingKeyRefusal(destination);
   }
 
   @Override
-  public boolean again() {
-    return false; // No retry after a reload; see the class comment.
+  public boolean prepareRetry() {
+    return false;
   }
 
   @Override

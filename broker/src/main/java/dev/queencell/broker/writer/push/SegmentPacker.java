@@ -29,10 +29,12 @@ public final class SegmentPacker implements AutoCloseable {
       bytes += segment.frames().length;
     }
     var packed = new SegmentCodec.Packed[segments.length];
-    var next = new AtomicInteger(); // Each thread takes the next segment that is left.
+    var nextUnclaimed = new AtomicInteger();
     Consumer<SegmentCodec> packing =
         codec -> {
-          for (int i = next.getAndIncrement(); i < packed.length; i = next.getAndIncrement()) {
+          for (int i = nextUnclaimed.getAndIncrement();
+              i < packed.length;
+              i = nextUnclaimed.getAndIncrement()) {
             packed[i] = codec.pack(segments[i].frames());
           }
         };

@@ -22,7 +22,7 @@ public interface Activity {
 
   /**
    * Takes a loaded partition, which is idle if it still ends at the stored {@code idleOffset}, and
-   * else has work until {@link #follow} finds all its messages completed.
+   * else has work until {@link #recheckWork} finds all its messages completed.
    */
   void load(Partition partition, long idleOffset);
 
@@ -30,13 +30,13 @@ public interface Activity {
   void loaded();
 
   /** Notes that a partition is about to get a new message, and so has work. */
-  void appended(Partition partition);
+  void noteNewWork(Partition partition);
 
   /** Notes that a partition is about to get a requeued message, which leaves it idle if it is. */
   void requeued(Partition partition);
 
   /** Checks whether a partition's work has ended, after a change of its cursors or messages. */
-  void follow(Partition partition);
+  void recheckWork(Partition partition);
 
   /** Checks the same for all partitions, since they have lost a reader. */
   void groupRemoved();
@@ -56,7 +56,7 @@ public interface Activity {
   void storeAllIdleWithBacklog();
 
   /** Asks that the reads and evictions that are due for the queue run before the commit closes. */
-  void review();
+  void wakePager();
 
   /** Whether far too many are idle in memory; then even those that await a retry may leave. */
   boolean isCrowded();
@@ -71,7 +71,7 @@ public interface Activity {
   boolean hasTooManyLeases(Group group);
 
   /** Whether a <em>walk</em> (a backfill or requeue, over many commits) visits the partitions. */
-  boolean isWalked();
+  boolean hasWalkUnderWay();
 
   /** Makes the walks skip the partitions that they have not begun. */
   void cancelWalks();

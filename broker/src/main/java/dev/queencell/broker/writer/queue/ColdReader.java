@@ -126,7 +126,7 @@ public final class ColdReader {
 
   /** A read at offsets. The group's copies stand in for deleted segments; 0 names no group. */
   private static ScatteredRead at(Partition partition, long groupId, List<Long> offsets) {
-    return new ScatteredRead(partition.source(), partition.firstOffset, groupId, offsets);
+    return new ScatteredRead(partition.segmentSource(), partition.firstOffset, groupId, offsets);
   }
 
   private void askShort(
@@ -141,7 +141,7 @@ public final class ColdReader {
   /** Reads the segment that holds an offset; the result lacks it if it has been deleted. */
   public void segmentAt(Partition partition, long offset, Consumer<List<Segment>> then) {
     var tenant = partition.queue.key.tenant();
-    var source = partition.source();
+    var source = partition.segmentSource();
     askShort(
         partition,
         at(partition, 0, List.of(offset)),
@@ -164,9 +164,9 @@ public final class ColdReader {
       long from,
       int messages) {
     var partition = cursor.partition;
-    var source = partition.source();
+    var source = partition.segmentSource();
     long to = Math.min(partition.nextOffset, from + messages);
-    int moves = cursor.moves; // Counts seeks and purges, which outdate this read.
+    int seeksBefore = cursor.seekCount;
     cursor.fetched = before;
     readFor(
         popIsOver,
@@ -177,7 +177,7 @@ public final class ColdReader {
         segments -> {
           segments.forEach(segment -> cache.add(partition, segment));
           long found = segments.isEmpty() ? to : segments.getFirst().base();
-          if (cursor.moves == moves && found > from) {
+          if (cursor.seekCount == seeksBefore && found > from) {
             // Retention has deleted the offsets in between, so the cursor skips them.
             cursor.skipTo = Math.max(cursor.skipTo, found);
           }
@@ -213,12 +213,12 @@ public final class ColdReader {
       ScatteredRead shortRead,
       BoundedReading reading,
       Consumer<List<Segment>> found) {
-    int moves = cursor.beginFetch();
+    int seeksBefore = cursor.beginFetch();
     var share = fetchedShares.computeIfAbsent(cursor, _ -> shares.responses.open(cursor.tenant()));
-    share.resize(Segment.bytesOf(cursor.fetched)); // Charges what the cursor has already.
+    share.resize(Segment.bytesOf(cursor.fetched));
     SqlFunction<StoredSegments, Optional<List<Segment>>> alone =
         reader -> {
-          long bytesMax = shares.responses.popAllowance(cursor.tenant()); // What it may still take.
+          long bytesMax = shares.responses.popAllowance(cursor.tenant());
           if (bytesMax == 0) {
             return Optional.empty();
           }
@@ -231,8 +231,10 @@ public final class ColdReader {
           segments.ifPresent(found);
           cursor.fetched =
               Stream.concat(cursor.fetched.stream(), segments.orElse(List.of()).stream()).toList();
-          if (cursor.moves != moves || popIsOver.getAsBoolean() || cursor.fetched.isEmpty()) {
-            drop(cursor);
+          if (cursor.seekCount != seeksBefore
+              || popIsOver.getAsBoolean()
+              || cursor.fetched.isEmpty()) {
+            freeFetched(cursor);
           }
           cursor.endFetch();
         };
@@ -252,7 +254,7 @@ public final class ColdReader {
   }
 
   /** Releases the segments that were fetched for a cursor; they may stay in the tail cache. */
-  public void drop(GroupCursor cursor) {
+  public void freeFetched(GroupCursor cursor) {
     cursor.fetched = List.of();
     var share = fetchedShares.remove(cursor);
     if (share != null) {
@@ -298,7 +300,7 @@ public final class ColdReader {
         partition,
         at(partition, 0, List.copyOf(byOffset.keySet())),
         found -> {
-          for (var one : found) { // Each is a segment of one message, or empty if that is gone.
+          for (var one : found) {
             var id = one.count() == 0 ? PushOutcome.UNKNOWN_ID : one.frameAt(one.base()).id();
             respond(byOffset.remove(one.base()), id);
           }
@@ -387,7 +389,7 @@ public final class ColdReader {
 
   /** Finds the first offset at or after {@code from} written since an instant; or the end. */
   public void startSince(Partition partition, long from, long sinceMicros, Consumer<Long> then) {
-    var source = partition.source();
+    var source = partition.segmentSource();
     long to = partition.nextOffset;
     read(
         partition.queue.key.tenant(),

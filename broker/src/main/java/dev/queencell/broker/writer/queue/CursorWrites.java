@@ -96,7 +96,7 @@ public final class CursorWrites {
     }
     if (old.dirty) {
       old.dirty = false; // It stays in the list, where the commit skips it.
-      old.written(rows); // Deletes the rows of the messages that it has just completed.
+      old.addDetailRows(rows); // Deletes the rows of the messages that it has just completed.
     }
     lagging.remove(old);
   }
@@ -112,9 +112,9 @@ public final class CursorWrites {
       check(cursor);
       cursor.dirty = false;
       boolean hasRow = cursor.revision > 0;
-      if (logs && hasRow && tenants.moveRefusal(cursor.tenant()) == null) { // Null: not moving.
+      if (logs && hasRow && !tenants.isMoving(cursor.tenant())) {
         rows.logCursor(logStamp, cursor.toRow());
-        cursor.written(rows); // Adds the rows that go with the cursor, such as its open messages.
+        cursor.addDetailRows(rows);
         lagging.add(cursor);
         logged++;
         firstStamp = firstStamp == 0 ? logStamp : firstStamp;
@@ -124,7 +124,7 @@ public final class CursorWrites {
       }
       changed.accept(cursor.partition);
       if (!cursor.gone) {
-        cursor.partition.queue.activity.follow(cursor.partition); // Its work may have ended.
+        cursor.partition.queue.activity.recheckWork(cursor.partition);
       }
     }
     dirty.clear();
@@ -147,7 +147,7 @@ public final class CursorWrites {
   private static void writeRow(Commit rows, GroupCursor cursor) {
     cursor.revision = CursorRow.revisionAfter(cursor.revision); // Supersedes its logged changes.
     rows.cursor(cursor.toRow());
-    cursor.written(rows);
+    cursor.addDetailRows(rows);
   }
 
   /** The changes of cursors in the log; for any thread. */
@@ -184,7 +184,7 @@ public final class CursorWrites {
     for (var cursor : dirty) {
       if (cursor.dirty && ofQueue.test(cursor.partition.queue)) {
         cursor.dirty = false;
-        lagging.add(cursor); // The loop below writes it.
+        lagging.add(cursor);
       }
     }
     dirty.removeIf(cursor -> !cursor.dirty);
@@ -201,7 +201,8 @@ public final class CursorWrites {
   void writeNow(Commit rows, GroupCursor cursor) {
     boolean isImplied =
         cursor.group.subscribes() && cursor.committed() == cursor.partition.firstOffset - 1;
-    if (lagging.remove(cursor) || (cursor.revision == 0 && !isImplied)) { // Revision 0: no row.
+    boolean hasRow = cursor.revision > 0;
+    if (lagging.remove(cursor) || (!hasRow && !isImplied)) {
       writeRow(rows, cursor);
     }
   }
@@ -214,7 +215,7 @@ public final class CursorWrites {
   }
 
   private void emptyLog(Commit rows) {
-    rows.cursorLogGoneFrom = firstStamp; // The commit deletes the log; 0 if it is empty.
+    rows.cursorLogGoneFrom = firstStamp;
     firstStamp = 0;
     logged = 0;
     loggedAtClose = 0;

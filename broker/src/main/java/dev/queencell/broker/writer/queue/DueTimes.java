@@ -18,7 +18,7 @@ public record DueTimes(Partition partition) {
   /** A delay up to this long is not stored, so a load assumes that the newest message has one. */
   private static final int UNSTORED_SECONDS_MAX = 60;
 
-  public void add(int delaySeconds, OpenCommit commit) {
+  public void extendLastDue(int delaySeconds, OpenCommit commit) {
     raise(commit.nowMicros(), delaySeconds);
     int minutes = (int) Math.ceilDiv(partition.lastDueMicros, MINUTE_MICROS);
     if (delaySeconds > UNSTORED_SECONDS_MAX && minutes > partition.storedDueMinutes) {
@@ -27,7 +27,7 @@ public record DueTimes(Partition partition) {
     }
   }
 
-  public void load(long storedMicros) {
+  public void loadLastDue(long storedMicros) {
     if (partition.queue.options.delaysMessages()) {
       partition.lastDueMicros = partition.firstOffset < partition.nextOffset ? storedMicros : 0;
       raise(partition.newestAtMicros, UNSTORED_SECONDS_MAX);
@@ -36,7 +36,7 @@ public record DueTimes(Partition partition) {
 
   /** Whether it may have jobs that were still waiting when the queue's last group was deleted. */
   public boolean hasOrphanedJobs(Timeline timeline) {
-    long orphanedAt = partition.queue.options.orphanedAtMicros(); // 0 if nothing is orphaned.
+    long orphanedAt = partition.queue.options.orphanedAtMicros();
     return partition.oldestAtMicros < orphanedAt && isRunningAt(orphanedAt, timeline);
   }
 
@@ -44,7 +44,7 @@ public record DueTimes(Partition partition) {
    * Prepares the bound for the row of a partition that is paged out. Searches for jobs and deferred
    * messages skip rows that have 0, so the bound is cleared only if they would find nothing here.
    */
-  public void forgetIfEnded(OpenCommit commit) {
+  public void clearLastDueIfEnded(OpenCommit commit) {
     if (partition.openCount() > 0) {
       // Even without a delay, as for a retry, it must not be 0. The last write serves as a time.
       partition.lastDueMicros = Math.max(partition.lastDueMicros, partition.writtenMicros());

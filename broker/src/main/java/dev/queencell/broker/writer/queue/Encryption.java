@@ -10,20 +10,20 @@ import dev.queencell.broker.storage.crypto.PayloadCipher;
  * Encrypts and decrypts the payloads of queues with {@code encryptionEnabled}. While the broker has
  * no key, such a queue refuses new messages, so that none of them is stored in plain text.
  *
- * <p>Code that appends a message checks {@link #refusal} first; {@code Appends} encrypts.
+ * <p>Code that appends a message checks {@link #missingKeyRefusal} first; {@code Appends} encrypts.
  */
 public record Encryption(PayloadCipher cipher) {
   private static final String NO_KEY =
       "the queue is encrypted (encryptionEnabled) and this broker has no QUEEN_ENCRYPTION_KEY";
 
   /** Why nothing can be appended to a queue with these options; null when it can. */
-  public String refusal(QueueOptions options) {
+  public String missingKeyRefusal(QueueOptions options) {
     return options.encryptionEnabled() && !cipher.loaded() ? NO_KEY : null;
   }
 
   /** Refuses new options of a queue that enable encryption without a key. */
-  public void check(QueueOptions options) {
-    if (refusal(options) != null) {
+  public void requireKeyFor(QueueOptions options) {
+    if (missingKeyRefusal(options) != null) {
       throw new OptionRefusedException(
           "options.encryptionEnabled can't be true: this broker has no QUEEN_ENCRYPTION_KEY");
     }
@@ -42,31 +42,33 @@ public record Encryption(PayloadCipher cipher) {
         item.partition(),
         item.transactionId(),
         item.producer(),
-        sealed(item.payload()),
+        encrypted(item.payload()),
         item.id(),
         item.delaySeconds(),
-        item.headers() == null ? null : sealed(item.headers()),
+        item.headers() == null ? null : encrypted(item.headers()),
         item.sqs(),
         /* tag= */ null);
   }
 
   /** Encrypts a stored payload that is copied elsewhere, if its queue now requires that. */
-  public Slice moved(Slice payload, QueueOptions options) {
-    boolean wanted = options.encryptionEnabled() && cipher.loaded(); // Without a key it stays.
-    return wanted && !cipher.opens(payload) ? sealed(payload) : payload; // Never encrypts twice.
+  public Slice encryptedIfRequired(Slice payload, QueueOptions options) {
+    boolean wanted = options.encryptionEnabled() && cipher.loaded();
+    return wanted && !cipher.opens(payload) ? encrypted(payload) : payload; // Never encrypts twice.
   }
 
-  /** Stored headers that move with their payload, as {@link #moved}; null stays null. */
-  public byte[] movedHeaders(Slice headers, QueueOptions options) {
-    return headers == null ? null : moved(headers, options).toBytes();
+  /**
+   * Stored headers that move with their payload, as {@link #encryptedIfRequired}; null stays null.
+   */
+  public byte[] headersEncryptedIfRequired(Slice headers, QueueOptions options) {
+    return headers == null ? null : encryptedIfRequired(headers, options).toBytes();
   }
 
   /** A stored payload or headers as their producer sent them; null stays null. */
-  public Slice opened(Slice stored) {
+  public Slice decrypted(Slice stored) {
     return cipher.opened(stored);
   }
 
-  public Slice sealed(Slice payload) {
+  public Slice encrypted(Slice payload) {
     return Slice.of(cipher.seal(payload.array(), payload.offset(), payload.length()));
   }
 }

@@ -35,9 +35,10 @@ public final class FilledPartitions {
   private final List<Group> subscribers = new ArrayList<>(1);
 
   /** Appends a partition that has got sealed messages; unlists one that is emptied or detached. */
-  public void follow(Partition partition) {
+  public void relist(Partition partition) {
     boolean isFilled = !partition.isDetached() && partition.firstOffset < partition.sealedEnd();
-    if (isFilled == partition.isFilled()) { // The latter says whether it is listed now.
+    boolean isListed = partition.isFilled();
+    if (isFilled == isListed) {
       return;
     }
     for (var group : subscribers) {
@@ -61,7 +62,8 @@ public final class FilledPartitions {
     }
   }
 
-  private void link(Partition before, Partition after) { // Null stands for an end of the list.
+  /** Null stands for an end of the list. */
+  private void link(Partition before, Partition after) {
     if (before == null) {
       first = after;
     } else {
@@ -81,7 +83,7 @@ public final class FilledPartitions {
 
   public void subscribe(Group group) {
     subscribers.add(group);
-    recount(group);
+    recountUnread(group);
   }
 
   void unsubscribe(Group group) {
@@ -91,7 +93,7 @@ public final class FilledPartitions {
   }
 
   /** Finds the unread partitions of a subscribing group anew, after it has lost cursors. */
-  public void recount(Group group) {
+  public void recountUnread(Group group) {
     group.unread = 0;
     for (var partition = first; partition != null; partition = partition.filledAfter) {
       if (partition.cursor(group) == null) {
@@ -129,7 +131,7 @@ public final class FilledPartitions {
     int high = inOrder.size();
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (ready.isBehind(inOrder.get(middle).filledAs)) { // It joined before the cursor was ready.
+      if (ready.isBehind(inOrder.get(middle).filledAs)) {
         low = middle + 1;
       } else {
         high = middle;

@@ -42,7 +42,7 @@ public final class FormerIds {
     public void add(PartitionId former, PartitionId present) {
       int at = NUMBERS * count++;
       if (at == numbers.length) {
-        numbers = Arrays.copyOf(numbers, NUMBERS * (count + count / 8)); // Grows by an eighth.
+        numbers = Arrays.copyOf(numbers, NUMBERS * (count + count / 8));
       }
       numbers[at] = former.queue();
       numbers[at + 1] = former.partition();

@@ -60,7 +60,7 @@ public final class Group {
 
   public final Rotation rotation;
 
-  int fetching; // The cursors whose next segments are being read, plus 1 during a seeding.
+  int readsUnderWay; // The cursors whose next segments are being read, plus 1 during a seeding.
 
   /** The open messages that count towards the group's limit; deferred ones don't. */
   private int openMessages;
@@ -144,7 +144,7 @@ public final class Group {
     }
   }
 
-  /** A group's parked pops. <em>Marking</em> the group makes the writer try to serve them again. */
+  /** A group's parked pops. The writer tries again to serve those that are woken. */
   public interface Consumers {
     int count();
 
@@ -152,13 +152,16 @@ public final class Group {
     boolean arePresent();
 
     /** Whether a pop waits for whichever partition is ready. */
-    boolean awaitsAny();
+    boolean hasQueueWidePop();
 
-    /** Marks the group's queue-wide pops, and also those that name a partition, if one is given. */
-    void touch(String partition);
+    /** Wakes the pops that name a partition, and the queue-wide ones; for null only the latter. */
+    void wakePopsFor(String partition);
 
-    /** Marks the group with all its pops, on whichever partition they wait. */
-    void touchAll();
+    default void wakeQueueWidePops() {
+      wakePopsFor(null);
+    }
+
+    void wakeAllPops();
   }
 
   Group(Queue queue, GroupRow row, OpenCommit commit, Queue.Features features) {
@@ -207,11 +210,11 @@ public final class Group {
     mode = newMode;
     subscribedFromMicros = fromMicros;
     conflation = conflates;
-    queue.charge.registered(this); // A subscriber may need a cursor in every partition.
+    queue.charge.countSubscriber(this);
   }
 
   /** Changes the time from which the group subscribes; moves no cursor. */
-  public void resubscribe(String newMode, long fromMicros) {
+  public void setStart(String newMode, long fromMicros) {
     mode = newMode;
     subscribedFromMicros = fromMicros;
   }
@@ -225,7 +228,7 @@ public final class Group {
   /** Blocks delivery until {@link #endSeeding}. It counts as a read, so the tenant stays loaded. */
   public void beginSeeding() {
     become(Subscription.SEEDING);
-    fetching++;
+    readsUnderWay++;
   }
 
   /** Notes that the seeding has written all cursors, unless it was cancelled. */
@@ -238,8 +241,10 @@ public final class Group {
   /** Ends a seeding; false if it was cancelled. */
   public boolean endSeeding() {
     boolean isWanted = isSeeding();
-    fetching = Counts.add(fetching, -1, "a group's reads");
-    cancelSeeding(); // Returns to ACTIVE.
+    readsUnderWay = Counts.add(readsUnderWay, -1, "a group's reads");
+    if (isWanted) {
+      become(Subscription.ACTIVE);
+    }
     return isWanted;
   }
 
@@ -348,7 +353,7 @@ public final class Group {
 
   /** Whether a pop waits for any partition, or one has come or ended lately. */
   public boolean isConsuming() {
-    return consumers.awaitsAny() || hasPoppedLately();
+    return consumers.hasQueueWidePop() || hasPoppedLately();
   }
 
   public boolean hasPoppedLately() {
@@ -357,7 +362,7 @@ public final class Group {
 
   /** Whether a read, a deletion or a parked pop keeps the group's tenant from being unloaded. */
   public boolean isInUse() {
-    return fetching > 0 || isBeingDeleted() || consumers.count() > 0;
+    return readsUnderWay > 0 || isBeingDeleted() || consumers.count() > 0;
   }
 
   public boolean isQueueMode() {
@@ -367,21 +372,21 @@ public final class Group {
   /** Whether the group holds a lease in a partition, has a consumer, or has called since a time. */
   public boolean isActive(Partition partition, long sinceMicros) {
     var cursor = partition.cursor(this);
-    return (cursor != null && cursor.processing() > 0)
+    return (cursor != null && cursor.leasedCount() > 0)
         || consumers.arePresent()
         || Math.max(createdAtMicros, Math.max(lastPopMicros, lastAckMicros)) >= sinceMicros;
   }
 
-  /** Marks the group's queue-wide pops in a later pass, and makes sure that there is one. */
-  public void touchLater() {
-    commit.later(() -> consumers.touch(/* partition= */ null));
+  /** Wakes the group's queue-wide pops in a later pass, and makes sure that there is one. */
+  public void wakeQueueWidePopsLater() {
+    commit.later(consumers::wakeQueueWidePops);
   }
 
-  public void popped() {
+  public void notePop() {
     lastPopMicros = commit.nowMicros();
   }
 
-  public void poppedUnder(MessageLimits limits) {
+  public void noteTerms(MessageLimits limits) {
     terms = limits;
   }
 
@@ -393,23 +398,23 @@ public final class Group {
 
   private void reportLag() {
     if (behind) {
-      commit.behind.add(queue.key.tenant()); // Its pops and acknowledgements end commit pauses.
+      commit.laggingTenants.add(queue.key.tenant());
     }
   }
 
-  public void opened(int messages) {
+  public void countOpen(int messages) {
     openMessages = Counts.add(openMessages, messages, "a group's open messages");
   }
 
-  public void atOpenLimit(int cursors) {
+  public void countAtOpenLimit(int cursors) {
     cursorsAtOpenLimit = Counts.add(cursorsAtOpenLimit, cursors, "starved cursors");
   }
 
-  public void leased(int messages) {
+  public void countLeased(int messages) {
     leasedMessages = Counts.add(leasedMessages, messages, "a group's leased messages");
   }
 
-  public void cut(int messages) {
+  public void countCut(int messages) {
     cutMessages = Counts.add(cutMessages, messages, "a group's cut calls");
   }
 
@@ -423,7 +428,7 @@ public final class Group {
   }
 
   /** Records an acknowledgement that the open commit responds to. */
-  public void acknowledged() {
+  public void noteAck() {
     lastAckMicros = commit.nowMicros();
     reportLag();
   }
@@ -495,7 +500,7 @@ public final class Group {
     return subscribedFromMicros;
   }
 
-  public boolean conflation() {
+  public boolean conflates() {
     return conflation;
   }
 
@@ -507,7 +512,7 @@ public final class Group {
     return lastAckMicros;
   }
 
-  public int unread() {
+  public int unreadPartitions() {
     return unread;
   }
 
@@ -515,8 +520,8 @@ public final class Group {
     return firstUnread;
   }
 
-  public int fetching() {
-    return fetching;
+  public int readsUnderWay() {
+    return readsUnderWay;
   }
 
   public int openMessages() {

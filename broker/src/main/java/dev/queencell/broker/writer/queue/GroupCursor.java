@@ -26,6 +26,9 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   /** A message that is due within this time is not deferred, and its partition stays in memory. */
   public static final long DUE_LEAD_MICROS = 5_000_000;
 
+  /** For {@link #giveBack}: whichever pop has taken the messages. */
+  public static final long ANY_POP = 0;
+
   public final Group group;
   public final Partition partition;
 
@@ -51,7 +54,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
 
   boolean dirty; // The open commit will store the cursor, in its row or in the cursor log.
 
-  int moves; // Counts seeks and purges; a read that began before one of them is discarded.
+  int seekCount; // Counts seeks and purges; a read that began before one of them is discarded.
 
   long skipTo; // A read has found the offsets below this deleted; 0 when no gap is known.
 
@@ -83,7 +86,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     group.changed(this);
   }
 
-  protected final void retire() {
+  protected final void markGone() {
     gone = true;
   }
 
@@ -91,7 +94,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   public void markReady() {
     if (needsTurn()) {
       group.rotation.offer(this);
-      group.consumers.touch(partition.name); // The parked pops try again.
+      group.consumers.wakePopsFor(partition.name);
     }
   }
 
@@ -100,7 +103,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     markReady();
   }
 
-  /** Like {@link #isReady}, but also true behind a gap, so that a pop will {@link #skipGap}. */
+  /** Like {@link #isReady}, but also true behind a gap, so that a pop will {@link #skipDeleted}. */
   boolean needsTurn() {
     return !isHeld() && (deliverable() > 0 || isBehindGap());
   }
@@ -119,21 +122,21 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     }
   }
 
-  /** Blocks delivery until {@link #endFetch}; returns the cursor's {@link #moves}. */
+  /** Blocks delivery until {@link #endFetch}; returns the cursor's {@link #seekCount}. */
   public int beginFetch() {
     fetching = true;
-    group.fetching++;
-    return moves;
+    group.readsUnderWay++;
+    return seekCount;
   }
 
   /** Ends a read. The cursor is served first, before its segments leave the cache again. */
   public void endFetch() {
     fetching = false;
-    group.fetching = Counts.add(group.fetching, -1, "a group's reads");
+    group.readsUnderWay = Counts.add(group.readsUnderWay, -1, "a group's reads");
     if (isReady()) {
       group.rotation.putFirst(this);
     }
-    group.consumers.touch(partition.name);
+    group.consumers.wakePopsFor(partition.name);
   }
 
   /** The segment that holds an offset, if it is in memory; else null. */
@@ -171,7 +174,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   }
 
   /** Whether all pending messages, if any, are open and wait for a delay or a retry. */
-  public boolean isWaiting() {
+  public boolean hasOnlyWaiting() {
     return pending() == waitingCount();
   }
 
@@ -188,7 +191,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   }
 
   /** Moves the cursor to the end if retention has emptied the partition ahead of it. */
-  public void skipGap() {
+  public void skipDeleted() {
     if (isBehindGap()) {
       completeBelow(partition.nextOffset);
     }
@@ -263,7 +266,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   }
 
   /** Messages that are leased and not completed. */
-  public abstract long processing();
+  public abstract long leasedCount();
 
   public boolean isPending(long offset) {
     return offset >= nextWanted();
@@ -295,7 +298,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
 
   /**
    * Ends a lease whose response never reached its consumer, so that no attempt is counted. Pops may
-   * share a lease id, so {@code popNumber} says whose messages are meant; 0 for those of any.
+   * share a lease id, so {@code popNumber} says whose messages are meant.
    */
   public abstract void giveBack(UUID leaseId, long popNumber);
 
@@ -303,14 +306,14 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   public void move(long newCommitted, Seek seek) {
     endSuspension();
     skipTo = 0;
-    moves++;
-    reset(newCommitted, seek);
-    partition.queue.size.readersChanged(); // The queue's backlog may have grown.
+    seekCount++;
+    applySeek(newCommitted, seek);
+    partition.queue.size.recountSoon();
     markDirty();
   }
 
   /** Ends all leases and counts, and starts just after an offset. */
-  protected abstract void reset(long newCommitted, Seek seek);
+  protected abstract void applySeek(long newCommitted, Seek seek);
 
   /** Recomputes readiness and wakeups after a load, new options, or an expiry of segments. */
   public abstract void reconsider();
@@ -323,7 +326,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   public abstract CursorRow toRow();
 
   /** Notes that a commit has the cursor, and adds the rows of what else has changed with it. */
-  protected abstract void written(Commit rows);
+  protected abstract void addDetailRows(Commit rows);
 
   /** Suspends delivery with a wakeup that ends it; restores a saved suspension. */
   protected abstract void suspendUntil(Suspension.Why why, long micros);
@@ -339,11 +342,11 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     return false;
   }
 
-  public boolean fetching() {
+  public boolean isFetching() {
     return fetching;
   }
 
-  public boolean gone() {
+  public boolean isGone() {
     return gone;
   }
 
@@ -355,11 +358,11 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     return fetched;
   }
 
-  public boolean dirty() {
+  public boolean isDirty() {
     return dirty;
   }
 
-  public int moves() {
-    return moves;
+  public int seekCount() {
+    return seekCount;
   }
 }

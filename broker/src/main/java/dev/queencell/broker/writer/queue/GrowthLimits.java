@@ -30,7 +30,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
 
   /** The heap that the missing queues and partitions of some items take. */
   public long bytesToAppend(UUID tenant, List<PushItem> items) {
-    Map<String, Set<String>> missing = new HashMap<>(0); // Each new name is counted once.
+    Map<String, Set<String>> missing = new HashMap<>(0);
     Queue queue = null;
     long bytes = 0;
     for (var item : items) {
@@ -47,28 +47,28 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   }
 
   /** Whether an item's partition exists, or fits into the tenant's memory with its queue. */
-  public boolean admits(UUID tenant, PushItem item) {
+  public boolean hasMemoryFor(UUID tenant, PushItem item) {
     return accounting.admits(tenant, bytesToAppend(tenant, List.of(item)));
   }
 
   /** The same for an item that was accepted earlier and spooled, and so may overdraw the memory. */
-  public boolean admitsSpooled(UUID tenant, PushItem item) {
+  public boolean hasMemoryForSpooled(UUID tenant, PushItem item) {
     long bytes = bytesToAppend(tenant, List.of(item));
     // The cursors that the tenant's groups may yet create must fit too, as in accounting.admits.
     return bytes == 0 || accounting.admitsOverdraft(bytes + accounting.potentialBytes(tenant));
   }
 
-  public boolean hasCapacity(UUID tenant, long bytes) {
+  public boolean hasMemory(UUID tenant, long bytes) {
     return accounting.admits(tenant, bytes);
   }
 
-  /** Throws without {@link #hasCapacity}; the writer then frees memory and retries, or refuses. */
-  public void requireCapacity(UUID tenant, long bytes) {
+  /** Throws without {@link #hasMemory}; the writer then frees memory and retries, or refuses. */
+  public void requireMemory(UUID tenant, long bytes) {
     accounting.require(tenant, bytes);
   }
 
   /** Whether over half of the memory for all queues is taken, with the tenant's future cursors. */
-  public boolean isShortOfCapacity(UUID tenant) {
+  public boolean isShortOfMemory(UUID tenant) {
     return accounting.isShort(tenant);
   }
 
@@ -101,7 +101,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
    * Whether the broker may move a message into a partition, as from or to a dead-letter queue. It
    * was accepted earlier, and no request brings limits, so a multiple of the stored cap applies.
    */
-  public boolean admitsCopy(Queue queue, String partition) {
+  public boolean planAdmitsCopy(Queue queue, String partition) {
     var plan = tenants.limits(queue.key.tenant());
     // The FIFO cap is doubled, so that each message group can also be in a dead-letter queue.
     return queue.isFifo()
@@ -121,7 +121,8 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   /** Whether the row of a queue's next partition would count towards no storage quota. */
   public boolean includesAnotherPartition(Queue queue) {
     int included = tenants.limits(queue.key.tenant()).includedPartitions();
-    return included == 0 || queue.partitionCount() < included; // 0: the plan is unknown.
+    boolean isPlanUnknown = included == 0;
+    return isPlanUnknown || queue.partitionCount() < included;
   }
 
   /** How many more partitions the plan's cap allows a standard (not FIFO) SQS queue. */
@@ -133,11 +134,11 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
 
   /**
    * The cap on partitions that applies to a queue (null if it is new): usually the given one. But a
-   * standard SQS queue ({@code hasFewPartitions}) keeps all partitions in memory, so instead of a
-   * nominal cap it gets the number that its plan includes, unless that is unknown or unlimited.
+   * standard SQS queue keeps all partitions in memory, so instead of a nominal cap it gets the
+   * number that its plan includes, unless that is unknown or unlimited.
    */
   public int partitionsMax(Queue queue, int cap) {
-    if (queue == null || !queue.hasFewPartitions() || cap < QueueCaps.BEYOND_STORAGE) {
+    if (queue == null || !queue.isStandardSqs() || cap < QueueCaps.BEYOND_STORAGE) {
       return cap;
     }
     var plan = tenants.limits(queue.key.tenant());

@@ -23,9 +23,10 @@ import java.util.function.Consumer;
 /**
  * The database commit that the writer is currently filling: its rows, its timestamp, the changed
  * partitions and cursors, and the commands that get their response once it is durable. One object
- * serves all commits of a term. {@link #begin} and {@link #stamp} open one. To close it, the writer
- * turns the new messages of the {@link #opened} partitions into segments, adds the changed cursors,
- * calls {@link #closeContents}, sends the {@link #rows}, and empties the public collections.
+ * serves all commits of a term. {@link #beginNext} and {@link #stamp} open one. To close it, the
+ * writer turns the new messages of the {@link #appendedTo} partitions into segments, adds the
+ * changed cursors, calls {@link #addPartitionAndQueueRows}, sends the {@link #rows}, and empties
+ * the public collections.
  *
  * <p>Updating a row costs more than storing a message, so most pushes leave their partition's row
  * as it is. Every few seconds, {@link #checkpoint(int)} updates such rows, some in each commit.
@@ -48,12 +49,12 @@ public final class OpenCommit {
   int messagesAppended;
 
   /** Tenants with a lagging consumer, whose pops and acks cut the wait between commits short. */
-  public final Set<UUID> behind = new HashSet<>();
+  public final Set<UUID> laggingTenants = new HashSet<>();
 
   public final List<Command> responses = new ArrayList<>();
 
   /** The partitions with new messages, which are buffered in an {@link OpenSegment}. */
-  public final List<Partition> opened = new ArrayList<>();
+  public final List<Partition> appendedTo = new ArrayList<>();
 
   /** The new partitions. Retention must learn of those that get no message, to remove them. */
   public final List<Partition> created = new ArrayList<>();
@@ -84,11 +85,11 @@ public final class OpenCommit {
   }
 
   /** Counts a row with some bytes of values towards its tenant's use of the disk. */
-  public void countRow(UUID tenant, long bytes) {
+  public void countDiskUse(UUID tenant, long bytes) {
     disk.wrote(tenant, ROW_BYTES + bytes);
   }
 
-  public void copied(long bytes) {
+  public void countCopiedBytes(long bytes) {
     copiedBytes += bytes;
   }
 
@@ -124,21 +125,21 @@ public final class OpenCommit {
   }
 
   /** A new message id that carries its request's tag, so that a retry finds the message. */
-  public UUID mint(PushTag tag) {
+  public UUID mintId(PushTag tag) {
     return mint.next(nowMicros, tag);
   }
 
-  public UUID mint() {
+  public UUID mintId() {
     return mint.next(nowMicros);
   }
 
-  public void respond(Command command) {
+  public void respondWhenDurable(Command command) {
     responses.add(command);
   }
 
   /** Marks a cursor as changed: the commit stores it as it stands at closing. */
   void dirty(GroupCursor cursor) {
-    cursor.partition.usedAt(nowMicros); // Postpones the deletion of an empty partition.
+    cursor.partition.countCleanupFrom(nowMicros);
     cursors.markDirty(cursor);
   }
 
@@ -157,9 +158,9 @@ public final class OpenCommit {
   }
 
   /** Adds the rows (offsets and sizes) of the changed partitions, and the queues' summaries. */
-  public void closeContents() {
+  public void addPartitionAndQueueRows() {
     for (var partition : contentsChanged) {
-      partition.queue.activity.follow(partition); // Its work may have ended.
+      partition.queue.activity.recheckWork(partition);
       rows.contents(partition.id, partition.contents());
     }
     contentsChanged.clear();
@@ -173,14 +174,14 @@ public final class OpenCommit {
   }
 
   /** Marks a partition for the next checkpoint: its row lags its segments, as after an append. */
-  public void checkpointDue(Partition partition) {
+  public void markForCheckpoint(Partition partition) {
     if (partition.state == Partition.State.CURRENT) {
       partition.state = Partition.State.CHECKPOINT_DUE;
       checkpointDue.add(partition);
     }
   }
 
-  public boolean isCheckpointDue() {
+  public boolean hasLaggingRows() {
     return !checkpointDue.isEmpty() || cursors.isCheckpointDue();
   }
 
@@ -195,7 +196,7 @@ public final class OpenCommit {
     var some = all ? checkpointDue : checkpointDue.subList(0, rowsMax);
     for (var partition : some) {
       partition.state = Partition.State.CURRENT;
-      if (!willWrite(partition)) { // Otherwise closeContents adds the row.
+      if (!willWrite(partition)) { // Otherwise the closing commit adds the row.
         rows.contents(partition.id, partition.contents());
       }
     }
@@ -203,12 +204,12 @@ public final class OpenCommit {
     return cursors.checkpoint(rows, rowsOfEach) && all;
   }
 
-  public void checkpointCursors(UUID tenant) {
+  public void writeCursorRows(UUID tenant) {
     cursors.checkpoint(rows, queue -> queue.key.tenant().equals(tenant));
   }
 
   /** Adds the checkpoint of some queues now, before their cursors are discarded. */
-  public void checkpoint(Set<Queue> leaving) {
+  public void writeLaggingRows(Set<Queue> leaving) {
     cursors.checkpoint(rows, leaving::contains);
     for (var partition : checkpointDue) {
       if (leaving.contains(partition.queue)) {
@@ -219,7 +220,7 @@ public final class OpenCommit {
   }
 
   /** Brings the rows of a partition's cursors up to date now, before they leave memory. */
-  public void checkpointCursors(Partition partition) {
+  public void writeCursorRows(Partition partition) {
     for (var cursor : partition.cursors()) {
       cursors.writeNow(rows, cursor);
     }
@@ -229,7 +230,7 @@ public final class OpenCommit {
     checkpointDue.removeIf(Partition::isDetached);
   }
 
-  public void drop(Partition partition) {
+  public void cancelCheckpoint(Partition partition) {
     if (partition.state == Partition.State.CHECKPOINT_DUE) {
       checkpointDue.remove(partition);
     }
@@ -241,7 +242,7 @@ public final class OpenCommit {
     checkpointDue.removeIf(partition -> partition.queue == queue);
   }
 
-  public void begin() {
+  public void beginNext() {
     rows = new Commit();
     messagesAppended = 0;
     copiedBytes = 0;

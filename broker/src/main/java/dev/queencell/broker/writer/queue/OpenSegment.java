@@ -60,7 +60,7 @@ public final class OpenSegment {
           item.delaySeconds(),
           item.headers());
       if (item.sqs()) {
-        writer.markSqs(); // Flags the last frame: its payload is an SQS body with attributes.
+        writer.markSqs();
       }
     }
     return new Segment(base, messages.size(), createdAtMicros, writer.toBytes());

@@ -19,8 +19,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * consumer groups that read it.
  *
  * <p>An append calls {@link #openSegment} and {@link #appended}; the closing commit calls {@link
- * #closeSegment} and {@link #sealed}. Retention drops segments from the front, and deletes their
- * rows in a later <em>sweep</em>. An empty partition that stays unused is deleted (its
+ * #closeSegment} and {@link #countSealed}. Retention drops segments from the front, and deletes
+ * their rows in a later <em>sweep</em>. An empty partition that stays unused is deleted (its
  * <em>cleanup</em>).
  *
  * <p>Deduplication, retention and the queue's {@link Activity} each keep their state here in one
@@ -62,7 +62,7 @@ public class Partition extends FilledPartitions.Entry {
   State state = State.CURRENT;
 
   /** Rows below firstOffset may still await their sweep. */
-  private boolean sweepDue;
+  private boolean hasExpiredRows;
 
   /** When a cursor last changed; 0 for unknown. Retention may raise it to postpone the cleanup. */
   private int usedAtSeconds;
@@ -105,7 +105,7 @@ public class Partition extends FilledPartitions.Entry {
     this.retainedBytes = contents.bytes();
     this.oldestAtMicros = contents.oldestAtMicros();
     this.newestAtMicros = contents.newestAtMicros();
-    this.sweepDue = contents.sweepDue();
+    this.hasExpiredRows = contents.sweepDue();
   }
 
   /** The values for the partition's row; valid only while no segment is open. */
@@ -117,21 +117,21 @@ public class Partition extends FilledPartitions.Entry {
         retainedBytes,
         oldestAtMicros,
         newestAtMicros,
-        sweepDue);
+        hasExpiredRows);
   }
 
   /** The segment that gathers the open commit's messages; the first message opens it. */
   public OpenSegment openSegment(OpenCommit commit) {
     if (open == null) {
       open = new OpenSegment(nextOffset);
-      commit.opened.add(this);
+      commit.appendedTo.add(this);
     }
     return open;
   }
 
   public void appended(OpenCommit commit) {
     nextOffset++;
-    queue.size.grew(); // Counts towards the queue's maxSize.
+    queue.size.countAppended();
     commit.messagesAppended++;
   }
 
@@ -141,14 +141,14 @@ public class Partition extends FilledPartitions.Entry {
     return closed;
   }
 
-  public void sealed(long createdAt, int packedBytes) {
+  public void countSealed(long createdAt, int packedBytes) {
     if (segmentCount == 0) {
       oldestAtMicros = createdAt;
     }
     newestAtMicros = createdAt;
     segmentCount = Math.max(segmentCount, segmentCount + 1); // Does not overflow.
     retainedBytes += packedBytes;
-    queue.filled.follow(this); // Lists the partition as filled, if it was empty.
+    queue.filled.relist(this);
   }
 
   /** Drops the oldest segment, which ends before an offset. Its row stays until a sweep. */
@@ -165,7 +165,7 @@ public class Partition extends FilledPartitions.Entry {
 
   /** Drops all segments. Their rows stay until a sweep. */
   public void purge(long nowMicros) {
-    usedAt(nowMicros);
+    countCleanupFrom(nowMicros);
     segmentCount = 0;
     retainedBytes = 0;
     startAt(nextOffset);
@@ -173,7 +173,7 @@ public class Partition extends FilledPartitions.Entry {
   }
 
   public void swept() {
-    sweepDue = false;
+    hasExpiredRows = false;
   }
 
   /** Restores what an unloading has saved beside the partition's row. */
@@ -183,20 +183,20 @@ public class Partition extends FilledPartitions.Entry {
   }
 
   /** Marks a new object as a detached copy of stored rows. */
-  protected final void copyOfRows(long lastDue, long usedMicros, long letters) {
+  protected final void becomeDetachedCopy(long lastDue, long usedMicros, long letters) {
     state = State.DETACHED;
     lastDueMicros = lastDue;
-    usedAt(usedMicros);
+    countCleanupFrom(usedMicros);
     deadLetters = letters;
   }
 
   private void startAt(long offset) {
-    sweepDue = true;
+    hasExpiredRows = true;
     firstOffset = offset;
     if (offset == nextOffset) {
       lastDueMicros = Math.min(lastDueMicros, newestAtMicros); // It is empty, so no delay runs.
     }
-    queue.filled.follow(this);
+    queue.filled.relist(this);
   }
 
   /** Whether the partition holds sealed messages. */
@@ -210,7 +210,7 @@ public class Partition extends FilledPartitions.Entry {
   }
 
   /** Whether some subscriber stands at the partition's beginning without a cursor. */
-  public boolean isUnread() {
+  public boolean hasSubscriberWithoutCursor() {
     int without = queue.filled.subscribers().size();
     for (var cursor : cursors) {
       without -= cursor.group.subscribes() ? 1 : 0;
@@ -235,7 +235,7 @@ public class Partition extends FilledPartitions.Entry {
   }
 
   /** Sets the time from which the partition's cleanup counts. */
-  public void usedAt(long micros) {
+  public void countCleanupFrom(long micros) {
     usedAtSeconds = (int) Math.min(Integer.MAX_VALUE, micros / 1_000_000);
   }
 
@@ -257,7 +257,8 @@ public class Partition extends FilledPartitions.Entry {
 
   /** The messages behind the slowest cursor; all stored ones where no group reads. */
   public long pending() {
-    long pending = cursors.length == 0 || isUnread() ? nextOffset - firstOffset : 0;
+    long pending =
+        cursors.length == 0 || hasSubscriberWithoutCursor() ? nextOffset - firstOffset : 0;
     for (var cursor : cursors) {
       pending = Math.max(pending, cursor.pending());
     }
@@ -282,7 +283,7 @@ public class Partition extends FilledPartitions.Entry {
         return false;
       }
     }
-    return firstOffset == nextOffset || (cursors.length > 0 && !isUnread());
+    return firstOffset == nextOffset || (cursors.length > 0 && !hasSubscriberWithoutCursor());
   }
 
   /** The time of the last message, or else of the partition's creation. */
@@ -327,7 +328,7 @@ public class Partition extends FilledPartitions.Entry {
   }
 
   /** Where to read the partition's segments: its id, and the tables that may hold them. */
-  public Source source() {
+  public Source segmentSource() {
     return new Source(id, queue.slots);
   }
 
@@ -338,7 +339,7 @@ public class Partition extends FilledPartitions.Entry {
 
   /** Whether the partition is empty, and no lease, read or commit needs it. */
   public boolean isIdle(long nowMicros) {
-    if (firstOffset < nextOffset || sweepDue) {
+    if (firstOffset < nextOffset || hasExpiredRows) {
       return false;
     }
     return Stream.of(cursors).allMatch(one -> one.isIdle(nowMicros) && !one.fetching && !one.dirty);
@@ -485,11 +486,11 @@ public class Partition extends FilledPartitions.Entry {
     if (firstOffset == 0 || (isDetached() ? openCount() : queue.copyBytes) == 0) {
       return 0; // Nothing is deleted, or nothing has a copy; copyBytes omits detached partitions.
     }
-    var copied = new Roaring64NavigableMap(false, false); // A set of unsigned longs.
+    var copied = new Roaring64NavigableMap(false, false);
     for (var cursor : cursors) {
       cursor.addCopiedOffsets(copied);
     }
-    return copied.rankLong(firstOffset - 1); // Counts the offsets up to this one.
+    return copied.rankLong(firstOffset - 1);
   }
 
   /** What the deferred messages of all groups count towards the storage quota. */
@@ -511,6 +512,10 @@ public class Partition extends FilledPartitions.Entry {
     return nextOffset;
   }
 
+  public boolean hasOpenSegment() {
+    return open != null;
+  }
+
   public OpenSegment open() {
     return open;
   }
@@ -523,8 +528,8 @@ public class Partition extends FilledPartitions.Entry {
     return state == State.DETACHED;
   }
 
-  public boolean sweepDue() {
-    return sweepDue;
+  public boolean hasExpiredRows() {
+    return hasExpiredRows;
   }
 
   public int usedAtSeconds() {

@@ -34,12 +34,12 @@ public final class ProcessSampler {
     long now = clock.nanoTime();
     long cpu = cpuMicros();
     double seconds = Math.max(1, now - atNanos) / NANOS_PER_SECOND;
-    double percent = 100 * (cpu - cpuMicros) / MICROS_PER_SECOND / seconds; // 100 is one core.
+    double percentOfOneCore = 100 * (cpu - cpuMicros) / MICROS_PER_SECOND / seconds;
     cpuMicros = cpu;
     atNanos = now;
     return new CellMinuteRow(
         newMinute,
-        percent,
+        percentOfOneCore,
         ProcessUse.residentBytes(),
         ProcessUse.heapBytes(),
         openSessions.getAsInt(),

@@ -118,12 +118,12 @@ public final class Queue {
     retention = RetentionPolicy.of(changed);
     segmentRing = retention.segmentRing();
     hashRing = retention.hashRing();
-    mayBeIn(SlotRange.of(segmentRing), SlotRange.of(hashRing));
+    widenSlots(SlotRange.of(segmentRing), SlotRange.of(hashRing));
     pagedOut.optionsChanged(before); // Before is null for a new queue.
   }
 
   /** Widens the range of table slots that reads of this queue must cover. */
-  void mayBeIn(SlotRange segments, SlotRange hashes) {
+  void widenSlots(SlotRange segments, SlotRange hashes) {
     slots = slots.with(segments);
     hashSlots = hashSlots.with(hashes);
   }
@@ -151,7 +151,7 @@ public final class Queue {
   public long leases() {
     return partitions.values().stream()
         .flatMap(partition -> Stream.of(partition.cursors()))
-        .filter(cursor -> cursor.processing() > 0)
+        .filter(cursor -> cursor.leasedCount() > 0)
         .count();
   }
 
@@ -169,7 +169,7 @@ public final class Queue {
         partition, (_, all) -> all.remove(group) && all.isEmpty() ? null : all);
   }
 
-  public Set<Group> groupsAwaiting(String partition) {
+  public Set<Group> groupsParkedOn(String partition) {
     return awaiting.getOrDefault(partition, Set.of());
   }
 
@@ -184,7 +184,7 @@ public final class Queue {
   }
 
   /** Takes a measurement of the tenant's storage; true if the tenant has become short of it. */
-  public boolean measured(boolean isShort) {
+  public boolean becomesShortOfStorage(boolean isShort) {
     boolean hasBecomeShort = isShort && !isShortOfStorage;
     isShortOfStorage = isShort;
     return hasBecomeShort;
@@ -201,7 +201,7 @@ public final class Queue {
     served = number;
   }
 
-  public void copied(long bytes) {
+  public void addCopyBytes(long bytes) {
     copyBytes += bytes;
   }
 
@@ -275,14 +275,14 @@ public final class Queue {
   }
 
   /** Whether it is a standard SQS queue: the broker picks its partitions, and pages none out. */
-  public boolean hasFewPartitions() {
+  public boolean isStandardSqs() {
     return options.sqs() != null && !isFifo();
   }
 
   /** Whether a read, a task or a pop keeps the queue from being unloaded. */
   public boolean isInUse() {
     return pagedOut.isReading()
-        || activity.isWalked() // A task of several commits is going through the partitions.
+        || activity.hasWalkUnderWay()
         || groups.values().stream().anyMatch(Group::isInUse);
   }
 
@@ -299,7 +299,7 @@ public final class Queue {
   }
 
   /** Whether the queue has never paged out a partition, so {@link #partitions} has them all. */
-  public boolean hasStayedWhole() {
+  public boolean hasNeverPagedOut() {
     return !pagedOut.hasBegun();
   }
 
@@ -309,7 +309,7 @@ public final class Queue {
   }
 
   /** Makes retention search for completed messages anew, after a change of the readers. */
-  public void reconsiderCompleted() {
+  public void reconsiderCompletedPagedOut() {
     pagedOut.readersChanged();
   }
 
@@ -319,7 +319,7 @@ public final class Queue {
   }
 
   void subscribe(Group group) {
-    size.readersChanged(); // Stored messages may be pending again.
+    size.recountSoon();
     filled.subscribe(group);
     pagedOut.subscribe(group);
   }

@@ -74,8 +74,8 @@ public final class QueueCharge {
       return QUEUE_BYTES + GROUP_BYTES + described;
     }
     var now = queue.charge;
-    long perCursor = (long) cursorBytes(options) - now.cursorBytes; // If the delivery changes.
-    return described - now.describedBytes + now.possibleCursors(0) * perCursor;
+    long moreForEachCursor = (long) cursorBytes(options) - now.cursorBytes;
+    return described - now.describedBytes + now.possibleCursors(0) * moreForEachCursor;
   }
 
   private static long describedBytes(
@@ -140,7 +140,7 @@ public final class QueueCharge {
   }
 
   /** Updates the charge after a change of the queue's options, namespace or task. */
-  void described() {
+  void chargeSettings() {
     describedBytes = describedBytes(queue.key.name(), queue.namespace, queue.task, queue.options);
     cursorBytes = cursorBytes(queue.options);
     update();
@@ -162,7 +162,7 @@ public final class QueueCharge {
     update();
   }
 
-  public void registered(Group group) {
+  public void countSubscriber(Group group) {
     byNameCursors = Counts.add(byNameCursors, -group.cursorCount(), "pinned cursors");
     registeredGroups++;
     update();
@@ -175,7 +175,7 @@ public final class QueueCharge {
   }
 
   /** Counts heap that a cursor holds; less for a negative number. */
-  public void hold(long moreBytes) {
+  public void addHeldBytes(long moreBytes) {
     if (moreBytes != 0) {
       heldBytes = Counts.add(heldBytes, moreBytes, "bytes that cursors hold");
       update();
@@ -189,7 +189,7 @@ public final class QueueCharge {
   public boolean admitsLeases(String group) {
     return heldBytes <= SPAN_LEASES_BYTES_MIN
         || !queue.options.leasesSpans()
-        || (accounting.admitsOverdraft(1) // At least one byte of the overdraft is left.
+        || (accounting.admitsOverdraft(/* bytes= */ 1)
             && !queue.activity.hasTooManyLeases(queue.groups.get(group)));
   }
 
@@ -204,8 +204,8 @@ public final class QueueCharge {
   }
 
   /** Whether the tenant may keep more idle partitions in memory than each queue is granted. */
-  public boolean admitsExtraPartitions() {
-    return accounting.admitsExtraPartitions(queue.key.tenant());
+  public boolean hasMemoryToSpare() {
+    return accounting.hasMemoryToSpare(queue.key.tenant());
   }
 
   /** Whether over half of the memory for all queues is taken, with the tenant's potential. */

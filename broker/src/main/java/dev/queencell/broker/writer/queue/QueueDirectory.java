@@ -140,7 +140,7 @@ public final class QueueDirectory {
   }
 
   /** Whether a partition is in memory: neither deleted nor paged out. */
-  public boolean isThere(Partition partition) {
+  public boolean isInMemory(Partition partition) {
     return all.find(partition.queue.id) == partition.queue && partition.isInQueue();
   }
 
@@ -215,7 +215,7 @@ public final class QueueDirectory {
 
   /** The default retention of a tenant's plan; the open commit stores changed limits. */
   public int defaultRetentionSeconds(UUID tenant) {
-    tenants.storeLimits(tenant, commit.rows());
+    tenants.storeChangedLimits(tenant, commit.rows());
     return tenants.limits(tenant).countOrZero(PlanLimit.DEFAULT_RETENTION_SECONDS);
   }
 
@@ -226,7 +226,7 @@ public final class QueueDirectory {
   }
 
   /** Finds a queue to pop from; a missing one is created as awaited. */
-  public Queue popped(UUID tenant, String name) {
+  public Queue findOrAwait(UUID tenant, String name) {
     var queue = findPopped(tenant, name);
     if (queue == null) {
       // Those with a named group are bounded by the plan's limit on groups, so this skips them.
@@ -234,10 +234,10 @@ public final class QueueDirectory {
           tenant,
           tenants.limits(tenant).count(PlanLimit.MAX_QUEUES),
           old -> old.namedGroups() == 0);
-      forgetOldest(tenant, Limits.AWAITED_QUEUES_MAX, _ -> true); // A fixed bound on all.
+      forgetOldest(tenant, Limits.AWAITED_QUEUES_MAX, _ -> true);
       queue = newQueue(++queueId, tenant, name);
       queue.awaited = true;
-      add(queue, "", "", IMPLICIT, commit.nowMicros()); // No namespace or task yet.
+      add(queue, /* namespace= */ "", /* task= */ "", IMPLICIT, commit.nowMicros());
       write(queue);
     }
     return queue;
@@ -271,7 +271,7 @@ public final class QueueDirectory {
   }
 
   /** Stores options that differ only in facts that the broker notes there, which no user sets. */
-  public void note(Queue queue, QueueOptions noted) {
+  public void storeOptions(Queue queue, QueueOptions noted) {
     queue.options = noted;
     write(queue);
   }
@@ -279,7 +279,7 @@ public final class QueueDirectory {
   /** Records when a queue's waiting jobs were orphaned, for its next group; 0 cancels that. */
   public void orphan(Queue queue, long atMicros) {
     if (atMicros != queue.options.orphanedAtMicros()) {
-      note(queue, OptionsJson.orphaned(queue.options, atMicros));
+      storeOptions(queue, OptionsJson.orphaned(queue.options, atMicros));
     }
   }
 
@@ -295,7 +295,7 @@ public final class QueueDirectory {
       write(queue);
     }
     if (!queue.options.delaysMessages()) {
-      note(queue, OptionsJson.delaying(queue.options));
+      storeOptions(queue, OptionsJson.delaying(queue.options));
       if (queue.defersJobs()) {
         // From now on, the cursors look ahead for their next message's due time.
         queue.groups.values().forEach(group -> group.cursors().forEach(GroupCursor::reconsider));
@@ -304,9 +304,9 @@ public final class QueueDirectory {
   }
 
   private Queue newQueue(long id, UUID tenant, String name) {
-    if (tenants.state(tenant) == Tenant.State.EMPTY) { // It has no queues that need a load.
+    if (tenants.state(tenant) == Tenant.State.EMPTY) {
       tenants.become(tenant, Tenant.State.LOADED, /* summary= */ null);
-      tenants.use(tenant, commit.nowMicros()); // Makes it the last to be unloaded.
+      tenants.markUsed(tenant, commit.nowMicros());
     }
     var key = new Queue.Key(tenant, name);
     return new Queue(id, key, meters.of(tenant), accounting, features);
@@ -315,13 +315,13 @@ public final class QueueDirectory {
   /** Puts a queue's row, as it is now, into the open commit. */
   public void write(Queue queue) {
     commit.rows().queues.add(queue.toRow());
-    all.publish(queue); // Other threads see an SQS queue's new options.
-    queue.charge.described(); // Charges their heap.
+    all.publishSqsOptions(queue);
+    queue.charge.chargeSettings();
   }
 
   public Queue load(QueueRow row) {
     var queue = newQueue(row.id(), row.tenant(), row.name());
-    queue.mayBeIn(row.slots(), row.hashSlots()); // The tables that earlier options have used.
+    queue.widenSlots(row.slots(), row.hashSlots());
     queue.awaited = row.awaited();
     var options = OptionsJson.read(row.optionsJson());
     add(queue, row.namespace(), row.task(), options, row.createdAtMicros());
@@ -332,7 +332,7 @@ public final class QueueDirectory {
   private void add(Queue queue, String namespace, String task, QueueOptions options, long micros) {
     queue.createdAtMicros = micros;
     queue.change(namespace, task, options);
-    queue.charge.described();
+    queue.charge.chargeSettings();
     if (queue.awaited) {
       awaited.add(queue);
     } else {
@@ -371,17 +371,17 @@ public final class QueueDirectory {
    * The partition of an item, created with its queue when it is new. {@code previous} is that of
    * the item before, which most often is the same; or null.
    */
-  public Partition partition(UUID tenant, PushItem item, Partition previous) {
+  public Partition findOrCreatePartition(UUID tenant, PushItem item, Partition previous) {
     if (previous != null
         && previous.name.equals(item.partition())
         && previous.queue.key.name().equals(item.queue())) {
       return previous;
     }
-    return partition(queue(tenant, item.queue()), item.partition());
+    return findOrCreatePartition(queue(tenant, item.queue()), item.partition());
   }
 
   /** A partition, created when it is new. */
-  public Partition partition(Queue queue, String name) {
+  public Partition findOrCreatePartition(Queue queue, String name) {
     var partition = queue.partitions.get(name);
     return partition != null ? partition : create(queue, name);
   }
@@ -389,7 +389,7 @@ public final class QueueDirectory {
   private Partition create(Queue queue, String name) {
     var row = new PartitionRow(++partitionId, queue.id, name, commit.nowMicros());
     var partition = new Partition(queue, row, Contents.NONE);
-    partition.setDedupPart(Partition.NOTHING_STORED); // No keys need to be read.
+    partition.setDedupPart(Partition.NOTHING_STORED);
     add(partition);
     queue.activity.add(partition);
     commit.created.add(partition);
@@ -401,12 +401,14 @@ public final class QueueDirectory {
 
   /** Once a queue outgrows its plan's included partitions, keeps their number in its options. */
   private void noteCap(Queue queue) {
-    int cap = tenants.limits(queue.key.tenant()).includedPartitions(); // 0 while unknown.
-    int noted = queue.options.partitionsMax(); // 0 until it is first noted.
-    boolean matters = noted != 0 || queue.partitionCount() > cap;
+    int cap = tenants.limits(queue.key.tenant()).includedPartitions();
+    int noted = queue.options.partitionsMax();
+    boolean isPlanKnown = cap != 0;
+    boolean wasNoted = noted != 0;
+    boolean matters = wasNoted || queue.partitionCount() > cap;
     // The message groups of SQS have a limit and a cleanup of their own.
-    if (cap != 0 && cap != noted && matters && queue.options.sqs() == null) {
-      note(queue, OptionsJson.capped(queue.options, cap));
+    if (isPlanKnown && cap != noted && matters && queue.options.sqs() == null) {
+      storeOptions(queue, OptionsJson.capped(queue.options, cap));
     }
   }
 
@@ -415,7 +417,7 @@ public final class QueueDirectory {
     partition.queue.partitionsById.put(partition.id, partition);
     partition.queue.charge.count(partition, 1);
     Stream.of(partition.cursors()).forEach(cursor -> cursor.group.list(cursor));
-    partition.queue.filled.follow(partition);
+    partition.queue.filled.relist(partition);
     partitionCount++;
   }
 
@@ -436,7 +438,7 @@ public final class QueueDirectory {
   /** Takes an idle partition out of memory; its queue's sums go on counting it. */
   public void detach(Partition partition) {
     partition.state = Partition.State.DETACHED;
-    partition.queue.filled.follow(partition); // Unlists it, since it is detached now.
+    partition.queue.filled.relist(partition);
     remove(partition);
     pagedOutCount++;
   }
@@ -508,7 +510,7 @@ public final class QueueDirectory {
   /** Puts a dead letter into the open commit, and counts it. */
   public void file(Partition partition, DeadLetterRow letter) {
     commit.rows().deadLetters.add(letter);
-    commit.countRow(partition.queue.key.tenant(), letter.storedBytes());
+    commit.countDiskUse(partition.queue.key.tenant(), letter.storedBytes());
     partition.addDeadLetters(1);
     addDeadLetterBytes(partition.queue, letter.storedBytes());
     history.add(partition.queue, QueueCount.DEAD_LETTERS, 1);
@@ -535,7 +537,7 @@ public final class QueueDirectory {
   }
 
   /** Recreates a deleted group with only its subscription; its next pop places new cursors. */
-  public void resubscribe(Group gone) {
+  public void recreateWithSubscription(Group gone) {
     var row =
         new GroupRow(
             ++groupId,

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class QueueIndex {
   /** Tells retention that something deleted may have left rows; true at first, to look once. */
-  public final AtomicBoolean rowsLeft = new AtomicBoolean(true);
+  public final AtomicBoolean hasOrphanedRows = new AtomicBoolean(true);
 
   /** The number of all partitions of these queues, as of the last commit. */
   public final AtomicLong partitionsAtCommit = new AtomicLong();
@@ -34,7 +34,7 @@ public final class QueueIndex {
 
   void add(Queue queue) {
     byId.put(queue.id, queue);
-    publish(queue);
+    publishSqsOptions(queue);
   }
 
   void remove(Queue queue) {
@@ -54,7 +54,7 @@ public final class QueueIndex {
   }
 
   /** Publishes an immutable view of an SQS queue's options, which each send and receive needs. */
-  void publish(Queue queue) {
+  void publishSqsOptions(Queue queue) {
     if (queue.options.sqs() != null) {
       var key = queue.key;
       var view =

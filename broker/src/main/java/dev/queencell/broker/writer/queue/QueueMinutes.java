@@ -92,7 +92,7 @@ public final class QueueMinutes {
   }
 
   /** Counts an acknowledgement that names its message by a receipt handle, as SQS does. */
-  public void ackedByHandle(Queue queue, boolean succeeded) {
+  public void countAckByHandle(Queue queue, boolean succeeded) {
     acked(queue, succeeded ? 1 : 0, succeeded ? 0 : 1);
     counters.ackMessages.add(succeeded ? 1 : 0);
   }
@@ -104,7 +104,7 @@ public final class QueueMinutes {
 
   public void add(Queue queue, QueueCount what, long number) {
     counts(queue).add(what, number);
-    queue.meters.add(what, number); // The tenant's totals since the start.
+    queue.meters.add(what, number);
   }
 
   private QueueCounts counts(Queue queue) {
@@ -133,7 +133,7 @@ public final class QueueMinutes {
   }
 
   /** Writes all counts with the open commit; returns the number of their queues. */
-  public int flush() {
+  public int writeAllCounts() {
     int queues = close();
     write(closed.size());
     return queues;
@@ -160,7 +160,7 @@ public final class QueueMinutes {
     touched.forEach(queue -> parts.put(queue.key, closePart(queue)));
     touched.clear();
     boolean isStored = parts.values().stream().anyMatch(QueueCounts::hasMoreThanEmptyPops);
-    var sample = isStored ? sampler.take(minute) : null; // The process's CPU and memory.
+    var sample = isStored ? sampler.take(minute) : null;
     if (sample != null) {
       commit.rows().cellMinute = sample;
     }
@@ -191,7 +191,7 @@ public final class QueueMinutes {
     if (earlier != null && earlier.minute() == row.minute()) {
       row.counts().fold(earlier.counts());
     } else if (earlier != null) {
-      commit.rows().minutes.add(earlier); // An older minute's row goes out at once.
+      commit.rows().minutes.add(earlier);
     }
   }
 
@@ -258,11 +258,12 @@ public final class QueueMinutes {
   }
 
   public LastMinute lastMinute() {
-    var written = last; // Its minute is 0 before the first has closed; the age is then -1.
+    var written = last;
     var queues = new ArrayList<QueueMinute>();
     written.queues.forEach(
         (key, counts) -> queues.add(new QueueMinute(key.tenant(), key.name(), counts)));
     long ageSeconds = clock.instant().getEpochSecond() - (written.minute() + 1L) * 60;
-    return new LastMinute(written.minute() == 0 ? -1 : Math.max(0, ageSeconds), queues);
+    boolean isAnyClosed = written.minute() != 0;
+    return new LastMinute(isAnyClosed ? Math.max(0, ageSeconds) : -1, queues);
   }
 }

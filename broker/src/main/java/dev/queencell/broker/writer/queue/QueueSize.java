@@ -41,11 +41,11 @@ public final class QueueSize {
   }
 
   /** Notes that stored messages may be pending again: a group has begun, moved back or gone. */
-  public void readersChanged() {
+  public void recountSoon() {
     isOutdated = true;
   }
 
-  public void grew() {
+  public void countAppended() {
     if (atMost != Long.MAX_VALUE) {
       atMost++;
     }

@@ -46,7 +46,7 @@ public final class ReadBatch<K, V> {
     return byTenant.containsKey(tenant);
   }
 
-  void start(ColdReader reader) { // Called once in each pass.
+  void start(ColdReader reader) {
     if (!byTenant.isEmpty()) {
       byTenant.forEach((tenant, reads) -> {
         for (int from = 0; from < reads.size(); from += READS_MAX) {

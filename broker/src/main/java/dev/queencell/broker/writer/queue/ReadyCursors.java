@@ -92,13 +92,13 @@ public final class ReadyCursors<C extends ReadyCursors.Entry> {
     if (!entry.isListed) {
       entry.isListed = true;
       entry.rank = Math.min(0, entry.rank); // Passes all unread partitions; a ticket stays.
-      var ahead = new ArrayList<C>(0); // Those with earlier tickets stay in front.
+      var withEarlierTickets = new ArrayList<C>(0);
       while (!cursors.isEmpty() && ((Entry) first()).rank < entry.rank) {
-        ahead.add(cursors.remove());
+        withEarlierTickets.add(cursors.remove());
       }
       cursors.addFirst(cursor);
-      for (int i = ahead.size() - 1; i >= 0; i--) {
-        cursors.addFirst(ahead.get(i));
+      while (!withEarlierTickets.isEmpty()) {
+        cursors.addFirst(withEarlierTickets.removeLast());
       }
     }
   }

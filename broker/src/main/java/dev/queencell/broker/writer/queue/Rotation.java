@@ -21,7 +21,7 @@ public abstract class Rotation {
   /** How far a pop is with reading uncached segments; it is tried again after each round. */
   public interface Reads {
     /** Whether the pop may wait for another round: it has rounds left, and time. */
-    boolean mayGoOn();
+    boolean mayWaitForMore();
 
     /** When the first round began, as of which messages count as due; else the given time. */
     long sinceMicros(long nowMicros);
@@ -58,10 +58,10 @@ public abstract class Rotation {
   public abstract boolean hasMore();
 
   /** When a partition outside the ready list next falls due; {@code Long.MAX_VALUE} for never. */
-  public abstract long dueMicros();
+  public abstract long pagedOutDueMicros();
 
-  /** Like {@link #dueMicros}, but never unless the group has a deferred message there. */
-  public abstract long deferredDueMicros();
+  /** Like {@link #pagedOutDueMicros}, but never unless the group has a deferred message there. */
+  public abstract long pagedOutDeferredDueMicros();
 
   /** The length of the ready list. Some of its cursors may have nothing to deliver any more. */
   public final int size() {
@@ -85,14 +85,14 @@ public abstract class Rotation {
     return ready.borrowFirst();
   }
 
-  public abstract void served(GroupCursor cursor); // A pop has got messages from it.
+  public abstract void endTurn(GroupCursor cursor); // A pop has got messages from it.
 
   // What changes the ready list.
 
   public abstract void added(GroupCursor cursor); // The group has got a new cursor.
 
   /** Notes new messages, which may earn a cursor an early turn. */
-  public final void pushed(GroupCursor cursor) {
+  public final void notePush(GroupCursor cursor) {
     cursor.isPushed = true;
   }
 
@@ -105,14 +105,14 @@ public abstract class Rotation {
   }
 
   public void putLast(GroupCursor cursor) {
-    ready.addLast(cursor, group.queue.filled.fills); // Behind all partitions filled so far.
+    ready.addLast(cursor, group.queue.filled.fills);
   }
 
   /** Whether a cursor was chosen for the ready list, and so will be popped soon. */
   public abstract boolean isChosen(GroupCursor cursor);
 
   /** Starts at the oldest partitions again, after a seek or a subscription. */
-  public abstract void restart();
+  public abstract void restartAtOldest();
 
   public abstract void clear(); // The group has lost all its cursors.
 
@@ -121,7 +121,7 @@ public abstract class Rotation {
    * seeding or a load has filled it in no order. {@code nextMicros} has that message's time by
    * partition id, unless it is the partition's oldest stored one.
    */
-  public final void sort(Map<Long, Long> nextMicros) {
+  public final void sortIfFifo(Map<Long, Long> nextMicros) {
     if (group.queue.isFifo()) {
       ready.sort(
           Comparator.<GroupCursor>comparingLong(cursor -> oldestMicros(cursor, nextMicros))
@@ -132,8 +132,9 @@ public abstract class Rotation {
   /** The time of a cursor's first open message; without one, of its next new message. */
   private static long oldestMicros(GroupCursor cursor, Map<Long, Long> nextMicros) {
     var partition = cursor.partition;
-    long since = cursor.status().head().sinceMicros(); // 0 unless the message is open.
-    return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
+    long since = cursor.status().head().sinceMicros();
+    boolean isOpen = since != 0;
+    return isOpen ? since : nextMicros.getOrDefault(partition.id, partition.oldestAtMicros);
   }
 
   // What an unloading saves.

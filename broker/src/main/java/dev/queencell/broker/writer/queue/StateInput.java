@@ -25,7 +25,7 @@ public final class StateInput {
     for (int shift = 0; ; shift += 7) {
       byte next = in.get();
       zigzag |= (next & 0x7FL) << shift;
-      if (next >= 0) { // The high bit says that more bytes follow.
+      if (next >= 0) {
         return (zigzag >>> 1) ^ -(zigzag & 1);
       }
     }
@@ -81,7 +81,7 @@ public final class StateInput {
     return new String(bytes(), StandardCharsets.UTF_8);
   }
 
-  public OpenRow row() { // In the order of the components, as StateOutput.row writes them.
+  public OpenRow row() {
     return new OpenRow(
         number(), number(), number(), number(), number(), number(), number(), number(), number(),
         flag(), number(), number(), integer(), integer(), number(), integer(), flag(), integer(),

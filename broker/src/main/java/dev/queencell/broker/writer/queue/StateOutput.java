@@ -20,7 +20,7 @@ public final class StateOutput {
   public StateOutput number(long value) {
     long rest = (value << 1) ^ (value >> 63); // Zigzag: 0, -1, 1, -2 become 0, 1, 2, 3.
     for (; (rest & ~0x7FL) != 0; rest >>>= 7) {
-      out.write((int) rest | 0x80); // Seven bits; the high bit says that more follow.
+      out.write((int) rest | 0x80);
     }
     out.write((int) rest);
     return this;
@@ -70,7 +70,7 @@ public final class StateOutput {
     bytes(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  public StateOutput row(OpenRow row) { // An open message's row; the order is a stored format.
+  public StateOutput row(OpenRow row) { // The order is a stored format.
     return number(row.partitionId())
         .number(row.groupId())
         .number(row.offset())

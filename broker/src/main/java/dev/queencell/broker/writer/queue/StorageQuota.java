@@ -59,7 +59,7 @@ public final class StorageQuota {
   }
 
   /** Refuses a full tenant's growth with 403, and says what fills it if the caller may know. */
-  public void require(UUID tenant, QueueCaps caps) {
+  public void requireRoom(UUID tenant, QueueCaps caps) {
     if (refuses(tenant, caps)) {
       throw refusal(tenant, caps);
     }
@@ -80,7 +80,7 @@ public final class StorageQuota {
   }
 
   /**
-   * Like {@link #require}, for the state of a stream query, such as its running sums. The query
+   * Like {@link #requireRoom}, for the state of a stream query, such as its running sums. The query
    * can't consume unless that grows, so it gets the largest margin, whatever the quota.
    */
   public void requireForStreamState(UUID tenant, QueueCaps caps) {
@@ -110,7 +110,7 @@ public final class StorageQuota {
         .limitedBy(PlanLimit.MAX_RETAINED_BYTES.column());
   }
 
-  /** Whether a current measurement shows that {@link #require} passes. For any thread. */
+  /** Whether a current measurement shows that {@link #requireRoom} passes. For any thread. */
   public boolean isKnownToPass(UUID tenant, QueueCaps caps, long nowMicros) {
     return nowMicros - measuredSinceMicros < MEASURED_MICROS
         && measured.getOrDefault(tenant, Long.MAX_VALUE) < caps.retainedBytesMax
@@ -141,13 +141,13 @@ public final class StorageQuota {
     return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) - marginBytes(bytesMax) > bytesMax;
   }
 
-  public boolean isAbove(UUID tenant, double share) { // The share is a fraction of the quota.
+  public boolean isAboveShare(UUID tenant, double share) {
     long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);
     return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) > bytesMax * share;
   }
 
   /** Adds bytes just stored, such as a dead letter or a job's result, to the measurement. */
-  public void copied(UUID tenant, long bytes) {
+  public void countStored(UUID tenant, long bytes) {
     measured.computeIfPresent(tenant, (_, before) -> before + bytes);
   }
 

@@ -11,10 +11,10 @@ import java.util.List;
  * delivery. {@code StoredSpan} and {@code StoredMessageCursor} implement it; each overrides the
  * {@code load} methods for the kinds of rows that it writes.
  *
- * <p>A tenant's load calls {@code builtFrom}, {@code load} for each row, {@code restore} if a state
- * was saved, and {@code loaded}. A {@linkplain Partition#isDetached detached} partition gets the
- * first two, then {@code loadDetached} and {@code moveDetached} if they apply. It may be built only
- * to be looked at, so it sets no wakeup and is charged no memory before {@link #attach}.
+ * <p>A tenant's load calls {@code takeRevision}, {@code load} for each row, {@code restore} if a
+ * state was saved, and {@code loaded}. A {@linkplain Partition#isDetached detached} partition gets
+ * the first two, then {@code loadDetached} and {@code applyMissedSeek} if they apply. It may be
+ * built only to be looked at, so it sets no wakeup and is charged no memory before {@link #attach}.
  */
 public interface StoredCursor {
   GroupCursor cursor();
@@ -24,7 +24,7 @@ public interface StoredCursor {
   }
 
   /** Notes that the cursor has a row, and takes its revision: the count of the row's writes. */
-  default void builtFrom(CursorRow row) {
+  default void takeRevision(CursorRow row) {
     cursor().revision = row.revision();
   }
 
@@ -53,13 +53,13 @@ public interface StoredCursor {
   default void loadDetached(List<OpenRow> kept, List<OpenRow> ended, long waitingFromMicros) {}
 
   /** Applies a seek or a purge that happened while the partition was not in memory. */
-  default void moveDetached(long passed) {
-    cursor().pass(passed); // Every message up to this offset is completed or open.
-    outdate();
+  default void applyMissedSeek(long passed) {
+    cursor().pass(passed);
+    markDiffersFromRow();
   }
 
   /** Notes that a detached cursor differs from its row; {@link #attach} has it written. */
-  default void outdate() {
+  default void markDiffersFromRow() {
     cursor().dirty = true;
   }
 
@@ -77,7 +77,7 @@ public interface StoredCursor {
   }
 
   /** Has the open commit write a lease that a queue with relaxed durability has not yet stored. */
-  default void writeLease() {}
+  default void writeRelaxedLease() {}
 
   default boolean hasStateToSave() {
     return cursor().suspension().isOn() || cursor().skipTo > cursor().partition.firstOffset;

@@ -63,7 +63,7 @@ public final class TailCache {
           return false;
         }
       }
-      return partition.cursors().length > 0 && !partition.isUnread();
+      return partition.cursors().length > 0 && !partition.hasSubscriberWithoutCursor();
     }
   }
 
@@ -90,8 +90,9 @@ public final class TailCache {
   }
 
   public void add(Partition partition, Segment segment) {
-    if (!partition.cache(segment)) {
-      return; // It is cached already.
+    boolean wasCached = !partition.cache(segment);
+    if (wasCached) {
+      return;
     }
     young.add(new Entry(partition, segment));
     bytes += cost(segment);

@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
  * unloaded although it is busy. The same happens when cursors, which are never refused, have taken
  * well over the capacity ({@code isExceeded}). So large tenants take <em>turns</em> in memory.
  *
- * <p>The writer calls {@link #review} after each pass. It adds the tenants that it chooses to
+ * <p>The writer calls {@link #unloadIfDue} after each pass. It adds the tenants that it chooses to
  * {@code leaving}, and unloads only some of their queues (a <em>step</em>), so that other tenants
  * are served in between. A tenant counts as unloaded from its first step on.
  */
@@ -124,7 +124,7 @@ public final class Eviction {
    * Unloads some tenants, if it is time; true when the open commit has their rows to write. With
    * {@code lacked}, some command was refused memory in this pass, which makes the review urgent.
    */
-  public boolean review(boolean lacked) {
+  public boolean unloadIfDue(boolean lacked) {
     long now = commit.nowMicros();
     if (atOnce && leaving.isEmpty() && unloadIdle(now)) {
       return true;
@@ -134,8 +134,8 @@ public final class Eviction {
     if (now < reviewAtMicros && !isUrgent) {
       return false;
     }
-    var use = residency.admission.demand(); // As if the largest waiting tenant were loaded.
-    if (lacked) { // Counts also the heap that the refused tenant may yet need.
+    var use = residency.admission.useWithLargestWaiting();
+    if (lacked) {
       use = new BudgetUse(use.used() + accounting.lackingPotentialBytes(), use.capacity());
     }
     if (use.used() <= NEARLY_EMPTY * use.capacity() && leaving.isEmpty() && draining == null) {
@@ -148,7 +148,7 @@ public final class Eviction {
     steps += unloads || (mayHaveMore && leaving.isEmpty()) ? 1 : 0;
     if (now >= reviewAtMicros || drains || !leaving.isEmpty()) {
       reviewAtMicros = now + (mayHaveMore || drains ? STEP_PAUSE_MICROS : REVIEW_MICROS);
-      clock.atMicros(reviewAtMicros, () -> {}); // Only causes a pass, and so the next review.
+      clock.causePassAt(reviewAtMicros);
     }
     return unloads;
   }
@@ -159,7 +159,7 @@ public final class Eviction {
     var use = before;
     long seenBytes = 0;
     int seen = 0;
-    for (var resident : tenants.loaded()) { // The least recently used first.
+    for (var resident : tenants.leastRecentlyUsedFirst()) {
       long silence = now - resident.usedMicros();
       boolean isSilent = silence >= silenceMicros(use);
       // For a refused command, one tenant may leave early, if no request came since its load.
@@ -168,7 +168,7 @@ public final class Eviction {
         break;
       }
       if (!isSilent && !resident.isUnasked()) {
-        continue; // Requests have used it since its load.
+        continue;
       }
       var tenant = resident.id;
       long bytes = accounting.bytes(tenant);
@@ -190,7 +190,7 @@ public final class Eviction {
         use = new BudgetUse(use.used() - bytes, use.capacity());
       }
     }
-    busy.forEach(tenant -> tenants.use(tenant, now)); // They go to the end of the order.
+    busy.forEach(tenant -> tenants.markUsed(tenant, now));
     return seenBytes >= STEP_BYTES || seen == STEP_TENANTS_MAX;
   }
 
@@ -209,7 +209,7 @@ public final class Eviction {
       leaving.put(draining.id, new ArrayList<>());
       draining = null;
     } else if (now >= drainsUntilMicros) {
-      draining.beginTurn(now); // It stays for another turn, and the next largest is tried.
+      draining.beginTurn(now);
       residency.cancelDrain(draining.id);
       draining = null;
     }
@@ -220,13 +220,17 @@ public final class Eviction {
   private Tenant largestInTheWay(long now) {
     // The least size of a tenant that must give way; Long.MAX_VALUE if no wanted load lacks memory.
     long bytesMin = accounting.isExceeded() ? 0 : residency.admission.givesWayFromBytes;
-    if (bytesMin == Long.MAX_VALUE || (tenants.loaded().size() == 1 && !residency.isAwaited())) {
+    if (bytesMin == Long.MAX_VALUE
+        || (tenants.leastRecentlyUsedFirst().size() == 1 && !residency.isAwaited())) {
       return null;
     }
     var largest =
-        tenants.loaded().stream().mapToLong(tenant -> accounting.bytes(tenant.id)).max().orElse(0);
+        tenants.leastRecentlyUsedFirst().stream()
+            .mapToLong(tenant -> accounting.bytes(tenant.id))
+            .max()
+            .orElse(0);
     // If the largest was just loaded, wait for it rather than drain one of under half its size.
-    return tenants.loaded().stream()
+    return tenants.leastRecentlyUsedFirst().stream()
         .filter(tenant -> now - tenant.loadedMicros() >= TURN_MICROS)
         .filter(tenant -> accounting.bytes(tenant.id) >= Math.max(bytesMin, largest / 2))
         .max(Comparator.comparingLong(tenant -> accounting.bytes(tenant.id)))
@@ -245,7 +249,7 @@ public final class Eviction {
 
   /** Whether an idle tenant stays while memory is not short; records until when. */
   private boolean stays(Tenant resident, long now) {
-    resident.stayUntil(unloader.dormantMicros(resident.id)); // While metrics show its backlog.
+    resident.stayUntil(unloader.dormantMicros(resident.id));
     if (now >= resident.staysUntilMicros()
         && unloader.wakeMicros(resident.id) < now + SOON_MICROS) {
       resident.stayUntil(now + SOON_MICROS);
@@ -256,7 +260,7 @@ public final class Eviction {
   /** Saves the queues of as many loaded tenants as a quick stop allows, in the last commit. */
   public void saveForStop() {
     long bytesLeft = SAVED_AT_STOP_BYTES_MAX;
-    for (var tenant : tenants.loaded().reversed()) {
+    for (var tenant : tenants.leastRecentlyUsedFirst().reversed()) {
       long bytes = accounting.bytes(tenant.id);
       if (bytes <= bytesLeft && !unloader.isAtWork(tenant.id)) {
         bytesLeft -= bytes;
@@ -268,7 +272,7 @@ public final class Eviction {
   /** For tests: unloads each tenant that is not in use and has nothing overdue. */
   private boolean unloadIdle(long now) {
     var idle =
-        tenants.loaded().stream()
+        tenants.leastRecentlyUsedFirst().stream()
             .map(tenant -> tenant.id)
             .filter(id -> !unloader.isInUse(id) && unloader.wakeMicros(id) > now)
             .toList();
@@ -280,7 +284,7 @@ public final class Eviction {
   public void unload(UUID tenant) {
     leaving.put(tenant, new ArrayList<>());
     unloadSome(/* wakeAtMicrosMin= */ 0);
-    reviewAtMicros = leaving.isEmpty() ? reviewAtMicros : 0; // The next pass unloads the rest.
+    reviewAtMicros = leaving.isEmpty() ? reviewAtMicros : 0;
   }
 
   /** Unloads the next queues of each tenant that leaves; false when all have to wait. */
@@ -289,13 +293,16 @@ public final class Eviction {
     var summaries = new LinkedHashMap<UUID, TenantSummary>();
     leaving.forEach((tenant, sizes) -> {
       var next = unloader.nextQueues(tenant, STEP_BYTES);
-      var before = tenants.summary(tenant); // Of the earlier steps; null in the first.
+      var ofEarlierSteps = tenants.summary(tenant);
       // Since the last step, retention or a wakeup may have started a task.
-      if (before == null || !unloader.isAtWork(tenant, next)) {
+      if (ofEarlierSteps == null || !unloader.isAtWork(tenant, next)) {
         var summary = unloader.summarize(tenant, next, wakeAtMicrosMin);
         // The steps add up to one summary, which is null for a tenant without queues.
         summaries.put(
-            tenant, before != null ? before.plus(summary) : next.isEmpty() ? null : summary);
+            tenant,
+            ofEarlierSteps != null
+                ? ofEarlierSteps.plus(summary)
+                : next.isEmpty() ? null : summary);
         next.stream().filter(queue -> !queue.awaited()).map(Size::of).forEach(sizes::add);
         queues.addAll(next);
       }

@@ -44,7 +44,7 @@ public final class LoadAdmission {
   }
 
   BudgetUse use() {
-    return accounting.use(); // The used and total heap for tenants.
+    return accounting.use();
   }
 
   /** Begins a planning of loads, in which the tenants that still wait are checked again. */
@@ -74,7 +74,7 @@ public final class LoadAdmission {
   }
 
   static long availableBytes(BudgetUse use) {
-    return (long) (use.capacity() * (1 + OVERDRAFT)) - use.used(); // The bound of a load's read.
+    return (long) (use.capacity() * (1 + OVERDRAFT)) - use.used();
   }
 
   /** After a read that exceeded {@code triedBytes}: whether unloading others may make room. */
@@ -93,7 +93,7 @@ public final class LoadAdmission {
   }
 
   private long neededBytesMax() {
-    return (long) (use().capacity() * (1 - OVERDRAFT)); // Estimates stay below the capacity.
+    return (long) (use().capacity() * (1 - OVERDRAFT));
   }
 
   boolean isSmall(UUID tenant) {
@@ -105,7 +105,7 @@ public final class LoadAdmission {
   }
 
   /** The use of memory, as if the largest tenant that waits for it were loaded. */
-  BudgetUse demand() {
+  BudgetUse useWithLargestWaiting() {
     var use = use();
     return new BudgetUse(use.used() + lackingBytes, use.capacity());
   }

@@ -43,10 +43,10 @@ public record Removals(
       return false;
     }
     committer.flush(); // Commits what was decided before; the deletion is a commit of its own.
-    queue.groups.values().forEach(parked::endEmpty); // Ends its waiting pops.
+    queue.groups.values().forEach(parked::endEmpty);
     unloader.forget(Set.of(queue));
     commit.drop(queue);
-    appendWatch.drop(queue); // Wakes its waiting fetches.
+    appendWatch.wakeFetchesOf(queue);
     directory.remove(queue);
     committer.flush();
     return true;
@@ -58,11 +58,11 @@ public record Removals(
    */
   public void shut(UUID tenant, boolean gone) throws SQLException {
     tenants.shut(tenant, gone);
-    appendWatch.wakeIf(partition -> partition.tenant().equals(tenant));
-    history.flush(); // The counts by minute.
-    leases.writeAll(); // Also those that relaxed durability has kept only in memory.
+    appendWatch.wakeFetchesIf(partition -> partition.tenant().equals(tenant));
+    history.writeAllCounts();
+    leases.writeRelaxed();
     committer.flush();
-    commit.checkpointCursors(tenant); // Brings the rows of its cursors up to date.
+    commit.writeCursorRows(tenant);
     committer.flush();
     for (var pop : parked.all(directory.groups())) {
       if (pop.tenant.equals(tenant)) {
@@ -77,7 +77,7 @@ public record Removals(
    * from whatever its rows are then. False while an operation of the tenant is under way.
    */
   public boolean unload(UUID tenant) throws SQLException {
-    leases.writeAll();
+    leases.writeRelaxed();
     committer.flush();
     if (residency.isInTransit(tenant) || unloader.isAtWork(tenant)) {
       return false;
@@ -104,8 +104,8 @@ public record Removals(
     commit.change(SQL, "delete_unloaded_queues", tenant);
     commit.rows().summariesGone.add(tenant);
     committer.flush();
-    residency.leave(tenant, null); // No summary: it has no queues now.
-    queues.rowsLeft.set(true); // Tells retention to sweep the rows that belonged to them.
+    residency.leave(tenant, /* summary= */ null);
+    queues.hasOrphanedRows.set(true);
     return true;
   }
 }

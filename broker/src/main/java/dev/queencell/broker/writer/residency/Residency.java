@@ -40,10 +40,10 @@ import org.slf4j.LoggerFactory;
  * inbox, and in the background when they have something due or no stored totals.
  *
  * <p>{@link #request} makes a tenant wanted, or a wakeup makes it due. After each pass, {@link
- * #loadNext} picks those that {@link LoadAdmission} finds room for, and has their rows read on a
- * thread and a database session of its own. {@link #build} then makes the objects, a step in each
- * pass, and at last resumes the commands. If a load of several tenants fails, each is tried alone.
- * The commands of a tenant that fails alone are refused until its next try.
+ * #startNextLoads} picks those that {@link LoadAdmission} finds room for, and has their rows read
+ * on a thread and a database session of its own. {@link #buildLoadedRows} then makes the objects, a
+ * step in each pass, and at last resumes the commands. If a load of several tenants fails, each is
+ * tried alone. The commands of a tenant that fails alone are refused until its next try.
  *
  * <p>There are two <em>lanes</em>, each with one load at a time. In the shared lane, tenants that
  * arrive meanwhile share the next load, which takes the same few statements for any number of them.
@@ -174,7 +174,7 @@ public final class Residency {
    * Marks all stored tenants as unloaded, before the writer starts. One with an active group that
    * has due messages is due at once (time 0): alerts need metrics by group, and a summary has none.
    */
-  public void begin(Snapshot snapshot) throws SQLException {
+  public void markAllUnloaded(Snapshot snapshot) throws SQLException {
     long now = clock.now();
     snapshot.tenants((tenant, summary) -> {
       var lag = summary.lag();
@@ -194,7 +194,7 @@ public final class Residency {
   /** Notes a tenant that has no queue in memory; a null summary for one without queues. */
   public void leave(UUID tenant, TenantSummary summary) {
     if (summary == null) {
-      unloader.dropSeries(tenant); // The metrics that were kept for its unloaded queues.
+      unloader.dropMetrics(tenant);
     }
     clearLoadState(tenant);
     samples.unloading(tenant);
@@ -272,12 +272,14 @@ public final class Residency {
   public boolean request(UUID tenant) {
     long now = clock.now();
     if (!tenants.isUnloaded(tenant)) {
-      tenants.use(tenant, now); // Ends its silence.
+      tenants.markUsed(tenant, now);
       return tenants.state(tenant) != State.DRAINING;
     }
     var refusal = tenants.find(tenant).refusal();
-    if (tenants.moveRefusal(tenant) != null || (refusal != null && now < refusal.untilMicros())) {
-      return true; // It will be refused: the tenant moves, or its load has just failed.
+    boolean willBeRefused =
+        tenants.isMoving(tenant) || (refusal != null && now < refusal.untilMicros());
+    if (willBeRefused) {
+      return true;
     }
     noteIfLarge(tenant);
     mayStartLoad |= wanted.putIfAbsent(tenant, now) == null;
@@ -316,13 +318,13 @@ public final class Residency {
     return wanted.containsKey(tenant) || tenants.state(tenant) == State.DRAINING;
   }
 
-  /** Whether {@link #build} or {@link #loadNext} has something to do now. */
+  /** Whether {@link #buildLoadedRows} or {@link #startNextLoads} has something to do now. */
   public boolean hasNews() {
     return mayStartLoad || isBuilding();
   }
 
   /** Starts the loads that are due, between two commits; they read once those are durable. */
-  public void loadNext(Executor whenDurable) {
+  public void startNextLoads(Executor whenDurable) {
     planLoads();
     sharedLane.reader.start(whenDurable);
     largeLane.reader.start(whenDurable);
@@ -334,7 +336,7 @@ public final class Residency {
     if (wanted.isEmpty() && due.isEmpty()) {
       return;
     }
-    var use = admission.use(); // The used and total heap for tenants.
+    var use = admission.use();
     long now = commit.nowMicros();
     if (sharedLane.batch.isEmpty()) {
       // The first of these that yields a batch: wanted tenants, small wanted ones, due ones.
@@ -359,7 +361,8 @@ public final class Residency {
 
   private void loadLarge(BudgetUse use, boolean mayLoadDue) {
     var waiting = new ArrayList<>(large);
-    waiting.sort(Comparator.comparing(tenant -> !wanted.containsKey(tenant))); // Wanted ones first.
+    Comparator<UUID> wantedFirst = Comparator.comparing(tenant -> !wanted.containsKey(tenant));
+    waiting.sort(wantedFirst);
     for (var tenant : waiting) {
       if ((mayLoadDue || wanted.containsKey(tenant)) && mayReadNow(tenant, use)) {
         load(largeLane, List.of(tenant), LoadAdmission.availableBytes(use), /* restMicrosMin= */ 0);
@@ -373,8 +376,8 @@ public final class Residency {
     if (isInTransit(tenant)) {
       return false;
     }
-    if (tenants.moveRefusal(tenant) != null) {
-      clearLoadState(tenant); // It moves, so its commands go on to their refusal.
+    if (tenants.isMoving(tenant)) {
+      clearLoadState(tenant);
       return false;
     }
     if (admission.admit(tenant, wanted.containsKey(tenant), use)) {
@@ -440,7 +443,7 @@ public final class Residency {
     lane.bytesMax = bytesMax;
     long openRowsMax = lane == sharedLane ? SHARED_OPEN_ROWS_MAX : Long.MAX_VALUE;
     lane.reader.ask(
-        Payer.BROKER_ITSELF, // The read counts against no tenant's turns.
+        Payer.BROKER_ITSELF,
         session -> read(session, ids, bytesMax, openRowsMax),
         read -> {
           if (read.failure == null) {
@@ -467,12 +470,12 @@ public final class Residency {
   }
 
   /** Takes some more of the rows that have been read into memory, in the open commit. */
-  public void build(int rowsMax) {
-    build(sharedLane, rowsMax);
-    build(largeLane, rowsMax);
+  public void buildLoadedRows(int rowsMax) {
+    buildLoadedRows(sharedLane, rowsMax);
+    buildLoadedRows(largeLane, rowsMax);
   }
 
-  private void build(Lane lane, int rowsMax) {
+  private void buildLoadedRows(Lane lane, int rowsMax) {
     if (lane.loader == null) {
       return;
     }
@@ -488,7 +491,7 @@ public final class Residency {
         return;
       }
     } catch (RuntimeException e) {
-      unloader.unload(lane.batch.keySet()); // Frees what was built.
+      unloader.unload(lane.batch.keySet());
       failed(lane, e);
       return;
     }
@@ -498,9 +501,9 @@ public final class Residency {
       clearLoadState(tenant);
       replaceSummary(tenant, unloader.hasQueues(tenant) ? State.LOADED : State.EMPTY, null);
       hooks.loaded(tenant);
-      var resident = tenants.use(tenant, now); // Null for a tenant without queues.
+      var resident = tenants.markUsed(tenant, now);
       if (resident != null) {
-        resident.loaded(now, isAsked); // Eviction may take one that nobody asked for sooner.
+        resident.loaded(now, isAsked);
       }
     }
     end(lane);
@@ -508,9 +511,9 @@ public final class Residency {
 
   private void replaceSummary(UUID tenant, State state, TenantSummary summary) {
     if (tenants.summary(tenant).isKnown()) {
-      commit.rows().summariesGone.add(tenant); // Deletes the stored summary.
+      commit.rows().summariesGone.add(tenant);
     }
-    unloader.dropSeries(tenant);
+    unloader.dropMetrics(tenant);
     tenants.become(tenant, state, summary);
   }
 
@@ -520,11 +523,11 @@ public final class Residency {
     if (lane.batch.size() > 1) {
       loadedAlone.addAll(lane.batch.keySet()); // Which one is at fault is unknown.
     } else if (lane == sharedLane && cause instanceof TenantRows.TooLargeException) {
-      large.add(tenant); // The other lane tries it next.
+      large.add(tenant);
       endQuickLoad(tenant);
     } else if (cause instanceof TenantRows.TooLargeException
         && admission.mayFitLater(tenant, lane.bytesMax)) {
-      admission.raiseEstimate(tenant, lane.bytesMax); // It waits until Eviction makes room.
+      admission.raiseEstimate(tenant, lane.bytesMax);
     } else {
       LOG.error(
           "tenant {} can't be loaded, and its requests are refused: {}", tenant, cause.toString());
@@ -541,14 +544,14 @@ public final class Residency {
     end(lane);
   }
 
-  /** Frees a lane and begins its rest. An empty wakeup causes a pass, which plans the next load. */
+  /** Frees a lane and begins its rest. The pass at its end plans the next load. */
   private void end(Lane lane) {
     long tookMicros = clock.now() - lane.beginMicros;
     if (lane.batch.values().stream()
         .anyMatch(one -> one.heapBytes() > LoadAdmission.SMALL_BYTES_MAX)) {
       lane.smallOnlyUntilMicros =
           commit.nowMicros() + Math.min(SECOND_MICROS, REST_FACTOR * tookMicros);
-      clock.atMicros(lane.smallOnlyUntilMicros, () -> {});
+      clock.causePassAt(lane.smallOnlyUntilMicros);
     }
     lane.batch = Map.of();
     lane.loader = null;
@@ -559,7 +562,7 @@ public final class Residency {
     }
     lane.backgroundAtMicros = commit.nowMicros() + restMicros;
     if (restMicros > 0) {
-      clock.atMicros(lane.backgroundAtMicros, () -> {});
+      clock.causePassAt(lane.backgroundAtMicros);
     }
   }
 

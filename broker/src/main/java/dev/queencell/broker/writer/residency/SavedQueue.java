@@ -61,9 +61,9 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
         new StateOutput()
             .number(FORMAT)
             .numbers(filled.stream().mapToLong(one -> one.id).toArray());
-    var detailed = new ArrayList<GroupCursor>(); // Those with details for restoreCursors.
+    var withDetails = new ArrayList<GroupCursor>();
     for (var partition : queue.partitions.values()) {
-      queue.activity.storeIfIdleWithBacklog(partition); // Keeps it out of the plan's cap.
+      queue.activity.storeIfIdleWithBacklog(partition);
       if (partition.usedAtSeconds() != 0
           || Appointment.waitsForGroup(partition)
           || queue.options().delaysMessages()) {
@@ -74,11 +74,11 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
             .flag(Appointment.waitsForGroup(partition));
       }
       for (var cursor : partition.cursors()) {
-        if (!cursor.stored().hasRow() && !cursor.dirty()) { // The commit stores a dirty one.
+        if (!cursor.stored().hasRow() && !cursor.isDirty()) { // The commit stores a dirty one.
           identify(begin(out, Entry.UNWRITTEN_CURSOR), cursor).number(cursor.committed());
         }
         if (cursor.stored().hasStateToSave()) {
-          detailed.add(cursor);
+          withDetails.add(cursor);
         }
       }
     }
@@ -86,7 +86,7 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
       group.save(begin(out, Entry.GROUP).number(group.id));
       group.rotation.save(out);
       for (var cursor : group.rotation.cursors()) {
-        if (!cursor.gone()) { // Not deleted.
+        if (!cursor.isGone()) {
           // Partitions without a cursor yet take turns too, so save its place among those.
           identify(begin(out, Entry.READY_CURSOR), cursor)
               .number(FilledPartitions.countAhead(filled, cursor))
@@ -95,12 +95,12 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
       }
     }
     // Cursors are saved in wakeup order, so a load makes overdue ones ready in that order.
-    detailed.sort(
+    withDetails.sort(
         Comparator.<GroupCursor>comparingLong(cursor -> cursor.times().wakeMicros())
             .thenComparingLong(cursor -> cursor.partition.id));
     begin(out, Entry.END)
         .number(queue.served())
-        .each(detailed, cursor -> cursor.stored().save(identify(out, cursor)));
+        .each(withDetails, cursor -> cursor.stored().save(identify(out, cursor)));
     rows.savedQueues.add(new SavedQueueRow(queue.id, out.toBytes()));
   }
 
@@ -151,9 +151,13 @@ record SavedQueue(long queueId, long[] filledOrder, StateInput in, boolean hasRo
     if (hasRotation) {
       group.rotation.restore(in);
     } else {
-      var _ = in.number(); // Skips that format's position, a write time and a name.
-      var _ = in.text();
+      skipPositionByWriteTimeAndName();
     }
+  }
+
+  private void skipPositionByWriteTimeAndName() {
+    var _ = in.number();
+    var _ = in.text();
   }
 
   /** Restores leases, suspensions and open messages, once the cursors have loaded their rows. */

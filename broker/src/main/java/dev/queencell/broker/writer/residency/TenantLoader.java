@@ -89,11 +89,11 @@ public final class TenantLoader {
     }
     queues.values().forEach(queue -> queue.activity.loaded());
     groups.values().stream()
-        .filter(Group::isSeedingInterrupted) // Its start offsets were still being placed.
+        .filter(Group::isSeedingInterrupted)
         .forEach(group -> subscriptions.seed(group, /* isNew= */ false));
     groups.values().stream()
         .filter(group -> group.isQueueMode() && !rows.saved.containsKey(group.queue.id))
-        .forEach(group -> group.rotation.sort(rows.nextMicros)); // Restores an SQS FIFO order.
+        .forEach(group -> group.rotation.sortIfFifo(rows.nextMicros));
     return true;
   }
 
@@ -124,7 +124,7 @@ public final class TenantLoader {
     for (var row : rows.retries) {
       withStored(row.partitionId(), row.groupId(), stored -> stored.load(row));
     }
-    for (var row : rows.rates) { // The logs of rate limits.
+    for (var row : rows.rates) {
       withStored(row.partitionId(), row.groupId(), stored -> stored.load(row, clock.now()));
     }
     rows.saved.forEach((id, state) -> state.restoreCursors(queues.get(id), groups));
@@ -132,7 +132,7 @@ public final class TenantLoader {
     // Partition ids from before a move. A tenant without queues keeps none: it is never unloaded.
     rows.formerIds.forEach((tenant, ids) ->
         directory.formerIds.load(tenant, directory.poppedOf(tenant).isEmpty() ? null : ids));
-    queues.values().forEach(retention::followGrace); // Retention is lenient after an upgrade.
+    queues.values().forEach(retention::beginOrEndGrace);
   }
 
   private void addGroup(GroupRow row) {
@@ -149,11 +149,11 @@ public final class TenantLoader {
       return;
     }
     var partition = new Partition(queue, row, stored.contents());
-    new DueTimes(partition).load(stored.lastDueMicros()); // When its last delay ends.
+    new DueTimes(partition).loadLastDue(stored.lastDueMicros());
     directory.add(partition);
-    queue.activity.load(partition, stored.idleOffset()); // Whether it counts as having work.
+    queue.activity.load(partition, stored.idleOffset());
     partitions.put(partition.id, partition);
-    stepRowsLeft -= queue.filled.subscribers().size(); // Each subscribed group adds work.
+    stepRowsLeft -= queue.filled.subscribers().size();
     inactive.add(partition);
   }
 
@@ -178,7 +178,7 @@ public final class TenantLoader {
       return;
     }
     var cursor = cursors.add(group, partition, row.committed());
-    cursor.stored().builtFrom(row); // Notes only that it has a row.
+    cursor.stored().takeRevision(row);
     if (row.leaseUntilMicros() != 0) {
       leased.add(row); // Loading a lease sets a wakeup.
     } else {
@@ -203,21 +203,21 @@ public final class TenantLoader {
 
   private void activate(Partition partition) {
     // It may be gone: in a crowded queue, activating one lets retention delete the empty ones.
-    if (directory.isThere(partition)) {
+    if (directory.isInMemory(partition)) {
       boolean isSaved = rows.saved.containsKey(partition.queue.id);
       if (!isSaved && partition.isReadByName()) {
-        partition.usedAt(clock.now()); // Only a SavedQueue has the time of its last pop.
+        partition.countCleanupFrom(clock.now()); // Only a SavedQueue has the time of its last pop.
       }
-      retention.watchLoaded(partition);
-      partition.queue.activity.follow(partition); // Finds out whether it is idle.
+      retention.scheduleLoaded(partition);
+      partition.queue.activity.recheckWork(partition);
       for (var group : partition.queue.filled.subscribers()) {
         stepRowsLeft--;
         if (!isSaved) {
-          cursors.addIfNeeded(group, partition); // Most cursors are made only when read.
+          cursors.addIfNeeded(group, partition);
         }
       }
       for (var cursor : partition.cursors()) {
-        cursor.stored().loaded(isSaved); // Makes it ready for pops, or sets its wakeup.
+        cursor.stored().loaded(isSaved);
       }
     }
   }

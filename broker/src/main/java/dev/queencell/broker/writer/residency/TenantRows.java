@@ -123,7 +123,7 @@ public final class TenantRows {
         int at = Arrays.binarySearch(ids, id);
         if (at >= 0) {
           partitions.add(byId[at]);
-          byId[at] = null; // Placed already.
+          byId[at] = null;
         }
       }
     }
@@ -189,26 +189,26 @@ public final class TenantRows {
             .filter(row -> SqsCommands.isFifo(row.name()) && !saved.containsKey(row.id()))
             .map(QueueRow::id)
             .collect(Collectors.toSet());
-    var receivers = // SQS receives pop as the default group, QUEUE_MODE.
+    var sqsGroups =
         groups.stream()
             .filter(row -> fifo.contains(row.queueId()) && row.name().equals(PopRequest.QUEUE_MODE))
             .map(GroupRow::id)
             .collect(Collectors.toSet());
-    var offsets = new HashMap<Long, Long>(); // By partition, the first never delivered.
+    var firstUndelivered = new HashMap<Long, Long>();
     for (var row : cursors) {
-      if (receivers.contains(row.groupId())) {
-        offsets.put(row.partitionId(), Math.max(row.committed(), row.leaseEnd()) + 1);
+      if (sqsGroups.contains(row.groupId())) {
+        firstUndelivered.put(row.partitionId(), Math.max(row.committed(), row.leaseEnd()) + 1);
       }
     }
-    if (!offsets.isEmpty()) {
-      for (var one : partitions) { // Keeps the offsets of stored messages other than the oldest.
+    if (!firstUndelivered.isEmpty()) {
+      for (var one : partitions) {
         var contents = one.contents();
-        offsets.computeIfPresent(
+        firstUndelivered.computeIfPresent(
             one.row().id(),
             (_, next) ->
                 next > contents.firstOffset() && next < contents.nextOffset() ? next : null);
       }
-      nextMicros.putAll(stored.messageTimes(offsets));
+      nextMicros.putAll(stored.messageTimes(firstUndelivered));
     }
   }
 }

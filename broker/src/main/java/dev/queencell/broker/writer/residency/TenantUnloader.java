@@ -63,7 +63,7 @@ public record TenantUnloader(
   }
 
   private static boolean isAtWork(Queue queue) {
-    return queue.isInUse() // By a read, a task or a pop.
+    return queue.isInUse()
         || queue.partitions.values().stream()
             .anyMatch(one -> PartitionKeys.areBeingRead(one) || RetentionSchedule.isTaken(one));
   }
@@ -78,7 +78,7 @@ public record TenantUnloader(
     for (var queue : queues) {
       for (var partition : queue.partitions.values()) {
         for (var cursor : partition.cursors()) {
-          cursor.stored().writeLease(); // Relaxed durability may have kept it only in memory.
+          cursor.stored().writeRelaxedLease();
         }
       }
       SavedQueue.save(queue, commit.rows());
@@ -94,7 +94,7 @@ public record TenantUnloader(
     long micros = Long.MAX_VALUE;
     for (var queue : queues) {
       if (queue.options().sqs() != null && queue.options().sqs().runningMove() != null) {
-        return 0; // An SQS task that moves messages needs it now.
+        return 0;
       }
       micros = Math.min(micros, queueWakeMicros.applyAsLong(queue));
       for (var partition : queue.partitions.values()) {
@@ -144,8 +144,8 @@ public record TenantUnloader(
         views.stream().mapToLong(QueueView::retained).sum(),
         views.stream().mapToLong(QueueView::pending).sum(),
         views.stream().mapToLong(QueueView::retainedBytes).sum(),
-        Inventories.fingerprintOf(queues), // A hash by which changes are detected for the proxies.
-        backlogs.leave(tenant, queues), // Returns the lag, and copies its metrics.
+        Inventories.fingerprintOf(queues),
+        backlogs.copySeriesAndSumLag(tenant, queues),
         deadLetters,
         new TenantSummary.Unfinished(
             views.stream().filter(view -> view.pending() > 0).count(),
@@ -166,7 +166,7 @@ public record TenantUnloader(
   }
 
   public void unload(Collection<UUID> tenants, Set<Queue> queues) {
-    commit.checkpoint(queues); // Brings the rows that lag behind memory up to date.
+    commit.writeLaggingRows(queues);
     forget(queues);
     queues.forEach(directory::unload);
     tenants.forEach(directory.formerIds::unload);
@@ -185,13 +185,13 @@ public record TenantUnloader(
 
   private void forget(Partition partition) {
     for (var cursor : partition.cursors()) {
-      cursor.endSuspension(); // Cancels the wait for a delay or a retry.
+      cursor.endSuspension();
       cursor.discard();
-      if (!cursor.fetching()) { // No read is under way for it.
-        reader.drop(cursor); // Frees the messages that were read for it.
+      if (!cursor.isFetching()) {
+        reader.freeFetched(cursor);
       }
     }
-    windows.remove(partition);
+    windows.freeWindow(partition);
   }
 
   /** From when the tenant's lagging groups have been idle too long for the metrics page. */
@@ -200,7 +200,7 @@ public record TenantUnloader(
   }
 
   /** Drops the metrics series that stood in for an unloaded tenant's queues. */
-  void dropSeries(UUID tenant) {
+  void dropMetrics(UUID tenant) {
     backlogs.dropCopies(tenant);
   }
 

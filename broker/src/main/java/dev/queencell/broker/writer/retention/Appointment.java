@@ -23,7 +23,7 @@ public final class Appointment extends Wakeups.Wakeup<Partition> implements Part
   }
 
   static Appointment of(Partition partition) {
-    return partition.retentionPart() instanceof Appointment own ? own : NONE; // Null at first.
+    return partition.retentionPart() instanceof Appointment own ? own : NONE;
   }
 
   /** Whether the partition is scheduled or taken. */
@@ -32,7 +32,7 @@ public final class Appointment extends Wakeups.Wakeup<Partition> implements Part
   }
 
   /** Forgets a partition's time, without taking it off the schedule. */
-  static void clear(Partition partition) {
+  static void clearTime(Partition partition) {
     partition.setRetentionPart(waitsForGroup(partition) ? NONE_WHILE_WAITING : NONE);
   }
 

@@ -30,7 +30,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * empty partition is removed. A queue has two periods: after {@code allSeconds} every segment goes,
  * and after {@code completedSeconds} one that all groups have completed; 0 means never.
  *
- * <p>Only the writer decides what goes. {@link #watch} gives a partition an {@code Appointment}.
+ * <p>Only the writer decides what goes. {@link #schedule} gives a partition an {@code Appointment}.
  * Retention's thread has the writer {@link #take} the due ones, reads their <em>heads</em> (oldest
  * segments), and passes them to {@link #expire}. Once the new first offsets are durable, it deletes
  * the rows and reports them {@link #swept}. If old segments stay for a slow group, the partition
@@ -84,7 +84,7 @@ public final class RetentionSchedule {
   }
 
   /** Schedules a partition's next expiry or cleanup, unless an earlier look is scheduled. */
-  public void watch(Partition partition) {
+  public void schedule(Partition partition) {
     followCrowding(partition.queue);
     if (isTaken(partition) || Appointment.waitsForGroup(partition)) {
       return;
@@ -99,55 +99,55 @@ public final class RetentionSchedule {
   }
 
   /** Schedules a partition that has been loaded, and may have been waiting for a group. */
-  public void watchLoaded(Partition partition) {
+  public void scheduleLoaded(Partition partition) {
     if (Appointment.waitsForGroup(partition)) {
       // Release 0.8 waited for more groups during the grace, so its stored wait may be needless.
-      if (UpgradeGrace.isRunning(partition.queue) && isHeadCompleted(partition)) {
+      if (UpgradeGrace.isRunning(partition.queue) && isHeadCompletedByAll(partition)) {
         Appointment.setWaiting(partition, false);
       } else {
         waitForGroup(partition);
       }
     }
-    watch(partition);
+    schedule(partition);
   }
 
   /** Brings the cleanup of empty partitions forward when their queue has become crowded. */
   private void followCrowding(Queue queue) {
-    if (queue.takeCrowdingChange()) { // True once after each change, in either direction.
-      queue.activity.review(); // Reconsiders its idle partitions.
-      watchEmptyIfCrowded(queue);
+    if (queue.takeCrowdingChange()) {
+      queue.activity.wakePager();
+      scheduleEmptyIfCrowded(queue);
     }
   }
 
   /** Notes a tenant's stored bytes. Above half its quota, more empty partitions go early. */
   public void measured(UUID tenant, long storedBytes, long quotaBytes) {
     for (var queue : directory.queuesOf(tenant)) {
-      if (queue.measured(storedBytes > quotaBytes / 2)) { // True if it has just passed the half.
-        watchEmptyIfCrowded(queue);
+      if (queue.becomesShortOfStorage(storedBytes > quotaBytes / 2)) {
+        scheduleEmptyIfCrowded(queue);
       }
     }
   }
 
-  private void watchEmptyIfCrowded(Queue queue) {
+  private void scheduleEmptyIfCrowded(Queue queue) {
     if (queue.isCrowded()) {
-      queue.activity.review();
+      queue.activity.wakePager();
       queue.partitions.values().stream()
           .filter(one -> one.segmentCount() == 0)
-          .forEach(this::watch);
+          .forEach(this::schedule);
     }
   }
 
   public void cancel(Partition partition) {
-    Appointment.of(partition).cancel(); // Takes it out of due.
-    Appointment.clear(partition); // Keeps only whether the partition waits for a group.
+    Appointment.of(partition).cancel();
+    Appointment.clearTime(partition);
   }
 
   /** Computes a partition's due time anew, also when it becomes later. */
-  public void watchAnew(Partition partition) {
+  public void reschedule(Partition partition) {
     Appointment.setWaiting(partition, false);
     if (!isTaken(partition)) {
       cancel(partition);
-      watch(partition);
+      schedule(partition);
     }
   }
 
@@ -155,14 +155,14 @@ public final class RetentionSchedule {
   public void completed(Partition partition) {
     if (partition.queue.retention().completedSeconds() > 0
         && Appointment.waitsForGroup(partition)) {
-      watchAnew(partition);
+      reschedule(partition);
     }
   }
 
   /** Reschedules a partition whose messages or cleanup may have waited for a deleted group. */
   public void lostReader(Partition partition) {
     completed(partition);
-    watch(partition);
+    schedule(partition);
   }
 
   private void add(Partition partition, long at) {
@@ -177,14 +177,14 @@ public final class RetentionSchedule {
   }
 
   private long dueMicros(Partition partition) {
-    if (partition.sweepDue()) {
-      return 0; // At once: expired rows await their deletion.
+    if (partition.hasExpiredRows()) {
+      return 0;
     }
     if (partition.segmentCount() == 0) {
       return removalMicros(partition);
     }
-    int seconds = partition.queue.retention().firstSeconds(); // The shorter of the two periods.
-    return expiryMicros(partition.oldestAtMicros(), seconds);
+    int shorterPeriodSeconds = partition.queue.retention().firstSeconds();
+    return expiryMicros(partition.oldestAtMicros(), shorterPeriodSeconds);
   }
 
   /** When an empty partition is removed, unless it is used again. */
@@ -208,7 +208,10 @@ public final class RetentionSchedule {
     return queue.isCrowded() && !isSpared ? Math.min(usual, crowded) : usual;
   }
 
-  /** Takes due partitions off the schedule, until {@link #expire} or {@link #leave} gets them. */
+  /**
+   * Takes due partitions off the schedule, until {@link #expire} or {@link #rescheduleIfInMemory}
+   * gets them.
+   */
   public List<Partition> take(int partitionsMax) {
     var taken = new ArrayList<Partition>();
     long now = commit.nowMicros();
@@ -217,22 +220,22 @@ public final class RetentionSchedule {
       if (partition == null) {
         break;
       }
-      Appointment.clear(partition);
-      if (!directory.isThere(partition)) { // It was deleted, or has left memory.
+      Appointment.clearTime(partition);
+      if (!directory.isInMemory(partition)) {
         continue;
       }
-      if (UpgradeGrace.endMicros(partition.queue) <= now) { // Its queue's grace period is over.
-        followGrace(partition.queue);
-        watchAnew(partition);
-      } else if (partition.sweepDue() || mayExpire(partition, now)) {
+      if (UpgradeGrace.isOver(partition.queue, now)) {
+        beginOrEndGrace(partition.queue);
+        reschedule(partition);
+      } else if (partition.hasExpiredRows() || mayExpire(partition, now)) {
         partition.setRetentionPart(Appointment.TAKEN);
         taken.add(partition);
       } else if (dueMicros(partition) > now) {
-        watch(partition);
+        schedule(partition);
       } else if (partition.segmentCount() == 0) {
         unused.add(partition);
       } else {
-        waitForGroup(partition); // Old enough only if completed, and it is not.
+        waitForGroup(partition);
       }
     }
     publishNext();
@@ -243,7 +246,7 @@ public final class RetentionSchedule {
 
   /** Keeps old segments until a group completes them, or until they expire by age. */
   private void waitForGroup(Partition partition) {
-    Appointment.clear(partition);
+    Appointment.clearTime(partition);
     Appointment.setWaiting(partition, true);
     int seconds = partition.queue.retention().allSeconds();
     long expiry = expiryMicros(partition.oldestAtMicros(), seconds);
@@ -254,12 +257,12 @@ public final class RetentionSchedule {
   }
 
   /** Begins or ends the {@link UpgradeGrace} of a queue, if it is time for that. */
-  public void followGrace(Queue queue) {
+  public void beginOrEndGrace(Queue queue) {
     if (UpgradeGrace.isPending(queue)) {
-      directory.note(queue, OptionsJson.upgraded(queue.options(), commit.nowMicros()));
-    } else if (UpgradeGrace.endMicros(queue) <= commit.nowMicros()) {
-      directory.note(queue, OptionsJson.upgraded(queue.options(), 0)); // Stores "no grace".
-      queue.reconsiderCompleted(); // For the partitions that are not in memory.
+      directory.storeOptions(queue, OptionsJson.upgraded(queue.options(), commit.nowMicros()));
+    } else if (UpgradeGrace.isOver(queue, commit.nowMicros())) {
+      directory.storeOptions(queue, OptionsJson.upgraded(queue.options(), UpgradeGrace.NONE));
+      queue.reconsiderCompletedPagedOut();
       queue.partitions.values().forEach(this::completed);
     }
   }
@@ -284,7 +287,7 @@ public final class RetentionSchedule {
   }
 
   /** Whether every group has completed a partition's oldest message. */
-  public static boolean isHeadCompleted(Partition partition) {
+  public static boolean isHeadCompletedByAll(Partition partition) {
     return completedBelow(partition) > partition.firstOffset();
   }
 
@@ -293,7 +296,7 @@ public final class RetentionSchedule {
     return partition.segmentCount() > 0
         && (isOlder(partition.oldestAtMicros(), policy.allSeconds(), now)
             || (isOlder(partition.oldestAtMicros(), policy.completedSeconds(), now)
-                && isHeadCompleted(partition)));
+                && isHeadCompletedByAll(partition)));
   }
 
   /** When a message reaches an age, corrected for a wrong wall clock; 0 seconds stand for never. */
@@ -314,8 +317,10 @@ public final class RetentionSchedule {
       // An SQS queue keeps its messages for its receivers' group, also before the first receive.
       return 0;
     }
-    if (partition.cursors().length == 0 || partition.isUnread() || UpgradeGrace.keeps(partition)) {
-      return 0; // Nobody reads it, or some reader has no cursor here yet.
+    if (partition.cursors().length == 0
+        || partition.hasSubscriberWithoutCursor()
+        || UpgradeGrace.keeps(partition)) {
+      return 0;
     }
     long below = Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
@@ -339,18 +344,18 @@ public final class RetentionSchedule {
     long now = commit.nowMicros();
     var dead = new ArrayList<Dead>();
     for (var partition : partitions) {
-      if (directory.isThere(partition)) {
+      if (directory.isInMemory(partition)) {
         // A purge may have passed the segments since they were read.
         var known =
             heads.getOrDefault(partition.id, List.of()).stream()
                 .filter(head -> head.end() > partition.firstOffset())
                 .toList();
         boolean moved = expireHeads(partition, known, now);
-        if (partition.sweepDue()) {
+        if (partition.hasExpiredRows()) {
           dead.add(new Dead(partition, start(partition)));
         } else if (moved || partition.segmentCount() == 0 || dueMicros(partition) > now) {
           // The oldest segment may be younger than the lower bound that made the partition due.
-          leave(partition);
+          rescheduleIfInMemory(partition);
         } else if (known.isEmpty()) {
           // Its only segment is being committed.
           add(partition, now + RETRY_MICROS);
@@ -365,10 +370,10 @@ public final class RetentionSchedule {
   /** The statistic that counts a segment's deletion, by its reason; null if the segment stays. */
   private QueueCount rule(RetentionPolicy policy, Head head, long completedBelow, long now) {
     long createdAt = head.createdAtMicros();
-    if (isOlder(createdAt, policy.ageSeconds(), now)) { // The option retentionSeconds.
+    if (isOlder(createdAt, policy.ageSeconds(), now)) {
       return QueueCount.RETENTION_MESSAGES;
     }
-    if (isOlder(createdAt, policy.waitSeconds(), now)) { // The option maxWaitTimeSeconds.
+    if (isOlder(createdAt, policy.waitSeconds(), now)) {
       return QueueCount.EVICTION_MESSAGES;
     }
     boolean completed = head.end() <= completedBelow;
@@ -390,14 +395,14 @@ public final class RetentionSchedule {
       history.add(partition.queue, rule, head.end() - partition.firstOffset());
       partition.expireSegment(head.end(), head.bytes());
     }
-    long boundMicros = partition.oldestAtMicros(); // Only a lower bound, which the heads improve.
+    long lowerBoundMicros = partition.oldestAtMicros();
     if (gone < heads.size()) {
       partition.oldestIsSince(heads.get(gone).createdAtMicros());
     } else if (gone > 0) {
       // A lower bound for the next segment, which the next round corrects.
       partition.oldestIsSince(heads.getLast().createdAtMicros());
     }
-    if (gone > 0 || partition.oldestAtMicros() != boundMicros) {
+    if (gone > 0 || partition.oldestAtMicros() != lowerBoundMicros) {
       commit.contentsChanged(partition);
     }
     if (gone == 0) {
@@ -406,7 +411,7 @@ public final class RetentionSchedule {
     history.add(partition.queue, QueueCount.RETENTION_EVENTS, 1);
     partition.uncacheBelow(partition.firstOffset());
     for (var cursor : partition.cursors()) {
-      cursor.reconsider(); // Its next message may be gone.
+      cursor.reconsider();
     }
     return true;
   }
@@ -415,26 +420,26 @@ public final class RetentionSchedule {
   public void purge(Partition partition) {
     partition.purge(commit.nowMicros());
     commit.contentsChanged(partition);
-    watchAnew(partition);
+    reschedule(partition);
   }
 
   /** Reschedules partitions whose expired rows have been deleted. */
   public void swept(List<Dead> dead) {
     for (var one : dead) {
       var partition = one.partition();
-      if (partition.firstOffset() == one.start().firstOffset() && directory.isThere(partition)) {
+      if (partition.firstOffset() == one.start().firstOffset() && directory.isInMemory(partition)) {
         partition.swept(); // Not if a purge has moved the first offset since: more rows must go.
-        commit.checkpointDue(partition); // Its row is updated later.
+        commit.markForCheckpoint(partition);
       }
-      leave(partition);
+      rescheduleIfInMemory(partition);
     }
   }
 
   /** Schedules a taken or a new partition, unless it has been deleted. */
-  public void leave(Partition partition) {
+  public void rescheduleIfInMemory(Partition partition) {
     cancel(partition);
-    if (directory.isThere(partition)) {
-      watch(partition);
+    if (directory.isInMemory(partition)) {
+      schedule(partition);
     }
   }
 
@@ -444,7 +449,7 @@ public final class RetentionSchedule {
     int removed = 0;
     for (var partition : partitions) {
       boolean unusedStill =
-          directory.isThere(partition)
+          directory.isInMemory(partition)
               && partition.isIdle(now)
               && !PartitionKeys.areInUse(partition)
               && removalMicros(partition) <= now
@@ -452,12 +457,12 @@ public final class RetentionSchedule {
       if (unusedStill) {
         remove(partition);
         removed++;
-      } else if (directory.isThere(partition)) {
+      } else if (directory.isInMemory(partition)) {
         if (removalMicros(partition) <= now) {
           boolean isNeeded = stillNeeded.contains(partition.id);
-          partition.usedAt(now + (isNeeded ? backoffMicros(partition.queue) : 0)); // Postpones it.
+          partition.countCleanupFrom(now + (isNeeded ? backoffMicros(partition.queue) : 0));
         }
-        watch(partition);
+        schedule(partition);
       }
     }
     return removed;
@@ -475,8 +480,8 @@ public final class RetentionSchedule {
   private void remove(Partition partition) {
     directory.remove(partition);
     followCrowding(partition.queue);
-    dedup.remove(partition); // Frees its deduplication keys.
-    commit.drop(partition); // Cancels a pending update of its row.
+    dedup.freeWindow(partition);
+    commit.cancelCheckpoint(partition);
     history.add(partition.queue, QueueCount.PARTITIONS_DELETED, 1);
     commit.rows().deletedPartitions.add(partition.id);
   }

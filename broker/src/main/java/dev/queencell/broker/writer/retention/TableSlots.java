@@ -29,7 +29,7 @@ public final class TableSlots {
     written.remove(ring);
   }
 
-  public boolean isWritten(Ring ring) { // Whether its current slot has got a row since moveOn().
+  public boolean isCurrentSlotWritten(Ring ring) {
     return written.contains(ring);
   }
 }

@@ -13,6 +13,9 @@ import java.util.concurrent.TimeUnit;
 public final class UpgradeGrace {
   private static final long MICROS = TimeUnit.DAYS.toMicros(30);
 
+  /** In place of the time at which a queue's grace began, if it has none. */
+  static final long NONE = 0;
+
   private UpgradeGrace() {}
 
   /** Whether the migration has marked a queue (negative), and no load has begun its grace yet. */
@@ -21,7 +24,11 @@ public final class UpgradeGrace {
   }
 
   public static boolean isRunning(Queue queue) {
-    return queue.options().upgradedAtMicros() > 0; // The time when it began; 0 for no grace.
+    return queue.options().upgradedAtMicros() > NONE;
+  }
+
+  static boolean isOver(Queue queue, long nowMicros) {
+    return endMicros(queue) <= nowMicros;
   }
 
   /** When a queue's grace period ends; {@code Long.MAX_VALUE} without one. */

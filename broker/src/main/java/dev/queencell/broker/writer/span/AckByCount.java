@@ -69,8 +69,9 @@ public record AckByCount(QueueDirectory directory, SpanLeases leases, QueueMinut
     } else if (done > 0) {
       cursor.acknowledge(leased[done - 1], /* failures= */ 0);
     }
-    cursor.answered(); // Resets the count of leases that expired in a row.
-    boolean released = whole || !ack.completed(); // "Not completed" gives the messages back.
+    cursor.resetExpiries();
+    boolean givesBack = !ack.completed();
+    boolean released = whole || givesBack;
     if (released) {
       leases.release(cursor);
     }

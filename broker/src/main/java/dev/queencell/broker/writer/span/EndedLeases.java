@@ -35,27 +35,27 @@ public final class EndedLeases {
   }
 
   /** Keeps a lease that has just ended, if a transaction may still come for it. */
-  void add(GroupCursor cursor, Lease lease) {
+  void keepIfAwaited(GroupCursor cursor, Lease lease) {
     if (!lease.awaitsTransactions()) {
       return;
     }
     var earlier = byCursor.getOrDefault(cursor, List.of());
-    if (!lease.hasTransactions()) { // No transaction has acknowledged any of its messages.
+    if (!lease.hasTransactions()) {
       // Its consumer most likely acknowledges only each batch's last message, and sends no more.
       // So keep it only if the cursor has no other, and three quarters of the budget are free.
       if (!earlier.isEmpty() || budget.freeBytes() < budget.budgetBytes() * 3 / 4) {
         return;
       }
     } else if (earlier.size() == LEASES_PER_CURSOR_MAX) {
-      remove(cursor, earlier.getFirst().lease());
+      removeIfKept(cursor, earlier.getFirst().lease());
     }
     var tenant = cursor.tenant();
     if (budget.allowance(tenant) > 0) { // Else the lease is lost, and a late transaction refused.
       var share = budget.open(tenant);
-      share.resize(lease.shrink()); // Charges the bytes that the shrunk lease takes.
+      share.resize(lease.shrink());
       byCursor.computeIfAbsent(cursor, _ -> new ArrayList<>(1)).add(new Kept(lease, share));
       long until = lease.deadlineNanos + AFTER_DEADLINE_NANOS;
-      lease.wakeup = clock.at(until, () -> remove(cursor, lease));
+      lease.wakeup = clock.at(until, () -> removeIfKept(cursor, lease));
     }
   }
 
@@ -84,7 +84,7 @@ public final class EndedLeases {
     return byCursor.getOrDefault(cursor, List.of()).stream().map(Kept::lease).toList();
   }
 
-  void remove(GroupCursor cursor, Lease lease) {
+  void removeIfKept(GroupCursor cursor, Lease lease) {
     var kept = byCursor.getOrDefault(cursor, List.of());
     for (int i = 0; i < kept.size(); i++) {
       if (kept.get(i).lease() == lease) {

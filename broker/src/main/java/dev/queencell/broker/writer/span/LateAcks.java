@@ -68,17 +68,17 @@ final class LateAcks {
     }
     var message = unclaimed.get(key).poll();
     if (message == null) {
-      return AckVerdict.REPEATED; // A duplicate: each such message has had its transaction.
+      return AckVerdict.REPEATED;
     }
     claimed.add(message);
-    return AckVerdict.DONE; // The first transaction for this message, which may commit.
+    return AckVerdict.DONE;
   }
 
   void apply() {
     for (var message : claimed) {
-      message.lease().transacted(message.offset()); // From now on, another one is a duplicate.
+      message.lease().markTransacted(message.offset());
       if (!message.lease().awaitsTransactions()) {
-        ended.remove(cursor, message.lease()); // Does nothing for the present lease.
+        ended.removeIfKept(cursor, message.lease());
       }
     }
   }

@@ -62,7 +62,7 @@ public final class Lease {
   /** Bit {@code end - offset} is set once a transaction has acknowledged that message; or null. */
   private BitSet transacted;
 
-  private long[] keys; // Two longs for each message; null until index() or restore() sets them.
+  private long[] keys; // Two longs for each message; null until they are indexed or restored.
   private long[] offsets; // Of the same messages, ascending.
   private int count;
   private Map<TransactionKey, Integer> firstIndex; // Built by the first find() in a large lease.
@@ -81,7 +81,8 @@ public final class Lease {
     return keys != null;
   }
 
-  public void index(List<Run> runs) { // Call once, with the leased messages in order.
+  /** Call this once, with the leased messages in order. */
+  public void indexKeys(List<Run> runs) {
     int total = 0;
     for (var run : runs) {
       total += run.count();
@@ -89,7 +90,7 @@ public final class Lease {
     keys = new long[2 * total];
     offsets = new long[total];
     for (var run : runs) {
-      var frame = new Frames.Reader(run.frames()); // A frame is one stored message.
+      var frame = new Frames.Reader(run.frames());
       frame.skip(run.skip());
       for (int i = 0; i < run.count(); i++) {
         frame.next();
@@ -101,7 +102,7 @@ public final class Lease {
     }
   }
 
-  void transacted(long offset) {
+  void markTransacted(long offset) {
     if (count > 0 && offset >= offsets[0] && offset <= end) {
       transacted = transacted == null ? new BitSet() : transacted;
       transacted.set((int) (end - offset));
@@ -165,16 +166,16 @@ public final class Lease {
    */
   public boolean findInOrder(TransactionKey[] wanted, long committed, long[] into) {
     int found = Arrays.binarySearch(offsets, committed + 1);
-    int first = found < 0 ? -found - 1 : found; // The index of the first offset above committed.
-    if (wanted.length > count - first) {
+    int firstAbove = found < 0 ? -found - 1 : found;
+    if (wanted.length > count - firstAbove) {
       return false;
     }
     for (int i = 0; i < wanted.length; i++) {
-      if (!matches(first + i, wanted[i])) {
+      if (!matches(firstAbove + i, wanted[i])) {
         return false;
       }
     }
-    System.arraycopy(offsets, first, into, 0, wanted.length);
+    System.arraycopy(offsets, firstAbove, into, 0, wanted.length);
     return true;
   }
 

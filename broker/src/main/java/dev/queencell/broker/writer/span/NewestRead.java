@@ -36,7 +36,7 @@ record NewestRead(
    */
   List<Segment> segments(StoredSegments reader, long bytesMax) throws SQLException {
     var segments = new ArrayList<Segment>();
-    long notAfterMicros = visible.nowMicros() - visible.delayMicros(); // Younger ones are hidden.
+    long notAfterMicros = visible.nowMicros() - visible.delayMicros();
     boolean foundDue = false;
     long end = before;
     while (!foundDue
@@ -47,8 +47,8 @@ record NewestRead(
       end = segment.base(); // NONE has the base 0, which ends the loop.
       if (segment.end() > head) {
         segments.add(segment);
-        int firstPending = (int) Math.max(0, head - end); // An index in the segment.
-        foundDue = visible.lastDue(segment, firstPending, segment.count()) >= 0;
+        int firstPendingIndex = (int) Math.max(0, head - end);
+        foundDue = visible.lastDue(segment, firstPendingIndex, segment.count()) >= 0;
       }
     }
     long firstHidden = segments.isEmpty() ? head : segments.getFirst().end();
@@ -66,7 +66,7 @@ record NewestRead(
   /** The segments from the head on, up to the first whose last message has not expired. */
   private List<Segment> atHead(StoredSegments reader, long bytesMax) throws SQLException {
     var found = reader.forward(source, head, head + 1, /* segmentsMax= */ 1, bytesMax);
-    if (found.stream().anyMatch(this::hasExpired)) { // Only then are more worth reading.
+    if (found.stream().anyMatch(this::hasExpired)) {
       found = reader.forward(source, head, before, EXPIRED_SEGMENTS_MAX, bytesMax);
     }
     return found.stream().limit(found.stream().takeWhile(this::hasExpired).count() + 1).toList();

@@ -29,7 +29,7 @@ import java.util.Objects;
  * <p>The lowest item that is not {@code COMPLETED} is the <em>signal</em>. Only messages below it
  * are completed; the lease ends, and the signal's message comes again or is given up. Failures
  * ({@code retries}) decide between those; {@code attempts}, the deliveries from the offset {@code
- * attemptBase}, set the backoff; {@code answered} resets the count of expired leases.
+ * attemptBase}, set the backoff; an acknowledgement resets the count of expired leases.
  *
  * <p>Items that complete nothing, and fail leased messages beyond the first, make a <em>failed
  * batch</em>. The faulty message is then unknown, so they come again one by one. Items with {@code
@@ -115,12 +115,12 @@ final class SpanAcks implements Acks {
       return decide(waiter);
     }
     isLimitedToLease = rule.limits(live);
-    if (lease != null && !lease.hasKeys()) { // Loaded after a crash, with only its range.
+    if (lease != null && !lease.hasKeys()) {
       leases.readKeys(cursor, waiter::resume);
       return Step.READING;
     }
     findOffsets();
-    return batch.missing.isEmpty() ? decide(waiter) : Step.SEARCH; // SEARCH reads stored messages.
+    return batch.missing.isEmpty() ? decide(waiter) : Step.SEARCH;
   }
 
   /** Whether this is a transaction, and its lease has completed a message with the key. */
@@ -175,7 +175,7 @@ final class SpanAcks implements Acks {
         last = Math.max(last, Math.min(offsets[i], cursor.leaseEnd()));
       }
     }
-    return last > cursor.nextWanted() && !cursor.group.conflation() ? last : -1;
+    return last > cursor.nextWanted() && !cursor.group.conflates() ? last : -1;
   }
 
   /** Finds the offsets of the items, or notes their keys as missing. */
@@ -204,7 +204,7 @@ final class SpanAcks implements Acks {
     if (wasCompleted(key) || (isLimitedToLease && cursor.findLeased(key, -1) >= 0)) {
       return AckRules.BELOW_CURSOR;
     }
-    if (batch.lookedUp() == null) { // The stored messages have not been searched yet.
+    if (batch.lookedUp() == null) {
       batch.missing.add(key);
       return AckRules.UNKNOWN;
     }
@@ -227,7 +227,8 @@ final class SpanAcks implements Acks {
         cursor.lease == null ? Map.of() : cursor.lease.offsetsOf(itemsByKey.keySet());
     itemsByKey.forEach((key, ofKey) -> {
       var messages = inLease.getOrDefault(key, List.of());
-      if (!messages.contains(offsets[ofKey.getFirst()])) { // It was found by the search.
+      boolean wasFoundBySearch = !messages.contains(offsets[ofKey.getFirst()]);
+      if (wasFoundBySearch) {
         messages = batch.lookedUp().offsetsAbove(key);
       }
       var paired = AckRules.pair(ofKey.size(), messages, cursor.committed());
@@ -253,10 +254,11 @@ final class SpanAcks implements Acks {
     lateVerdicts = batch.inTransaction ? new AckVerdict[keys.length] : null;
     for (int i = 0; batch.inTransaction && i < keys.length; i++) {
       if (verdict(i) == AckVerdict.DONE_BEFORE && wasCompleted(keys[i])) {
-        lateVerdicts[i] = late.claim(keys[i]); // DONE, or REPEATED for a duplicate.
+        lateVerdicts[i] = late.claim(keys[i]);
       }
     }
-    return decision.deadLetter() < 0 ? Step.READY : findPoison(waiter); // Negative: none.
+    boolean makesDeadLetter = decision.deadLetter() >= 0;
+    return makesDeadLetter ? findPoison(waiter) : Step.READY;
   }
 
   /** Gets the future dead letter's message; refuses if it is gone or the quota forbids it. */
@@ -282,18 +284,18 @@ final class SpanAcks implements Acks {
       var cause = Objects.requireNonNullElse(error(dead), AckBatch.RETRIES_EXHAUSTED);
       deadLetters.file(cursor, poison.segment(), dead, cause, cursor.headFailures());
     }
-    var signal = decision.signal(); // COMPLETED if there is no signal.
+    var signal = decision.signal();
     if (signal.isFailure()) {
       long failed = decision.signalAt();
       // An error is kept only while its message comes again.
       errors.failed(cursor, failed, failed > decision.committed() ? error(failed) : null);
     }
     boolean released = decision.release() && cursor.lease != null;
-    long conflated = conflated();
+    long conflated = conflatedBeforeMove();
     if (conflated > 0) {
       history.add(cursor.partition.queue, QueueCount.CONFLATED, conflated);
     }
-    countUnnamed(); // Like conflated(), it needs the cursor before it moves.
+    countUnnamedBeforeMove();
     noteCompleted();
     long committed = decision.committed();
     if (cursor.lease == null && decision.retries() > 0) {
@@ -302,8 +304,8 @@ final class SpanAcks implements Acks {
     }
     countAttempt(signal, released);
     boolean changed = cursor.acknowledge(committed, decision.retries());
-    cursor.group.acknowledged(); // Notes that the group is active.
-    if (decision.batchCompleted()) { // The whole span is completed, or the signal given up.
+    cursor.group.noteAck();
+    if (decision.batchCompleted()) {
       cursor.attempts = 0;
     }
     if (released) {
@@ -312,7 +314,8 @@ final class SpanAcks implements Acks {
     if (failedBatchEnd >= 0) {
       cursor.deliverSingly(failedBatchEnd, /* afterFailure= */ true);
     }
-    if (signal.isUnfinished() && !decision.batchCompleted()) { // Failed or postponed; comes again.
+    boolean comesAgain = signal.isUnfinished() && !decision.batchCompleted();
+    if (comesAgain) {
       backOff();
     }
     cursor.markReady();
@@ -336,7 +339,7 @@ final class SpanAcks implements Acks {
     long millis = cursor.options().retryDelayMs(cursor.attempts);
     for (int i = 0; i < offsets.length; i++) {
       if (offsets[i] == decision.signalAt() && offsets[i] > decision.committed()) {
-        millis = batch.items.get(i).backoffMs(millis); // The item's own delay wins, if it has one.
+        millis = batch.items.get(i).backoffMs(millis);
       }
     }
     if (millis > 0) {
@@ -355,12 +358,12 @@ final class SpanAcks implements Acks {
       cursor.uncountAttempt();
     }
     if (!isTakenBack || signal == AckStatus.POSTPONE) {
-      cursor.answered(); // A mere give-back does not reset the count of expiries.
+      cursor.resetExpiries(); // A mere give-back does not reset the count of expiries.
     }
   }
 
   /** Counts the leased messages that are completed only by the acknowledgement of a later one. */
-  private void countUnnamed() {
+  private void countUnnamedBeforeMove() {
     var lease = cursor.lease;
     long unnamed = lease == null ? 0 : lease.countBetween(cursor.committed(), decision.committed());
     for (long offset : offsets) {
@@ -383,15 +386,15 @@ final class SpanAcks implements Acks {
       lease.completed =
           Math.min(lease.end, Math.min(decision.committed(), decision.signalAt() - 1));
       for (int i = 0; batch.inTransaction && i < offsets.length; i++) {
-        lease.transacted(offsets[i]);
+        lease.markTransacted(offsets[i]);
       }
     }
   }
 
   /** How many older messages a conflating lease's message completes with it; else -1. */
-  private long conflated() {
+  private long conflatedBeforeMove() {
     boolean clean =
-        cursor.group.conflation()
+        cursor.group.conflates()
             && decision.batchCompleted()
             && decision.committed() == cursor.leaseEnd()
             && batch.items.stream().allMatch(item -> item.status() == AckStatus.COMPLETED);

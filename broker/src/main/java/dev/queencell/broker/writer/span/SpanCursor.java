@@ -73,7 +73,7 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public boolean isHeld() {
-    return lease != null || super.isHeld(); // Pops skip a held cursor.
+    return lease != null || super.isHeld();
   }
 
   @Override
@@ -86,7 +86,8 @@ public final class SpanCursor extends GroupCursor {
 
   void deliver(Lease next) {
     long start = nextWanted();
-    if (attemptBase == start) { // A redelivery.
+    boolean isRedelivery = attemptBase == start;
+    if (isRedelivery) {
       attempts = Math.max(1, attempts + 1);
     } else {
       // Expired leases and failures of a deleted message don't count against the next message.
@@ -96,8 +97,8 @@ public final class SpanCursor extends GroupCursor {
     }
     attemptBase = start;
     lease = next;
-    lease.unwritten = options().relaxesLeases(); // It is stored only if it lasts a while.
-    leases.watch(this); // Indexes the lease, and schedules its expiry.
+    lease.unwritten = options().relaxesLeases();
+    leases.indexAndScheduleExpiry(this);
   }
 
   /** Completes up to an offset, and sets the failures of what follows; true if either changed. */
@@ -114,7 +115,7 @@ public final class SpanCursor extends GroupCursor {
     singlyAfterFailure = afterFailure;
   }
 
-  void answered() {
+  void resetExpiries() {
     if (unanswered > 0) {
       unanswered = 0;
       markDirty();
@@ -128,7 +129,7 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public long deliverable() {
-    return group.conflation() ? Math.min(1, undelivered()) : undelivered();
+    return group.conflates() ? Math.min(1, undelivered()) : undelivered();
   }
 
   @Override
@@ -140,26 +141,27 @@ public final class SpanCursor extends GroupCursor {
   public Renewal renew(UUID leaseId, int seconds) {
     long now = leases.nanoTime();
     if (!lease.isLive(now)) {
-      return new Renewal(0, Long.MAX_VALUE); // Nothing is renewed, so no deadline is reported.
+      return new Renewal(/* count= */ 0, /* earliestNanos= */ Long.MAX_VALUE);
     }
     long wished = now + seconds * 1_000_000_000L;
     if (wished - lease.deadlineNanos > 0) {
       lease.deadlineNanos = wished;
       markDirty();
     }
-    return new Renewal(1, lease.deadlineNanos - now); // One lease, and the time that it has left.
+    return new Renewal(/* count= */ 1, lease.deadlineNanos - now);
   }
 
-  /** Undoes a delivery, unless another pop has taken the lease; a pop number of 0 matches any. */
+  /** Undoes a delivery, unless another pop has taken the lease. */
   @Override
   public void giveBack(UUID leaseId, long popNumber) {
-    if (popNumber == 0 || lease.popNumber == 0 || lease.popNumber == popNumber) {
+    if (popNumber == ANY_POP || lease.popNumber == 0 || lease.popNumber == popNumber) {
       uncountAttempt();
       endLease(leaseId);
     }
   }
 
-  boolean endLease(UUID leaseId) { // Null matches any lease.
+  /** Ends a lease, or any for null; false without one. */
+  boolean endLease(UUID leaseId) {
     if (lease == null || (leaseId != null && !leaseId.equals(lease.id))) {
       return false;
     }
@@ -176,19 +178,19 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  protected void reset(long newCommitted, Seek seek) { // A seek or a purge.
+  protected void applySeek(long newCommitted, Seek seek) {
     leases.release(this);
     if (newCommitted < committed()) { // Completed messages will come again.
       leases.forgetEnded(this);
     }
-    seekTo(newCommitted); // Unlike pass(), this may move back.
-    pass(newCommitted); // Clears the counts.
+    seekTo(newCommitted);
+    pass(newCommitted);
     singlyUpTo = -1;
     markReady();
   }
 
   @Override
-  public void reconsider() { // After a load, new options, or an expiry of segments.
+  public void reconsider() {
     if (lease != null && lease.unwritten && !options().relaxesLeases()) {
       markDirty();
     }
@@ -196,7 +198,7 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public void discard() { // The group, partition or queue is gone.
+  public void discard() {
     leases.release(this);
     leases.forgetEnded(this);
   }
@@ -206,15 +208,15 @@ public final class SpanCursor extends GroupCursor {
     return lease == null ? 0 : lease.heapBytes();
   }
 
-  void chargeLease() {
-    partition.queue.charge.hold(heldBytes() - lease.chargedBytes); // Only the change in bytes.
+  void chargeLeaseHeap() {
+    partition.queue.charge.addHeldBytes(heldBytes() - lease.chargedBytes);
     lease.chargedBytes = lease.heapBytes();
   }
 
   /** As {@link Lease#find}; charges the tenant for the heap of the index that it may build. */
   long findLeased(TransactionKey key, long above) {
     long offset = lease.find(key, above);
-    chargeLease();
+    chargeLeaseHeap();
     return offset;
   }
 
@@ -223,13 +225,13 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  public long processing() {
+  public long leasedCount() {
     long completedOrDeleted = Math.max(committed(), partition.firstOffset() - 1);
     return lease == null ? 0 : Math.max(0, lease.end - completedOrDeleted);
   }
 
   @Override
-  protected void written(Commit rows) { // The commit has taken the cursor's row.
+  protected void addDetailRows(Commit rows) {
     if (lease != null) {
       lease.unwritten = false;
     }

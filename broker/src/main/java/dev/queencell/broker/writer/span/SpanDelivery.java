@@ -31,11 +31,11 @@ public record SpanDelivery(
 
   @Override
   public void offer(GroupCursor cursor, Basket basket) {
-    new ExpiredMessages(cursor, basket, reader).skip(); // Passes those beyond the queue's ttl.
-    if (!cursor.fetching() && cursor.hasPending()) {
+    new ExpiredMessages(cursor, basket, reader).completePastTtl();
+    if (!cursor.isFetching() && cursor.hasPending()) {
       new SpanOffer((SpanCursor) cursor, basket, reader).offerNext();
     }
-    if (cursor.fetching()) { // One of the two steps above has started a read.
+    if (cursor.isFetching()) {
       basket.awaitRead(cursor, cursor.deliverable(), /* mayBeShort= */ true);
     }
   }
@@ -52,7 +52,7 @@ public record SpanDelivery(
 
   @Override
   public void giveUp(GroupCursor cursor, long offset) {
-    reader.drop(cursor); // Frees the segments that were fetched for it.
+    reader.freeFetched(cursor);
     // Moves just past the message: the constant only says that nothing before stays open.
     cursor.move(offset, Seek.TO_THE_END);
   }

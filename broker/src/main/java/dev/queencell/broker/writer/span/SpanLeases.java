@@ -17,10 +17,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Tracks span leases from {@code watch} to {@code release}, and expires them, so that the messages
- * of a crashed consumer come again. Consecutive expiries add to the cursor's {@code unanswered},
- * and to its {@code retries} if the queue is set to count expiries as failures. At the limit of
- * either, the message is <em>given up</em> (dead-lettered or dropped), or it would block the rest.
+ * Tracks span leases until their release, and expires them, so that the messages of a crashed
+ * consumer come again. Consecutive expiries add to the cursor's {@code unanswered}, and to its
+ * {@code retries} if the queue is set to count expiries as failures. At the limit of either, the
+ * message is <em>given up</em> (dead-lettered or dropped), or it would block the rest.
  *
  * <p>A relaxed lease is stored only after 0.5 s. Most end sooner, which saves a row and often a
  * commit; a crash before then makes its messages deliverable again. Deadlines are monotonic {@code
@@ -56,10 +56,10 @@ public record SpanLeases(
   }
 
   /** Indexes a new or loaded lease, and schedules its expiry, or first its write if relaxed. */
-  void watch(SpanCursor cursor) {
+  void indexAndScheduleExpiry(SpanCursor cursor) {
     var lease = cursor.lease;
     index.add(lease.id, lease.holder, cursor);
-    cursor.chargeLease(); // Counts its heap towards the tenant's memory.
+    cursor.chargeLeaseHeap();
     long first =
         lease.unwritten
             ? Math.min(lease.deadlineNanos, clock.nanoTime() + YOUNG_NANOS)
@@ -84,13 +84,14 @@ public record SpanLeases(
 
   private void expire(SpanCursor cursor) {
     var lease = cursor.lease;
-    boolean single = cursor.group.conflation() || lease.end <= cursor.nextWanted(); // One message.
+    boolean isOneMessage = cursor.group.conflates() || lease.end <= cursor.nextWanted();
     var options = cursor.options();
-    var decision = LeaseExpiry.decide(options, single, cursor.retries, cursor.unanswered);
+    var decision = LeaseExpiry.decide(options, isOneMessage, cursor.retries, cursor.unanswered);
     history.leaseExpired(cursor.partition.queue);
     // If the storage quota forbids the dead letter, the message comes again instead.
     if (decision.givesUp() && !(options.deadLetters() && deadLetters.isOverQuota(cursor))) {
-      if (lease.end + 1 < cursor.partition.nextOffset()) { // More messages follow.
+      boolean moreFollow = lease.end + 1 < cursor.partition.nextOffset();
+      if (moreFollow) {
         // Queues it for pops now, so its turn is the same whether or not giveUp() must read.
         cursor.group.rotation.putLast(cursor);
       }
@@ -114,8 +115,9 @@ public record SpanLeases(
    */
   private void giveUp(SpanCursor cursor, Lease lease, DeadLetterFiling.Lookup poison) {
     boolean files = cursor.options().deadLetters();
-    Runnable again = () -> giveUp(cursor, lease, poison); // Runs when the read has filled poison.
-    if (cursor.lease != lease || (files && deadLetters.reads(poison, cursor, lease.end, again))) {
+    Runnable afterRead = () -> giveUp(cursor, lease, poison);
+    if (cursor.lease != lease
+        || (files && deadLetters.reads(poison, cursor, lease.end, afterRead))) {
       return;
     }
     if (!files) {
@@ -136,32 +138,32 @@ public record SpanLeases(
     if (lease != null) {
       cursor.lease = null;
       lease.wakeup.cancel();
-      cursor.partition.queue.charge.hold(-lease.chargedBytes); // Gives its heap back.
+      cursor.partition.queue.charge.addHeldBytes(-lease.chargedBytes);
       index.remove(lease.id, cursor);
-      ended.add(cursor, lease); // Keeps it if a transaction may yet acknowledge a message of it.
+      ended.keepIfAwaited(cursor, lease);
     }
   }
 
   /** Forgets a cursor's ended leases: their messages come again, or the cursor is deleted. */
   void forgetEnded(SpanCursor cursor) {
-    ended.of(cursor).forEach(lease -> ended.remove(cursor, lease));
+    ended.of(cursor).forEach(lease -> ended.removeIfKept(cursor, lease));
   }
 
   /** Reads a lease's keys, by which acknowledgements find their offsets, and which rows lack. */
   void readKeys(SpanCursor cursor, Runnable then) {
     var lease = cursor.lease;
-    var source = cursor.partition.source();
+    var source = cursor.partition.segmentSource();
     // A conflating lease was given for its last message alone.
-    long from = cursor.group.conflation() ? lease.end : cursor.committed() + 1;
+    long from = cursor.group.conflates() ? lease.end : cursor.committed() + 1;
     reader.readInSteps( // One read is enough, since the lease's messages fitted one response.
         cursor.tenant(),
         stored -> stored.forward(source, from, lease.end + 1, Limits.BATCH_MAX, Long.MAX_VALUE),
         segments -> {
           if (!lease.hasKeys()) { // Another request's read may have been first.
-            lease.index(segments.stream().map(one -> runWithin(one, from, lease.end)).toList());
+            lease.indexKeys(segments.stream().map(one -> runWithin(one, from, lease.end)).toList());
           }
           if (cursor.lease == lease) {
-            cursor.chargeLease();
+            cursor.chargeLeaseHeap();
           }
           then.run();
         });
@@ -185,12 +187,13 @@ public record SpanLeases(
   void restore(SpanCursor cursor, StateInput in) {
     Supplier<Lease> read =
         () -> new Lease(in.id(), in.number(), deadlineNanos(in.number())).restore(in);
-    if (in.flag()) { // Whether a live lease was saved.
+    boolean hasLiveLease = in.flag();
+    if (hasLiveLease) {
       release(cursor);
       cursor.lease = read.get();
-      watch(cursor);
+      indexAndScheduleExpiry(cursor);
     }
-    in.each(() -> ended.add(cursor, read.get()));
+    in.each(() -> ended.keepIfAwaited(cursor, read.get()));
   }
 
   void backOff(SpanCursor cursor, long millis) {
@@ -201,7 +204,7 @@ public record SpanLeases(
     index.suspendUntil(cursor, why, micros);
   }
 
-  boolean hasEnded(SpanCursor cursor) { // Whether ended leases of the cursor are kept.
+  boolean keepsEndedLeases(SpanCursor cursor) {
     return ended.keepsAnyOf(cursor);
   }
 

@@ -48,7 +48,7 @@ final class SpanOffer implements Basket.Offer {
   }
 
   void offerNext() {
-    if (cursor.group.conflation()) {
+    if (cursor.group.conflates()) {
       offerNewest();
     } else {
       offerSpan();
@@ -62,36 +62,36 @@ final class SpanOffer implements Basket.Offer {
     long offset = start;
     boolean singly = start <= cursor.singlyUpTo && !basket.request.autoAck();
     int left = singly ? 1 : basket.wanted();
-    var seen = new ArrayList<Segment>(1); // Kept in memory during a read of the rest.
-    boolean missing = false; // The next segment is not in memory.
-    boolean hidden = false; // The next message is not due, and holds back all later ones.
-    while (!hidden && left > 0 && basket.hasCapacity() && offset < partition.nextOffset()) {
+    var keptDuringRead = new ArrayList<Segment>(1);
+    boolean isAtUncachedSegment = false;
+    boolean isAtDelayed = false;
+    while (!isAtDelayed && left > 0 && basket.hasCapacity() && offset < partition.nextOffset()) {
       var segment = cursor.segmentAt(offset);
       if (segment == null) {
-        missing = true;
+        isAtUncachedSegment = true;
         break;
       }
-      seen.add(segment);
-      int skip = (int) (offset - segment.base()); // The index of offset in its segment.
+      keptDuringRead.add(segment);
+      int skip = (int) (offset - segment.base());
       if (offset == start && suspendsUntilDue(segment, skip)) {
         return;
       }
       int there = Math.min(left, segment.count() - skip);
       int due =
           visible.untilVisibleMicros(segment) > 0 ? 0 : visible.dueCount(segment, skip, there);
-      hidden = due < there;
+      isAtDelayed = due < there;
       if (due > 0) {
-        int taken = basket.fit(segment, skip, due); // Fewer if the response gets too large.
+        int taken = basket.countFitting(segment, skip, due);
         found.add(Run.of(segment, skip, taken));
         left -= taken;
         offset += taken;
       }
     }
-    if (missing && (found.isEmpty() || basket.waitsForReads())) {
+    if (isAtUncachedSegment && (found.isEmpty() || basket.waitsForReads())) {
       boolean hasReadBefore = basket.pop.reads().haveBegun();
       int extra = visible.ttlMicros() > 0 && hasReadBefore ? EXPIRY_READ_AHEAD_MESSAGES : 0;
-      reader.fetch(basket.pop::isOver, cursor, seen, offset, left + extra);
-      return; // Offers nothing; the pop tries again after the read.
+      reader.fetch(basket.pop::isOver, cursor, keptDuringRead, offset, left + extra);
+      return;
     }
     offer(found, (int) (offset - start), offset - 1);
   }
@@ -106,7 +106,7 @@ final class SpanOffer implements Basket.Offer {
 
   private boolean suspendsForWindow(Segment head) {
     long gathering = visible.untilGatheredMicros(head);
-    if (gathering > 0 && cursor.pending() < Suspension.WINDOW_MESSAGES) { // Too few to skip it.
+    if (gathering > 0 && hasTooFewToSkipWindow()) {
       suspend(Suspension.Why.WINDOW, gathering);
       return true;
     }
@@ -124,42 +124,43 @@ final class SpanOffer implements Basket.Offer {
     if (needsHead() && waitsForHead(start)) {
       return;
     }
-    long soonest = Long.MAX_VALUE; // The shortest wait of the delayed segments that were passed.
+    long shortestWait = Long.MAX_VALUE;
     long end = cursor.partition.nextOffset();
     for (int tries = 0; end > start; tries++) {
       var segment = tries < NEWEST_SKIPS_MAX ? cursor.partition.cachedAt(end - 1) : null;
-      if (segment == null && cursor.fetched().isEmpty()) { // Not in memory, and not read yet.
+      if (segment == null && cursor.fetched().isEmpty()) {
         readNewest(end, NEWEST_SKIPS_MAX - tries);
         return;
       }
       segment = segment == null ? fetchedBelow(end) : segment;
       long hiddenMicros = visible.untilVisibleMicros(segment);
-      int from = (int) Math.max(0, start - segment.base()); // Indexes [from, to) are pending.
+      int from = (int) Math.max(0, start - segment.base());
       int to = (int) Math.min(segment.count(), end - segment.base());
       if (from >= to) {
         // The newest due segment is below the cursor: every pending message is delayed.
         break;
       }
-      int at = hiddenMicros > 0 ? -1 : visible.lastDue(segment, from, to); // -1: none is due.
-      if (at >= 0 && visible.isExpired(segment, at)) {
-        cursor.completeBelow(segment.base() + at + 1); // Skips it and all older ones: ttl is over.
+      int at = hiddenMicros > 0 ? -1 : visible.lastDue(segment, from, to);
+      boolean isAnyDue = at >= 0;
+      if (isAnyDue && visible.isExpired(segment, at)) {
+        cursor.completeBelow(segment.base() + at + 1);
         break;
       }
-      if (at >= 0) {
-        basket.fit(segment, at, 1); // Only counts the bytes; one message always fits.
+      if (isAnyDue) {
+        basket.countFitting(segment, at, 1);
         offer(List.of(Run.of(segment, at, 1)), 1, segment.base() + at);
         return;
       }
       long wait = hiddenMicros > 0 ? hiddenMicros : visible.untilDueMicros(segment, from);
-      soonest = Math.min(soonest, wait);
+      shortestWait = Math.min(shortestWait, wait);
       end = segment.base();
     }
-    reader.drop(cursor); // Nothing to offer, so the fetched segments are freed.
+    reader.freeFetched(cursor);
     if (cursor.hasPending()) {
       // Periods count from the last push, so that the duration of a read does not shift them.
       long sincePush = visible.nowMicros() - cursor.partition.newestAtMicros();
       long periodLeft = NEWEST_PERIOD_MICROS - Math.floorMod(sincePush, NEWEST_PERIOD_MICROS);
-      suspend(Suspension.Why.DELAY, Math.min(soonest, periodLeft));
+      suspend(Suspension.Why.DELAY, Math.min(shortestWait, periodLeft));
     }
   }
 
@@ -173,8 +174,11 @@ final class SpanOffer implements Basket.Offer {
 
   /** Whether a conflating pop needs the head too: it starts the window, and expires first. */
   private boolean needsHead() {
-    return (visible.windowMicros() > 0 && cursor.pending() < Suspension.WINDOW_MESSAGES)
-        || visible.ttlMicros() > 0;
+    return (visible.windowMicros() > 0 && hasTooFewToSkipWindow()) || visible.ttlMicros() > 0;
+  }
+
+  private boolean hasTooFewToSkipWindow() {
+    return cursor.pending() < Suspension.WINDOW_MESSAGES;
   }
 
   private boolean waitsForHead(long start) {
@@ -184,7 +188,7 @@ final class SpanOffer implements Basket.Offer {
       return true;
     }
     if (head != null && suspendsForWindow(head)) {
-      reader.drop(cursor);
+      reader.freeFetched(cursor);
       return true;
     }
     return false;
@@ -193,7 +197,12 @@ final class SpanOffer implements Basket.Offer {
   private void readNewest(long before, int skipsMax) {
     var wanted =
         new NewestRead(
-            cursor.partition.source(), cursor.nextWanted(), before, visible, skipsMax, needsHead());
+            cursor.partition.segmentSource(),
+            cursor.nextWanted(),
+            before,
+            visible,
+            skipsMax,
+            needsHead());
     reader.fetchBy(basket.pop::isOver, cursor, wanted::segments);
   }
 
@@ -220,14 +229,14 @@ final class SpanOffer implements Basket.Offer {
     boolean autoAck = basket.request.autoAck();
     if (autoAck) {
       cursor.pass(last);
-      cursor.attemptBase = start; // Records that the group has had a delivery here.
+      cursor.attemptBase = start;
     } else {
       long deadlineNanos =
           basket.nanoTime + Math.max(1, basket.leaseSeconds(cursor)) * NANOS_PER_SECOND;
       var lease = new Lease(basket.leaseId, last, deadlineNanos);
       lease.holder = basket.request.lease().holder();
       lease.popNumber = basket.pop.number();
-      lease.index(runs); // Notes the keys, for acknowledgements.
+      lease.indexKeys(runs);
       cursor.deliver(lease);
     }
     if (autoAck || !cursor.options().relaxesLeases()) { // SpanLeases stores a relaxed one later.

@@ -38,9 +38,9 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
   }
 
   @Override
-  public boolean mayGiveUp(long offset) { // Whether a user may dead-letter it by hand.
+  public boolean mayGiveUp(long offset) {
     long head = cursor.nextWanted();
-    return cursor.group.conflation() ? offset >= head : offset == head;
+    return cursor.group.conflates() ? offset >= head : offset == head;
   }
 
   @Override
@@ -53,12 +53,12 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
 
   @Override
   public boolean wasDelivered() {
-    return cursor.attemptBase >= 0; // The first offset of the last delivered batch, or -1.
+    return cursor.attemptBase >= 0;
   }
 
   @Override
   public long passedByPops() {
-    return cursor.passed(); // For a span, the committed offset.
+    return cursor.passed();
   }
 
   @Override
@@ -68,7 +68,7 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
 
   @Override
   public long blockedUntilMicros() {
-    return cursor.suspension().untilMicros(); // 0 unless the cursor is suspended.
+    return cursor.suspension().untilMicros();
   }
 
   @Override
@@ -83,7 +83,7 @@ record SpanStatus(SpanCursor cursor, SpanLeases leases) implements CursorStatus,
 
   @Override
   public boolean hasDue() {
-    return !isDelayed() && !cursor.isWaiting(); // A span isWaiting only if it has completed all.
+    return !isDelayed() && !cursor.hasOnlyWaiting();
   }
 
   @Override

@@ -26,7 +26,7 @@ record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor 
     if (state.leaseId() != null) {
       long deadlineNanos = leases.deadlineNanos(state.leaseUntilMicros());
       cursor.lease = new Lease(state.leaseId(), state.leaseEnd(), deadlineNanos);
-      leases.watch(cursor); // Schedules the lease's expiry.
+      leases.indexAndScheduleExpiry(cursor);
     }
   }
 
@@ -40,7 +40,8 @@ record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor 
     cursor.unanswered = row.unanswered();
     cursor.deliverSingly(row.singlyUpTo(), row.singlyAfterFailure());
     cursor.hasStoredRetry = true;
-    if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) { // A backoff still runs.
+    boolean backsOff = row.retryAtMicros() > leases.microsAt(leases.nanoTime());
+    if (backsOff) {
       cursor.suspendUntil(Suspension.Why.RETRY, row.retryAtMicros());
       if (cursor.partition.isDetached()) {
         cursor.suspension().wakeup().cancel(); // attach() sets it again.
@@ -58,7 +59,9 @@ record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor 
 
   @Override
   public boolean hasStateToSave() {
-    return StoredCursor.super.hasStateToSave() || cursor.lease != null || leases.hasEnded(cursor);
+    return StoredCursor.super.hasStateToSave()
+        || cursor.lease != null
+        || leases.keepsEndedLeases(cursor);
   }
 
   @Override
@@ -74,14 +77,14 @@ record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor 
   }
 
   @Override
-  public void moveDetached(long passed) { // Applies a seek or purge that the row has missed.
-    cursor.singlyUpTo = -1; // Ends the search for a poison message.
-    StoredCursor.super.moveDetached(passed);
+  public void applyMissedSeek(long passed) {
+    cursor.singlyUpTo = -1;
+    StoredCursor.super.applyMissedSeek(passed);
   }
 
   @Override
-  public void writeLease() {
-    if (cursor.lease != null && cursor.lease.unwritten) { // A relaxed lease, only in memory so far.
+  public void writeRelaxedLease() {
+    if (cursor.lease != null && cursor.lease.unwritten) {
       cursor.markDirty();
     }
   }

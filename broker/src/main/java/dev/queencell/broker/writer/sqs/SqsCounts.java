@@ -50,9 +50,9 @@ public final class SqsCounts {
       var cursor = partition.cursor(PopRequest.QUEUE_MODE);
       long from = partition.firstOffset();
       if (cursor != null) {
-        from = Math.max(from, cursor.nextWanted()); // The first message that was never delivered.
-        inFlight += cursor.processing(); // The leased messages.
-        waiting -= cursor.processing();
+        from = Math.max(from, cursor.nextWanted());
+        inFlight += cursor.leasedCount();
+        waiting -= cursor.leasedCount();
       }
       long delayMicros = delayMicros(partition);
       if (delayMicros > 0 && from < partition.nextOffset()) {
@@ -66,21 +66,22 @@ public final class SqsCounts {
     if (partition.queue.isFifo()) {
       return ofQueue;
     }
-    var named = DELAY_PARTITION.matcher(partition.name); // Such a name ends with its delay.
+    var named = DELAY_PARTITION.matcher(partition.name);
     return Math.max(
         ofQueue, named.matches() ? Long.parseLong(named.group(1)) * MICROS_PER_SECOND : 0);
   }
 
   private void addDelayed(Partition partition, long from, long sinceMicros) {
-    long sealedEnd = Math.max(from, partition.sealedEnd()); // Later ones are in the open commit.
+    long sealedEnd = Math.max(from, partition.sealedEnd());
     delayed += partition.nextOffset() - sealedEnd; // Those are brand new, so they are delayed.
-    if (partition.newestAtMicros() < sinceMicros) { // All stored messages are due.
+    boolean areAllStoredDue = partition.newestAtMicros() < sinceMicros;
+    if (areAllStoredDue) {
       return;
     }
     if (partition.oldestAtMicros() >= sinceMicros || tails.size() == SEARCHES_MAX) {
-      delayed += sealedEnd - from; // All are delayed, or are taken to be.
+      delayed += sealedEnd - from;
     } else {
-      tails.add(new Tail(partition.source(), from, sealedEnd, sinceMicros));
+      tails.add(new Tail(partition.segmentSource(), from, sealedEnd, sinceMicros));
     }
   }
 

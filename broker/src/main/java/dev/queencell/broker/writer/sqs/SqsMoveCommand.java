@@ -40,7 +40,8 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
   public void process(Appends appends, QueueDirectory directory, GrowthLimits growth) {
     var source = directory.find(addressed);
     var before = source == null ? null : source.options().sqs().runningMove();
-    if (before == null || !before.id().equals(taskId)) { // The task or its queue is gone.
+    boolean isTaskGone = before == null || !before.id().equals(taskId);
+    if (isTaskGone) {
       finish(false);
       return;
     }
@@ -56,7 +57,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     }
     if (!task.equals(before)) {
       var progress = source.options().sqs().withNewestMove(task);
-      directory.note(source, OptionsJson.withSqs(source.options(), progress)); // Stores it.
+      directory.storeOptions(source, OptionsJson.withSqs(source.options(), progress));
     }
     finish(passed == moves.size());
   }
@@ -73,7 +74,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     var group = source.groups.get(PopRequest.QUEUE_MODE);
     var cursor = partition == null || group == null ? null : partition.cursor(group);
     if (!HandleCommand.holds(cursor, move.handle().offset())) {
-      return task; // The message is not out for delivery, so it is skipped.
+      return task;
     }
     var item = move.item();
     if (item == null) {
@@ -88,21 +89,21 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     }
     if (SqsSendCommand.obstacle(appends, destination) != null
         || appends.isDiskFull(tenant)
-        || !growth.admits(tenant, item) // No memory for a new partition.
-        || appends.refusal(source) != null) { // No key to keep the message encrypted.
+        || !growth.hasMemoryFor(tenant, item)
+        || appends.missingKeyRefusal(source) != null) {
       return null;
     }
-    if (appends.quota().isAbove(tenant, /* share= */ 1)) {
+    if (appends.quota().isAboveShare(tenant, /* share= */ 1)) {
       return failed(task, "The cluster stores more than its plan allows (max_retained_bytes).");
     }
     if (!growth.admitsMessageGroup(destination, item.partition(), task.groupsMax())) {
       return failed(task, "The plan allows no more message groups (max_message_groups).");
     }
-    if (!growth.admitsCopy(destination, item.partition())) {
+    if (!growth.planAdmitsCopy(destination, item.partition())) {
       return failed(task, "The plan allows no more partitions (max_partitions_per_queue).");
     }
     appends.move(source, destination, /* id= */ null, item);
-    HandleCommand.complete(cursor, move.handle().offset()); // Deletes the original.
+    HandleCommand.complete(cursor, move.handle().offset());
     long moved = task.moved() + 1;
     return task.with(
         moved < task.toMove() ? MoveStatus.RUNNING : MoveStatus.COMPLETED, moved, null);

@@ -30,7 +30,7 @@ public record SqsQueues(
   /** Creates a queue, unless another queue or a recent deletion holds the name. */
   public void create(
       String name, QueueOptions options, int queuesMax, WriterCommand<Creation> command) {
-    if (!knowsDeletion(name, command)) {
+    if (!knowsOrReadsDeletion(name, command)) {
       return;
     }
     // A missing queue is "awaited" if pops of the native API wait for it. That leaves the name
@@ -38,7 +38,7 @@ public record SqsQueues(
     var known = directory.findPopped(command.tenant, name);
     var deletion = entries.get(deletion(command.tenant, name));
     if (known != null
-        && (!known.awaited() || known.groups.values().stream().anyMatch(one -> one.conflation()))) {
+        && (!known.awaited() || known.groups.values().stream().anyMatch(one -> one.conflates()))) {
       command.finish(Creation.NAME_TAKEN);
     } else if (deletion != null && !deletion.isDue(commit.nowMicros())) {
       command.finish(Creation.DELETED_RECENTLY);
@@ -52,15 +52,15 @@ public record SqsQueues(
 
   /** Keeps the name of a queue that is about to be deleted. */
   public void reserve(String name, WriterCommand<Void> command) {
-    if (knowsDeletion(name, command)) {
+    if (knowsOrReadsDeletion(name, command)) {
       long untilMicros = commit.nowMicros() + SqsCommands.COOL_DOWN_MICROS;
       entries.put(deletion(command.tenant, name), untilMicros, "", new byte[0]);
       command.finish(null);
     }
   }
 
-  private boolean knowsDeletion(String name, WriterCommand<?> command) { // False during its read.
-    return entries.knowsSqs(List.of(deletion(command.tenant, name)), command);
+  private boolean knowsOrReadsDeletion(String name, WriterCommand<?> command) {
+    return entries.knowsOrReadsSqs(List.of(deletion(command.tenant, name)), command);
   }
 
   private static EntryKey deletion(UUID tenant, String name) {
@@ -73,11 +73,11 @@ public record SqsQueues(
     if (queue == null || !queue.options().sqs().equals(seen.sqs())) {
       return false;
     }
-    growth.requireCapacity( // Throws unless the tenant has memory for the larger settings.
+    growth.requireMemory(
         seen.tenant(), QueueCharge.ofSqs(change.sqs()) - QueueCharge.ofSqs(seen.sqs()));
     var withSqs = OptionsJson.withSqs(queue.options(), change.sqs());
     if (change.options().isEmpty()) {
-      directory.note(queue, withSqs); // Only SQS's own settings change, so they are just stored.
+      directory.storeOptions(queue, withSqs);
     } else {
       var options = OptionsJson.apply(withSqs, change.options(), /* replace= */ false);
       admin.change(queue, queue.namespace(), queue.task(), options);

@@ -104,19 +104,19 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   }
 
   @Override
-  public boolean lacksCapacity(Disk disk) { // Whether a full disk refuses the command.
+  public boolean lacksDiskSpace(Disk disk) {
     return disk.refuses(tenant);
   }
 
   public void process(
       Appends appends, QueueDirectory directory, GrowthLimits growth, Entries entries, long now) {
-    appends.quota().require(tenant, caps); // Throws if the tenant's storage is full.
-    if (!keys.isEmpty() && !entries.knowsSqs(keys, this)) {
+    appends.quota().requireRoom(tenant, caps);
+    if (!keys.isEmpty() && !entries.knowsOrReadsSqs(keys, this)) {
       return;
     }
     if (!sends.isEmpty() && repeats.isSuperseded(tenant, sends.getFirst().item())) {
       refuse(Attempts.superseded());
-      abandon(); // The refusal was the response; the writer forgets the command.
+      abandon();
       return;
     }
     var queue = directory.find(addressed);
@@ -124,19 +124,19 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
       finish(sends.stream().map(_ -> Sent.refused(Obstacle.NO_QUEUE)).toList());
       return;
     }
-    long newBytes = 0; // The heap of the partitions that this send creates.
+    long newHeapBytes = 0;
     var missing = new HashSet<String>(0);
     for (var send : sends) {
       var name = partitionOf(growth, queue, send.item());
       boolean isNew = !queue.partitions.containsKey(name) && missing.add(name);
-      newBytes += isNew ? QueueCharge.ofPartition(queue, name) : 0;
+      newHeapBytes += isNew ? QueueCharge.ofPartition(queue, name) : 0;
     }
-    growth.requireCapacity(tenant, newBytes); // Throws, before anything is appended.
+    growth.requireMemory(tenant, newHeapBytes);
     var outcomes = new ArrayList<Sent>(sends.size());
     for (var send : sends) {
       outcomes.add(send(appends, directory, growth, entries, queue, send, now));
     }
-    appends.count(queue, sends.size()); // For the queue's statistics.
+    appends.countPushed(queue, sends.size());
     finish(outcomes);
   }
 
@@ -150,7 +150,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
       long now) {
     var tag = send.item().tag();
     if (!stored.isEmpty() && stored.containsKey(tag.value())) {
-      return new Sent(stored.get(tag.value()), 0, 0, false, null); // Time and offset are unknown.
+      return new Sent(stored.get(tag.value()), 0, 0, false, null);
     }
     var key = send.deduplicationId() == null ? null : keyOf(send.deduplicationId());
     var groupKey = send.deduplicationGroup() == null ? null : groupKeyOf(send);
@@ -161,7 +161,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
     }
     if (first != null && isInForce(first, queue, now)) {
       var original = Original.of(first);
-      boolean duplicate = !PushTag.isOwn(send.item(), original.id()); // Not its own earlier try.
+      boolean duplicate = !PushTag.isOwn(send.item(), original.id());
       return new Sent(original.id(), first.updatedAtMicros(), original.offset(), duplicate, null);
     }
     var obstacle = obstacle(appends, queue);
@@ -171,7 +171,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
     if (obstacle != null) {
       return Sent.refused(obstacle);
     }
-    var partition = directory.partition(queue, partitionOf(growth, queue, send.item()));
+    var partition = directory.findOrCreatePartition(queue, partitionOf(growth, queue, send.item()));
     long offset = partition.nextOffset();
     var id = appends.append(partition, /* id= */ null, send.item(), null, /* key= */ null);
     if (key != null) {
@@ -203,7 +203,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
 
   /** Why a queue takes no message now; null when it does. */
   static Obstacle obstacle(Appends appends, Queue queue) {
-    if (appends.refusal(queue) != null) {
+    if (appends.missingKeyRefusal(queue) != null) {
       return Obstacle.NO_ENCRYPTION_KEY;
     }
     if (queue.options().paused().pushes()) {

@@ -29,10 +29,10 @@ import java.util.function.Consumer;
  * Tells the proxies' long polls which targets have a message to get, so that no pop has to wait on
  * each target and keep its tenant in memory. An idle target has no state here.
  *
- * <p>Whatever may make a message ready or free a slot <em>marks</em> the target. {@link #run} then
- * <em>reviews</em> it: it is forgotten, gets a wakeup, or is <em>due</em>, and the next poll gets
- * it in a listing. A listing is only a hint. It is repeated with backoff until the deliverer pops,
- * so a lost response heals, and a tenant whose pops are refused can be unloaded.
+ * <p>Whatever may make a message ready or free a slot <em>marks</em> the target. {@link #listDue}
+ * then <em>reviews</em> it: it is forgotten, gets a wakeup, or is <em>due</em>, and the next poll
+ * gets it in a listing. A listing is only a hint. It is repeated with backoff until the deliverer
+ * pops, so a lost response heals, and a tenant whose pops are refused can be unloaded.
  *
  * <p>An unloaded tenant's summary says when one of its targets is next due. From then on the tenant
  * is loaded as for a request, but only while a poll waits: without a deliverer, nobody is loaded.
@@ -148,20 +148,20 @@ public final class DueTargets implements PopHooks, TenantHooks {
   }
 
   @Override
-  public boolean popsFor(Group group) { // Whether the group has a target that is not stopped.
+  public boolean hasDeliverer(Group group) {
     return group.isQueueMode()
         && TargetRules.restUntilMicros(group.queue.options()) != Long.MAX_VALUE;
   }
 
   @Override
-  public void served(PopRequest request, Group group) { // The pop has taken messages.
+  public void served(PopRequest request, Group group) {
     if (request.terms().isForTarget()) {
-      advanced(group.queue);
+      reviewWithoutBackoff(group.queue);
     }
   }
 
   @Override
-  public void parked(PopRequest request, Group group) { // The pop begins to wait.
+  public void parked(PopRequest request, Group group) {
     var watch = request.terms().isForTarget() ? watches.get(group.queue.key) : null;
     if (watch != null) {
       watch.isPopped = true;
@@ -169,7 +169,7 @@ public final class DueTargets implements PopHooks, TenantHooks {
   }
 
   /** Resets the listings' backoff of a target that has got a message, ended a call or changed. */
-  public void advanced(Queue queue) {
+  public void reviewWithoutBackoff(Queue queue) {
     forget(queue.key);
     marked.add(queue.key);
   }
@@ -179,7 +179,7 @@ public final class DueTargets implements PopHooks, TenantHooks {
   }
 
   /** Reviews the marked targets, and serves the polls; after the parked pops have been served. */
-  public void run(long nowMicros) {
+  public void listDue(long nowMicros) {
     while (!marked.isEmpty()) {
       review(marked.removeFirst(), nowMicros);
     }
@@ -221,7 +221,7 @@ public final class DueTargets implements PopHooks, TenantHooks {
   /** A parked pop will take the messages, and its group is marked when it leaves. */
   private static boolean hasParkedPop(Queue queue) {
     var group = TargetGroup.of(queue);
-    return group != null && group.consumers.awaitsAny();
+    return group != null && group.consumers.hasQueueWidePop();
   }
 
   /** Marks a target, and wakes a queue-wide pop that has waited for the end of its rest. */
@@ -229,7 +229,7 @@ public final class DueTargets implements PopHooks, TenantHooks {
     marked.add(key);
     var queue = directory.find(key.tenant(), key.name());
     if (queue != null && hasParkedPop(queue)) {
-      TargetGroup.of(queue).consumers.touch(null); // Null names no single partition.
+      TargetGroup.of(queue).consumers.wakeQueueWidePops();
     }
   }
 
@@ -244,14 +244,14 @@ public final class DueTargets implements PopHooks, TenantHooks {
     var listed = new ArrayList<Due>();
     while (!due.isEmpty() && listed.size() < LISTED_MAX) {
       var key = due.getFirst();
-      review(key, now); // Puts it back into the set only if it is still due.
+      review(key, now);
       if (due.remove(key)) {
         var queue = directory.find(key.tenant(), key.name());
         var watch = watches.computeIfAbsent(key, _ -> new Watch());
         watch.listings++;
         watch.listedMicros = now;
         watch.isPopped = false;
-        setWakeup(key, dueMicros(queue), () -> onWakeup(key)); // Repeats the listing, with backoff.
+        setWakeup(key, dueMicros(queue), () -> onWakeup(key));
         int slots = TargetGroup.slots(queue, now);
         listed.add(new Due(key.tenant(), key.name(), queue.options().target(), slots));
       }
@@ -297,7 +297,7 @@ public final class DueTargets implements PopHooks, TenantHooks {
             Math.min(micros, isListed ? at : Math.min(at, TargetGroup.nextWakeupMicros(queue)));
       }
     }
-    return micros; // When the tenant must be back in memory for the targets of these queues.
+    return micros;
   }
 
   @Override

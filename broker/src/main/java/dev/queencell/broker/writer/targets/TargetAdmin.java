@@ -50,14 +50,14 @@ public record TargetAdmin(
 
   /** Sets a target, and creates its queue if necessary. A refusal throws before any change. */
   public Changed put(UUID tenant, Change sent) {
-    if (!cipher.loaded()) { // The broker has no key.
+    if (!cipher.loaded()) {
       throw new HttpProblem(
           409,
           "this cell has no encryption key for a target's secrets; its operator must set one",
           "no_encryption_key");
     }
     var queue = directory.find(tenant, sent.queue());
-    var before = // The options so far; for a new queue, the defaults of the tenant's plan.
+    var before =
         queue == null ? directory.underPlan(tenant, OptionsJson.read("{}")) : queue.options();
     if (before.target() == null) {
       requireFit(queue, directory.findPopped(tenant, sent.queue()), sent.from());
@@ -70,16 +70,16 @@ public record TargetAdmin(
     if (queue == null) {
       queue = queues.create(tenant, sent.queue(), /* namespace= */ "", /* task= */ "", options);
     } else {
-      growth.requireCapacity( // Memory for the new options and the group.
+      growth.requireMemory(
           tenant,
           QueueCharge.ofConfiguring(queue, sent.queue(), queue.namespace(), queue.task(), options)
               + queue.charge.ofRegistering(PopRequest.QUEUE_MODE));
       change(queue, options);
     }
-    subscriptions.register( // Does nothing if the group has subscribed before.
+    subscriptions.registerOnce(
         directory.group(queue, PopRequest.QUEUE_MODE),
         /* skipsStored= */ sent.from() == From.NEW && queue.namedGroups() > 0);
-    due.advanced(queue); // Has the target looked at anew, without backoff.
+    due.reviewWithoutBackoff(queue);
     return new Changed(view(queue).orElseThrow(), true);
   }
 
@@ -96,7 +96,7 @@ public record TargetAdmin(
           "a queue with delivery \"span\" can't have a target once it has been popped; "
               + "change its delivery to \"jobs\" or \"shared\" first");
     }
-    if (popped != null && popped.groups.values().stream().anyMatch(group -> group.conflation())) {
+    if (popped != null && popped.groups.values().stream().anyMatch(group -> group.conflates())) {
       throw unsupported("a consumer group conflates this queue; " + USE_A_NEW_QUEUE);
     }
     if (from == null
@@ -132,14 +132,15 @@ public record TargetAdmin(
   private Target changed(Target before, Change sent, long now) {
     var old = before == null ? null : before.settings();
     var stored = old == null ? null : TargetSecrets.open(old.sealed(), cipher).orElse(null);
-    if (sent.url() == null && stored == null) { // A new target, or no key opens its secrets.
+    boolean isNewOrUnreadable = stored == null;
+    if (sent.url() == null && isNewOrUnreadable) {
       throw HttpProblem.badRequest("bad body: url is missing");
     }
     var whole = sent.url() == null ? old.url() + stored.query() : sent.url();
     var url = whole.split("\\?", 2)[0];
     var secrets = secrets(sent, whole.substring(url.length()), isOnHost(old, url) ? stored : null);
     boolean isSameUrl = stored != null && whole.equals(old.url() + stored.query());
-    boolean isSameCall = isSameUrl && secrets.equals(stored); // Same URL, keys and headers.
+    boolean isSameCall = isSameUrl && secrets.equals(stored);
     int timeoutSeconds =
         old == null ? TargetCommands.TIMEOUT_SECONDS_DEFAULT : old.timeoutSeconds();
     int concurrency = old == null ? TargetCommands.CONCURRENCY_DEFAULT : old.concurrency();
@@ -186,8 +187,13 @@ public record TargetAdmin(
       return TargetRules.fresh(now, isSameCall ? before.lastError() : null);
     }
     return resumes && before.restUntilMicros() > now
-        ? new Target.Health( // The same health, without its rest (0).
-            before.sinceMicros(), null, before.outage(), 0, before.window(), before.lastError())
+        ? new Target.Health(
+            before.sinceMicros(),
+            null,
+            before.outage(),
+            /* restUntilMicros= */ 0,
+            before.window(),
+            before.lastError())
         : before;
   }
 
@@ -207,7 +213,7 @@ public record TargetAdmin(
       return false;
     }
     change(queue, OptionsJson.withTarget(queue.options(), null));
-    due.advanced(queue);
+    due.reviewWithoutBackoff(queue);
     return true;
   }
 

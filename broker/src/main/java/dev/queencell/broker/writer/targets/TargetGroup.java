@@ -59,9 +59,9 @@ public final class TargetGroup {
     }
     var group = of(queue);
     if (group == null || !group.subscribes() || hasReady(queue) || group.rotation.hasMore()) {
-      return slotAt; // A partition is in line, or the group has yet to subscribe by its first pop.
+      return slotAt;
     }
-    return Math.max(slotAt, group.rotation.dueMicros()); // When a partition out of memory is due.
+    return Math.max(slotAt, group.rotation.pagedOutDueMicros());
   }
 
   static boolean hasReady(Queue queue) {
@@ -75,10 +75,10 @@ public final class TargetGroup {
     if (group == null || queue.options().paused().pops()) {
       return Long.MAX_VALUE;
     }
-    long micros = group.rotation.deferredDueMicros(); // Of the partitions that are not in memory.
+    long micros = group.rotation.pagedOutDeferredDueMicros();
     for (var cursor : group.cursors()) {
       micros = Math.min(micros, cursor.times().wakeMicros());
-      if (cursor.suspension().isOn()) { // Its delivery pauses for a delay, a backoff or a rate.
+      if (cursor.suspension().isOn()) {
         micros = Math.min(micros, cursor.times().blockedUntilMicros());
       }
     }

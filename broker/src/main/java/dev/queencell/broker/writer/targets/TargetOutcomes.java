@@ -25,8 +25,8 @@ public record TargetOutcomes(
    */
   public void called(Queue queue, TargetCall call, boolean isFirstAttempt, String error) {
     if (!TargetGroup.isCurrent(queue, call.revision())
-        || call.outcome() == TargetCall.Outcome.NONE // No call was made.
-        || call.outcome() == TargetCall.Outcome.CUT) { // A stopping proxy broke it off.
+        || call.outcome() == TargetCall.Outcome.NONE
+        || call.outcome() == TargetCall.Outcome.CUT) {
       return;
     }
     var before = queue.options().target();
@@ -35,12 +35,12 @@ public record TargetOutcomes(
     int otherCalls = Math.max(0, TargetGroup.calls(queue) - 1);
     var after = TargetRules.after(before, backoff, call, isFirstAttempt, otherCalls, error, now);
     if (!after.equals(before)) {
-      directory.note(queue, OptionsJson.withTarget(queue.options(), after)); // Stores the options.
+      directory.storeOptions(queue, OptionsJson.withTarget(queue.options(), after));
     }
     if (backoff == TargetBackoff.DEVELOPMENT) {
       logChangeOfState(queue, before.health(), after.health());
     }
-    due.advanced(queue); // A slot is free, so the target may be listed again.
+    due.reviewWithoutBackoff(queue);
   }
 
   /** {@code dev-watch.sh} shows this logger's lines. In production, tenants could flood the log. */

@@ -98,7 +98,7 @@ public final class MemoryAccounting {
    * Whether a tenant has memory to spare for more idle partitions than each queue is granted, as
    * while it works through a large backlog. No cap counts those, so a capped tenant gets little.
    */
-  public boolean admitsExtraPartitions(UUID tenant) {
+  public boolean hasMemoryToSpare(UUID tenant) {
     return budget.held(tenant) + potentialBytes(tenant)
         < budget.free() / (isCapped.test(tenant) ? EXTRA_PARTITIONS_PARTS : 1);
   }

@@ -29,7 +29,8 @@ import java.util.stream.Stream;
  * The registry of {@link Tenant} records by id, for one term. A tenant without queues and limits
  * needs no record. Limits are <em>named</em> when the proxy sends them with a request; those hold
  * at once, and a later commit <em>stores</em> them. Only the writer's thread changes states, stores
- * limits, or calls {@link #use} and {@link #loaded()}; the rest is thread-safe.
+ * limits, or calls {@link #markUsed} and {@link #leastRecentlyUsedFirst()}; the rest is
+ * thread-safe.
  */
 public final class Tenants {
   private static final int SHARED_LIMITS_MAX = 256;
@@ -87,7 +88,7 @@ public final class Tenants {
             loaded.add(tenant);
           } else {
             loaded.remove(tenant);
-            tenant.staysUntilMicros = 0; // ends its exemption from unloading
+            tenant.staysUntilMicros = 0;
           }
         });
   }
@@ -122,19 +123,19 @@ public final class Tenants {
   }
 
   /** The loaded tenants, least recently used first. */
-  public SequencedSet<Tenant> loaded() {
+  public SequencedSet<Tenant> leastRecentlyUsedFirst() {
     return Collections.unmodifiableSequencedSet(loaded);
   }
 
   /** Makes a tenant the most recently used, and returns it; null unless its state is LOADED. */
-  public Tenant use(UUID id, long nowMicros) {
+  public Tenant markUsed(UUID id, long nowMicros) {
     var tenant = find(id);
     if (tenant == null || tenant.state() != State.LOADED) {
       return null;
     }
     loaded.addLast(tenant);
     tenant.usedMicros = nowMicros;
-    tenant.isUnasked = false; // Its load now counts as one for a request.
+    tenant.isUnasked = false;
     return tenant;
   }
 
@@ -147,6 +148,11 @@ public final class Tenants {
 
   public void open(UUID id) {
     change(id, tenant -> tenant.move = Move.NONE);
+  }
+
+  /** Whether a tenant moves to or from another broker, or has left for good. */
+  public boolean isMoving(UUID id) {
+    return moveRefusal(id) != null;
   }
 
   /** The refusal of a tenant's requests during or after its move; else null. */
@@ -250,7 +256,7 @@ public final class Tenants {
     earlier.all().forEach(tenant -> replaceLimits(tenant.id, tenant.limits()));
   }
 
-  public void storeLimits(UUID id, Commit rows) {
+  public void storeChangedLimits(UUID id, Commit rows) {
     var tenant = find(id);
     var named = tenant == null ? null : tenant.namedLimits;
     if (named != null && !named.equals(tenant.storedLimits)) {

@@ -80,12 +80,12 @@ public final class ParticipantContext {
     return commit.wallMicros();
   }
 
-  public Timeline timeline() { // Converts between the two clocks.
+  public Timeline timeline() {
     return commit.timeline();
   }
 
   public UUID mintId() {
-    return commit.mint();
+    return commit.mintId();
   }
 
   /**
@@ -114,7 +114,7 @@ public final class ParticipantContext {
   }
 
   public Entry prolong(Entry before, long dueAtMicros) {
-    return entries.prolong(before, dueAtMicros); // Another expiry, with the same version.
+    return entries.prolong(before, dueAtMicros);
   }
 
   public void remove(EntryKey key) {
@@ -123,16 +123,16 @@ public final class ParticipantContext {
 
   /** A value of no queue, as it is stored: encrypted if the broker has a key for general use. */
   public byte[] stored(Slice value) {
-    return (encryption.cipher().hasGeneralKey() ? encryption.sealed(value) : value).toBytes();
+    return (encryption.cipher().hasGeneralKey() ? encryption.encrypted(value) : value).toBytes();
   }
 
   /** A value of an encrypted queue, as it is stored: encrypted whenever this broker has a key. */
   public byte[] sealed(Slice value) {
-    return (encryption.cipher().loaded() ? encryption.sealed(value) : value).toBytes();
+    return (encryption.cipher().loaded() ? encryption.encrypted(value) : value).toBytes();
   }
 
   public Slice opened(Slice stored) {
-    return encryption.opened(stored); // Decrypts it, if it is encrypted.
+    return encryption.decrypted(stored);
   }
 
   /** The name of a partition's queue; null when the tenant has no such partition. */
@@ -174,7 +174,7 @@ public final class ParticipantContext {
   /** Whether all deduplication keys are in memory; if not, the transaction waits for a read. */
   public boolean areKnown(List<PushItem> items) {
     var keys = items.stream().map(Appends::key).toArray(TransactionKey[]::new);
-    return appends.originals(command, items, keys) != null; // Null: a read has begun.
+    return appends.originalsUnlessReading(command, items, keys) != null;
   }
 
   /** The offset of the message that has the item's transaction id; negative when there is none. */
@@ -185,7 +185,7 @@ public final class ParticipantContext {
   /** Why a queue takes no message (it lacks its encryption key); null if it does, or is missing. */
   public String refusal(String queueName) {
     var queue = queue(queueName);
-    return queue == null ? null : appends.refusal(queue);
+    return queue == null ? null : appends.missingKeyRefusal(queue);
   }
 
   /** Whether pushes to a queue are paused; messages that were accepted earlier still enter. */
@@ -207,7 +207,7 @@ public final class ParticipantContext {
     return appends.isDiskFull(tenant);
   }
 
-  public boolean isStorageFull() { // The tenant's quota, while isDiskFull() is about the disk.
+  public boolean isStorageFull() {
     return appends.quota().isFull(tenant);
   }
 
@@ -220,17 +220,17 @@ public final class ParticipantContext {
       requiredBytes += growth.bytesToMake(tenant, name);
     }
     requiredBytes += growth.bytesToAppend(tenant, items);
-    growth.requireCapacity(tenant, requiredBytes);
+    growth.requireMemory(tenant, requiredBytes);
   }
 
   /** Whether an item's partition exists, or fits into the memory budget. */
   public boolean hasCapacityFor(PushItem item) {
-    return growth.admits(tenant, item);
+    return growth.hasMemoryFor(tenant, item);
   }
 
   /** Whether a tenant moves or has moved to another broker; background tasks skip its entries. */
   public boolean isMoving(UUID other) {
-    return tenants.moveRefusal(other) != null;
+    return tenants.isMoving(other);
   }
 
   /**
@@ -245,8 +245,8 @@ public final class ParticipantContext {
     if (partition == null || partition.createdAtMicros > appendedAtMicros) {
       return null;
     }
-    boolean isStored = offset >= partition.firstOffset(); // Retention has not deleted it.
-    boolean isCompleted = false; // By at least one group.
+    boolean isStored = offset >= partition.firstOffset();
+    boolean isCompletedByAny = false;
     var awaited = new ArrayList<Group>();
     for (var group : partition.readers()) {
       var cursor = partition.cursor(group);
@@ -254,14 +254,14 @@ public final class ParticipantContext {
       if (cursor == null ? group.subscribes() && isStored : cursor.isPending(offset)) {
         awaited.add(group);
       } else {
-        isCompleted |= cursor != null;
+        isCompletedByAny |= cursor != null;
       }
     }
-    if (isCompleted) {
+    if (isCompletedByAny) {
       long sinceMicros = Math.max(appendedAtMicros, commit.nowMicros() - IDLE_MICROS);
       awaited.removeIf(group -> !group.isActive(partition, sinceMicros));
     }
-    return awaited.isEmpty() && (isCompleted || !isStored)
+    return awaited.isEmpty() && (isCompletedByAny || !isStored)
         ? null
         : awaited.stream().map(group -> group.name).sorted().toList();
   }
@@ -282,22 +282,22 @@ public final class ParticipantContext {
 
   /** Appends a message, also a duplicate; returns its offset. */
   public long append(PushItem item) {
-    var partition = directory.partition(tenant, item, /* previous= */ null);
+    var partition = directory.findOrCreatePartition(tenant, item, /* previous= */ null);
     long offset = partition.nextOffset();
     boolean newKey = item.transactionId() != null && originalOffset(item) < 0;
     appends.append(partition, item.id(), item, null, newKey ? Appends.key(item) : null);
-    appends.count(partition.queue, 1); // For the queue's statistics.
+    appends.countPushed(partition.queue, 1);
     return offset;
   }
 
   /** Files a timer's message, which never had an offset, as a dead letter of its queue. */
   public void deadLetter(PushItem item, String cause, int failures) {
-    var partition = directory.partition(tenant, item, /* previous= */ null);
-    var payload = encryption.moved(item.payload(), partition.queue.options());
+    var partition = directory.findOrCreatePartition(tenant, item, /* previous= */ null);
+    var payload = encryption.encryptedIfRequired(item.payload(), partition.queue.options());
     directory.file(
         partition,
         new DeadLetterRow(
-            commit.mint(),
+            commit.mintId(),
             partition.queue.id,
             partition.id,
             DeadLetterCommands.TIMER_GROUP,
@@ -310,7 +310,7 @@ public final class ParticipantContext {
             commit.nowMicros(),
             /* traceId= */ null,
             item.producer() == null ? null : item.producer().toBytes(),
-            encryption.movedHeaders(item.headers(), partition.queue.options())));
+            encryption.headersEncryptedIfRequired(item.headers(), partition.queue.options())));
   }
 
   Queue queue(String name) {

@@ -136,7 +136,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   @Override
-  public boolean lacksCapacity(Disk disk) { // Whether a full disk refuses the command.
+  public boolean lacksDiskSpace(Disk disk) {
     return disk.refuses(tenant)
         && (operations.stream().anyMatch(Push.class::isInstance)
             || participants.stream().anyMatch(TransactionParticipant::grows));
@@ -153,15 +153,17 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       QueueMinutes history) {
     if (repeats != null && pushes().anyMatch(item -> repeats.isSuperseded(tenant, item))) {
       refuse(Attempts.superseded());
-      abandon(); // The refusal was the response; the writer forgets the command.
+      abandon();
       return;
     }
-    if (!entries.knows(entryKeys, this)) { // They are being read, after which this runs again.
+    if (!entries.knowsOrReads(entryKeys, this)) {
       return;
     }
     boolean needsMargin = requireStorage(context, appends.quota());
     var step =
-        capCheck.admit(this, caps, destinations) ? prepareParticipants(context) : Step.READING;
+        capCheck.admitUnlessReading(this, caps, destinations)
+            ? prepareParticipants(context)
+            : Step.READING;
     if (step == Step.READY) {
       step = preparePushes(context, appends);
     }
@@ -196,7 +198,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     if (pushes().findAny().isEmpty()
         && participants.stream().noneMatch(participant -> participant.needsQuota(context))) {
       if (participants.stream().anyMatch(TransactionParticipant::grows)) {
-        quota.requireForStreamState(tenant, caps); // A much looser bound than the quota.
+        quota.requireForStreamState(tenant, caps);
       }
       return false;
     }
@@ -206,7 +208,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
         && quota.marginAdmits(tenant, caps, bytes)) {
       return true;
     }
-    quota.require(tenant, caps);
+    quota.requireRoom(tenant, caps);
     return false;
   }
 
@@ -222,9 +224,9 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private void useMargin(StorageQuota quota) {
     if (!hasCompletingParticipant()
         && batches.keySet().stream().noneMatch(AckBatch::completesLeased)) {
-      quota.require(tenant, caps); // Throws, since the tenant is full.
+      quota.requireRoom(tenant, caps);
     }
-    quota.copied(tenant, bytes); // Counts them before the storage is next measured.
+    quota.countStored(tenant, bytes);
   }
 
   private boolean skipsDuplicate(int index) {
@@ -296,19 +298,19 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private Step preparePushes(ParticipantContext context, Appends appends) {
     for (var item : items) {
       var queue = item == null ? null : context.queue(item.queue());
-      if (queue == null) { // An acknowledgement, or a queue that the push will create.
+      if (queue == null) {
         continue;
       }
       if (queue.options().paused().pushes()) {
         return refused(Outcome.refused(Reason.QUEUE_PAUSED, PushOutcome.QUEUE_PAUSED.text()));
       }
-      var problem = appends.refusal(queue); // It may lack its encryption key.
+      var problem = appends.missingKeyRefusal(queue);
       problem = problem == null ? queue.retention().delayRefusal(item.delaySeconds()) : problem;
       if (problem != null) {
         return refused(Outcome.refused(Reason.DB_ERROR, problem));
       }
     }
-    originals = appends.originals(this, Arrays.asList(items), keys);
+    originals = appends.originalsUnlessReading(this, Arrays.asList(items), keys);
     if (originals == null) {
       return Step.READING;
     }
@@ -322,7 +324,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
         return refused(new Outcome(Reason.DUPLICATE, error, i, List.of(result), null));
       }
     }
-    context.requireCapacity(List.of(), pushes().toList()); // Memory for new queues and partitions.
+    context.requireCapacity(List.of(), pushes().toList());
     return checkDelays(context);
   }
 
@@ -398,8 +400,8 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
 
   private static String code(AckVerdict verdict) {
     return switch (verdict) {
-      case REPEATED -> "already_committed"; // An earlier transaction acknowledged it.
-      case DONE_BEFORE -> "maybe_committed"; // It is completed, but by what is unknown.
+      case REPEATED -> "already_committed";
+      case DONE_BEFORE -> "maybe_committed";
       case NOT_HELD -> "lease_invalid";
       default -> null;
     };
@@ -435,19 +437,19 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private void applyPushes(
       Appends appends, QueueDirectory directory, Result[] results, Set<Queue> touched) {
     for (int i = 0; i < results.length; i++) {
-      if (leaders.containsKey(i)) { // Not stored; reported as a duplicate of its leader.
+      if (leaders.containsKey(i)) {
         var first = results[leaders.get(i)];
         results[i] = new Result(true, first.messageId(), true, null, false, first.offset());
       } else if (originals[i] >= 0) {
         results[i] = skipped(originals[i]);
       } else if (operations.get(i) instanceof Push(var sent, var traceId, var wasEncrypted, _)) {
         var item = wasEncrypted ? appends.keptEncrypted(tenant, sent) : sent;
-        var partition = directory.partition(tenant, item, /* previous= */ null);
+        var partition = directory.findOrCreatePartition(tenant, item, /* previous= */ null);
         long offset = partition.nextOffset();
         var id = appends.append(partition, /* id= */ null, item, traceId, keys[i]);
         results[i] = new Result(true, id, /* duplicate= */ false, null, false, offset);
         touched.add(partition.queue);
-        appends.count(partition.queue, 1);
+        appends.countPushed(partition.queue, 1);
       }
     }
   }
@@ -466,12 +468,12 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   @Override
-  public void fail() { // The database has rejected the commit.
+  public void failAsRejected() {
     future.complete(Outcome.refused(Reason.DB_ERROR, Transactions.REFUSED));
   }
 
   @Override
-  public void namePartitions(PartitionNames names) { // The writer loads these before process().
+  public void namePartitions(PartitionNames names) {
     pushes().forEach(names::addOf);
     CapCheck.name(caps, destinations, names);
     batches.keySet().forEach(batch -> names.add(batch.partitionId()));

@@ -177,7 +177,7 @@ class CommitPaceTest {
     endless.committed(start, start + MS, MS, committed, 1);
     var pause =
         new FutureTask<Void>(() -> {
-          inbox.pause(endless);
+          inbox.letAccumulate(endless);
           return null;
         });
     var writer = Thread.ofPlatform().daemon().start(pause);

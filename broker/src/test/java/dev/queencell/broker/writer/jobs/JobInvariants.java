@@ -85,7 +85,7 @@ public final class JobInvariants {
         leased++;
       }
     }
-    require(leased == cursor.processing(), "leased messages add up", partition);
+    require(leased == cursor.leasedCount(), "leased messages add up", partition);
   }
 
   private static void require(boolean holds, String invariant, Object subject) {

@@ -36,7 +36,7 @@ public final class PartitionsInStorage {
 
   /** Whether the queue has room for partitions that no request names. */
   public static boolean admitsPage(Queue queue) {
-    return IdlePartitions.of(queue).admitsPage();
+    return IdlePartitions.of(queue).hasMemoryForPage();
   }
 
   /** The size of the stored summary of the queue's paged-out partitions. */

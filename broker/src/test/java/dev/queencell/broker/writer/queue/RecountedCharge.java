@@ -8,12 +8,12 @@ public final class RecountedCharge {
 
   public static long of(Queue queue) {
     var fresh = new QueueCharge(queue, new MemoryAccounting(0, _ -> false));
-    fresh.described();
+    fresh.chargeSettings();
     queue.partitions.values().forEach(partition -> fresh.count(partition, 1));
     queue.groups.values().forEach(group -> fresh.count(group, 1));
     for (var partition : queue.partitions.values()) {
       for (var cursor : partition.cursors()) {
-        fresh.hold(cursor.heldBytes());
+        fresh.addHeldBytes(cursor.heldBytes());
       }
     }
     return fresh.bytes();
