@@ -4,41 +4,16 @@ import dev.queencell.api.route.NamedPaths;
 import dev.queencell.api.targets.TargetHeaders;
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.api.auth.AccessControl;
-import dev.queencell.broker.api.deadletters.DeadLetterRoutes;
-import dev.queencell.broker.api.deadletters.DeadLetters;
-import dev.queencell.broker.api.deadletters.ReplayRoutes;
-import dev.queencell.broker.api.deadletters.ReplayRunner;
-import dev.queencell.broker.api.groups.BacklogSeries;
-import dev.queencell.broker.api.groups.GroupRoutes;
 import dev.queencell.broker.api.groups.Groups;
-import dev.queencell.broker.api.groups.InterventionRoutes;
-import dev.queencell.broker.api.groups.TenantBacklogs;
 import dev.queencell.broker.api.http.AccessGate;
 import dev.queencell.broker.api.http.ApiConfig;
 import dev.queencell.broker.api.http.ApiRoutes;
-import dev.queencell.broker.api.http.BodyBudget;
 import dev.queencell.broker.api.http.BrowserGate;
-import dev.queencell.broker.api.http.HttpCounters;
-import dev.queencell.broker.api.http.Meters;
-import dev.queencell.broker.api.http.OwnerForward;
-import dev.queencell.broker.api.http.Refusals;
 import dev.queencell.broker.api.http.Routing;
-import dev.queencell.broker.api.http.Tenancy;
 import dev.queencell.broker.api.message.MessageRoutes;
-import dev.queencell.broker.api.message.PopRoute;
-import dev.queencell.broker.api.message.Pops;
-import dev.queencell.broker.api.message.PushRoute;
-import dev.queencell.broker.api.message.TransactionRoutes;
-import dev.queencell.broker.api.queues.ConfigureRoute;
-import dev.queencell.broker.api.queues.DeletedNames;
-import dev.queencell.broker.api.queues.InventoryRoutes;
-import dev.queencell.broker.api.queues.QueueRemovals;
-import dev.queencell.broker.api.queues.QueueRoutes;
-import dev.queencell.broker.api.system.ApiDocument;
-import dev.queencell.broker.api.system.MetricsPages;
 import dev.queencell.broker.api.system.StatusRoutes;
-import dev.queencell.broker.api.system.SystemRoutes;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.features.browse.BrowseRoutes;
 import dev.queencell.broker.features.browse.JobRoutes;
 import dev.queencell.broker.features.entries.DueEntries;
@@ -54,7 +29,6 @@ import dev.queencell.broker.features.kv.KvRoutes;
 import dev.queencell.broker.features.monitor.IncidentRoute;
 import dev.queencell.broker.features.monitor.TenantMetrics;
 import dev.queencell.broker.features.move.MoveRoutes;
-import dev.queencell.broker.features.move.TenantDeletion;
 import dev.queencell.broker.features.sqs.Actions;
 import dev.queencell.broker.features.sqs.SqsFront;
 import dev.queencell.broker.features.streams.StreamRoutes;
@@ -65,13 +39,11 @@ import dev.queencell.broker.features.timers.Schedules;
 import dev.queencell.broker.features.timers.SkippingSchedules;
 import dev.queencell.broker.features.timers.TimerRoutes;
 import dev.queencell.broker.features.traces.TraceRoutes;
-import dev.queencell.broker.share.HeapPlan.Part;
+import dev.queencell.broker.features.transactions.KvAndTimers;
 import dev.queencell.broker.writer.WriterCalls;
-import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.broker.writer.calls.TargetCalls;
-import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.console.ConsolePage;
 import dev.queencell.console.LibraryArchive;
 import dev.queencell.http.selector.AsyncExchange;
@@ -87,30 +59,25 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Assembles and runs the broker's HTTP API. Message, transaction and key-value requests mostly run
- * on selector (event loop) threads, see {@link MessageRoutes}. Every other request has a virtual
- * thread, which blocks on the queue engine until its result is durable.
+ * Serves the {@link Core} and the list of features with Javalin. Message, transaction and key-value
+ * requests mostly run on selector (event loop) threads, see {@link MessageRoutes}. Every other
+ * request has a virtual thread, which blocks on the queue engine until its result is durable.
  *
  * <p>{@link #close()} stops the server but not the engine; close the engine first, so that waiting
  * pops get their responses.
  */
-public final class BrokerApi implements AutoCloseable {
+final class BrokerApi implements AutoCloseable {
   private final HttpServer server;
-
-  /** Closes the components that have threads or waiting requests of their own. */
-  private final List<Runnable> closers;
-
-  private BrokerApi(HttpServer server, Runnable... closers) {
-    this.server = server;
-    this.closers = List.of(closers);
-  }
+  private final Core core;
+  private final Actions sqsActions;
+  private final List<Feature> features;
 
   /**
    * Starts serving on a port that is bound already, including the connections that wait there.
    *
    * @param calls access to the writer, for operations that {@link Engine} lacks
    */
-  public static BrokerApi start(
+  BrokerApi(
       ServerSocketChannel socket,
       ApiConfig config,
       Engine engine,
@@ -118,104 +85,89 @@ public final class BrokerApi implements AutoCloseable {
       Gates gates,
       BuildIdentity build,
       WarmUp warmUp) {
-    var tenancy = new Tenancy(config.tenancyHeader(), calls::admit);
-    var bodies = bodies(config, calls, tenancy);
-    var counters = new HttpCounters();
-    var analytics = new Analytics(calls);
+    var maintenance = gates.maintenance();
     var store = new EntryStore(calls, gates.cipher());
-    var pruning = DueEntries.pruning(calls, gates.maintenance());
-    var sqsPruning = DueEntries.sqsPruning(calls);
-    var replays = new ReplayRunner(calls, gates.maintenance());
-    var metrics = metricsPages(engine, calls, gates, build, bodies, counters);
-    var meters = metrics.meters;
-    var forward = new OwnerForward(engine, gates.owner()::ask, bodies, counters);
-    var refusals = new Refusals(engine, forward, counters);
-    var pops = new Pops(engine, gates.maintenance(), counters);
-    var popRoute = new PopRoute(pops, gates.cipher(), config, counters);
-    var pushRoute = new PushRoute(engine, gates.pushes());
-    var ephemeral = new EphemeralRoutes(calls, config, gates.maintenance());
+    var schedules = new Schedules(store);
     var skipping = new SkippingSchedules();
-    var firing = Firing.start(calls, gates.cipher(), gates.maintenance(), meters, skipping);
-    ephemeral.measure(meters);
-    var messages = new MessageRoutes(engine, pushRoute, popRoute, tenancy, bodies, refusals);
-    var transactions = transactions(calls, store, tenancy, bodies, refusals, gates);
-    var keyValues = new KvRoutes(store, tenancy, bodies, refusals, gates.maintenance(), meters);
-    var actions = sqsActions(engine, calls, pops, store, gates);
-    var sqs = new SqsFront(engine, actions, gates.access(), tenancy, bodies, refusals);
-    var moves = moves(calls, tenancy, gates, ephemeral, replays);
-    Consumer<RoutesConfig> all =
-        routes -> {
-          beforeEveryRoute(routes, config, gates.access(), sqs);
-          // Routes are tried in this order: the busiest come first.
-          messages.register(routes);
-          transactions.register(routes);
-          var api = new ApiRoutes(routes, engine, tenancy, bodies);
-          keyValues.register(api);
-          stateAndFetch(api, calls, gates, store, meters, moves.deletion());
-          ephemeral.register(api);
-          management(api, calls, gates, store, replays, analytics);
-          monitoring(api, calls, gates, store, skipping);
-          new StatusRoutes(engine, config, build, metrics, warmUp).register(routes);
-          new SystemRoutes(engine, gates.pushes(), gates.maintenance(), ephemeral::status)
-              .register(api);
-          moves.register(routes);
-          new ApiDocument().register(routes);
-          refusals.register(routes);
+    var ephemeral = new EphemeralRoutes(calls, config, maintenance);
+    var hooks =
+        new Core.Hooks(
+            KvAndTimers.parser(store, maintenance),
+            schedules,
+            store::bytesOf,
+            skipping::lastSkipMicros,
+            ephemeral::status);
+    core = new Core(config, engine, calls, gates, build, hooks);
+
+    var meters = core.metrics.meters;
+    var keyValues =
+        new KvRoutes(store, core.tenancy, core.bodies, core.refusals, maintenance, meters);
+    features = features(engine, calls, gates, store, keyValues, skipping, ephemeral);
+    sqsActions =
+        new Actions(engine, new SqsCalls(calls), core.pops, schedules, maintenance, gates.cipher());
+    var sqs =
+        new SqsFront(engine, sqsActions, gates.access(), core.tenancy, core.bodies, core.refusals);
+
+    Consumer<RoutesConfig> routes =
+        javalin -> {
+          var api = new ApiRoutes(javalin, engine, core.tenancy, core.bodies);
+          beforeEveryRoute(javalin, config, gates.access(), sqs);
+          core.register(api);
+          features.forEach(feature -> feature.register(api));
+          new StatusRoutes(engine, config, build, core.metrics, warmUp).register(javalin);
         };
-    var threadless = gated(messages.with(transactions, keyValues), config, gates.access(), sqs);
+    var threadless = gated(core.onSelector(keyValues::begin), config, gates.access(), sqs);
     var listener = new Listener(socket, null, config.probes());
-    var server =
-        HttpServer.start(listener, config.stopTimeoutMs(), all, threadless, NamedPaths::whole);
-    new ShareMeters(meters, calls).register(bodies, server);
+    server =
+        HttpServer.start(listener, config.stopTimeoutMs(), routes, threadless, NamedPaths::whole);
+    new ShareMeters(meters, calls).register(core.bodies, server);
     Routing.requireRows(server.routes());
-
-    return new BrokerApi(
-        server,
-        pops::close,
-        actions::close,
-        ephemeral::close,
-        replays::close,
-        firing::close,
-        pruning::close,
-        sqsPruning::close,
-        analytics::close);
   }
 
-  private static BodyBudget bodies(ApiConfig config, WriterCalls calls, Tenancy tenancy) {
-    var budgetBytes = calls.shares().budget(Part.BODIES, config.bodyBudgetBytes());
-    return new BodyBudget(budgetBytes, config.bodyBytesMax(), tenancy);
-  }
-
-  private static TransactionRoutes transactions(
+  /** Every feature but SQS, whose requests a filter takes before any route. */
+  private List<Feature> features(
+      Engine engine,
       WriterCalls calls,
-      EntryStore store,
-      Tenancy tenancy,
-      BodyBudget bodies,
-      Refusals refusals,
-      Gates gates) {
-    return new TransactionRoutes(
-        new TransactionCalls(calls), store, tenancy, bodies, refusals, gates.maintenance());
-  }
-
-  private static MoveRoutes moves(
-      WriterCalls calls,
-      Tenancy tenancy,
       Gates gates,
-      EphemeralRoutes ephemeral,
-      ReplayRunner replays) {
+      EntryStore store,
+      KvRoutes keyValues,
+      SkippingSchedules skipping,
+      EphemeralRoutes ephemeral) {
+    var maintenance = gates.maintenance();
+    var cipher = gates.cipher();
+    var meters = core.metrics.meters;
+    var analytics = new Analytics(calls);
     Consumer<UUID> onMoved = ephemeral::moved;
-    return new MoveRoutes(calls, tenancy, gates.cipher(), onMoved.andThen(_ -> replays.wake()));
-  }
-
-  private static Actions sqsActions(
-      Engine engine, WriterCalls calls, Pops pops, EntryStore store, Gates gates) {
-    return new Actions(
-        engine,
-        new SqsCalls(calls),
-        pops,
-        new Schedules(store),
-        gates.maintenance(),
-        gates.cipher());
+    var moves =
+        new MoveRoutes(calls, core.tenancy, cipher, onMoved.andThen(_ -> core.replays.wake()));
+    var deletion = moves.deletion();
+    store.measure(meters);
+    ephemeral.measure(meters);
+    return List.of(
+        keyValues.stopping(DueEntries.pruning(calls, maintenance)::close),
+        new TimerRoutes(store, maintenance)
+            .stopping(Firing.start(calls, cipher, maintenance, meters, skipping)::close),
+        new StreamRoutes(calls, store, maintenance, meters),
+        new EntryRoutes(
+                store,
+                maintenance,
+                deletion::deleteAll,
+                deletion::deleteBesideQueues,
+                new QueueCalls(calls)::deleteIfNotLoadable)
+            .stopping(DueEntries.sqsPruning(calls)::close),
+        new FetchRoutes(calls, maintenance, cipher, meters),
+        ephemeral,
+        new TargetRoutes(engine, new TargetCalls(calls), core.queues, core.removals),
+        new DelivererRoutes(new TargetCalls(calls), cipher, maintenance::popPaused),
+        new BrowseRoutes(calls, cipher),
+        new JobRoutes(engine, calls),
+        new TraceRoutes(calls, core.tenancy),
+        new OverviewRoutes(engine, analytics),
+        new AnalyticsRoutes(analytics).stopping(analytics::close),
+        new CellRoutes(analytics),
+        new IncidentRoute(engine, calls, store, maintenance),
+        new TenantMetrics(engine, new Groups(calls)),
+        moves);
   }
 
   /**
@@ -246,78 +198,8 @@ public final class BrokerApi implements AutoCloseable {
     return new BrowserGate(config.corsOrigin(), config.browserHosts(), access.enabled());
   }
 
-  private static void stateAndFetch(
-      ApiRoutes api,
-      WriterCalls calls,
-      Gates gates,
-      EntryStore store,
-      Meters meters,
-      TenantDeletion deletion) {
-    store.measure(meters);
-    new TimerRoutes(store, gates.maintenance()).register(api);
-    new StreamRoutes(calls, store, gates.maintenance(), meters).register(api);
-    new EntryRoutes(
-            store,
-            gates.maintenance(),
-            deletion::deleteAll,
-            deletion::deleteBesideQueues,
-            new QueueCalls(calls)::deleteIfNotLoadable)
-        .register(api);
-    new FetchRoutes(calls, gates.maintenance(), gates.cipher(), meters).register(api);
-  }
-
-  private static void management(
-      ApiRoutes api,
-      WriterCalls calls,
-      Gates gates,
-      EntryStore store,
-      ReplayRunner replays,
-      Analytics analytics) {
-    new ConfigureRoute(api.engine()).register(api);
-    var queues =
-        new QueueRoutes(api.engine(), new QueueCalls(calls), store::bytesOf, calls::sumsOf);
-    queues.register(api);
-    var schedules = new Schedules(store);
-    var removals =
-        new QueueRemovals(api.engine(), new QueueCalls(calls), new DeletedNames(calls), schedules);
-    removals.register(api);
-    new TargetRoutes(api.engine(), new TargetCalls(calls), queues, removals).register(api);
-    new DelivererRoutes(new TargetCalls(calls), gates.cipher(), gates.maintenance()::popPaused)
-        .register(api);
-    new InventoryRoutes(calls, schedules).register(api);
-    new DeadLetterRoutes(new DeadLetters(calls), gates.maintenance(), gates.cipher()).register(api);
-    new ReplayRoutes(replays).register(api);
-    new BrowseRoutes(calls, gates.cipher()).register(api);
-    new JobRoutes(api.engine(), calls).register(api);
-    new TraceRoutes(calls, api.tenancy()).register(api);
-    new GroupRoutes(new Groups(calls), new GroupCalls(calls), gates.maintenance()).register(api);
-    new InterventionRoutes(new GroupCalls(calls)).register(api);
-    new OverviewRoutes(api.engine(), analytics).register(api);
-    new AnalyticsRoutes(analytics).register(api);
-    new CellRoutes(analytics).register(api);
-  }
-
-  private static MetricsPages metricsPages(
-      Engine engine,
-      WriterCalls calls,
-      Gates gates,
-      BuildIdentity build,
-      BodyBudget bodies,
-      HttpCounters counters) {
-    var backlogs = BacklogSeries.writer(calls, gates.maintenance());
-    return new MetricsPages(
-        engine, build, bodies, counters, gates.pushes(), gates.maintenance(), backlogs);
-  }
-
-  private static void monitoring(
-      ApiRoutes api, WriterCalls calls, Gates gates, EntryStore store, SkippingSchedules skipping) {
-    new TenantBacklogs(calls, skipping::lastSkipMicros).register(api);
-    new IncidentRoute(api.engine(), calls, store, gates.maintenance()).register(api);
-    new TenantMetrics(api.engine(), new Groups(calls)).register(api);
-  }
-
   /** The port that is listened on. */
-  public int port() {
+  int port() {
     return server.port();
   }
 
@@ -338,7 +220,9 @@ public final class BrokerApi implements AutoCloseable {
   @Override
   public void close() {
     server.close();
-    closers.forEach(Runnable::run);
+    core.close();
+    sqsActions.close();
+    features.forEach(Feature::close);
   }
 
   /** The console comes before the access check, since its page is where a user enters a token. */

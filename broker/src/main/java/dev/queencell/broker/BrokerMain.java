@@ -114,7 +114,7 @@ public final class BrokerMain implements AutoCloseable {
     workload = new BrokerWarmUp(config, gates);
     awaitShortLoad();
     api =
-        BrokerApi.start(
+        new BrokerApi(
             socket, config.api(), engine, engine.calls(), gates, BuildIdentity.read(), warmUp);
   }
 

@@ -25,6 +25,7 @@ import dev.queencell.broker.features.kv.KvRoutes;
 import dev.queencell.broker.features.sqs.Actions;
 import dev.queencell.broker.features.sqs.SqsFront;
 import dev.queencell.broker.features.timers.Schedules;
+import dev.queencell.broker.features.transactions.KvAndTimers;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.share.Shares;
@@ -124,11 +125,10 @@ record BrokerWarmUp(BrokerConfig config, Gates gates)
     var transactions =
         new TransactionRoutes(
             new TransactionCalls(engine.calls()),
-            store,
+            KvAndTimers.parser(store, gates.maintenance()),
             tenancy,
             bodies,
-            refusals,
-            gates.maintenance());
+            refusals);
     var keyValues =
         new KvRoutes(
             store,
@@ -137,7 +137,7 @@ record BrokerWarmUp(BrokerConfig config, Gates gates)
             refusals,
             gates.maintenance(),
             new Meters(new SimpleMeterRegistry()));
-    var async = sqs.beside(messages.with(transactions, keyValues));
+    var async = sqs.beside(messages.with(transactions, keyValues::begin));
     var client = new AsyncClient(true);
     Consumer<RoutesConfig> management =
         routes -> {

@@ -86,7 +86,7 @@ public final class ApiFixture extends ApiClient {
       ClientProbes probes,
       ApiConfig.Autopilot.Mode mode) {
     this(
-        BrokerApi.start(
+        new BrokerApi(
             Listener.bind("127.0.0.1", 0),
             new ApiConfig(
                 "127.0.0.1",

@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -37,102 +37,53 @@ class BrokerArchitectureTest {
   private static final String WRITER_ENTRANCES =
       "\\w+Calls|\\w+Config|Term|Terms|TermRunner|TransactionParticipant|ParticipantContext";
 
-  private static final List<String> ON_ENTRIES =
-      List.of("entries", "http", "json", "maintenance", "writer", "engine", "crypto", "storage");
-
   /**
-   * Each package with those that it may use; all may use "share" and "host", and the root puts them
-   * together.
+   * Each package with the names of those that it may use; all may use "share" and "host", and the
+   * root puts them together. A package of "api" or "features" may also use {@link #ROUTES_MAY_USE}.
    */
-  private static final Map<String, List<String>> MAY_USE =
-      new TreeMap<>(
-          Map.ofEntries(
-              Map.entry("http", List.of("json", "engine", "auth", "storage")),
-              Map.entry("json", List.of("storage")),
-              Map.entry(
-                  "message",
-                  List.of(
-                      "http",
-                      "json",
-                      "spool",
-                      "maintenance",
-                      "kv",
-                      "timers",
-                      "entries",
-                      "writer",
-                      "engine",
-                      "crypto",
-                      "storage")),
-              Map.entry(
-                  "entries",
-                  List.of("http", "json", "maintenance", "writer", "engine", "crypto", "storage")),
-              Map.entry("kv", ON_ENTRIES),
-              Map.entry("timers", ON_ENTRIES),
-              Map.entry("streams", ON_ENTRIES),
-              Map.entry(
-                  "sqs",
-                  List.of(
-                      "message",
-                      "http",
-                      "json",
-                      "auth",
-                      "maintenance",
-                      "timers",
-                      "writer",
-                      "engine",
-                      "crypto",
-                      "storage")),
-              Map.entry("spool", List.of("engine", "crypto", "storage")),
-              Map.entry("maintenance", List.of("storage")),
-              Map.entry("engine", List.of("storage")),
-              Map.entry("owner", List.of("writer", "retention", "journal", "engine", "storage")),
-              Map.entry("writer", List.of("rule", "journal", "engine", "crypto", "storage")),
-              Map.entry("rule", List.of("engine", "storage")),
-              Map.entry("retention", List.of("writer", "engine", "storage")),
-              Map.entry(
-                  "queues",
-                  List.of("http", "json", "timers", "writer", "rule", "engine", "storage")),
-              Map.entry(
-                  "targets",
-                  List.of("queues", "http", "writer", "rule", "engine", "crypto", "storage")),
-              Map.entry(
-                  "groups",
-                  List.of("http", "json", "maintenance", "writer", "rule", "engine", "storage")),
-              Map.entry(
-                  "deadletters",
-                  List.of("http", "json", "writer", "maintenance", "engine", "crypto", "storage")),
-              Map.entry(
-                  "monitor",
-                  List.of(
-                      "groups",
-                      "rule",
-                      "deadletters",
-                      "timers",
-                      "entries",
-                      "http",
-                      "json",
-                      "maintenance",
-                      "writer",
-                      "engine",
-                      "storage")),
-              Map.entry("traces", List.of("http", "json", "writer", "engine", "storage")),
-              Map.entry("browse", List.of("http", "json", "writer", "engine", "crypto", "storage")),
-              Map.entry(
-                  "fetch",
-                  List.of("engine", "http", "json", "writer", "maintenance", "crypto", "storage")),
-              Map.entry(
-                  "ephemeral",
-                  List.of("http", "json", "writer", "maintenance", "engine", "storage")),
-              Map.entry("history", List.of("http", "json", "writer", "engine", "storage")),
-              Map.entry(
-                  "system", List.of("http", "json", "spool", "maintenance", "engine", "storage")),
-              Map.entry("move", List.of("http", "writer", "engine", "crypto", "storage", "share")),
-              Map.entry("journal", List.of("storage")),
-              Map.entry("storage", List.of()),
-              Map.entry("share", List.of()),
-              Map.entry("host", List.of()),
-              Map.entry("crypto", List.of("storage")),
-              Map.entry("auth", List.of())));
+  private static final Map<String, String> MAY_USE =
+      Map.ofEntries(
+          Map.entry("host", ""),
+          Map.entry("share", ""),
+          Map.entry("storage", ""),
+          Map.entry("crypto", "storage"),
+          Map.entry("journal", "storage"),
+          Map.entry("engine", "storage"),
+          Map.entry("rule", "engine storage"),
+          Map.entry("spool", "engine crypto storage"),
+          Map.entry("writer", "rule journal engine crypto storage"),
+          Map.entry("retention", "writer engine storage"),
+          Map.entry("owner", "writer retention journal engine storage"),
+          Map.entry("auth", ""),
+          Map.entry("maintenance", "storage"),
+          Map.entry("json", "storage"),
+          Map.entry("http", "json engine auth storage"),
+          Map.entry("message", "spool"),
+          Map.entry("queues", "rule"),
+          Map.entry("groups", "rule"),
+          Map.entry("deadletters", ""),
+          Map.entry("system", "spool"),
+          Map.entry("features", ""),
+          Map.entry("entries", ""),
+          Map.entry("kv", "entries"),
+          Map.entry("timers", "entries queues"),
+          Map.entry("transactions", "entries kv timers message"),
+          Map.entry("streams", "entries"),
+          Map.entry("sqs", "timers message auth"),
+          Map.entry("targets", "queues rule"),
+          Map.entry("monitor", "timers entries groups deadletters rule"),
+          Map.entry("ephemeral", ""),
+          Map.entry("fetch", ""),
+          Map.entry("traces", ""),
+          Map.entry("history", ""),
+          Map.entry("browse", ""),
+          Map.entry("move", ""));
+
+  private static final String ROUTES_MAY_USE =
+      "features http json maintenance writer engine crypto storage";
+
+  /** The packages of "api" that routes are built from. */
+  private static final String BELOW_ROUTES = "auth|maintenance|json|http";
 
   /**
    * Each subpackage of the writer with those that it may use, beside "tenant" and "clock". It
@@ -199,17 +150,36 @@ class BrokerArchitectureTest {
       var own = packageOf(type);
       for (var used : used(type)) {
         var other = packageOf(used);
-        boolean allowed =
-            own.isEmpty()
-                || own.equals(other)
-                || other.matches("share|host")
-                || MAY_USE.get(own).contains(other);
+        boolean allowed = own.isEmpty() || own.equals(other) || mayUse(type).contains(other);
         if (!allowed) {
           against.add(own + " uses " + (other.isEmpty() ? "the root" : other));
         }
       }
     }
     assertEquals("", String.join("\n", against));
+  }
+
+  private static List<String> mayUse(JavaClass type) {
+    var own = packageOf(type);
+    boolean hasRoutes =
+        type.getPackageName().matches(ROOT + "\\.(api|features)\\b.*")
+            && !own.matches(BELOW_ROUTES);
+    var names = "share host " + MAY_USE.get(own) + (hasRoutes ? " " + ROUTES_MAY_USE : "");
+    return List.of(names.split(" +"));
+  }
+
+  /** Beside {@code Core}, the root's classes put core and features together. */
+  @Test
+  void theCoreUsesNoFeature() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(ROOT, ROOT + ".features..")
+        .or()
+        .belongToAnyOf(Core.class)
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage(ROOT + ".features..")
+        .check(CLASSES);
   }
 
   @Test

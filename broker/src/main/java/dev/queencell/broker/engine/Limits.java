@@ -18,6 +18,8 @@ public final class Limits {
   public static final int ACK_ITEMS_MAX = 100_000;
 
   public static final int TRANSACTION_OPERATIONS_MAX = 10_000;
+  public static final int TRANSACTION_KV_OPERATIONS_MAX = 64;
+  public static final int TIMER_OPERATIONS_MAX = 256;
 
   /** Open messages of one group. */
   public static final int OPEN_MESSAGES_MAX = 120_000;

@@ -21,7 +21,6 @@ import dev.queencell.broker.api.json.JsonOut;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.ExtendOutcome;
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.features.kv.KvRoutes;
 import dev.queencell.broker.share.PushAdmission.Ticket;
 import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.http.selector.AsyncExchange;
@@ -35,6 +34,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The HTTP routes for pushes, pops, acknowledgements and lease renewals. Each route is written
@@ -184,13 +184,14 @@ public record MessageRoutes(
    * Adds transactions and key-value calls to these routes. They take a thread unless this broker is
    * the owner: a loading broker may become a standby, which forwards the requests that have waited.
    */
-  public AsyncRoutes<AsyncExchange> with(TransactionRoutes transactions, KvRoutes keyValues) {
+  public AsyncRoutes<AsyncExchange> with(
+      TransactionRoutes transactions, Predicate<AsyncExchange> keyValues) {
     return new AsyncRoutes<>() {
       @Override
       public boolean begin(AsyncExchange request) {
         return MessageRoutes.this.begin(request)
             || (engine.role() == Engine.Role.OWNER
-                && (transactions.begin(request) || keyValues.begin(request)));
+                && (transactions.begin(request) || keyValues.test(request)));
       }
 
       @Override

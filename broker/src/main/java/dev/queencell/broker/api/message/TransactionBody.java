@@ -9,8 +9,6 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.Transactions.Operation;
 import dev.queencell.broker.engine.Transactions.Push;
-import dev.queencell.broker.features.kv.KvBatch;
-import dev.queencell.broker.features.timers.TimerBatch;
 import dev.queencell.broker.storage.Slice;
 import dev.queencell.http.TraceContext;
 import dev.queencell.platform.HttpProblem;
@@ -86,9 +84,10 @@ record TransactionBody(
           }
           case "requiredLeases" -> readLeases();
           case "kv" ->
-              kv = Fields.of(field, scan.raw()).objects(field, KvBatch.TRANSACTION_OPERATIONS_MAX);
+              kv =
+                  Fields.of(field, scan.raw()).objects(field, Limits.TRANSACTION_KV_OPERATIONS_MAX);
           case "timers" ->
-              timers = Fields.of(field, scan.raw()).objects(field, TimerBatch.OPERATIONS_MAX);
+              timers = Fields.of(field, scan.raw()).objects(field, Limits.TIMER_OPERATIONS_MAX);
           default -> reader.skipUnknown();
         }
       }

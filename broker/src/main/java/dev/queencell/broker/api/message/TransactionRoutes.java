@@ -14,7 +14,6 @@ import dev.queencell.broker.api.http.Tenancy;
 import dev.queencell.broker.api.http.Tenancy.Access;
 import dev.queencell.broker.api.http.ThreadExchange;
 import dev.queencell.broker.api.json.JsonOut;
-import dev.queencell.broker.api.maintenance.Maintenance;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.Transactions;
@@ -24,7 +23,6 @@ import dev.queencell.broker.engine.Transactions.Outcome;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Result;
-import dev.queencell.broker.features.entries.EntryStore;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.http.TraceContext;
 import dev.queencell.http.selector.AsyncExchange;
@@ -46,11 +44,10 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public record TransactionRoutes(
     TransactionCalls transactions,
-    EntryStore store,
+    TransactionParticipants.Parser kvAndTimers,
     Tenancy tenancy,
     BodyBudget bodies,
-    Refusals refusals,
-    Maintenance maintenance) {
+    Refusals refusals) {
   private static final Route ROUTE = RouteTable.row("POST", "/api/v1/transaction");
   private static final int BAD_REQUEST = 400;
   private static final int RESULT_BYTES = 224;
@@ -119,9 +116,7 @@ public record TransactionRoutes(
       int schedulesMax = PlanHeaders.limit(exchange::header, PlanHeaders.SCHEDULES_MAX);
       exchange.compute(
           hasTimers(),
-          () ->
-              new TransactionParticipants(
-                  store, maintenance, access, producer, schedulesMax, parsed),
+          () -> kvAndTimers.parse(access, producer, schedulesMax, parsed.kv(), parsed.timers()),
           this::start,
           this::refuse);
     }
@@ -136,8 +131,8 @@ public record TransactionRoutes(
       parsed.kv().forEach(fields -> fields.reportUnread(exchange.ignored));
       parsed.timers().forEach(fields -> fields.reportUnread(exchange.ignored));
       exchange.compute(
-          participants.kv.readsPages(),
-          participants.kv::reservePages,
+          participants.readsPages(),
+          participants::reservePages,
           _ ->
               exchange.then(
                   transactions.submit(request, participants.all()), this::respond, this::refuse),
@@ -148,12 +143,12 @@ public record TransactionRoutes(
       exchange.nameExceededCap();
       if (outcome.reason() == null) {
         exchange.compute(
-            hasTimers() || participants.kv.resultsNeedThread(),
-            () -> document(parsed, outcome, participants.results()),
+            hasTimers() || participants.resultsNeedThread(),
+            () -> document(parsed, outcome, participants.results(parsed.operations().size())),
             this::send,
             this::refuse);
       } else {
-        send(new JsonOut(Json.bytes(undone(outcome, participants))));
+        send(new JsonOut(Json.bytes(undone(parsed, outcome, participants))));
       }
     }
 
@@ -189,10 +184,13 @@ public record TransactionRoutes(
     return out.raw(']').raw('}');
   }
 
-  private static ObjectNode undone(Outcome outcome, TransactionParticipants participants) {
+  private static ObjectNode undone(
+      TransactionBody body, Outcome outcome, TransactionParticipants participants) {
     var response = failure(word(outcome.reason()), outcome.error());
     if (outcome.reason() == Reason.PARTICIPANT) {
-      return response.put("error", "kv_precondition_failed").setAll(participants.lost());
+      return response
+          .put("error", "kv_precondition_failed")
+          .setAll(participants.lost(body.operations().size()));
     }
     if (outcome.code() != null) {
       response.put("code", outcome.code());

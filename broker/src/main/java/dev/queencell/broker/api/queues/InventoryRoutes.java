@@ -10,7 +10,6 @@ import dev.queencell.broker.api.http.Refusals;
 import dev.queencell.broker.api.http.Tenancy;
 import dev.queencell.broker.api.http.Uuids;
 import dev.queencell.broker.engine.Inventory;
-import dev.queencell.broker.features.timers.Schedules;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
@@ -34,10 +33,10 @@ public final class InventoryRoutes {
   private static final int ROWS_MAX = 10_000;
 
   private final WriterCalls calls;
-  private final Schedules schedules;
+  private final QueueSchedules schedules;
   private final InventoryChanges changes;
 
-  public InventoryRoutes(WriterCalls calls, Schedules schedules) {
+  public InventoryRoutes(WriterCalls calls, QueueSchedules schedules) {
     this.schedules = schedules;
     this.calls = calls;
     this.changes = new InventoryChanges(calls);

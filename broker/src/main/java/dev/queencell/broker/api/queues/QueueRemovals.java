@@ -7,7 +7,6 @@ import dev.queencell.broker.api.http.Names;
 import dev.queencell.broker.api.http.Refusals;
 import dev.queencell.broker.api.json.BodyScan;
 import dev.queencell.broker.engine.Engine;
-import dev.queencell.broker.features.timers.Schedules;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import java.util.UUID;
 
@@ -18,7 +17,7 @@ import java.util.UUID;
  * So a retried deletion destroys no other queue's messages.
  */
 public record QueueRemovals(
-    Engine engine, QueueCalls purges, DeletedNames deletedNames, Schedules schedules) {
+    Engine engine, QueueCalls purges, DeletedNames deletedNames, QueueSchedules schedules) {
   private static final String ONE = "/api/v1/resources/queues/{queue}";
 
   public void register(ApiRoutes routes) {

@@ -8,6 +8,7 @@ import dev.queencell.broker.api.http.StoredPage;
 import dev.queencell.broker.api.json.JsonOut;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.broker.writer.WriterCalls;
@@ -18,7 +19,8 @@ import java.util.Optional;
  * The HTTP routes under {@code GET /api/v1/messages}, which list and show stored messages without
  * consuming them.
  */
-public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) {
+public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) implements Feature {
+  @Override
   public void register(ApiRoutes routes) {
     routes.get("/api/v1/messages", this::list);
     routes.get("/api/v1/messages/{partitionId}/{transactionId}", this::one);

@@ -8,6 +8,7 @@ import dev.queencell.broker.api.http.QueueInPath;
 import dev.queencell.broker.api.http.Times;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.writer.WriterCalls;
 import java.time.Instant;
 import java.util.Objects;
@@ -17,9 +18,10 @@ import java.util.Optional;
  * The HTTP route {@code GET /api/v1/jobs/{queue}/{transactionId}}, which tells a sender the state
  * of one job. It shows no payload, so a key that may only produce can ask too.
  */
-public record JobRoutes(Engine engine, WriterCalls calls) {
+public record JobRoutes(Engine engine, WriterCalls calls) implements Feature {
   private static final Instant LAST_INSTANT = Instant.parse("9999-12-31T23:59:59Z");
 
+  @Override
   public void register(ApiRoutes routes) {
     routes.get("/api/v1/jobs/{queue}/{transactionId}", this::state);
   }

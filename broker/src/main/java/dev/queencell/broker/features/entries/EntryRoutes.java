@@ -5,6 +5,7 @@ import dev.queencell.broker.api.http.ApiRoutes;
 import dev.queencell.broker.api.http.Document;
 import dev.queencell.broker.api.maintenance.Maintenance;
 import dev.queencell.broker.api.maintenance.Switches;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.storage.EntryKey;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -32,7 +33,8 @@ public record EntryRoutes(
     Maintenance maintenance,
     Function<UUID, Document> deleteAll,
     Predicate<UUID> deleteRest,
-    Consumer<UUID> deleteIfNotLoadable) {
+    Consumer<UUID> deleteIfNotLoadable)
+    implements Feature {
 
   /** The most entries that one call deletes, so that it responds within seconds. */
   private static final int DELETED_MAX = 5_000;
@@ -62,6 +64,7 @@ public record EntryRoutes(
               "streams",
               Switches.Kind.STREAMS));
 
+  @Override
   public void register(ApiRoutes routes) {
     routes.get("/api/v1/system/kv-timers", _ -> switches());
     routes.post("/api/v1/system/kv-timers", this::setSwitches);

@@ -9,6 +9,7 @@ import dev.queencell.broker.api.http.Meters;
 import dev.queencell.broker.api.json.JsonOut;
 import dev.queencell.broker.api.maintenance.Maintenance;
 import dev.queencell.broker.api.maintenance.Switches;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.features.ephemeral.EphemeralQueue.Drop;
 import dev.queencell.broker.share.HeapPlan.Part;
 import dev.queencell.broker.share.TenantShares;
@@ -32,7 +33,7 @@ import tools.jackson.databind.util.RawValue;
  * The HTTP routes of ephemeral (in-memory) queues under {@code /api/v1/ephemeral}, and the thread
  * that expires their leases, old messages and idle queues.
  */
-public final class EphemeralRoutes implements AutoCloseable {
+public final class EphemeralRoutes implements Feature {
   private static final String BASE = "/api/v1/ephemeral/";
   private static final Pattern ID =
       Pattern.compile("e:([0-9a-f]+):([0-9]{1,18})(?::([0-9]{1,9}))?");
@@ -68,6 +69,7 @@ public final class EphemeralRoutes implements AutoCloseable {
     sweeper.every("sweep ephemeral queues", SWEEP_MS, SWEEP_MS, queues::sweep);
   }
 
+  @Override
   public void register(ApiRoutes api) {
     var pausable =
         api.guarded(_ -> maintenance.refuseIfPaused(Switches.Kind.EPHEMERAL, "ephemeral queues"))

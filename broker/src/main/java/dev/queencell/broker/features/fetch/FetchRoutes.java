@@ -8,6 +8,7 @@ import dev.queencell.broker.api.json.JsonOut;
 import dev.queencell.broker.api.maintenance.Maintenance;
 import dev.queencell.broker.api.maintenance.Switches;
 import dev.queencell.broker.engine.LogView;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.share.HeapPlan.Part;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.storage.crypto.PayloadCipher;
@@ -25,7 +26,7 @@ import tools.jackson.databind.node.ObjectNode;
  * that finds nothing waits in a {@link LongPoll} until new messages wake it, it times out, or its
  * client disconnects.
  */
-public final class FetchRoutes {
+public final class FetchRoutes implements Feature {
 
   private static final int RESPONSE_BYTES_MIN = 16 * 1024;
   private static final int LIST_BYTES_MAX = 16 * 1024 * 1024;
@@ -59,6 +60,7 @@ public final class FetchRoutes {
     meters.budget("fetch_wait_bytes", waits::use);
   }
 
+  @Override
   public void register(ApiRoutes routes) {
     routes.post("/api/v1/fetch", this::fetch);
     routes.post("/api/v1/partitions/changed", this::changed);

@@ -8,6 +8,7 @@ import dev.queencell.broker.api.http.Refusals;
 import dev.queencell.broker.api.http.TimeRange;
 import dev.queencell.broker.engine.History.Liveness;
 import dev.queencell.broker.engine.Scope;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.storage.QueueCount;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.platform.HttpProblem;
@@ -21,7 +22,7 @@ import java.util.stream.Collectors;
  * The HTTP routes under {@code /api/v1/analytics}, which report a tenant's queue statistics over
  * time: traffic, lag, retention and the causes of dead letters.
  */
-public record AnalyticsRoutes(Analytics analytics) {
+public record AnalyticsRoutes(Analytics analytics) implements Feature {
   private static final String PATH = "/api/v1/analytics/";
   private static final int SIGNATURES_DEFAULT = 200;
   private static final int SIGNATURES_MAX = 1_000;
@@ -33,6 +34,7 @@ public record AnalyticsRoutes(Analytics analytics) {
     Object of(Scope scope, TimeRange window, Query query);
   }
 
+  @Override
   public void register(ApiRoutes routes) {
     routes.get(PATH + "queue-lag", report((scope, window, _) -> lag(scope, window)));
     routes.get(PATH + "queue-ops", report((scope, window, _) -> operations(scope, window)));

@@ -7,6 +7,7 @@ import dev.queencell.broker.api.http.Query;
 import dev.queencell.broker.api.http.TimeRange;
 import dev.queencell.broker.api.http.Times;
 import dev.queencell.broker.engine.Scope;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.storage.Database;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
@@ -20,10 +21,11 @@ import tools.jackson.databind.node.ObjectNode;
  * CPU, memory and traffic, and PostgreSQL's statistics. Only one broker serves, so a query for
  * another host or worker finds nothing.
  */
-public record CellRoutes(Analytics analytics) {
+public record CellRoutes(Analytics analytics) implements Feature {
   /** The mean, minimum, maximum and last value of a gauge over an interval. */
   record Spread(double avg, double min, double max, double last) {}
 
+  @Override
   public void register(ApiRoutes routes) {
     routes.get("/api/v1/analytics/system-metrics", this::system);
     routes.get("/api/v1/analytics/worker-metrics", this::workers);

@@ -7,6 +7,7 @@ import dev.queencell.broker.api.http.TimeRange;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.Scope;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.host.ProcessUse;
 import dev.queencell.broker.storage.QueueCount;
 import java.time.Duration;
@@ -20,7 +21,7 @@ import java.util.stream.DoubleStream;
  * The HTTP routes that summarise all queues of a tenant. A request without a tenant header counts
  * as the operator's, and gets the totals of all tenants where a route has such totals.
  */
-public record OverviewRoutes(Engine engine, Analytics analytics) {
+public record OverviewRoutes(Engine engine, Analytics analytics) implements Feature {
   private static final int RATE_MINUTES = 5;
   private static final Map<String, Integer> UNIT_MINUTES =
       Map.of("minute", 1, "hour", 60, "day", 24 * 60);
@@ -38,6 +39,7 @@ public record OverviewRoutes(Engine engine, Analytics analytics) {
     }
   }
 
+  @Override
   public void register(ApiRoutes routes) {
     routes.get("/api/v1/resources/overview", this::overview);
     routes.get("/api/v1/resources/namespaces", request -> grouped(request, GroupBy.NAMESPACE));

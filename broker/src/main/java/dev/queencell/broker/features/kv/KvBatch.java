@@ -35,7 +35,6 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class KvBatch implements TransactionParticipant, AutoCloseable {
   public static final int OPERATIONS_MAX = 256;
-  public static final int TRANSACTION_OPERATIONS_MAX = 64;
 
   private final EntryStore store;
   private final List<KvOperation> operations;

@@ -19,6 +19,7 @@ import dev.queencell.broker.api.http.ThreadExchange;
 import dev.queencell.broker.api.json.JsonOut;
 import dev.queencell.broker.api.maintenance.Maintenance;
 import dev.queencell.broker.api.maintenance.Switches;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.features.entries.EntryStore;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.share.TenantShares;
@@ -46,7 +47,7 @@ import tools.jackson.databind.node.ObjectNode;
  * <p>All but the lists can run in two ways (see {@link BrokerExchange}): {@link #begin} serves them
  * on a selector (event loop) thread, and {@link #register} on a thread of their own.
  */
-public final class KvRoutes {
+public final class KvRoutes implements Feature {
   private static final String ONE = "/api/v1/kv/{ns}/<key>";
   private static final List<String> IN_PATH = List.of("op", "ns", "namespace", "key");
 
@@ -85,6 +86,7 @@ public final class KvRoutes {
         meters.adder("queencell.kv.operations", "Key-value operations outside of transactions");
   }
 
+  @Override
   public void register(ApiRoutes api) {
     api.server().post(BATCH.path(), ctx -> new ThreadExchange(ctx, bodies).serve(this::batch));
     api.server().post(LOCKS.path(), ctx -> new ThreadExchange(ctx, bodies).serve(this::locks));

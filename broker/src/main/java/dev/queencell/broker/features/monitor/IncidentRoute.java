@@ -9,6 +9,7 @@ import dev.queencell.broker.api.http.Times;
 import dev.queencell.broker.api.maintenance.Maintenance;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.features.entries.EntryStore;
 import dev.queencell.broker.features.timers.SkippingSchedules;
 import dev.queencell.broker.writer.WriterCalls;
@@ -22,9 +23,11 @@ import java.util.stream.Collectors;
  * tenant-state service). Loads the tenant into memory if it is unloaded.
  */
 public record IncidentRoute(
-    Engine engine, WriterCalls calls, EntryStore store, Maintenance maintenance) {
+    Engine engine, WriterCalls calls, EntryStore store, Maintenance maintenance)
+    implements Feature {
   private static final int THRESHOLD_SECONDS_DEFAULT = 300;
 
+  @Override
   public void register(ApiRoutes routes) {
     routes.get("/api/v1/system/incidents", this::scan);
   }

@@ -3,6 +3,7 @@ package dev.queencell.broker.features.monitor;
 import dev.queencell.broker.api.groups.Groups;
 import dev.queencell.broker.api.http.ApiRoutes;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.platform.SeriesText;
 import java.util.Comparator;
 import java.util.List;
@@ -13,7 +14,7 @@ import java.util.function.ToLongFunction;
  * Handles {@code GET /api/v1/metrics}, which shows the backlogs of the calling tenant's queues and
  * consumer groups in Prometheus' text format.
  */
-public record TenantMetrics(Engine engine, Groups groups) {
+public record TenantMetrics(Engine engine, Groups groups) implements Feature {
   /** A page has at most this many queues, and as many groups: those with the most messages. */
   private static final int ROWS_MAX = 1_000;
 
@@ -21,6 +22,7 @@ public record TenantMetrics(Engine engine, Groups groups) {
 
   private record GroupSample(List<String> labels, long backlog, long ageSeconds) {}
 
+  @Override
   public void register(ApiRoutes routes) {
     routes.get("/api/v1/metrics", request -> scrape(request.tenant()));
   }

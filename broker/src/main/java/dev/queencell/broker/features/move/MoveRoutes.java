@@ -3,10 +3,12 @@ package dev.queencell.broker.features.move;
 import static dev.queencell.broker.features.move.MovedTable.SQL;
 import static dev.queencell.broker.features.move.MovedTable.refusal;
 
+import dev.queencell.broker.api.http.ApiRoutes;
 import dev.queencell.broker.api.http.Routing;
 import dev.queencell.broker.api.http.Tenancy;
 import dev.queencell.broker.api.http.Uuids;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.features.move.CopyHead.Mark;
 import dev.queencell.broker.features.move.CopyHead.Part;
 import dev.queencell.broker.storage.crypto.PayloadCipher;
@@ -17,7 +19,6 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Numbers;
 import dev.queencell.platform.sql.Tx;
-import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -36,7 +37,7 @@ import tools.jackson.databind.node.ObjectNode;
  * cell. Only the broker that owns the database serves them; a standby does not forward them.
  * Thread-safe.
  */
-public final class MoveRoutes {
+public final class MoveRoutes implements Feature {
   /** What this cell has of a tenant, with the number and the state of its last move here. */
   private record Copy(UUID tenant, long move, String state, boolean hasData) {}
 
@@ -67,9 +68,10 @@ public final class MoveRoutes {
     return new TenantDeletion(calls, onMoved, busy);
   }
 
-  public void register(RoutesConfig routes) {
-    routes.post("/internal/api/moves/{step}", this::handle);
-    routes.get("/internal/api/moves", this::listCopies);
+  @Override
+  public void register(ApiRoutes routes) {
+    routes.server().post("/internal/api/moves/{step}", this::handle);
+    routes.server().get("/internal/api/moves", this::listCopies);
   }
 
   private void listCopies(Context ctx) {

@@ -11,6 +11,7 @@ import dev.queencell.broker.api.http.Responses;
 import dev.queencell.broker.api.maintenance.Maintenance;
 import dev.queencell.broker.api.maintenance.Switches;
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.features.entries.EntryStore;
 import dev.queencell.broker.features.entries.Range;
 import dev.queencell.broker.share.Shares;
@@ -30,7 +31,7 @@ import tools.jackson.databind.node.ObjectNode;
  * stream processors), reading their state, and committing their steps (cycles) of input, state and
  * output. A cycle that was rolled back gets 200 with {@code success:false}.
  */
-public final class StreamRoutes {
+public final class StreamRoutes implements Feature {
   /** A read of state has no pages: a larger response is refused, never truncated. */
   private static final int STATE_ROWS_MAX = 50_000;
 
@@ -53,6 +54,7 @@ public final class StreamRoutes {
     undone = meters.adder("queencell.stream.cycles", "Cycles of streams", "result", "undone");
   }
 
+  @Override
   public void register(ApiRoutes routes) {
     var posts = routes.wrapped(StreamRoutes::withFailures);
     posts.post("/streams/v1/cycle", request -> cycle(request, fields(request)));

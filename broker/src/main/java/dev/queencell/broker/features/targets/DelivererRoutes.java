@@ -11,6 +11,7 @@ import dev.queencell.broker.api.http.Refusals;
 import dev.queencell.broker.api.http.Tenancy;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.TargetCommands.Due;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.broker.storage.crypto.TargetSecrets;
 import dev.queencell.broker.writer.calls.TargetCalls;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * @param arePopsPaused whether the operator has paused all pops
  */
 public record DelivererRoutes(
-    TargetCalls targets, PayloadCipher cipher, BooleanSupplier arePopsPaused) {
+    TargetCalls targets, PayloadCipher cipher, BooleanSupplier arePopsPaused) implements Feature {
   private static final Logger LOG = LoggerFactory.getLogger(DelivererRoutes.class);
 
   /** Less than a standby waits for the owner's response. */
@@ -42,6 +43,7 @@ public record DelivererRoutes(
   private static final String UNREADABLE =
       "no encryption key of the cell decrypts the target; set its url and secrets again";
 
+  @Override
   public void register(ApiRoutes routes) {
     routes.get(DueTarget.PATH, this::due);
     routes.post(TargetCall.REPORT_PATH, this::report);

@@ -11,6 +11,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.TargetCommands.View;
 import dev.queencell.broker.engine.rule.TargetRules;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.writer.calls.TargetCalls;
 import dev.queencell.platform.HttpProblem;
 import java.net.URI;
@@ -24,13 +25,15 @@ import java.util.Optional;
  * name, its <em>namesake</em>. While {@code ads} has no target, a GET or DELETE means the namesake.
  */
 public record TargetRoutes(
-    Engine engine, TargetCalls targets, QueueRoutes descriptions, QueueRemovals removals) {
+    Engine engine, TargetCalls targets, QueueRoutes descriptions, QueueRemovals removals)
+    implements Feature {
   private static final String SUFFIX = "/target";
   private static final String PATH = "/api/v1/resources/queues/{queue}" + SUFFIX;
   private static final String OFF =
       "this cell calls no targets, so the messages wait;"
           + " its operator can switch them on with up --targets";
 
+  @Override
   public void register(ApiRoutes routes) {
     routes.put(PATH, this::put);
     routes.get(PATH, this::get);

@@ -1,6 +1,7 @@
 package dev.queencell.broker.features.timers;
 
 import dev.queencell.api.plan.ScheduledRuns;
+import dev.queencell.broker.api.queues.QueueSchedules;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.features.entries.EntryStore;
 import dev.queencell.broker.storage.EntryKey;
@@ -14,14 +15,13 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Operations on a tenant's recurring timers (schedules) for other features. Deleting a queue
- * cancels its schedules. The proxy's periodic poll of tenants' usage blocks the schedules of
- * tenants that may not push, and reads their run counts for billing. A tenant that never had a
- * schedule causes no database access. Thread-safe.
+ * Operations on a tenant's recurring timers (schedules). Deleting a queue cancels its schedules.
+ * The proxy's periodic poll of tenants' usage blocks the schedules of tenants that may not push,
+ * and reads their run counts for billing. A tenant that never had a schedule causes no database
+ * access. Thread-safe.
  */
-public record Schedules(EntryStore store) {
-
-  /** Cancels the schedules of a queue, and leaves its other timers. */
+public record Schedules(EntryStore store) implements QueueSchedules {
+  @Override
   public void cancelAll(UUID tenant, String queue) {
     var after = new EntryKey(tenant, EntryKey.Kind.TIMER, queue, "");
     while (hasTotals(tenant)) {
@@ -34,11 +34,7 @@ public record Schedules(EntryStore store) {
     }
   }
 
-  /**
-   * Stores which tenants are blocked, and returns the runs of the tenants that have had schedules.
-   *
-   * @param blocked those of the tenants that may not push; null leaves all as they are
-   */
+  @Override
   public Map<UUID, ScheduledRuns> reconcile(List<UUID> tenants, Set<UUID> blocked) {
     var having = tenants.stream().filter(this::hasTotals).toList();
     var runs = new HashMap<UUID, ScheduledRuns>();

@@ -27,8 +27,6 @@ import tools.jackson.databind.node.ObjectNode;
  * produces their results.
  */
 public final class TimerBatch implements TransactionParticipant {
-  public static final int OPERATIONS_MAX = 256;
-
   /** How far a negative delay puts a timer ahead of the others, which may be other tenants'. */
   private static final long OVERTAKES_MICROS_MAX = 10_000_000;
 

@@ -10,6 +10,8 @@ import dev.queencell.broker.api.http.Refusal;
 import dev.queencell.broker.api.json.Utf8;
 import dev.queencell.broker.api.maintenance.Maintenance;
 import dev.queencell.broker.api.maintenance.Switches;
+import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.features.entries.EntryPage;
 import dev.queencell.broker.features.entries.EntryStore;
 import dev.queencell.broker.features.entries.Range;
@@ -25,7 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
  * The HTTP routes under {@code /api/v1/timers}, which schedule, cancel, show and list timers.
  * Cancelling works even while an operator has paused timers.
  */
-public record TimerRoutes(EntryStore store, Maintenance maintenance) {
+public record TimerRoutes(EntryStore store, Maintenance maintenance) implements Feature {
   private static final String ONE = "/api/v1/timers/{queue}/<timerKey>";
   private static final int PREFIX_BYTES_MAX = 128;
   private static final int QUEUES_MAX = 1_000;
@@ -34,6 +36,7 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
   /** A page cursor in the order of firing: the microsecond and the key of a timer. */
   private static final Pattern DUE_CURSOR = Pattern.compile("(-?\\d{1,18}):([^\\x00]*)");
 
+  @Override
   public void register(ApiRoutes api) {
     var routes = api.wrapped(route -> Refusal.coded("timers", api.engine(), route));
     routes.post("/api/v1/timers", this::batch);
@@ -46,7 +49,7 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
   private Document batch(ApiRequest request) {
     var fields = request.batchFields().require("operations");
     TimerOperation.refuseOwnFields(fields);
-    var operations = fields.objects("operations", TimerBatch.OPERATIONS_MAX);
+    var operations = fields.objects("operations", Limits.TIMER_OPERATIONS_MAX);
     return Document.of("results", run(request, operations));
   }
 

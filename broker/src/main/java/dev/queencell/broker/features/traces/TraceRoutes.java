@@ -11,6 +11,7 @@ import dev.queencell.broker.api.json.JsonOut;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TransactionKey;
+import dev.queencell.broker.features.Feature;
 import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.HistoryCalls;
@@ -34,7 +35,7 @@ import java.util.function.Function;
  * <p>Traces are written with the broker's other changes (group commit), and read directly from the
  * database.
  */
-public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
+public record TraceRoutes(WriterCalls calls, Tenancy tenancy) implements Feature {
   private static final Statements SQL = Statements.beside(TraceRoutes.class);
   private static final int BY_NAME_DEFAULT = 100;
   private static final int NAMES_DEFAULT = 50;
@@ -47,6 +48,7 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
   /** Queen MQ's API shows this worker id with every trace; there are no workers to tell apart. */
   private static final String WORKER_ID = "seg-rust";
 
+  @Override
   public void register(ApiRoutes routes) {
     routes.post("/api/v1/traces", this::record);
     // Routes are tried in order: the static ones win over the address.
