@@ -9,6 +9,9 @@ source "$QUEENCELL_ROOT/tests/lib/faults.sh"
 # shellcheck source=/dev/null # checked on its own
 source "$QUEENCELL_ROOT/tests/lib/pair.sh"
 
+# Faults need a cell that keeps up with the load, not one at its lowest cost.
+export QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-15000}
+
 SLOT_S_DEFAULT=30
 HOLD_S_DEFAULT=5
 LONG_S_DEFAULT=70

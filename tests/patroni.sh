@@ -4,6 +4,9 @@
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../tools/lib/prelude.sh"
 
+# A failover needs a cell that keeps up with the load, not one at its lowest cost.
+export QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-15000}
+
 DEADLINE_MS=$((120000 * PATIENCE))
 SETTLE_S=20
 

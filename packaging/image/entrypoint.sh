@@ -34,8 +34,7 @@ serve() {
     { (register) || kill $$; } &
   fi
   note "$1 gets ${flags[*]}"
-  if [[ -n ${QUEEN_PROXY_TLS_CERT:-} ]]; then : "${QUEENCELL_WARM_UP_MS:=90000}"; fi
-  export QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-30000}
+  export QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-180000}
   exec java "${flags[@]}" "-Djava.io.tmpdir=$tmp" -jar "$ROOT/lib/${1/state/state-db}.jar"
 }
 

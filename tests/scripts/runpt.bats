@@ -70,19 +70,20 @@ summary() { tr -d ' \n' <"$RECORD/p1.summary.json"; }
   [[ $(grep -c '^Example: ' <<<"$output") == 1 ]]
 }
 
-@test "the load begins only after the cell's warm-up" {
+@test "the load begins only after the cell's warm-up, whose progress is shown; a bound of 0 waits for none" {
   cd "$BATS_TEST_TMPDIR"
-  echo '{"warming":true}' >live
-  ln -s -- "$ROOT/cell/target/cell.jar" "$CELL/lib/cell.jar"
+  echo '{"warming":true,"warmUpPercent":40}' >live
   timeout 600 python3 -u -m http.server --bind 127.0.0.1 0 >served 2>requests 3>&- &
   POINT=$!
   eventually 20 grep -q port served
   echo "QUEENCELL_BROKER_URL='http://127.0.0.1:$(awk '{print $6}' served)'" >>"$CELL/cell.env"
   loader <<<'cat live; exit 2'
-  (eventually 60 awk 'END {exit NR < 3}' requests && echo 'is warm' >live) 3>&- &
-  runpt "$RECORD" p1 -- -mode max
-  has "wait for the cell's warm-up"
-  has 'is warm'
+  QUEENCELL_WARM_UP_MS=0 runpt "$RECORD" p1 -- -mode max
+  has '"warming":true'
+  sed -i 's/^PROGRESS_LINE_EVERY_S=.*/PROGRESS_LINE_EVERY_S=1/' "$RUNPT_ROOT/tools/lib/progress.sh"
+  (eventually 60 grep -qs "wait for the cell's warm-up: broker 40%" said && echo 'is warm' >live) 3>&- &
+  QUEENCELL_WARM_UP_MS='' "$RUNPT_ROOT/runpt.sh" --home "$CELL" "$RECORD" p1 -- -mode max >said 2>&1 || true
+  grep -q 'is warm' said
 }
 
 @test "a wrong command line ends with 2 and says what is accepted" {

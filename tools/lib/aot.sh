@@ -3,6 +3,8 @@
 
 # Enough for the set-up of a warm-up and its first requests, which load the classes.
 AOT_LOADING_MS=3000
+# For profiles too, which need no finished compilations.
+AOT_PROFILING_MS=10000
 # From the request to end to the written cache.
 AOT_WRITE_DEADLINE_MS=$((120000 * PATIENCE))
 TRAINED_PIDS=()
@@ -17,7 +19,7 @@ train_aot() {
   wait_while_progressing trained_or_gone broker || true
   train_unit proxy
   wait_until "$UNIT_READY_DEADLINE_MS" trained_or_gone proxy || true
-  await_warm_up
+  wait_until "$((UNIT_READY_DEADLINE_MS + AOT_PROFILING_MS))" is_warm_or_pause || true
   send_signal TERM "${TRAINED_PIDS[@]}"
   for pid in "${TRAINED_PIDS[@]}"; do wait_until "$AOT_WRITE_DEADLINE_MS" is_gone "$pid" || true; done
   break_off_training
@@ -31,12 +33,13 @@ train_aot() {
 ignores_profiles() { [[ -r $QUEENCELL_HOME/conf/$1.jvm && $(<"$QUEENCELL_HOME/conf/$1.jvm") == *-XX:-AOTReplayTraining* ]]; }
 
 train_unit() {
-  local warm_up_ms=${QUEENCELL_WARM_UP_MS:-$WARM_UP_MS_DEFAULT}
+  local warm_up_ms=$AOT_PROFILING_MS
   local -a flags=("${AOT_FLAGS[@]}" "-XX:AOTCacheOutput=$QUEENCELL_HOME/run/$1.aot")
   if ignores_profiles "$1"; then
     flags+=(-XX:TieredStopAtLevel=1 -XX:-AOTRecordTraining)
-    if [[ $warm_up_ms != 0 ]]; then warm_up_ms=$AOT_LOADING_MS; fi
+    warm_up_ms=$AOT_LOADING_MS
   fi
+  if (($(number_or_zero "$(warm_up_ms)") < warm_up_ms)); then warm_up_ms=$(warm_up_ms); fi
   # A JVM refuses to read one cache and write another.
   QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=$warm_up_ms build_unit "$1"
   add_settings "$1"

@@ -94,24 +94,33 @@ await_all() {
 }
 
 # await_warm_up: broker and proxy serve while they warm up, so one that takes too long fails nothing.
-await_warm_up() { wait_until "$((UNIT_READY_DEADLINE_MS + WARM_UP_MS_TLS))" is_warm_or_pause || STEP_NOTE='still running'; }
-
-# await_warm_cell: for the measuring tools, whose load would end the warm-up.
-await_warm_cell() { is_warm || step "wait for the cell's warm-up" await_warm_up >&2; }
-
-is_warm() {
-  local of_proxy
-  http GET "${QUEENCELL_PORT_PROXY_ADMIN:-}" /healthz
-  of_proxy=$HTTP_BODY
-  http GET "$(endpoint "${QUEENCELL_BROKER_URL:-}")" /live
-  HTTP_BODY+=$of_proxy
-  [[ -z $HTTP_BODY || -z $(json_at /warming) ]]
+await_warm_up() {
+  tell_progress warm_up_progress
+  wait_until "$((UNIT_READY_DEADLINE_MS + $(number_or_zero "$(warm_up_ms)")))" is_warm_or_pause || STEP_NOTE='still running'
 }
 
-# Each look starts a JVM, which takes CPU time from the warm-up.
+# await_warm_cell: for the measuring tools, whose load would end the warm-up.
+await_warm_cell() { [[ $(warm_up_ms) == 0 ]] || is_warm || step "wait for the cell's warm-up" await_warm_up >&2; }
+
+is_warm() { [[ -z $(warm_up_progress) ]]; }
+
+# warm_up_progress: such as "broker 40%, proxy 85%"; nothing in a warm cell.
+warm_up_progress() {
+  local broker proxy
+  broker=$(progress_at broker "$(endpoint "${QUEENCELL_BROKER_URL:-}")" /live)
+  proxy=$(progress_at proxy "${QUEENCELL_PORT_PROXY_ADMIN:-}" /healthz)
+  printf '%s' "$broker${broker:+${proxy:+, }}$proxy"
+}
+
+# progress_at UNIT ENDPOINT PATH: not by json_at, whose JVM would take CPU time from the warm-up.
+progress_at() {
+  http GET "$2" "$3"
+  if [[ $HTTP_BODY =~ \"warmUpPercent\":([0-9]+) ]]; then printf '%s %d%%' "$1" "${BASH_REMATCH[1]}"; fi
+}
+
 is_warm_or_pause() {
   if is_warm; then return 0; fi
-  sleep 1
+  sleep 0.4
   return 1
 }
 

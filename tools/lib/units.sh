@@ -1,9 +1,7 @@
 # The five processes of a cell: what each runs, with which settings, and with which signals it is stopped.
 
 UNIT_READY_DEADLINE_MS=$((60000 * PATIENCE))
-WARM_UP_MS_DEFAULT=30000
-# With TLS there is more to compile, and the first tenants' handshakes leave no CPU for the compilers.
-WARM_UP_MS_TLS=90000
+WARM_UP_MS_DEFAULT=180000
 # The owner's settings that say where a service listens, connects or writes. They are the original's, so a rehearsal skips them.
 PLACE_SETTINGS='@(*PORT|*BIND_ADDR|*_DIR|QUEEN*_URL|PG_*|PXDB_*|QUEEN_PROXY_@(TLS_*|COOKIE_DOMAIN)|QUEENCELL_@(LOG_FILES|STATE_CELL))'
 
@@ -185,10 +183,7 @@ held_address() (
   printf '%s' "${UNIT_HELD_PORT:+$UNIT_HELD_HOST:$UNIT_HELD_PORT}"
 )
 
-warm_up_ms() {
-  local of_tls=${QUEENCELL_TLS_CERT:+$WARM_UP_MS_TLS}
-  printf '%s' "${QUEENCELL_WARM_UP_MS:-${of_tls:-$WARM_UP_MS_DEFAULT}}"
-}
+warm_up_ms() { printf '%s' "${QUEENCELL_WARM_UP_MS:-$WARM_UP_MS_DEFAULT}"; }
 
 # stop_deadline_ms: the time of all of UNIT_STOP_STEPS.
 stop_deadline_ms() {

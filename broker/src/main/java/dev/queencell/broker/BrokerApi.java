@@ -203,6 +203,10 @@ final class BrokerApi implements AutoCloseable {
     return server.port();
   }
 
+  long tenantRequests() {
+    return core.tenancy.requestCount();
+  }
+
   long requestsOnThreads() {
     return server.requestsOnThreads();
   }

@@ -19,6 +19,7 @@ import dev.queencell.platform.process.FatalErrorHandler;
 import dev.queencell.platform.process.LogBound;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.function.LongSupplier;
 
 /**
  * The broker's entry point: starts it, or prints why it can't. The broker is ready when it owns its
@@ -110,8 +111,8 @@ public final class BrokerMain implements AutoCloseable {
     var owner = started(new OwnerClient(config.ownerToken()));
     pushes = new Pushes(engine, spool, maintenance::pushPaused, owner, config.spool().retryMs());
     var gates = new Gates(access, maintenance, pushes, cell.cipher(), owner);
-    warmUp = started(new WarmUp(config.warmUpMs()));
-    workload = new BrokerWarmUp(config, gates);
+    warmUp = started(new WarmUp(config.warmUpMs(), WarmUp.GRACE_MS));
+    workload = new BrokerWarmUp(config, gates, BrokerWarmUp.PLAN);
     awaitShortLoad();
     api =
         new BrokerApi(
@@ -148,7 +149,9 @@ public final class BrokerMain implements AutoCloseable {
 
   /** Starts the warm-up, which needs the schema, once waiting clients have had time to return. */
   void warmUp() {
-    warmUp.start(RETURN_MS, engine::pushesAndPops, workload);
+    // Pushes and pops count also for the default tenant.
+    LongSupplier tenantRequests = () -> Math.max(api.tenantRequests(), engine.pushesAndPops());
+    warmUp.start(RETURN_MS, tenantRequests, () -> engine.role() != Engine.Role.OWNER, workload);
   }
 
   /** The port that is listened on. */

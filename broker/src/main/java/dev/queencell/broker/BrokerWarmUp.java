@@ -57,18 +57,23 @@ import java.util.function.Consumer;
  * which has its own queue engine, counters and temporary tables. The real code runs from the socket
  * to PostgreSQL, but leaves no row and no metric behind.
  */
-record BrokerWarmUp(BrokerConfig config, Gates gates)
+record BrokerWarmUp(BrokerConfig config, Gates gates, SampleTraffic.Plan plan)
     implements WarmUp.Workload, SampleTraffic.Credentials {
   /** Random, so that no stored tenant has the id of a sample tenant. */
   private static final long TENANT_PREFIX = UUID.randomUUID().getMostSignificantBits();
 
   private static final int MEMORY_BYTES = 8 * 1024 * 1024;
 
-  /** The first JIT compiler compiles a method after some hundred calls. */
-  private static final int ROUNDS_MIN = 1_000;
+  /**
+   * The first JIT compiler takes a method after some hundred calls. On few CPUs the optimising one
+   * takes it after 15,000, and needs some thousand rounds more to catch up.
+   */
+  static final SampleTraffic.Plan PLAN = new SampleTraffic.Plan(2_000, 22_000);
 
-  /** A longer time limit also allows more rounds, for the optimising compiler. */
-  private static final int LIMIT_MS_PER_ROUND = 15;
+  @Override
+  public int rounds() {
+    return plan.rounds();
+  }
 
   @Override
   public int run(BooleanSupplier goesOn) throws Exception {
@@ -158,8 +163,7 @@ record BrokerWarmUp(BrokerConfig config, Gates gates)
                 management,
                 new HttpServer.Async(async, async, client),
                 NamedPaths::whole)) {
-      int rounds = Math.max(ROUNDS_MIN, config.warmUpMs() / LIMIT_MS_PER_ROUND);
-      return new SampleTraffic(client, server.port(), this).run(rounds, goesOn);
+      return new SampleTraffic(client, server.port(), this).run(plan, goesOn);
     }
   }
 

@@ -105,7 +105,7 @@ public final class ApiFixture extends ApiClient {
             calls(engine),
             gates.gates,
             BUILD,
-            new WarmUp(0)),
+            new WarmUp(0, 0)),
         gates);
   }
 
@@ -141,6 +141,10 @@ public final class ApiFixture extends ApiClient {
 
   public List<HttpServer.Route> routes() {
     return api.routes();
+  }
+
+  long tenantRequests() {
+    return api.tenantRequests();
   }
 
   public long requestsOnThreads() {

@@ -185,10 +185,11 @@ public final class ProxyMain implements AutoCloseable {
       Tls tls,
       Enforcement enforcement,
       int waitingClients) {
-    var warmUp = opened(new WarmUp(config.warmUpMs()));
+    var workload = new ProxyWarmUp(config, ProxyWarmUp.PLAN);
+    var warmUp = opened(new WarmUp(config.warmUpMs(), workload.graceMs()));
     var api = new AdminApi(metrics, tls, BuildIdentity.read(), warmUp, enforcement::isOn);
     admin = opened(api.start(config.adminHost(), config.adminPort()));
-    warmUp.start(0, () -> waitingClients + metrics.requestCount(), new ProxyWarmUp(config));
+    warmUp.start(0, () -> waitingClients + metrics.requestCount(), () -> false, workload);
   }
 
   private static void follow(

@@ -33,14 +33,26 @@ import java.util.function.BooleanSupplier;
  * which has its own caches, limits, meter and metrics and forwards to a {@link SampleCell}. The
  * real brokers and tenant-state service see nothing of it.
  */
-record ProxyWarmUp(ProxyConfig config) implements WarmUp.Workload {
+record ProxyWarmUp(ProxyConfig config, SampleTraffic.Plan plan) implements WarmUp.Workload {
   private static final long METER_MS = 1_000;
 
-  /** The optimising compiler takes a method after some thousand calls. */
-  private static final int ROUNDS_MIN = 9_000;
+  /**
+   * On few CPUs the optimising compiler takes a method after 15,000 calls. Without a database,
+   * varied rounds cost little more than plain ones.
+   */
+  static final SampleTraffic.Plan PLAN = new SampleTraffic.Plan(9_000, 10_000);
 
-  /** A longer time limit also allows more rounds, which reach the code of single routes. */
-  private static final int LIMIT_MS_PER_ROUND = 4;
+  /** With TLS there is more to compile, and the first handshakes leave no CPU for compilers. */
+  private static final int TLS_GRACE_MS = 90_000;
+
+  int graceMs() {
+    return config.tlsCert() == null ? WarmUp.GRACE_MS : TLS_GRACE_MS;
+  }
+
+  @Override
+  public int rounds() {
+    return plan.rounds();
+  }
 
   @Override
   public int run(BooleanSupplier goesOn) throws Exception {
@@ -92,9 +104,7 @@ record ProxyWarmUp(ProxyConfig config) implements WarmUp.Workload {
                     new SqsFront(edge),
                     () -> true);
             var _ = deliverer(edge, api, owners)) {
-
-          int rounds = Math.max(ROUNDS_MIN, config.warmUpMs() / LIMIT_MS_PER_ROUND);
-          return new SampleTraffic(client, api.port(), sample).run(rounds, goesOn);
+          return new SampleTraffic(client, api.port(), sample).run(plan, goesOn);
         }
       }
     }

@@ -92,7 +92,7 @@ class AsyncEdgeIT extends EdgeFixture {
     var asked = new AtomicInteger();
 
     int rounds =
-        new ProxyWarmUp(ProxyConfig.read(new Settings(settings)))
+        new ProxyWarmUp(ProxyConfig.read(new Settings(settings)), ProxyWarmUp.PLAN)
             .run(() -> asked.incrementAndGet() <= 60);
 
     assertEquals(60, rounds);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.warmup.SampleTraffic;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.ConnectionExchange;
@@ -271,8 +272,7 @@ class TlsIT extends EdgeFixture {
   void theWarmUpRunsOverTls(boolean isNative) throws Exception {
     issue(EC);
     var config = ProxyConfig.read(new Settings(bench.environment(settings(isNative))));
-    var asked = new AtomicInteger();
-    assertEquals(200, new ProxyWarmUp(config).run(() -> asked.incrementAndGet() <= 200));
+    assertEquals(200, new ProxyWarmUp(config, new SampleTraffic.Plan(180, 20)).run(() -> true));
   }
 
   @Test

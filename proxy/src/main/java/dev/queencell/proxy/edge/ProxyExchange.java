@@ -90,6 +90,7 @@ public final class ProxyExchange implements Deadline {
 
   /** Creates the context of a request whose credential is not yet known. */
   public ProxyExchange(Edge edge, ConnectionExchange http, Route route, Wire wire) {
+    edge.metrics.requestBegan();
     this.edge = edge;
     this.wire = wire;
     this.http = http;

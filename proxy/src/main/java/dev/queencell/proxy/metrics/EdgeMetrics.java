@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -42,6 +43,7 @@ public final class EdgeMetrics implements AutoCloseable {
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final JvmGcMetrics gc = new JvmGcMetrics();
   private final ConcurrentMap<Outcome, Timer> requests = new ConcurrentHashMap<>();
+  private final LongAdder requestsBegun = new LongAdder();
   private final ConcurrentMap<String, Counter> refusals = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> wouldBlock = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> targetCalls = new ConcurrentHashMap<>();
@@ -70,9 +72,14 @@ public final class EdgeMetrics implements AutoCloseable {
         .record(System.nanoTime() - startedNs, TimeUnit.NANOSECONDS);
   }
 
-  /** The number of requests that got a response. */
+  /** Counts a tenant's request at its beginning. */
+  public void requestBegan() {
+    requestsBegun.increment();
+  }
+
+  /** The number of tenants' requests so far, with those that still wait for their response. */
   public long requestCount() {
-    return requests.values().stream().mapToLong(Timer::count).sum();
+    return requestsBegun.sum();
   }
 
   /** Counts a refusal by its code. */

@@ -8,6 +8,7 @@ import dev.queencell.platform.HttpProblem;
 import io.javalin.http.Context;
 import java.util.Collections;
 import java.util.UUID;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
@@ -26,6 +27,7 @@ public final class Tenancy {
 
   private final boolean enabled;
   private final BiConsumer<UUID, TenantLimits> admit;
+  private final LongAdder requests = new LongAdder();
 
   /**
    * @param admit receives each request's tenant, and the plan limits sent with it or null; throws
@@ -39,6 +41,14 @@ public final class Tenancy {
   /** Whether the tenant header is read. */
   public boolean isEnabled() {
     return enabled;
+  }
+
+  /**
+   * The number of tenants' requests so far. With multi-tenancy, those of the default tenant do not
+   * count, since the cell's own services call under its name.
+   */
+  public long requestCount() {
+    return requests.sum();
   }
 
   /** A request's tenant, and the names that the request may use there. */
@@ -102,6 +112,14 @@ public final class Tenancy {
   }
 
   private Access access(UnaryOperator<String> headers, boolean repeated) {
+    var access = read(headers, repeated);
+    if (!enabled || !access.tenant.equals(DEFAULT_TENANT)) {
+      requests.increment();
+    }
+    return access;
+  }
+
+  private Access read(UnaryOperator<String> headers, boolean repeated) {
     // One of two headers may come from the client.
     if (enabled && repeated) {
       throw invalid();

@@ -9,22 +9,25 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.StringJoiner;
 import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 
 /**
  * Generates the synthetic producer and consumer traffic of the JIT {@link WarmUp}. Each round
- * pushes, pops and acknowledges. Most clients stay with one tenant; some use SQS, and some keep
- * arriving as new tenants. The rounds vary as real clients do, because the JVM discards compiled
- * code when a branch is first taken.
+ * pushes, pops and acknowledges.
+ *
+ * <p>The <em>varied</em> rounds differ as real clients do, so that the compiler sees each branch:
+ * most clients stay with one tenant, some use SQS, and some keep arriving as new tenants. The
+ * <em>plain</em> rounds then repeat only the path of a single message, which is the cheapest way to
+ * call its methods as often as the optimising compiler requires.
  */
 public final class SampleTraffic {
   public static final String HOST = "127.0.0.1";
@@ -39,14 +42,32 @@ public final class SampleTraffic {
       """
           .formatted("sample text ".repeat(14));
 
-  /** Many clients share commits and wake-ups, which makes a round cheap. */
-  private static final int CLIENTS = 20;
+  /** The rounds of a warm-up: first the varied ones, then the plain ones. */
+  public record Plan(int variedRounds, int plainRounds) {
+    public int rounds() {
+      return variedRounds + plainRounds;
+    }
+  }
+
+  /** Many clients share commits and wake-ups, as under a high load. */
+  private static final int VARIED_CLIENTS = 20;
+
+  /** So few that the code of a commit runs in each round too. */
+  private static final int PLAIN_CLIENTS = 2;
+
+  /** The number of a round whose requests {@link #ask} and {@link #send} leave unvaried. */
+  private static final int PLAIN_ROUND = 1;
 
   private static final int SQS_CLIENTS = 2;
   private static final int ARRIVING_CLIENTS = 4;
 
   /** The rounds after which an arriving client becomes another tenant. */
   private static final int ROUNDS_PER_ARRIVAL = 4;
+
+  /**
+   * An idle poll that has ended is renewed only so often, since a proxy's stub ends each at once.
+   */
+  private static final int ROUNDS_PER_IDLE_POLL = 50;
 
   /**
    * Supplies the HTTP header lines, each ending in CRLF, that authenticate a warm-up request as one
@@ -60,7 +81,10 @@ public final class SampleTraffic {
     String ofSqsCall(String host, String target, String body);
   }
 
-  private static final long TIMEOUT_MS = 10_000;
+  /** On a busy machine, the first requests load classes for more than ten seconds. */
+  private static final long POLL_MS = 30_000;
+
+  private static final long TIMEOUT_MS = 2 * POLL_MS;
 
   private final AsyncClient client;
   private final int port;
@@ -74,23 +98,26 @@ public final class SampleTraffic {
     this.credentials = credentials;
   }
 
-  /** Makes up to so many rounds and returns their number; throws when a request is refused. */
-  public int run(int roundsMax, BooleanSupplier goesOn)
+  /** Makes the rounds of a plan and returns their number; throws when a request is refused. */
+  public int run(Plan plan, BooleanSupplier goesOn)
       throws InterruptedException, ExecutionException {
-    var clients = new ArrayList<Callable<Object>>();
-    for (int i = 0; i < CLIENTS; i++) {
-      int number = i;
-      clients.add(Executors.callable(() -> runClient(number, roundsMax / CLIENTS, goesOn)));
-    }
-    try (var threads = Executors.newFixedThreadPool(CLIENTS)) {
-      for (var done : threads.invokeAll(clients)) {
-        done.get();
-      }
-    }
+    runClients(VARIED_CLIENTS, i -> runVaried(i, plan.variedRounds / VARIED_CLIENTS, goesOn));
+    runClients(PLAIN_CLIENTS, i -> runPlain(i, plan.plainRounds / PLAIN_CLIENTS, goesOn));
     return rounds.get();
   }
 
-  private void runClient(int number, int roundsMax, BooleanSupplier goesOn) {
+  private static void runClients(int count, IntConsumer client)
+      throws InterruptedException, ExecutionException {
+    var clients =
+        IntStream.range(0, count).mapToObj(i -> Executors.callable(() -> client.accept(i)));
+    try (var threads = Executors.newFixedThreadPool(count)) {
+      for (var done : threads.invokeAll(clients.toList())) {
+        done.get();
+      }
+    }
+  }
+
+  private void runVaried(int number, int roundsMax, BooleanSupplier goesOn) {
     var queue = "sample" + number;
     int tenant = 0;
     for (int round = 0; round < roundsMax && goesOn.getAsBoolean(); round++) {
@@ -100,19 +127,53 @@ public final class SampleTraffic {
         if (number < SQS_CLIENTS + ARRIVING_CLIENTS && round % ROUNDS_PER_ARRIVAL == 0) {
           tenant = tenants.incrementAndGet();
         }
-        round(tenant, queue, round);
+        variedRound(tenant, queue, round);
       }
       rounds.incrementAndGet();
     }
   }
 
-  private void round(int tenant, String queue, int round) {
+  /**
+   * A long poll on an empty queue keeps the tenant in memory meanwhile. The warm-up's broker
+   * unloads a tenant as soon as it has no request, and a load would cost more than a round.
+   */
+  private void runPlain(int number, int roundsMax, BooleanSupplier goesOn) {
+    var queue = "plain" + number;
+    var emptyQueue = "empty" + number;
+    var idlePoll = CompletableFuture.completedFuture("");
+    for (int round = 0; round < roundsMax && goesOn.getAsBoolean(); round++) {
+      if (round % ROUNDS_PER_IDLE_POLL == 0 && idlePoll.isDone()) {
+        idlePoll = plainPop(emptyQueue);
+      }
+      var popped = plainPop(queue);
+      plainPush(queue, round);
+      ask(0, "POST /api/v1/ack/batch", acknowledgements(popped.join()), PLAIN_ROUND).join();
+      rounds.incrementAndGet();
+    }
+    if (!idlePoll.isDone()) {
+      plainPush(emptyQueue, 0);
+    }
+    idlePoll.join();
+  }
+
+  private CompletableFuture<String> plainPop(String queue) {
+    return ask(0, pop(queue, BATCH / 2) + "&wait=true&timeout=" + POLL_MS, "", PLAIN_ROUND);
+  }
+
+  private void plainPush(String queue, int round) {
+    ask(0, "POST /api/v1/push", push(queue, round % 8, round, 1), PLAIN_ROUND).join();
+  }
+
+  private static String pop(String queue, int batch) {
+    return "GET /api/v1/pop/queue/"
+        + queue
+        + "?consumerGroup=sample&subscriptionMode=all&partitions=1&batch="
+        + batch;
+  }
+
+  private void variedRound(int tenant, String queue, int round) {
     int messages = round % 41 == 3 ? BATCH : 1;
-    var pop =
-        "GET /api/v1/pop/queue/"
-            + queue
-            + "?consumerGroup=sample&subscriptionMode=all&partitions=1&batch="
-            + messages;
+    var pop = pop(queue, messages);
     if (round == 0 && tenant == 0) {
       var options = "{\"queue\":\"" + queue + "\",\"options\":{\"leaseTime\":60}}";
       ask(tenant, "POST /api/v1/configure", options, round).join();
@@ -124,7 +185,7 @@ public final class SampleTraffic {
     }
     boolean autoAck = round % 13 == 5;
     var popped =
-        ask(tenant, pop + "&wait=true&timeout=" + TIMEOUT_MS + "&autoAck=" + autoAck, "", round);
+        ask(tenant, pop + "&wait=true&timeout=" + POLL_MS + "&autoAck=" + autoAck, "", round);
     ask(
             tenant,
             "POST /api/v1/push",

@@ -1,0 +1,44 @@
+package dev.queencell.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.api.warmup.SampleTraffic;
+import dev.queencell.broker.api.http.Tenancy;
+import dev.queencell.platform.Settings;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests the broker's side of the warm-up; {@link BrokerProcessIT} tests that it leaves nothing. */
+@Timeout(180)
+class BrokerWarmUpIT extends BrokerCase {
+  @Test
+  void theBrokerServesEachKindOfRound() throws Exception {
+    var settings =
+        Map.of(
+            "PG_HOST", DATABASE.host(),
+            "PG_PORT", Integer.toString(DATABASE.port()),
+            "PG_USER", DATABASE.user(),
+            "PG_PASSWORD", DATABASE.password(),
+            "PG_DB", DATABASE.database());
+    var config = BrokerConfig.read(new Settings(settings));
+    try (var open = new GatesFixture(engine)) {
+      var workload = new BrokerWarmUp(config, open.gates, new SampleTraffic.Plan(40, 20));
+
+      assertEquals(60, workload.run(() -> true));
+    }
+  }
+
+  @Test
+  void anyRequestOfATenantCountsButNoneOfTheCellsOwnServices() {
+    long before = api.tenantRequests();
+
+    api.getOk("resources/queues");
+    api.as(Tenancy.DEFAULT_TENANT).getOk("resources/queues");
+    assertEquals(before, api.tenantRequests());
+
+    api.asNewTenant().getOk("resources/queues");
+    assertTrue(api.tenantRequests() > before);
+  }
+}
