@@ -7,7 +7,7 @@
 
 SECONDS_DEFAULT=45
 DRAIN_DEFAULT=45
-WARMUP_DEFAULT=30
+WARMUP_DEFAULT=20
 # How often a point is begun on a machine that others use, and how long apart.
 QUIET_TRIES=10
 QUIET_PAUSE_S=15
@@ -295,7 +295,7 @@ provision() {
 # point RUN-ID RATE LOADER-OPTION…: empties the broker, warms up, measures. Sets STATUS to the loader's;
 # 130 when it was interrupted.
 #
-# The reset has made the broker cold, and the loader begins cold too; the load's own ramp, which is no
+# The broker's warm-up does not know the load's shape, and the loader begins cold; the load's own ramp, which is no
 # part of the steady window, warms both. A warm-up by another loader would leave the measuring one cold,
 # whose first seconds would be the point's highest percentiles.
 point() {
