@@ -36,6 +36,7 @@ final class Outbox {
   private final Set<Thread> completing = new HashSet<>();
 
   private final UploadWindow window = new UploadWindow();
+  private final ReturningSenders returning = new ReturningSenders();
   private long readyMessages;
   private long usedBytes;
   private int pushes;
@@ -80,6 +81,9 @@ final class Outbox {
         ready.add(lane);
       }
       if (!lane.taken && (++readyMessages == 1 || readyMessages == options.batchMessages())) {
+        work.signal();
+      }
+      if (returning.arrived()) {
         work.signal();
       }
     } finally {
@@ -134,8 +138,10 @@ final class Outbox {
           work.await();
           continue;
         }
-        long age = System.nanoTime() - ready.getFirst().waiting.getFirst().sentNanos;
-        long linger = MILLISECONDS.toNanos(options.lingerMs()) - age;
+        long now = System.nanoTime();
+        long age = now - ready.getFirst().waiting.getFirst().sentNanos;
+        long linger =
+            Math.max(MILLISECONDS.toNanos(options.lingerMs()) - age, returning.waitNanos(now));
         if (linger <= 0 || closed || hurrying > 0 || readyMessages >= options.batchMessages()) {
           pushes++;
           return gather();
@@ -180,6 +186,9 @@ final class Outbox {
     try {
       pushes--;
       window.ended(Message.sizeBytes(batch), tookNanos);
+      if (batch.getFirst().isAwaited) {
+        returning.released(batch.size(), tookNanos, System.nanoTime());
+      }
       completing.add(Thread.currentThread());
       for (var message : batch) {
         usedBytes -= message.settled() ? message.sizeBytes : 0;
