@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -91,7 +92,7 @@ final class AckSender {
       if (own != null) {
         all.addAll(own);
       }
-      taken.forEach(each -> each.verdicts.forEach(verdict -> verdict.addTo(all)));
+      taken.forEach(each -> HandlerVerdict.addAll(each.verdicts, all));
       if (!fits.test(all)) {
         return own;
       }
@@ -158,10 +159,8 @@ final class AckSender {
   private void send(List<Acks> taken, AckBatch acks) {
     var leases = new ArrayList<Renewal>();
     for (var each : taken) {
-      for (var verdict : each.verdicts) {
-        verdict.addTo(acks);
-        leases.add(each.lease);
-      }
+      HandlerVerdict.addAll(each.verdicts, acks);
+      leases.addAll(Collections.nCopies(acks.size() - leases.size(), each.lease));
     }
     retries.send(acks, false, index -> leases.get(index).ackRefused());
     taken.forEach(each -> each.lease.settled(each.settles));

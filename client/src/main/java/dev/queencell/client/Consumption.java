@@ -653,12 +653,7 @@ public final class Consumption implements AutoCloseable {
       return null;
     }
     var batch = new AckBatch(group);
-    boolean allCompleted = verdicts.stream().allMatch(each -> each.status() == AckStatus.COMPLETED);
-    if (allCompleted) {
-      batch.complete(verdicts.stream().map(HandlerVerdict::message).toList());
-    } else {
-      verdicts.forEach(each -> each.addTo(batch));
-    }
+    HandlerVerdict.addAll(verdicts, batch);
     var next = popWith(batch);
     if (next == null && (splitsPops || isStopped())) {
       // At a stop, earlier acks of this part may be in flight.

@@ -31,6 +31,15 @@ record HandlerVerdict(PoppedMessage message, AckStatus status, Throwable error) 
     return acks;
   }
 
+  /** Adds the acks for verdicts of one pop, in which a completed span needs only its last. */
+  static void addAll(List<HandlerVerdict> verdicts, AckBatch acks) {
+    if (verdicts.stream().allMatch(each -> each.status == AckStatus.COMPLETED)) {
+      acks.complete(verdicts.stream().map(HandlerVerdict::message).toList());
+    } else {
+      verdicts.forEach(each -> each.addTo(acks));
+    }
+  }
+
   /** False if the handler has completed the message itself. */
   boolean needsAck() {
     return !message.isCompleted();

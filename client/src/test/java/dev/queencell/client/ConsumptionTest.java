@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.ScriptedServer.Reply;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -161,6 +162,23 @@ class ConsumptionTest {
       assertEquals("POST /api/v1/ack/batch", server.seen().get(2).line());
       assertEquals(server.seen().get(1).body(), server.seen().get(2).body());
       assertEquals(1, failures.size(), failures::toString);
+    }
+  }
+
+  @Test
+  void acksThatNoPopCarriesNameOnlyTheLastMessageOfASpan() throws Exception {
+    try (var server = new ScriptedServer(this::serve);
+        var transport = new QueenTransport(server.url())) {
+      // A pop by namespace takes no acks.
+      var settings = Consumption.Settings.of(PopRequest.discover("shop", ""), 60);
+      try (var _ =
+          transport.client(Caller.ANONYMOUS).consume(settings, Codec.JSON_BYTES, _ -> {})) {
+        assertTrue(acked.await(20, TimeUnit.SECONDS));
+        never.countDown();
+      }
+      var ack = server.seen().stream().filter(r -> r.target().endsWith("/ack/batch")).findFirst();
+      var items = Json.tree("ack", JsonBytes.ascii(ack.orElseThrow().body()));
+      assertEquals(List.of("b", "c"), items.findValuesAsString("transactionId"));
     }
   }
 
