@@ -58,6 +58,13 @@ final class JobScheduler {
   private DeliveryMode mode;
 
   private int idleThreads;
+
+  /**
+   * An idle thread has been signalled, and will signal the next if turns are left. So short jobs do
+   * not each wake a thread, which would cost more than they do.
+   */
+  private boolean waking;
+
   private boolean poppingForAllIdle;
   private boolean closed;
   private volatile boolean isolating;
@@ -117,10 +124,12 @@ final class JobScheduler {
       idleThreads++;
       while (jobs.isEmpty() && !mayPop() && !closed) {
         turnReady.awaitUninterruptibly();
+        waking = false;
       }
       Turn turn = !jobs.isEmpty() ? jobs.remove() : closed ? null : pop(idleThreads, null);
       idleThreads--;
-      if (!jobs.isEmpty() || mayPop()) {
+      if (idleThreads > 0 && !waking && (!jobs.isEmpty() || mayPop())) {
+        waking = true;
         turnReady.signal();
       }
       return turn;
