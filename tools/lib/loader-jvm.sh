@@ -35,12 +35,13 @@ add_small_machine_flags() {
   if is_long_load "$@"; then LOADER_JVM+=("${HEAVY_LOAD_JVM[@]}"); else LOADER_JVM+=(-XX:TieredStopAtLevel=1); fi
 }
 
-# is_long_load LOADER-OPTION…: a load without -duration counts as short. The loader refuses what is no number.
+# is_long_load LOADER-OPTION…: a load without -duration counts as short, unless it has -senders, which stand for an application.
+# The loader refuses what is no number.
 is_long_load() {
   local seconds=0 rate=0 number='^[1-9][0-9]{0,8}'
   if [[ $(last_option duration 0 "$@") =~ $number ]]; then seconds=${BASH_REMATCH[0]}; fi
   if [[ $(last_option rate 0 "$@") =~ $number ]]; then rate=${BASH_REMATCH[0]}; fi
-  ((seconds >= LONG_LOAD_S || seconds * rate >= LONG_LOAD_MESSAGES))
+  [[ $(last_option senders 0 "$@") =~ $number ]] || ((seconds >= LONG_LOAD_S || seconds * rate >= LONG_LOAD_MESSAGES))
 }
 
 # has_gib N: the machine has so much memory, and a container's limit allows it.

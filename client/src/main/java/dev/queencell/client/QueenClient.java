@@ -264,6 +264,11 @@ public final class QueenClient implements Sender, JobStates {
             timedSends().sendAndWait(message.identified().headers(context), waitMs, isDefault));
   }
 
+  /** The push requests that this client's single sends have shared so far, retries included. */
+  public long sendRequests() {
+    return timedSends().requests();
+  }
+
   private synchronized Producer timedSends() {
     if (timedSends == null) {
       timedSends =

@@ -38,8 +38,10 @@ public record HeldRate(
    */
   public static HeldRate of(Function<String, JsonNode> field) {
     var paced = field.apply("pushOnly").asBoolean(false) ? Load.PUSH_ONLY : Load.PACED;
-    var load =
-        CLOSED_LOOP_MODES.contains(field.apply("mode").asString("")) ? Load.CLOSED_LOOP : paced;
+    boolean isClosed =
+        field.apply("closedLoop").asBoolean(false)
+            || CLOSED_LOOP_MODES.contains(field.apply("mode").asString(""));
+    var load = isClosed ? Load.CLOSED_LOOP : paced;
     double offered = number(field.apply("offeredPerSec"));
     double pushed = number(field.apply("achievedPushPerSec"));
     double delivered = number(field.apply("deliveredPerSec"));

@@ -16,8 +16,10 @@ import dev.queencell.loader.pace.TwoRates;
 import dev.queencell.loader.provision.BenchTenant;
 import dev.queencell.loader.run.AlternatingLoad;
 import dev.queencell.loader.run.Bench;
+import dev.queencell.loader.run.BlockingSendLoad;
 import dev.queencell.loader.run.Consumer;
 import dev.queencell.loader.run.Invocation;
+import dev.queencell.loader.run.LibraryWorker;
 import dev.queencell.loader.run.Member;
 import dev.queencell.loader.run.PacedLoad;
 import dev.queencell.loader.run.RunFrame;
@@ -61,6 +63,21 @@ public final class CloudMode {
           RunOptions.PENDING_RETENTION,
           CloudOptions.MIN_POP_WAIT,
           CloudOptions.DELIVERY);
+
+  /** These shape a schedule, or the loader's own requests, and {@code -senders} has neither. */
+  private static final List<Option<?>> NOT_FOR_SENDERS =
+      List.of(
+          CloudOptions.RATE,
+          CloudOptions.PER_TENANT_RATE,
+          CloudOptions.ACTIVE_TENANTS,
+          CloudOptions.ACTIVE_FRACTION,
+          CloudOptions.BUSY_TENANTS,
+          CloudOptions.CALLS_PER_TENANT,
+          RunOptions.SIDES,
+          RunOptions.CROWD,
+          RunOptions.PUSH_BATCH,
+          RunOptions.AUTO_ACK,
+          RunOptions.FAULT);
 
   private final RunFrame frame;
   private final Options options;
@@ -113,6 +130,11 @@ public final class CloudMode {
       try (var server = new CallServer(bench, callMs)) {
         frame.load(PacedLoad.of(bench, rate(count), aim(count)), server.setTargets());
       }
+    } else if (senders() > 0) {
+      int threads = options.get(CloudOptions.CONSUMERS);
+      frame.load(
+          new BlockingSendLoad(bench, senders(), !isJobs()),
+          members.stream().map(member -> new LibraryWorker(bench, member, threads)).toList());
     } else {
       frame.load(PacedLoad.of(bench, rate(count), aim(count)), consumers(bench, members));
     }
@@ -196,7 +218,16 @@ public final class CloudMode {
   private boolean isOrdered() {
     boolean overtakes =
         !isCalled() && options.get(RunOptions.AUTO_ACK) && options.get(CloudOptions.CONSUMERS) > 1;
-    return !delivery.equals("shared") && !overtakes;
+    return !delivery.equals("shared") && !isJobs() && !overtakes;
+  }
+
+  private boolean isJobs() {
+    return delivery.equals("jobs");
+  }
+
+  /** The threads of a closed loop through the client library; 0 for a paced load. */
+  private int senders() {
+    return options.get(CloudOptions.SENDERS);
   }
 
   /** Whether the cell delivers to the queues' targets, so that nobody pops. */
@@ -296,6 +327,7 @@ public final class CloudMode {
    * @throws BadOptionException naming the options
    */
   private void check(int tenants) {
+    checkSenders(tenants);
     if (active(tenants) > tenants || options.get(CloudOptions.BUSY_TENANTS) > active(tenants)) {
       throw new BadOptionException(
           "-active-tenants takes at most the %d tenants, and -busy-tenants at most the active ones"
@@ -317,6 +349,27 @@ public final class CloudMode {
       throw new BadOptionException(
           "-shared-queue is 'true'; without -broker-tenant-header it takes false: all tenants would"
               + " share one queue");
+    }
+  }
+
+  private void checkSenders(int tenants) {
+    if (senders() == 0) {
+      if (isJobs()) {
+        throw new BadOptionException("-delivery jobs requires -senders");
+      }
+      return;
+    }
+    if (!options.get(RunOptions.SEND)
+        || senders() < tenants
+        || options.get(CloudOptions.CONSUMERS) == 0) {
+      throw new BadOptionException(
+          "-senders requires -send, and a sender and a consumer for each of the %d tenants"
+              .formatted(tenants));
+    }
+    for (var option : NOT_FOR_SENDERS) {
+      if (options.isGiven(option)) {
+        throw new BadOptionException("-senders can't be combined with " + option);
+      }
     }
   }
 
@@ -426,7 +479,8 @@ public final class CloudMode {
   private Member configure(Member member) {
     var queueOptions =
         RunFrame.queueOptions(options).minPopWaitMs(options.get(CloudOptions.MIN_POP_WAIT));
-    if (!delivery.equals("span")) {
+    // The library's worker would make an undeclared queue one of jobs.
+    if (!delivery.equals("span") || senders() > 0) {
       queueOptions = queueOptions.with("delivery", delivery);
     }
     try {

@@ -55,6 +55,16 @@ final class CloudOptions {
   static final Option<Integer> PRODUCERS =
       Option.integer(
           "producers-per-tenant", 1, 1, 10_000, "", "producers that share a tenant's partitions");
+  static final Option<Integer> SENDERS =
+      Option.integer(
+              "senders",
+              0,
+              0,
+              100_000,
+              "threads",
+              "with -send: so many threads of all tenants call the library's send in a closed loop,"
+                  + " and the consumers are the threads of its worker; 0 = send at -rate")
+          .onlyWith(RunOptions.SEND);
   static final Option<Integer> CONSUMERS =
       Option.integer("consumers-per-tenant", 1, 0, 10_000, "", "consumers of each tenant");
   static final Option<Double> ACTIVE_FRACTION =
@@ -137,10 +147,12 @@ final class CloudOptions {
   static final Option<String> DELIVERY =
       Option.choice(
               "delivery",
-              "the queue's delivery mode; any but span ends the queue's name",
+              "the queue's delivery mode; any but span ends the queue's name; jobs is for -senders,"
+                  + " which then name no partition",
               "span",
               "shared",
-              "ordered")
+              "ordered",
+              "jobs")
           .unless(CALLS_PER_TENANT);
 
   /**
@@ -198,7 +210,7 @@ final class CloudOptions {
           .with(RunOptions.ACK_AND_POP, RunOptions.CROWD, RECONNECT_FRACTION, PAUSE_FRACTION)
           .with(PAUSE_SEC, NEW_PARTITION_FRACTION, RunOptions.WHILE_LOCKED)
           .with(RunOptions.SIDES, RunOptions.SLICE_SEC, RunOptions.SEED)
-          .with(CALLS_PER_TENANT, CALL_MS, CALL_DELIVERY, DELIVERY, SIDE_A, SIDE_B);
+          .with(CALLS_PER_TENANT, CALL_MS, CALL_DELIVERY, DELIVERY, SIDE_A, SIDE_B, SENDERS);
 
   private CloudOptions() {}
 

@@ -9,7 +9,7 @@ import java.util.List;
  * A worker that pops nothing: the cell calls it with each message, through its queue's target. It
  * records a call as a {@link Consumer} does a popped message. Thread-safe.
  */
-public final class CalledWorker extends Worker {
+public class CalledWorker extends Worker {
   private boolean isRunning;
 
   public CalledWorker(Bench bench, Member member) {
@@ -27,7 +27,7 @@ public final class CalledWorker extends Worker {
   }
 
   @Override
-  void join() {}
+  void join() throws InterruptedException {}
 
   /** Records a call that will succeed; false outside of the run, when the call must fail. */
   public synchronized boolean receive(PoppedMessage message) {

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * maximum throughput, but not its behaviour at a given rate, since a slow server slows the
  * producers down. A push counts as due when it is sent.
  */
-public final class ClosedLoad extends Load {
+public class ClosedLoad extends Load {
   private final int partitions;
   private final int producers;
   private final long pushesMax;
@@ -18,7 +18,7 @@ public final class ClosedLoad extends Load {
   private volatile boolean stopped;
 
   /**
-   * Prepares producers that go round the partitions of the bench's one member.
+   * Prepares producers that are dealt to the bench's members, and go round their partitions.
    *
    * @param messages after which they end by themselves, rounded up to whole pushes; 0 for no end
    */
@@ -32,12 +32,13 @@ public final class ClosedLoad extends Load {
   @Override
   void start() {
     for (int i = 0; i < producers; i++) {
-      threads.execute(this::produce);
+      int tenant = i % bench.members.size();
+      threads.execute(() -> produce(tenant));
     }
     threads.shutdown();
   }
 
-  private void produce() {
+  private void produce(int tenant) {
     while (bench.now() - bench.meter.window.runStartNanos < 0) {
       bench.ticks.parkUntil(bench.meter.window.runStartNanos);
     }
@@ -45,10 +46,10 @@ public final class ClosedLoad extends Load {
     while (!stopped && (event = nextEvent.getAndIncrement()) < pushesMax) {
       long now = bench.now();
       int partition = (int) (event % partitions);
-      offered(0, now);
+      offered(tenant, now);
       inFlight.incrementAndGet();
       try {
-        push(0, partition, bench.tracker.issue(0, partition, bench.batch), now, now);
+        push(tenant, partition, bench.tracker.issue(tenant, partition, bench.batch), now, now);
       } finally {
         inFlight.decrementAndGet();
       }

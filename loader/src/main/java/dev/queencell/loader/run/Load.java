@@ -75,8 +75,7 @@ public abstract class Load {
   }
 
   /** Makes a {@link Push} and waits for the response; true when all of it was accepted. */
-  protected final boolean push(
-      int tenant, int partition, long base, long dueNanos, long readyNanos) {
+  protected boolean push(int tenant, int partition, long base, long dueNanos, long readyNanos) {
     var kept = idle.poll();
     var sender = kept == null ? new Sender(bench, bodies) : kept;
     try {

@@ -245,6 +245,7 @@ public final class RunFrame {
             RunOptions.seconds(options));
     bench = load.bench;
     record.json().put("pushOnly", consumers.isEmpty());
+    record.json().put("closedLoop", load instanceof ClosedLoad);
     sides = load.sides();
     load.measureWith(
         new Meter(window, options.get(RunOptions.CROWD, false), RunOptions.sliceSeconds(options)));

@@ -3,6 +3,8 @@ package dev.queencell.loader.cloud;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.client.Caller;
+import dev.queencell.client.QueenTransport;
 import dev.queencell.loader.LoaderMain;
 import dev.queencell.loader.fixture.ModeRun;
 import dev.queencell.loader.provision.BenchTenant;
@@ -84,7 +86,8 @@ class CloudAgainstBrokerIT {
         options.contains("-mode")
             ? ""
             : "-mode cloud -producers-per-tenant 2 -consumers-per-tenant 2 ";
-    return ("-target broker -url %s -tenants-file %s -out %s -run-id %s -queue %s -rate 100"
+    return ("-target broker -url %s -tenants-file %s -out %s -run-id %s -queue %s"
+            + (options.contains("-senders") ? "" : " -rate 100")
             + " -partitions 3 -report 1 -drain 60 %s")
         .formatted(url, directory.resolve("tenants.json"), directory, runId, runId, mode + options)
         .split(" ", -1);
@@ -127,6 +130,28 @@ class CloudAgainstBrokerIT {
       int alone = record.at("/totals/popRequests").asInt();
       assertTrue(2 * alone < record.at("/totals/ackRequests").asInt(), () -> said(loader));
       assertTrue(record.at("/builds/broker/version").isString());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"span, 3", "jobs, 1"})
+  void theLibrarysSendsSharePushesAndItsWorkerGetsThemAll(String delivery, int partitions)
+      throws Exception {
+    var run = "senders-" + delivery;
+    var options = "-send -senders 16 -dedup-window 60 -duration 2 -delivery " + delivery;
+    assertEquals(0, run(run, options + " -consumers-per-tenant 16"), this::said);
+    var record = record(run);
+    long accepted = record.at("/totals/accepted").asLong();
+    long pushes = record.at("/totals/pushRequests").asLong();
+    assertTrue(0 < pushes && pushes < accepted, this::said);
+    assertEquals(accepted, record.at("/totals/delivered").asLong(), this::said);
+    assertTrue(said().contains("VERDICT: PASS; no fixed rate"), this::said);
+    assertEquals(List.of(), ModeRun.schemaProblems(directory.resolve(run + ".json")));
+    try (var transport = new QueenTransport(url)) {
+      var client = transport.client(new Caller("", "00000000-0000-4000-8000-000000000002", ""));
+      var queue = client.queue(delivery.equals("span") ? run : run + "-jobs");
+      assertEquals(0, queue.pending());
+      assertEquals(partitions, queue.partitions());
     }
   }
 

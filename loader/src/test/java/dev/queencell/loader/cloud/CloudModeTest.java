@@ -173,6 +173,18 @@ class CloudModeTest {
     assertTrue(message.contains(reason), message);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "-senders 8, requires -send",
+    "-senders 1 -send -dedup-window 9, for each of the 2 tenants",
+    "-senders 8 -send -dedup-window 9, can't be combined with -rate",
+    "-delivery jobs, requires -senders"
+  })
+  void aClosedLoopThatCanNotRunIsRefused(String line, String reason) {
+    var message = assertThrows(BadOptionException.class, () -> run(line)).getMessage();
+    assertTrue(message.contains(reason), message);
+  }
+
   private long distinct(Function<FixtureServer.Pushed, Object> property) {
     return server.pushes().stream().map(property).distinct().count();
   }
