@@ -1,8 +1,12 @@
 #!/usr/bin/env bats
-# How tests/bench/peers/shapes.py judges its runs. No server starts.
+# How the benchmarks in tests/bench/peers judge their runs. No server starts.
 
 load kit
 
 @test "the comparison of shapes finds the capacity of a simulated queue" {
   python3 -B "$ROOT/tests/bench/peers/shape_results_test.py"
+}
+
+@test "the comparison of single sends divides the points of each round" {
+  python3 -B "$ROOT/tests/bench/peers/sends_test.py"
 }

@@ -81,6 +81,13 @@ def processes(group):
     return [int(pid) for file in cgroup_folders(group)[0].rglob("cgroup.procs") for pid in file.read_text().split()]
 
 
+def cpu_seconds(group):
+    files = {file.name: file for folder in cgroup_folders(group) for file in folder.iterdir()}
+    if "cpuacct.usage" in files:
+        return int(files["cpuacct.usage"].read_text()) / 1e9
+    return int(dict(line.split() for line in files["cpu.stat"].read_text().splitlines())["usage_usec"]) / 1e6
+
+
 def join(group):
     for folder in cgroup_folders(group):
         (folder / "cgroup.procs").write_text(str(os.getpid()))

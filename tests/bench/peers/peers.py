@@ -10,6 +10,7 @@
 import argparse
 import contextlib
 import fcntl
+import itertools
 import json
 import os
 import re
@@ -22,12 +23,13 @@ from pathlib import Path
 
 import haproxy
 import host
+import sends
 import servers
 import table
 
 # SQS takes batches of at most ten, so its rows are measured apart.
 EXTRA_ROWS = ["ordered", "sqs"]
-ROWS = [row for row in ("proxy", "ack-and-pop", "broker", "haproxy", *servers.PEERS) if row not in EXTRA_ROWS]
+ROWS = [row for row in ("proxy", "ack-and-pop", "broker", "library", "haproxy", *servers.PEERS) if row not in EXTRA_ROWS]
 PORTS = 7
 WORK = "/var/cache/queencell-peers"
 
@@ -63,7 +65,8 @@ def parse_options():
 
     parser.add_argument("command", choices=["run", "syncs", "install", "table"])
     option("--rows", "ROW", "rows to measure; there are also " + ", ".join(EXTRA_ROWS), ROWS, nargs="+", choices=ROWS + EXTRA_ROWS)
-    option("--batches", "N", "batch sizes", [1, 100], nargs="+", type=whole(1, 1000))
+    option("--batches", "N", "batch sizes", [1, 100], nargs="*", type=whole(1, 1000))
+    option("--in-flight", "N", "unconfirmed sends in the row library", [128, 2048], nargs="+", type=whole(sends.TENANTS, 30000))
     option("--overloads", "X", "multiples of its highest rate that a cell is offered", [1.5, 2.2], nargs="*", type=factor)
     option("--cells", "LABEL=DIR", "built checkouts to measure instead of this one", nargs="+", type=checkout)
     option("--pgmq-sql", "FILE", "pgmq-extension/sql/pgmq.sql from pgmq's sources", type=Path)
@@ -95,7 +98,7 @@ def install(options):
         say("The haproxy row is skipped: install your distribution's package of HAProxy.")
         options.rows = [row for row in options.rows if row != "haproxy"]
     cells = [servers.Cell(options, *cell) for cell in options.cells or [("current", servers.ROOT)]]
-    chosen = [cell for cell in cells if cell.rows or "haproxy" in options.rows]
+    chosen = [cell for cell in cells if cell.rows or {"library", "haproxy"} & set(options.rows)]
     for row in options.rows:
         if row == "pgmq" and not options.pgmq_sql:
             say("The pgmq row is skipped: name pgmq's own file pgmq-extension/sql/pgmq.sql with --pgmq-sql.")
@@ -134,6 +137,11 @@ def load(options, flags, on_point):
 
 def record_points(options, labels, flags):
     """Adds the points of one run of the load program to the file, and tells whether the run succeeded."""
+    return recorded(options, labels, lambda record: load(options, [*flags, "-seconds", options.seconds], record))
+
+
+def recorded(options, labels, run):
+    """The same for any function that passes points to its argument."""
 
     def record(point):
         with open(options.out, "a") as file:
@@ -143,7 +151,7 @@ def record_points(options, labels, flags):
             + (", held" if point["held"] else ""))
 
     try:
-        load(options, [*flags, "-seconds", options.seconds], record)
+        run(record)
         return True
     except host.Failure as failure:
         record({"kind": "error", "error": str(failure)})
@@ -163,24 +171,44 @@ def compare_with_haproxy(options, cell, group):
         return all(record_points(options, labels, flags) for labels, flags in turns)
 
 
+def send_singly(options, server, group, labels, layout, warm):
+    """One point of the row library."""
+    count = labels["inFlight"]
+    say(f"{server.title}, {layout.title}, {count} in flight")
+    labels = labels | {"row": server.title, "layout": layout.title}
+    if isinstance(server, servers.RabbitMq):
+        flags = ["-in-flight", count, "-queues", layout.rabbitmq_queues, "-warm", max(1, warm)]
+        return record_points(options, labels, server.rows[server.title] + flags)
+    point = (server.checkout, server.home, group, layout, count, round(warm), options.seconds)
+    return recorded(options, labels, lambda record: record(sends.cell_point(*point)))
+
+
+def print_tables(file):
+    print(*table.tables(file), *sends.tables(file), sep="\n", end="")
+
+
 def measure(options, chosen):
     """A row that fails does not stop the others, but it does set the exit status."""
     options.out.touch()
     say(f"points go to {options.out}")
     succeeded = True
-    for server in chosen * options.rounds:
+    for turn, server in itertools.product(range(options.rounds), chosen):
         first, later = (options.warm, options.warm / 3) if server.warms_up else (options.warm / 10,) * 2
         searches = [(title, batch) for batch in options.batches for title in server.rows]
         try:
             with start(options, server) as group:
                 for i, (title, batch) in enumerate(searches):
                     succeeded &= search(options, server, title, batch, first if i == 0 else later)
+                if "library" in options.rows and isinstance(server, (servers.Cell, servers.RabbitMq)):
+                    for i, (layout, count) in enumerate(itertools.product(sends.LAYOUTS, options.in_flight), len(searches)):
+                        labels = {"round": turn, "inFlight": count}
+                        succeeded &= send_singly(options, server, group, labels, layout, first if i == 0 else later)
                 if "haproxy" in options.rows and isinstance(server, servers.Cell):
                     succeeded &= compare_with_haproxy(options, server, group)
         except host.Failure as failure:
             say(failure)
             succeeded = False
-    print(*table.tables(options.out), sep="\n", end="")
+    print_tables(options.out)
     return 0 if succeeded else 1
 
 
@@ -211,7 +239,7 @@ def take(work):
 
 def main(options):
     if options.command == "table":
-        print(*table.tables(options.out), sep="\n", end="")
+        print_tables(options.out)
         return 0
     take(options.work)
     chosen = install(options)

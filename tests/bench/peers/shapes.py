@@ -56,11 +56,8 @@ class Target:
     def usage(self) -> Sample:
         """Memory leaves out the page cache and PostgreSQL's shared buffers, and disk leaves out the WAL."""
         files = {file.name: file for folder in host.cgroup_folders(self.group) for file in folder.iterdir()}
-        stats = dict(line.split() for name in ("cpu.stat", "memory.stat") for line in files[name].open())
-        if "cpuacct.usage" in files:
-            cpu, memory = int(files["cpuacct.usage"].read_text()) / 1e9, int(stats["total_rss"])
-        else:
-            cpu, memory = int(stats["usage_usec"]) / 1e6, int(stats["anon"])
+        stats = dict(line.split() for line in files["memory.stat"].open())
+        cpu, memory = host.cpu_seconds(self.group), int(stats.get("total_rss") or stats["anon"])
         disk = 0
         for database in self.folder.glob("*/base/[0-9]*"):
             for file in os.scandir(database):

@@ -124,6 +124,8 @@ func (b *bench) measure(kind string, rate, warm float64) (point, error) {
 		sendUntil = b.pace(rate, math.Inf(1))
 	} else if rate > 0 {
 		sendUntil = b.pace(rate, backlogMaxSeconds)
+	} else if b.inFlight > 0 {
+		sendUntil = b.keepInFlight
 	}
 	from := b.ledger.now() + duration(warm)
 	b.ledger.timeFrom(from)
@@ -200,6 +202,26 @@ func (b *bench) burst() sender {
 		}
 		return true
 	}
+}
+
+// keepInFlight sends a message for each answer, as threads do that each wait for theirs (a closed loop).
+func (b *bench) keepInFlight(end time.Duration) bool {
+	ended := time.After(end - b.ledger.now())
+	for b.ledger.now() < end {
+		t := b.ledger.tally()
+		if t.err != nil {
+			return false
+		}
+		if t.sent-t.answered < b.inFlight {
+			b.driver.send(b.ledger.nextBatch(b.ledger.now()))
+			continue
+		}
+		select {
+		case <-b.ledger.answers:
+		case <-ended:
+		}
+	}
+	return true
 }
 
 // drain waits until every message is answered and delivered.

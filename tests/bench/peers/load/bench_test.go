@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"testing"
 	"time"
 )
@@ -42,6 +43,29 @@ func TestLedgerTellsMissingDuplicateOvertakenAndForeignMessages(t *testing.T) {
 	}
 	if l.delivered(b.message(3)); l.tally().err == nil {
 		t.Error("a message that nobody sent was accepted")
+	}
+}
+
+// A silentDriver stands for a server that answers only when the test does.
+type silentDriver chan batch
+
+func (d silentDriver) send(b batch)        { d <- b }
+func (d silentDriver) removeQueues() error { return nil }
+
+func TestAClosedLoopSendsOneMessageForEachAnswer(t *testing.T) {
+	l, sent, ended := newLedger(1), make(silentDriver), make(chan bool)
+	go func() { ended <- (&bench{&options{inFlight: 3}, l, sent}).keepInFlight(time.Hour) }()
+	for i := range 5 {
+		if i >= 3 {
+			l.answered(1, nil)
+		}
+		<-sent
+	}
+	l.failed(errors.New("the end"))
+	select {
+	case <-sent:
+		t.Error("a fourth message was in flight")
+	case <-ended:
 	}
 }
 

@@ -22,6 +22,7 @@ type tally struct {
 type ledger struct {
 	start     time.Time
 	batchSize int
+	answers   chan struct{} // holds a signal once an answer has come
 
 	mutex     sync.Mutex
 	counts    tally
@@ -31,7 +32,9 @@ type ledger struct {
 	latencies [latencyMax/latencyStep + 1]int
 }
 
-func newLedger(batchSize int) *ledger { return &ledger{start: time.Now(), batchSize: batchSize} }
+func newLedger(batchSize int) *ledger {
+	return &ledger{start: time.Now(), batchSize: batchSize, answers: make(chan struct{}, 1)}
+}
 
 func (l *ledger) now() time.Duration { return time.Since(l.start) }
 
@@ -49,6 +52,10 @@ func (l *ledger) answered(messages int, err error) {
 	defer l.mutex.Unlock()
 	l.counts.answered += messages
 	l.counts.err = cmp.Or(l.counts.err, err)
+	select {
+	case l.answers <- struct{}{}:
+	default:
+	}
 }
 
 // failed records an error, which ends the run, and tells whether there was one.

@@ -24,7 +24,7 @@ type options struct {
 	system, address, home, cgroup, pgmqSQL, runID string
 	via                                           string
 	batch, take, connections, consumers, search   int
-	frontPid                                      int
+	frontPid, inFlight, queues                    int
 	overloads                                     []float64
 	rate, warm, seconds                           float64
 	ordered, atomic, keep, ackAndPop, closedLoop  bool
@@ -57,6 +57,8 @@ func parseOptions() (*options, error) {
 	flag.Float64Var(&o.rate, "rate", 0, "messages a second; 0 sends as fast as messages are delivered")
 	flag.IntVar(&o.search, "search", 0, "search for the highest rate with this many paced points")
 	flag.BoolVar(&o.closedLoop, "closed-loop", false, "take the burst's rate as the highest; overrides -search and -rate")
+	flag.IntVar(&o.inFlight, "in-flight", 0, "without -rate: keep so many messages unanswered, however many are undelivered")
+	flag.IntVar(&o.queues, "queues", partitionsPerTenant, "rabbitmq: queues a tenant")
 	flag.Func("overload", "after a search, offer so many times the highest rate; may be repeated", func(text string) error {
 		factor, err := strconv.ParseFloat(text, 64)
 		o.overloads = append(o.overloads, factor)
@@ -80,6 +82,7 @@ func parseOptions() (*options, error) {
 		within("rate", o.rate, 0, 1e7), within("search", o.search, 0, 20),
 		within("warm", o.warm, 0, 600), within("seconds", o.seconds, 0.1, 600),
 		within("batch", o.batch, 1, 1000), within("take", o.take, 1, 10000),
+		within("in-flight", o.inFlight, 0, waitingMax), within("queues", o.queues, 1, partitionsPerTenant),
 		within("connections", o.connections, 0, 4096), within("consumers", o.consumers, 1, 64))
 }
 

@@ -8,12 +8,12 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 )
 
-// rabbit drives a quorum queue and a consumer for each partition, with persistent messages and
+// rabbit drives -queues quorum queues for each tenant, each with a consumer, with persistent messages and
 // publisher confirms. AMQP has no batches: the messages of a batch follow each other without a wait.
 type rabbit struct {
 	ledger    *ledger
 	producers [tenants]*amqp.Channel
-	queues    [tenants][partitionsPerTenant]string
+	queues    [tenants][]string
 }
 
 func openRabbit(o *options, l *ledger) (driver, error) {
@@ -27,9 +27,9 @@ func openRabbit(o *options, l *ledger) (driver, error) {
 		if err != nil {
 			return nil, err
 		}
-		for partition := range partitionsPerTenant {
-			r.queues[tenant][partition] = fmt.Sprintf("%s_%d", o.queue(tenant), partition)
-			if err = r.startConsumer(consumers, r.queues[tenant][partition], o.take); err != nil {
+		for i := range o.queues {
+			r.queues[tenant] = append(r.queues[tenant], fmt.Sprintf("%s_%d", o.queue(tenant), i))
+			if err = r.startConsumer(consumers, r.queues[tenant][i], o.take); err != nil {
 				return nil, err
 			}
 		}
@@ -79,9 +79,10 @@ func (r *rabbit) startConsumer(connection *amqp.Connection, queue string, take i
 }
 
 func (r *rabbit) send(b batch) {
+	queues := r.queues[b.tenant()]
 	for i := range b.count {
 		message := amqp.Publishing{DeliveryMode: amqp.Persistent, Body: b.message(i)}
-		r.ledger.failed(r.producers[b.tenant()].Publish("", r.queues[b.tenant()][b.partition()], false, false, message))
+		r.ledger.failed(r.producers[b.tenant()].Publish("", queues[b.partition()%len(queues)], false, false, message))
 	}
 }
 
