@@ -13,8 +13,11 @@ cmd_try() {
   check_whole --seconds "$OPT_SECONDS" 3 3600
   OPT_RATE=$((10#$OPT_RATE)) OPT_SECONDS=$((10#$OPT_SECONDS))
   CELL_CPUS_DEFAULT=$TRY_CPUS CELL_MEM_DEFAULT=$TRY_MEM
-  # The load's own ramp warms the JVMs.
-  if [[ -z $OPT_WARM ]]; then SKIPS_TRAINING=1 QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-0}; fi
+  # The load's own ramp warms the JVMs. With the export, the point does not wait for a cell that is up already either.
+  if [[ -z $OPT_WARM ]]; then
+    SKIPS_TRAINING=1
+    export QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-0}
+  fi
   ensure_up
   OPT_FORCE='' refuse_during_point
   # runpt.sh takes the home's lock itself.

@@ -84,16 +84,16 @@ public final class PointTable {
   }
 
   private void slownessNote() {
-    var causes = new StringJoiner(" and ");
+    var causes = new StringJoiner(", and of ");
     if (Doubt.BUSY_COMPILERS.appliesTo(point)) {
-      causes.add("the cell was still cold");
+      causes.add("a cold cell, whose JVMs were still compiling");
     }
     if (Doubt.BUSY_MACHINE.appliesTo(point) || Doubt.LOADER_SATURATED.appliesTo(point)) {
-      causes.add("the machine was busy");
+      causes.add("a busy machine");
     }
     noteIf(
         causes.length() > 0,
-        "this run checks delivery; %s, so expect less latency and CPU later".formatted(causes));
+        "these figures are of %s; expect less latency and CPU later".formatted(causes));
   }
 
   private String verdict() {

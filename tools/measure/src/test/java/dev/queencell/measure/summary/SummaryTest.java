@@ -459,7 +459,7 @@ class SummaryTest {
     assertFalse(PointTable.renderBriefly(Point.of("r1", summary)).contains("note"));
     summary.put("compilerCores", 0.3).withObjectProperty("restarts").put("broker", 1);
     var table = PointTable.renderBriefly(Point.of("r1", summary));
-    assertTrue(table.contains("the cell was still cold, so"), table);
+    assertTrue(table.contains("these figures are of a cold cell"), table);
     assertTrue(table.contains("note        process restarted"), table);
     assertFalse(table.contains("DOUBTFUL") || table.contains("limited by"), table);
   }
