@@ -47,8 +47,7 @@ class PackageDirectionsTest {
   @Test
   void eachDutyUsesOnlyWhatItIsMadeOf() {
     uses("plan", "output");
-    uses("kernel");
-    uses("cgroup", "kernel");
+    uses("cgroup");
     uses("prepare", "cgroup", "home", "output", "plan", "postgres", "process");
     uses("postgres", "home", "output", "process");
     uses("sql", "postgres", "output");

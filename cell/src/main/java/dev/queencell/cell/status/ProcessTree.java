@@ -1,7 +1,7 @@
 package dev.queencell.cell.status;
 
-import dev.queencell.cell.kernel.ProcessStat;
 import dev.queencell.platform.process.KernelFile;
+import dev.queencell.platform.process.ProcessStat;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

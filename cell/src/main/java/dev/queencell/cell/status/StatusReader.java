@@ -2,12 +2,12 @@ package dev.queencell.cell.status;
 
 import dev.queencell.cell.cgroup.Cgroups;
 import dev.queencell.cell.home.CellHome;
-import dev.queencell.cell.kernel.ProcessStat;
 import dev.queencell.cell.status.CellStatus.Caps;
 import dev.queencell.cell.status.CellStatus.Disk;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
 import dev.queencell.platform.Resources;
 import dev.queencell.platform.process.KernelFile;
+import dev.queencell.platform.process.ProcessStat;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

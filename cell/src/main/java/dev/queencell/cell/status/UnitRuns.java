@@ -1,10 +1,10 @@
 package dev.queencell.cell.status;
 
 import dev.queencell.cell.home.CellHome;
-import dev.queencell.cell.kernel.ProcessStat;
 import dev.queencell.cell.process.Command;
 import dev.queencell.cell.process.ServiceUser;
 import dev.queencell.platform.process.KernelFile;
+import dev.queencell.platform.process.ProcessStat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;

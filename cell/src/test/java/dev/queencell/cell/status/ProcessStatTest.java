@@ -3,7 +3,7 @@ package dev.queencell.cell.status;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.cell.kernel.ProcessStat;
+import dev.queencell.platform.process.ProcessStat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -2,7 +2,7 @@ package dev.queencell.testsupport;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.cell.kernel.ProcessStat;
+import dev.queencell.platform.process.ProcessStat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.queencell.cell.kernel.ProcessStat;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.process.ProcessStat;
 import dev.queencell.testsupport.PostgresServer;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -1,6 +1,7 @@
 package dev.queencell.measure.sample;
 
 import dev.queencell.platform.Json;
+import dev.queencell.platform.process.ProcFs;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

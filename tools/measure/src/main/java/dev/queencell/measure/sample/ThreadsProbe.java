@@ -2,6 +2,7 @@ package dev.queencell.measure.sample;
 
 import dev.queencell.measure.file.CsvFile;
 import dev.queencell.platform.process.KernelFile;
+import dev.queencell.platform.process.ProcFs;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;

@@ -1,6 +1,7 @@
 package dev.queencell.measure.sample;
 
 import dev.queencell.cell.cgroup.GroupUsage;
+import dev.queencell.platform.process.ProcFs;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,7 @@
 package dev.queencell.measure.sample;
 
 import dev.queencell.measure.file.CsvFile;
+import dev.queencell.platform.process.ProcFs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,7 +1,5 @@
-package dev.queencell.measure.sample;
+package dev.queencell.platform.process;
 
-import dev.queencell.cell.kernel.ProcessStat;
-import dev.queencell.platform.process.KernelFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,12 +19,12 @@ import java.util.stream.Collectors;
  * <p>CPU time includes exited children, once their parent has waited for them, so that the sum over
  * a tree does not go down when PostgreSQL ends a backend. Immutable.
  */
-record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>> children) {
+public record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>> children) {
   /** Fields of the first line of {@code /proc/stat} that are not idle: all but 4 and 5. */
   private static final int[] BUSY_FIELDS = {1, 2, 3, 6, 7, 8};
 
   /** Takes a snapshot. A process that ends meanwhile is left out. */
-  static ProcFs read(Path root) throws IOException {
+  public static ProcFs read(Path root) throws IOException {
     var processes = new HashMap<Long, ProcessStat>();
     try (var entries = Files.newDirectoryStream(root, "[0-9]*")) {
       for (var entry : entries) {
@@ -42,7 +40,7 @@ record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>>
    * CPU time that was not idle since the machine started, summed over its CPUs: what ran, and what
    * the machine's own host gave to somebody else meanwhile. 0 where the kernel does not report it.
    */
-  static long machineMicros(Path root) {
+  public static long machineMicros(Path root) {
     // cpu  user nice system idle iowait irq softirq steal …; a guest's time is in user already.
     var fields = KernelFile.firstLine(root.resolve("stat")).strip().split("\\s+", -1);
     long ticks = 0;
@@ -53,12 +51,12 @@ record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>>
   }
 
   /** A process that is there. */
-  ProcessStat stat(long pid) {
+  public ProcessStat stat(long pid) {
     return processes.get(pid);
   }
 
   /** Whether the first of two processes started first; of two in one tick, the lower pid did. */
-  boolean isOlder(long pid, long other) {
+  public boolean isOlder(long pid, long other) {
     if (!has(other)) {
       return true;
     }
@@ -67,29 +65,29 @@ record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>>
   }
 
   /** The command line; empty when the process is gone or the kernel's own. */
-  List<String> arguments(long pid) {
+  public List<String> arguments(long pid) {
     var lines = KernelFile.lines(root.resolve(Long.toString(pid)).resolve("cmdline"));
     return lines.isEmpty() ? List.of() : List.of(lines.getFirst().split("\0"));
   }
 
-  boolean has(long pid) {
+  public boolean has(long pid) {
     return processes.containsKey(pid);
   }
 
   /** Identifies one process uniquely, since a pid may be reused. */
-  String generation(long pid) {
+  public String generation(long pid) {
     return pid + "@" + processes.get(pid).startTicks();
   }
 
   /** The process among these that started first; nothing when all are gone. */
-  Optional<Long> oldest(List<Long> pids) {
+  public Optional<Long> oldest(List<Long> pids) {
     return pids.stream()
         .filter(this::has)
         .min(Comparator.comparingLong(pid -> stat(pid).startTicks()));
   }
 
   /** A process with all its descendants, itself first; empty when it is gone. */
-  List<Long> tree(long pid) {
+  public List<Long> tree(long pid) {
     var found = new ArrayList<Long>(has(pid) ? List.of(pid) : List.of());
     for (int i = 0; i < found.size(); i++) {
       found.addAll(children.getOrDefault(found.get(i), List.of()));
@@ -97,18 +95,18 @@ record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>>
     return found;
   }
 
-  long cpuMicros(Collection<Long> tree) {
+  public long cpuMicros(Collection<Long> tree) {
     return tree.stream().mapToLong(pid -> processes.get(pid).cpuMicros()).sum();
   }
 
   /** Resident memory, and the part of it that maps files. */
-  record Memory(long bytes, long fileBytes) {}
+  public record Memory(long bytes, long fileBytes) {}
 
   /**
    * Memory of a tree without counting a shared page once per process: the private pages of all, and
    * of the pages that they share the largest part that one of them has mapped.
    */
-  Optional<Memory> memory(List<Long> tree) {
+  public Optional<Memory> memory(List<Long> tree) {
     long own = 0;
     long files = 0;
     long shared = 0;
@@ -126,7 +124,7 @@ record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>>
   }
 
   /** What one process read from and wrote to storage; empty when this user may not see it. */
-  Map<String, Long> io(long pid) {
+  public Map<String, Long> io(long pid) {
     return KernelFile.keyed(root.resolve(pid + "/io"));
   }
 }

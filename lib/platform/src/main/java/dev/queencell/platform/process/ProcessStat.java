@@ -1,6 +1,5 @@
-package dev.queencell.cell.kernel;
+package dev.queencell.platform.process;
 
-import dev.queencell.platform.process.KernelFile;
 import java.nio.file.Path;
 import java.util.Optional;
 
