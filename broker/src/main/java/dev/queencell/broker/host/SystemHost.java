@@ -2,6 +2,7 @@ package dev.queencell.broker.host;
 
 import dev.queencell.platform.Waits;
 import dev.queencell.platform.process.KernelFile;
+import dev.queencell.platform.process.ProcessStat;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.nio.file.Path;
@@ -71,12 +72,7 @@ final class SystemHost implements Host, Clock {
   @Override
   public CpuGauge newCpuGauge() {
     return new KernelCpuGauge(
-        Path.of("/"),
-        System::nanoTime,
-        () -> {
-          var cpu = ProcessUse.cpu();
-          return cpu.userMicros() + cpu.systemMicros();
-        });
+        Path.of("/"), System::nanoTime, () -> ProcessStat.own().ownCpuMicros());
   }
 
   @Override

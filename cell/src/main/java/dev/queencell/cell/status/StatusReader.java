@@ -1,5 +1,7 @@
 package dev.queencell.cell.status;
 
+import static dev.queencell.platform.process.ProcessStat.PROC;
+
 import dev.queencell.cell.cgroup.Cgroups;
 import dev.queencell.cell.home.CellHome;
 import dev.queencell.cell.status.CellStatus.Caps;
@@ -7,6 +9,7 @@ import dev.queencell.cell.status.CellStatus.Disk;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
 import dev.queencell.platform.Resources;
 import dev.queencell.platform.process.KernelFile;
+import dev.queencell.platform.process.ProcFs;
 import dev.queencell.platform.process.ProcessStat;
 import java.io.File;
 import java.io.IOException;
@@ -34,8 +37,6 @@ import java.util.stream.Stream;
 record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseDeadline) {
   /** Long enough for a percentage of whole clock ticks, short enough to wait for. */
   private static final long CPU_WINDOW_MS = 400;
-
-  private static final Path PROC = Path.of("/proc");
 
   CellStatus read() throws InterruptedException {
     // Not virtual threads: those that load classes at once can pin all carriers, and deadlock.
@@ -143,10 +144,12 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
     long beganNanos = System.nanoTime();
     long cpuMicrosBefore = cpuMicros(unit, run);
     Thread.sleep(CPU_WINDOW_MS);
-    var tree = ProcessTree.read(PROC, run.pid());
+    var processes = ProcFs.read(PROC);
+    var tree = processes.tree(run.pid());
     var group = GroupUse.read(cgroups, home.cgroup(unit)).usage();
-    long cpuMicros = group.cpuMicros().orElse(tree.cpuMicros());
+    long cpuMicros = group.cpuMicros().orElse(processes.cpuMicros(tree));
     double windowMicros = (System.nanoTime() - beganNanos) / 1e3;
+    long residentBytes = processes.proportionalBytes(tree);
     return new UnitStatus(
         unit,
         run,
@@ -155,8 +158,8 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
         ProcessStat.read(PROC, run.pid()).map(stat -> stat.uptimeMs(machineUptimeMs())).orElse(0L),
         cpuMicros,
         Math.max(0, (cpuMicros - cpuMicrosBefore) / windowMicros * 100),
-        group.memoryBytes().orElse(tree.residentBytes()),
-        tree.residentBytes(),
+        group.memoryBytes().orElse(residentBytes),
+        residentBytes,
         run.state() == UnitRun.State.RUNNING ? health.call() : Health.unwell(why(run)));
   }
 
@@ -174,7 +177,10 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
     return GroupUse.read(cgroups, home.cgroup(unit))
         .usage()
         .cpuMicros()
-        .orElseGet(() -> ProcessTree.read(PROC, run.pid()).cpuMicros());
+        .orElseGet(() -> {
+          var processes = ProcFs.read(PROC);
+          return processes.cpuMicros(processes.tree(run.pid()));
+        });
   }
 
   private PostgresView postgres(String prefix) {

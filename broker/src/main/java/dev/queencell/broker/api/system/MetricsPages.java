@@ -14,6 +14,7 @@ import dev.queencell.platform.Json;
 import dev.queencell.platform.SeriesText;
 import dev.queencell.platform.process.BuildIdentity;
 import dev.queencell.platform.process.JvmAllocation;
+import dev.queencell.platform.process.ProcessStat;
 import dev.queencell.platform.sql.DatabaseAges;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
@@ -122,12 +123,12 @@ public final class MetricsPages {
     page.set("database", database());
     var heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
     page.putObject("memory")
-        .put("rss", ProcessUse.residentBytes())
+        .put("rss", ProcessStat.own().residentBytes())
         .put("heapTotal", heap.getCommitted())
         .put("heapUsed", heap.getUsed())
         .put("external", 0)
         .put("arrayBuffers", 0);
-    var cpu = ProcessUse.cpu();
+    var cpu = ProcessStat.own();
     page.putObject("cpu").put("user", cpu.userMicros()).put("system", cpu.systemMicros());
     page.put("role", engine.role().word()).put("diskMarks", engine.disk().marksPassed());
     page.set("engine", Json.mapper().valueToTree(s));
@@ -179,7 +180,9 @@ public final class MetricsPages {
     meters.gauge(
         "queen.uptime.seconds", "Seconds since the start", () -> ProcessUse.uptimeMs() / 1000.0);
     meters.gauge(
-        "queen.process.resident.memory.bytes", "Resident memory", ProcessUse::residentBytes);
+        "queen.process.resident.memory.bytes",
+        "Resident memory",
+        () -> ProcessStat.own().residentBytes());
     gauge("queen.parked.long.polls", "Pops waiting in a long poll", EngineStats::parkedConsumers);
   }
 

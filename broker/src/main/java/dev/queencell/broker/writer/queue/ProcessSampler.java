@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.queue;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.host.ProcessUse;
 import dev.queencell.broker.storage.Rows.CellMinuteRow;
+import dev.queencell.platform.process.ProcessStat;
 import java.util.function.IntSupplier;
 
 /**
@@ -40,14 +41,13 @@ public final class ProcessSampler {
     return new CellMinuteRow(
         newMinute,
         percentOfOneCore,
-        ProcessUse.residentBytes(),
+        ProcessStat.own().residentBytes(),
         ProcessUse.heapBytes(),
         openSessions.getAsInt(),
         ProcessUse.uptimeMs() / 1_000);
   }
 
   private static long cpuMicros() {
-    var cpu = ProcessUse.cpu();
-    return cpu.userMicros() + cpu.systemMicros();
+    return ProcessStat.own().ownCpuMicros();
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.platform.process;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,13 +25,15 @@ public record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List
   private static final int[] BUSY_FIELDS = {1, 2, 3, 6, 7, 8};
 
   /** Takes a snapshot. A process that ends meanwhile is left out. */
-  public static ProcFs read(Path root) throws IOException {
+  public static ProcFs read(Path root) {
     var processes = new HashMap<Long, ProcessStat>();
     try (var entries = Files.newDirectoryStream(root, "[0-9]*")) {
       for (var entry : entries) {
         long pid = Long.parseLong(entry.getFileName().toString());
         ProcessStat.readAlsoZombie(root, pid).ifPresent(process -> processes.put(pid, process));
       }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
     var byParent = Collectors.groupingBy((Long pid) -> processes.get(pid).parent());
     return new ProcFs(root, processes, processes.keySet().stream().collect(byParent));
@@ -121,6 +124,20 @@ public record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List
     return known
         ? Optional.of(new Memory((own + files + shared) * 1024, files * 1024))
         : Optional.empty();
+  }
+
+  /**
+   * Memory of a tree, with each shared page divided among its users. More exact than {@link
+   * #memory}, but the kernel walks all pages for it, which is too slow to sample.
+   */
+  public long proportionalBytes(List<Long> tree) {
+    long kibibytes = 0;
+    for (long pid : tree) {
+      // Another user's process, or an old kernel, shows only what is resident.
+      var share = KernelFile.keyed(root.resolve(pid + "/smaps_rollup")).get("Pss");
+      kibibytes += share == null ? stat(pid).residentBytes() / 1024 : share;
+    }
+    return kibibytes * 1024;
   }
 
   /** What one process read from and wrote to storage; empty when this user may not see it. */

@@ -1,5 +1,6 @@
 /**
  * Facts and safeguards of a service's process: its build identity, heap and control-group figures,
- * log rotation and crash handling. Never serves a request.
+ * log rotation and crash handling; and what any process uses, from {@code /proc}. Never serves a
+ * request.
  */
 package dev.queencell.platform.process;

@@ -3,7 +3,8 @@ package dev.queencell.state.features.watch;
 import dev.queencell.platform.BlockingClient;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
-import dev.queencell.platform.process.KernelFile;
+import dev.queencell.platform.process.ProcFs;
+import dev.queencell.platform.process.ProcessStat;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.TransactionRunner;
 import java.io.File;
@@ -15,10 +16,9 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -79,7 +79,9 @@ public final class CellProcesses {
     var response = Json.object().put("cell", sources.cell());
     var rows = response.putArray("processes");
     var units = new Units(home, sources.cgroup());
-    for (var process : health().entrySet()) {
+    var healthByName = health();
+    var processes = ProcFs.read(ProcessStat.PROC);
+    for (var process : healthByName.entrySet()) {
       var run = units.read(process.getKey());
       var handle = run.filter(one -> one.pid() > 0).flatMap(one -> ProcessHandle.of(one.pid()));
       var health =
@@ -89,7 +91,7 @@ public final class CellProcesses {
       var row = rows.addObject().put("name", process.getKey());
       row.put("well", health.healthy).put("detail", health.detail);
       row.put("restarts", run.map(Units.Run::restarts).orElse(null));
-      handle.ifPresent(one -> measure(process.getKey(), one, row));
+      handle.ifPresent(one -> measure(process.getKey(), one, processes, row));
     }
     var disk = Optional.ofNullable(home).map(Path::toFile).filter(File::exists);
     return response
@@ -149,13 +151,9 @@ public final class CellProcesses {
   }
 
   /** Adds the use of a process and its children: PostgreSQL has a process for each session. */
-  private void measure(String name, ProcessHandle process, ObjectNode row) {
-    List<ProcessHandle> tree = Stream.concat(Stream.of(process), process.descendants()).toList();
-    long nanos =
-        tree.stream()
-            .flatMap(one -> one.info().totalCpuDuration().stream())
-            .mapToLong(Duration::toNanos)
-            .sum();
+  private void measure(String name, ProcessHandle process, ProcFs processes, ObjectNode row) {
+    var tree = processes.tree(process.pid());
+    long nanos = TimeUnit.MICROSECONDS.toNanos(processes.cpuMicros(tree));
     var now = new CpuTime(process.pid(), clock.instant(), nanos);
     var before = cpuTimes.put(name, now);
     if (before != null && before.pid == now.pid && now.at.isAfter(before.at)) {
@@ -164,17 +162,9 @@ public final class CellProcesses {
           (double) Math.max(0, now.nanos - before.nanos)
               / Duration.between(before.at, now.at).toNanos());
     }
-    long memoryBytes = tree.stream().mapToLong(CellProcesses::memoryBytes).sum();
+    long memoryBytes = processes.proportionalBytes(tree);
     row.put("pid", process.pid())
         .put("started_at", process.info().startInstant().map(Instant::toString).orElse(null))
         .put("memory_bytes", memoryBytes == 0 ? null : Long.valueOf(memoryBytes));
-  }
-
-  /** Pages that processes share count in equal parts; 0 for a process that has ended. */
-  private static long memoryBytes(ProcessHandle process) {
-    return KernelFile.lines(Path.of("/proc", Long.toString(process.pid()), "smaps_rollup")).stream()
-        .filter(line -> line.startsWith("Pss:"))
-        .mapToLong(line -> 1024 * Long.parseLong(line.replaceAll("\\D", "")))
-        .sum();
   }
 }

@@ -2,7 +2,6 @@ package dev.queencell.measure.sample;
 
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.ProcFs;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -52,7 +51,7 @@ record Neighbours(
    * Takes a snapshot. The total and its instant come first, since the rest is slow on a busy
    * machine.
    */
-  static Snapshot snapshot(SampledCell cell, long nanos) throws IOException {
+  static Snapshot snapshot(SampledCell cell, long nanos) {
     long machineMicros = ProcFs.machineMicros(cell.proc());
     var processes = ProcFs.read(cell.proc());
     var pids = new HashSet<Long>();

@@ -85,7 +85,7 @@ final class ThreadsProbe implements Sampling.Probe {
     out.row(line);
   }
 
-  private List<Long> processesOf(String unit) throws IOException {
+  private List<Long> processesOf(String unit) {
     var inGroup = cell.groupProcesses(unit);
     var root = cell.pid(unit);
     if (!inGroup.isEmpty() || root.isEmpty()) {
@@ -97,7 +97,7 @@ final class ThreadsProbe implements Sampling.Probe {
     return processes.tree(root.get());
   }
 
-  private List<Path> threadsOf(String unit) throws IOException {
+  private List<Path> threadsOf(String unit) {
     var threads = new ArrayList<Path>();
     for (long pid : processesOf(unit)) {
       try (var tasks = Files.newDirectoryStream(folderOf(pid).resolve("task"))) {
