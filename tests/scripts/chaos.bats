@@ -58,18 +58,6 @@ wrong() {
   [[ ! -e $BATS_TEST_TMPDIR/out ]]
 }
 
-@test "a cell of its own comes through a kill of its broker without a loss" {
-  need_jars_built
-  open_folder
-  QUEENCELL_AOT=0 run "$CHAOS" --no-build --cell-cpus 0 --cell-mem 0 --cap none --port-base "$(free_port_base)" \
-    --home "$FOLDER/home" --out "$BATS_TEST_TMPDIR/out" --faults kill-broker --modes cloud --rate 20 --slot 20 3>&-
-  exits 0
-  has 'kill-broker    delivering'
-  has 'answered, 0 missing, 0 double'
-  has 'not recovered from: none; left out: none; verdict status 0'
-  nothing_runs "$FOLDER/home"
-}
-
 # bats test_tags=breadth
 @test "a cell of its own comes through a kill, a cut and a forgotten transaction without a loss, and is gone afterwards" {
   need_jars_built

@@ -7,7 +7,6 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.PostgresServer;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -35,7 +34,7 @@ class ArchivedMoveIT {
   private static JavaProcess second;
 
   @BeforeAll
-  static void start() throws IOException {
+  static void start() {
     cell = new CellProcesses(folder, CellProcesses.SHARED_HOST);
     server =
         PostgresServer.durable(
@@ -73,7 +72,7 @@ class ArchivedMoveIT {
     sql("COPY (SELECT WHERE false) TO PROGRAM '%s'".formatted(command));
   }
 
-  private static void assertSays(String words, int status, String text) throws IOException {
+  private static void assertSays(String words, int status, String text) {
     var said = cell.tenantCommand(words);
     assertTrue(said.startsWith(status + " ") && said.contains(text), said);
   }

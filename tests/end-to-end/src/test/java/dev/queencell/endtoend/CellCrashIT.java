@@ -1,177 +1,223 @@
 package dev.queencell.endtoend;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
-import dev.queencell.testsupport.RunsAlone;
-import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Runs a small load test through the proxy, and kills one process of the cell in the middle. The
- * loader verifies that nothing is missing or at the wrong tenant, and that every duplicate is
- * explained.
+ * Tests the built jars under load, through restarts, kills, a failover and moves between the cells
+ * "bench" and "second". The loader accounts for every message.
  */
-@Breadth
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class CellCrashIT {
-  /** The pushes of 40 s fit into the loader's 4,096 at once, so a long restart sheds none. */
-  private static final int RATE = 100;
+  private static final Duration DEADLINE = Duration.ofMinutes(3);
 
-  private static final int MESSAGES_AROUND_THE_FAULT = RATE;
-  private static final int PRODUCERS = 32;
-  private static final int SHORT_LEASE_SECONDS = 4;
-  private static final int LEASE_SECONDS_BEYOND_A_RESTART = 30;
-  private static final Duration RUN_DEADLINE = Duration.ofMinutes(3);
+  /** The messages of a pop whose response was lost come again after this time. */
+  private static final int SHORT_LEASE_SECONDS = 6;
 
-  @RegisterExtension final SharedCell shared = new SharedCell(Map.of());
+  private static final int LEASE_SECONDS_BEYOND_THE_TEST = 3_600;
+  private static final int PRODUCERS_WITHOUT_IDS = 32;
+
+  private static CellProcesses cell;
+
   @TempDir Path folder;
 
+  @BeforeAll
+  static void start(@TempDir Path home) throws SQLException {
+    var proxySettings = new HashMap<>(CellProcesses.SHARED_HOST);
+    // On a busy machine, a broker's start can outlast the default.
+    proxySettings.put("QUEENCELL_PROXY_BROKER_WAIT_MS", Long.toString(DEADLINE.toMillis()));
+    cell = CellProcesses.ofBuiltJars(home, proxySettings);
+    cell.addCell("second");
+  }
+
+  @AfterEach
+  void interruptLoads() {
+    cell.interruptLoads();
+  }
+
+  @AfterAll
+  static void stop() {
+    cell.close();
+  }
+
   @Test
-  @RunsAlone
-  void aRestartOfTheBrokerFailsNoRequestAndTheLatencyCountsTheWait() throws Exception {
+  void aRestartOfTheBrokerFailsNoRequestAndTheLatencyCountsTheWait() {
+    var load = new VerifiedLoad(cell, folder, LEASE_SECONDS_BEYOND_THE_TEST);
     var awayMs = new AtomicLong();
-    var record =
-        judge(
-            "restart",
-            LEASE_SECONDS_BEYOND_A_RESTART,
-            cell -> {
-              cell.broker.terminate();
-              cell.broker.exitCode(RUN_DEADLINE);
-              long gone = System.nanoTime();
-              cell.startBroker();
-              awayMs.set((System.nanoTime() - gone) / 1_000_000);
-            });
-    assertEquals("PASS", record.path("verdict").stringValue());
-    assertEquals("{}", record.path("errors").toString());
-    assertEquals(0, record.at("/totals/pushFailed").longValue());
-    assertEquals(record.at("/totals/offered"), record.at("/totals/accepted"));
-    double longestMs = record.at("/pushLatencyMs/max").doubleValue();
+    load.survives(
+        "a restart of the broker",
+        () -> {
+          cell.broker.terminate();
+          cell.broker.exitCode(DEADLINE);
+          long goneNanos = System.nanoTime();
+          cell.startBroker();
+          awayMs.set((System.nanoTime() - goneNanos) / 1_000_000);
+        });
+
+    double longestMs = load.finishUndisturbed().at("/pushLatencyMs/max").doubleValue();
     assertTrue(
         longestMs > awayMs.get() / 2.0,
         "%.0f ms at most, though the broker was away for %s".formatted(longestMs, awayMs));
   }
 
-  /** The new broker must start before the deadline of the pushes that wait for it. */
   @Test
-  @RunsAlone
-  void aPointSurvivesTheDeathOfTheBroker() throws Exception {
-    judge("broker", SHORT_LEASE_SECONDS, this::killTheBrokerUnderPushesWithoutIds);
-  }
+  void aClusterMovesBackAndForthBesideItsNeighbourWithoutAFailedRequest() throws SQLException {
+    var load = new VerifiedLoad(cell, folder, LEASE_SECONDS_BEYOND_THE_TEST);
+    var moving = load.tenants.getFirst();
+    for (var to : List.of("second", "bench", "second", "bench")) {
+      load.survives("a move to " + to, () -> move(moving, to));
+    }
 
-  /** Each push has an item for a queue with a deduplication window, and one for a queue without. */
-  private void killTheBrokerUnderPushesWithoutIds(CellProcesses cell) {
-    var push =
-        "{\"items\":[{\"queue\":\"plain\",\"payload\":1},{\"queue\":\"bare\",\"payload\":2}]}";
-    var stored = new AtomicLong();
-    var goesOn = new AtomicBoolean(true);
-    var failures = new ConcurrentLinkedQueue<String>();
-    try (var proxy = new ApiClient(URI.create(cell.proxyUrl()))) {
-      var key =
-          JsonMapper.shared()
-              .readTree(folder.resolve("tenants.json"))
-              .at("/0/apiKey")
-              .stringValue();
-      var tenant = proxy.withBearer(key);
-      var bare =
-          tenant
-              .post("configure", "{\"queue\":\"bare\",\"options\":{\"dedupWindowSeconds\":0}}")
-              .body();
-      assertTrue(bare.contains("\"dedupWindowSeconds\":0"), bare);
-      try (var producers = Executors.newVirtualThreadPerTaskExecutor()) {
-        for (int i = 0; i < PRODUCERS; i++) {
-          producers.execute(() -> {
-            while (goesOn.get() && failures.isEmpty()) {
-              var response = tenant.post("push", push).body();
-              if (response.matches("(.*\"status\":\"(queued|buffered)\"){2}.*")) {
-                stored.incrementAndGet();
-              } else {
-                failures.add(response);
-              }
-            }
-          });
-        }
-        try {
-          Await.until("pushes flow", () -> stored.get() > 10 * PRODUCERS || !failures.isEmpty());
-          cell.broker.kill9();
-        } finally {
-          goesOn.set(false);
-        }
-        cell.startBroker();
-      }
-      assertEquals("[]", failures.toString());
-      for (var queue : List.of("plain", "bare")) {
-        LongSupplier total =
-            () ->
-                JsonMapper.shared()
-                    .readTree(tenant.send("GET", "resources/queues/" + queue, "").body())
-                    .at("/partitions/0/stats/total")
-                    .asLong(0);
-        Await.until("the spool is stored", () -> total.getAsLong() >= stored.get());
-        assertEquals(stored.get(), total.getAsLong(), queue);
-      }
+    load.finishUndisturbed();
+    try (var session = cell.messages.dataSource("second").getConnection();
+        var query = session.prepareStatement("SELECT FROM queen.queues WHERE tenant = ?::uuid")) {
+      query.setString(1, moving.get("brokerTenantUuid").asString());
+      assertFalse(query.executeQuery().next(), "the former cell has kept a queue");
     }
   }
 
+  /** Runs last, since it leaves {@code cell.broker} a standby. */
   @Test
-  void aPointSurvivesTheDeathOfTheProxy() throws Exception {
-    judge(
-        "proxy",
-        SHORT_LEASE_SECONDS,
-        cell -> {
+  @Order(Order.DEFAULT + 1)
+  void noMessageIsLostThroughAKillOfEachProcessAFailoverAndAMove() {
+    var load = new VerifiedLoad(cell, folder, SHORT_LEASE_SECONDS);
+    load.survives(
+        "a kill of the broker",
+        () -> {
+          cell.broker.kill9();
+          cell.startBroker();
+        });
+    load.survives("a kill of the tenant state", () -> cell.state.kill9());
+    load.survives(
+        "a kill of the proxy, with usage that it could not hand over",
+        () -> {
           cell.proxy.kill9();
+          cell.startState();
           cell.startProxy();
         });
+    load.survives("a kill of PostgreSQL", CellCrashIT::killPostgresUntilPushesAreSpooled);
+    load.survives("a failover to the standby", CellCrashIT::failOverUnderPushesWithoutIds);
+    load.survives("a move", () -> move(load.tenants.getFirst(), "second"));
+
+    assertBilled(load, load.finish().get("tenants"));
   }
 
-  @Test
-  void aPointSurvivesTheDeathOfPostgres() throws Exception {
-    judge(
-        "postgres",
-        SHORT_LEASE_SECONDS,
-        cell -> {
-          cell.messages.kill9();
-          cell.messages.start();
+  private static void move(JsonNode tenant, String to) {
+    var cluster = tenant.get("cluster").asString();
+    assertEquals(
+        "0 %s is on cell %s".formatted(cluster, to),
+        cell.tenantCommand("move %s %s".formatted(cluster, to)));
+  }
+
+  private static void killPostgresUntilPushesAreSpooled() {
+    var broker = cell.client(cell.brokerUrl());
+    cell.messages.kill9();
+    Await.until(
+        "pushes are spooled",
+        DEADLINE,
+        () -> broker.getOk("status/buffers").get("pending").asInt() > 0);
+    cell.messages.start();
+  }
+
+  /** The proxy repeats the pushes in flight at the standby, which must store each once. */
+  private static void failOverUnderPushesWithoutIds() {
+    var standby = cell.client(cell.addStandby().awaitReady().toString());
+    CellProcesses.awaitRole(standby, "standby");
+    var tenant = cell.newTenant("without-ids", "bench");
+    var bare = tenant.configure("bare", "{'dedupWindowSeconds':0}");
+    assertEquals(0, bare.findValue("dedupWindowSeconds").asInt());
+
+    long confirmed = pushUntil(tenant, cell.broker::kill9);
+
+    CellProcesses.awaitRole(standby, "owner");
+    // The former owner may have spooled pushes, which it now hands to the new one.
+    cell.startBroker();
+    for (var queue : List.of("plain", "bare")) {
+      LongSupplier total =
+          () -> tenant.getOk("resources/queues/" + queue).at("/totals/total").asLong();
+      Await.until("the spools are stored", DEADLINE, () -> total.getAsLong() >= confirmed);
+      assertEquals(confirmed, total.getAsLong(), queue);
+    }
+  }
+
+  /**
+   * Pushes to a queue with a deduplication window and to one without, until a fault has met pushes
+   * in flight. Returns the number of pushes, of which none may fail.
+   */
+  private static long pushUntil(ApiClient tenant, Runnable fault) {
+    var push = "{'items':[{'queue':'plain','payload':1},{'queue':'bare','payload':2}]}";
+    var confirmed = new AtomicLong();
+    var goesOn = new AtomicBoolean(true);
+    var failures = new ConcurrentLinkedQueue<String>();
+    try (var producers = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < PRODUCERS_WITHOUT_IDS; i++) {
+        producers.execute(() -> {
+          while (goesOn.get() && failures.isEmpty()) {
+            var response = tenant.post("push", push).body();
+            if (response.matches("(.*\"status\":\"(queued|buffered)\"){2}.*")) {
+              confirmed.incrementAndGet();
+            } else {
+              failures.add(response);
+            }
+          }
         });
+      }
+      try {
+        Await.until(
+            "pushes flow",
+            DEADLINE,
+            () -> confirmed.get() > 10 * PRODUCERS_WITHOUT_IDS || !failures.isEmpty());
+        fault.run();
+      } finally {
+        goesOn.set(false);
+      }
+    }
+    assertEquals("[]", failures.toString());
+    return confirmed.get();
   }
 
-  private JsonNode judge(String name, int leaseSeconds, Consumer<CellProcesses> fault)
-      throws Exception {
-    var cell = shared.get();
-    var tenants = folder.resolve("tenants.json");
-    cell.provision(2, tenants);
-    var run =
-        cell.load(
-            ("-mode cloud -target proxy -shared-queue -partitions 2 -consumers-per-tenant 2"
-                    + " -pop-batch 20 -pop-wait -pop-timeout 1000 -duration 600 -drain 60 -report 1"
-                    + " -rate %d -lease-time %d -url %s -tenants-file %s -out %s -run-id %s")
-                .formatted(RATE, leaseSeconds, cell.proxyUrl(), tenants, folder, name));
-    cell.awaitPushes(run, MESSAGES_AROUND_THE_FAULT);
-    fault.accept(cell);
-    cell.awaitPushes(run, MESSAGES_AROUND_THE_FAULT);
-    assertEquals(0, run.finish(), run::output);
-    var record = JsonMapper.shared().readTree(Files.readAllBytes(folder.resolve(name + ".json")));
-    assertTrue(record.path("verdict").stringValue().startsWith("PASS"), run::output);
-    assertEquals(0, record.path("missing").longValue(), run::output);
-    assertEquals(0, record.path("crossTenant").longValue(), run::output);
-    assertTrue(record.path("deliveredPerSec").doubleValue() > 0, run::output);
-    return record;
+  /**
+   * A killed proxy may or may not have counted its requests in flight. So each confirmed push is
+   * billed, and none that is not stored; and deliveries are billed up to the batches of lost pops.
+   */
+  private static void assertBilled(VerifiedLoad load, JsonNode accounts) {
+    var stored = load.tenants.stream().map(load::stored).toList();
+    cell.stopProxy();
+    assertEquals(List.of(), cell.spooled());
+    for (int i = 0; i < stored.size(); i++) {
+      var account = accounts.get(i);
+      var told = Metered.told(account);
+      var billed = Metered.of(cell, load.tenants.get(i).get("clusterId").asString());
+      var counts = "%s with %d stored, for %s".formatted(billed, stored.get(i), account);
+      long lostPops = account.at("/causes/popsLost").asLong() + VerifiedLoad.CONSUMERS;
+      assertTrue(told.pushed() <= billed.pushed() && billed.pushed() <= stored.get(i), counts);
+      assertTrue(stored.get(i) <= told.pushed() + account.get("failed").asLong(), counts);
+      assertTrue(told.delivered() <= billed.delivered(), counts);
+      assertTrue(
+          billed.delivered() <= told.delivered() + lostPops * VerifiedLoad.POP_BATCH, counts);
+    }
   }
 }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.Caller;
 import dev.queencell.client.QueenTransport;
-import dev.queencell.client.QueueInfo;
 import dev.queencell.state.cli.TenantCommand;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.ApiRequest;
@@ -22,11 +21,13 @@ import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -62,6 +63,7 @@ final class CellProcesses implements AutoCloseable {
   private Map<String, String> proxySettings;
   private final Map<String, String> stateSettings;
   private final Map<String, String> brokerSettings;
+  private final Function<String, JavaProcess.Launch> launcher;
   JavaProcess state;
   JavaProcess broker;
   JavaProcess proxy;
@@ -95,6 +97,21 @@ final class CellProcesses implements AutoCloseable {
       Map<String, String> proxySettings,
       Map<String, String> stateSettings,
       Map<String, String> brokerSettings) {
+    this(folder, proxySettings, stateSettings, brokerSettings, JavaProcess::ofClass);
+  }
+
+  /** A cell that runs the jars as they are built, and fails if one is missing. */
+  static CellProcesses ofBuiltJars(Path folder, Map<String, String> proxySettings) {
+    return new CellProcesses(folder, proxySettings, Map.of(), Map.of(), JavaProcess::ofBuiltJar);
+  }
+
+  private CellProcesses(
+      Path folder,
+      Map<String, String> proxySettings,
+      Map<String, String> stateSettings,
+      Map<String, String> brokerSettings,
+      Function<String, JavaProcess.Launch> launcher) {
+    this.launcher = launcher;
     this.stateSettings = stateSettings;
     this.brokerSettings = brokerSettings;
     spool = folder.resolve("spool");
@@ -119,7 +136,8 @@ final class CellProcesses implements AutoCloseable {
   private void startState(Map<String, String> further) {
     state =
         keep(
-            JavaProcess.ofClass("dev.queencell.state.StateMain")
+            launcher
+                .apply("dev.queencell.state.StateMain")
                 .jvmFlag("-Xmx128m")
                 .env("QUEENCELL_STATE_PORT", Integer.toString(statePort))
                 .env("PXDB_HOST", tenants.host())
@@ -158,7 +176,8 @@ final class CellProcesses implements AutoCloseable {
       int port, PostgresServer server, String database, Map<String, String> settings) {
     var started =
         keep(
-            JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
+            launcher
+                .apply("dev.queencell.broker.BrokerMain")
                 .jvmFlag("-Xmx256m")
                 .env("PORT", Integer.toString(port))
                 .on(server, database)
@@ -170,10 +189,46 @@ final class CellProcesses implements AutoCloseable {
     return started;
   }
 
+  /**
+   * Starts and registers a further cell: a broker on a new database of that name. Returns its URL.
+   */
+  String addCell(String slug) throws SQLException {
+    try (var session = messages.dataSource("postgres").getConnection();
+        var statement = session.createStatement()) {
+      statement.execute("CREATE DATABASE " + slug);
+    }
+    int port = Ports.free();
+    startBroker(port, slug, Map.of("FILE_BUFFER_DIR", spool.resolveSibling(slug).toString()));
+    var url = "http://127.0.0.1:" + port;
+    tenantCommand("cell %s %s".formatted(slug, url));
+    return url;
+  }
+
+  /** Starts and registers a second broker of "bench". */
+  JavaProcess addStandby() {
+    int port = Ports.free();
+    var standby = startBroker(port, "postgres", Map.of());
+    control(
+        "POST",
+        "/api/cp/cells/bench/brokers",
+        "{\"url\":\"http://127.0.0.1:%d\",\"owner_url\":\"%s\"}".formatted(port, brokerUrl()));
+    return standby;
+  }
+
+  /** Waits until a broker's health names a role: "owner" or "standby". */
+  static void awaitRole(ApiClient broker, String role) {
+    Await.value(
+        "the broker is the " + role,
+        DEADLINE,
+        () -> broker.get("/health").json(),
+        health -> health.path("role").asString("").equals(role));
+  }
+
   void startProxy() {
     proxy =
         keep(
-            JavaProcess.ofClass("dev.queencell.proxy.ProxyMain")
+            launcher
+                .apply("dev.queencell.proxy.ProxyMain")
                 .jvmFlag("-Xmx128m")
                 .env("QUEEN_PROXY_PORT", Integer.toString(proxyPort))
                 .env("QUEENCELL_PROXY_ADMIN_PORT", Integer.toString(proxyAdminPort))
@@ -249,8 +304,13 @@ final class CellProcesses implements AutoCloseable {
   /**
    * Runs a command of {@code tools/tenant.sh}; returns its exit code, a blank, and its last line.
    */
-  String tenantCommand(String words) throws IOException {
-    var token = Files.writeString(spool.resolveSibling("admin-token"), ADMIN_TOKEN);
+  String tenantCommand(String words) {
+    var token = spool.resolveSibling("admin-token");
+    try {
+      Files.writeString(token, ADMIN_TOKEN);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     var all =
         Stream.concat(
             Stream.of("--state-url", stateUrl(), "--admin-token-file", token.toString()),
@@ -314,15 +374,6 @@ final class CellProcesses implements AutoCloseable {
     long wanted = pushed() + count;
     Await.until("messages flow", DEADLINE, () -> pushed() >= wanted || !load.isRunning());
     assertTrue(load.isRunning(), load::output);
-  }
-
-  /** Messages that the broker holds of a tenant. */
-  long stored(String brokerTenant) {
-    try (var transport = new QueenTransport(URI.create(brokerUrl()))) {
-      return transport.client(Caller.withTenant(brokerTenant)).queues().stream()
-          .mapToLong(QueueInfo::messages)
-          .sum();
-    }
   }
 
   /** Creates tenants and keeps their keys in a file. Each file stands for tenants of its own. */

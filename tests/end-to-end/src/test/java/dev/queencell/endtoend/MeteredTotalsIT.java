@@ -3,7 +3,6 @@ package dev.queencell.endtoend;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.testsupport.Breadth;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,20 +16,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Compares each tenant's metered totals with the load generator's own counts, while the proxy and
- * the tenant-state service are killed during the run.
- *
- * <p>After a kill of the tenant-state service or a graceful stop of the proxy, the totals must be
- * exactly equal. A killed proxy loses the responses to its requests in flight, and it is unknown
- * which of those it had counted. So in that case the totals must lie within bounds:
- *
- * <ul>
- *   <li>every confirmed push is counted: accepted ≤ metered pushes;
- *   <li>nothing is counted that the broker lacks: metered pushes ≤ stored, by the broker's own
- *       count, so both are equalities unless a push was stored without a response;
- *   <li>deliveries ≤ metered deliveries ≤ deliveries + the batches of lost pops, since a lost pop
- *       leases messages which are delivered, and counted, once more.
- * </ul>
+ * Compares each tenant's metered totals with the load generator's own counts. They must be equal
+ * after kills of the tenant-state service and orderly stops of the proxy. {@link CellCrashIT} kills
+ * the proxy.
  */
 class MeteredTotalsIT {
   private static final int TENANTS = 2;
@@ -79,48 +67,8 @@ class MeteredTotalsIT {
     }
   }
 
-  @Test
-  @Breadth
-  void aKilledProxyLeavesOnlyItsRequestsInFlightInDoubt() throws Exception {
-    var tenants = start();
-    run = load("kills");
-    flow();
-    cell.proxy.kill9();
-    cell.startProxy();
-    flow();
-    cell.state.kill9();
-    flow();
-    cell.proxy.kill9();
-    cell.startState();
-    cell.startProxy();
-    flow();
-    var told = record("kills");
-    cell.stopProxy();
-    assertEquals(List.of(), cell.spooled());
-    for (int t = 0; t < TENANTS; t++) {
-      compare(tenants.get(t), told.get(t));
-    }
-  }
-
   private void flow() {
     cell.awaitPushes(run, STEP_MESSAGES);
-  }
-
-  private void compare(JsonNode tenant, JsonNode counted) {
-    var told = Metered.told(counted);
-    var metered = metered(tenant);
-    long stored = cell.stored(tenant.get("brokerTenantUuid").stringValue());
-    assertTrue(
-        told.pushed() <= metered.pushed() && metered.pushed() <= stored,
-        () -> "%s for pushes of %s, of which %d are stored".formatted(metered, counted, stored));
-    assertTrue(
-        stored <= told.pushed() + counted.get("failed").longValue(),
-        () -> "%d are stored of %s".formatted(stored, counted));
-    long unanswered = counted.get("causes").get("popsLost").longValue() + CONSUMERS;
-    assertTrue(
-        told.delivered() <= metered.delivered()
-            && metered.delivered() <= told.delivered() + unanswered * POP_BATCH,
-        () -> "%s for deliveries of %s".formatted(metered, counted));
   }
 
   private Metered metered(JsonNode tenant) {

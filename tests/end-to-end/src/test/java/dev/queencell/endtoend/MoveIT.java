@@ -12,7 +12,6 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
-import dev.queencell.testsupport.RunsAlone;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -66,7 +65,7 @@ class MoveIT {
   private static JavaProcess right;
 
   @BeforeAll
-  static void start() throws IOException {
+  static void start() {
     var proxySettings = new HashMap<>(CellProcesses.SHARED_HOST);
     proxySettings.put("QUEENCELL_PROXY_TARGETS", "trusted");
     cell = new CellProcesses(folder, proxySettings, Map.of("QUEEN_PROXY_JWT_SECRET", KEY));
@@ -142,13 +141,13 @@ class MoveIT {
     }
   }
 
-  private static void move(String cluster, String to) throws IOException {
+  private static void move(String cluster, String to) {
     assertEquals(
         "0 %s is on cell %s".formatted(cluster, to),
         cell.tenantCommand("move " + cluster + " " + to));
   }
 
-  private static void assertStays(String words, String why) throws IOException {
+  private static void assertStays(String words, String why) {
     var said = cell.tenantCommand("move " + words);
     assertTrue(said.startsWith("1 ") && said.contains(why), said);
   }
@@ -172,37 +171,6 @@ class MoveIT {
             .put("status", status);
     var response = tenant.postOk("ack", body.toString());
     assertTrue(response.findValue("success").asBoolean(), response::toString);
-  }
-
-  /** The load has a fixed rate, and each move must end within the proxy's timeout. */
-  @Test
-  @RunsAlone
-  @Breadth
-  void aClusterMovesUnderLoadBesideItsNeighbour() throws IOException {
-    var file = folder.resolve("tenants.json");
-    cell.provision(2, file);
-    var cluster = JsonMapper.shared().readTree(file).at("/0/cluster").asString();
-    var load =
-        cell.load(
-            ("-mode cloud -target proxy -shared-queue -partitions 4 -consumers-per-tenant 2"
-                    + " -pop-wait -lease-time 120 -drain 60 -run-id load -rate 100 -duration 600 -url"
-                    + " %s -tenants-file %s -out %s")
-                .formatted(cell.proxyUrl(), file, folder));
-    cell.awaitPushes(load, MESSAGES_BETWEEN_MOVES);
-    for (var to : List.of("right", "left", "right", "left")) {
-      move(cluster, to);
-      // The neighbour's, which stays where it is.
-      cell.awaitPushes(load, MESSAGES_BETWEEN_MOVES);
-    }
-    load.finish();
-    var record = JsonMapper.shared().readTree(folder.resolve("load.json"));
-    var output = load.output();
-    assertEquals("PASS", record.get("verdict").asString(), output);
-    for (var account : List.of("missing", "duplicate", "extra", "orderViolations", "crossTenant")) {
-      assertEquals(0, record.get(account).asLong(), output);
-    }
-    assertTrue(record.get("errors").isEmpty(), output);
-    assertEquals(0, queuesAt("postgres", cluster) + queuesAt("right", cluster));
   }
 
   @Test
@@ -260,7 +228,7 @@ class MoveIT {
   }
 
   @Test
-  void leasesKeysDeadLettersAndSealedPayloadsComeAlong() throws IOException {
+  void leasesKeysDeadLettersAndSealedPayloadsComeAlong() {
     var neighbour = cell.newTenant("neighbour", "right");
     neighbour.push("orders", "p", "of the neighbour");
     neighbour.postOk("ephemeral/push", "{'queue':'e','messages':[{'payload':7}]}");
@@ -337,7 +305,7 @@ class MoveIT {
 
   @Test
   @Breadth
-  void newTablesAreMovedAndDeletedWithTheirTenantInPagesOfPartitions() throws IOException {
+  void newTablesAreMovedAndDeletedWithTheirTenantInPagesOfPartitions() {
     var scratch =
         Map.of(
             "scratch_t",
@@ -419,7 +387,7 @@ class MoveIT {
   }
 
   @Test
-  void pagedOutPartitionsComeAlongInTheMiddleOfAReplay() throws IOException {
+  void pagedOutPartitionsComeAlongInTheMiddleOfAReplay() {
     var tenant = cell.newTenant("entities", "left");
     var items =
         IntStream.range(0, 1_500)
@@ -449,7 +417,7 @@ class MoveIT {
 
   @Test
   @Breadth
-  void deferredJobsOfPagedOutPartitionsComeAlong() throws IOException {
+  void deferredJobsOfPagedOutPartitionsComeAlong() {
     int jobs = 1_300;
     var tenant = cell.newTenant("reminders", "left");
     var seek = "/api/v1/consumer-groups/mail/queues/later/seek";
@@ -478,7 +446,7 @@ class MoveIT {
   }
 
   @Test
-  void keysTimersAndStreamStateComeAlong() throws IOException {
+  void keysTimersAndStreamStateComeAlong() {
     var tenant = cell.newTenant("stateful", "left");
     var firing = "/api/cp/cells/left/broker/system/kv-timers";
     cell.control("POST", firing, "{\"timersFire\":false}");
@@ -523,7 +491,7 @@ class MoveIT {
 
   @Test
   @Breadth
-  void theSourceForgetsAClusterAndTakesItBackAsItHasBecome() throws IOException {
+  void theSourceForgetsAClusterAndTakesItBackAsItHasBecome() {
     var sums = "entries|entries_bytes|trace_bytes|ephemeral_queues";
     var before = gauges("left", sums);
     var tenant = cell.newTenant("returning", "left");
@@ -574,8 +542,7 @@ class MoveIT {
     return gauges;
   }
 
-  private static void assertMovesWithItsInventory(String cluster, String from, String to)
-      throws IOException {
+  private static void assertMovesWithItsInventory(String cluster, String from, String to) {
     var body = "{\"tenants\":[\"%s\"]}".formatted(tenantOf(cluster)).getBytes(UTF_8);
     Function<String, JsonNode> inventory =
         broker ->
@@ -589,7 +556,7 @@ class MoveIT {
 
   @Test
   @Breadth
-  void aClusterThatItsBrokerCannotLoadMovesAway() throws IOException {
+  void aClusterThatItsBrokerCannotLoadMovesAway() {
     var tenant = cell.newTenant("absent", "left");
     tenant.push("absent", "p", "kept");
     var options = "UPDATE queen.queues SET options = '%s' WHERE name = 'absent'";
@@ -605,7 +572,7 @@ class MoveIT {
   }
 
   @Test
-  void aMoveIsUndoneWhenATermEndsBetweenItsCopies() throws SQLException, IOException {
+  void aMoveIsUndoneWhenATermEndsBetweenItsCopies() throws SQLException {
     var tenant = cell.newTenant("between", "left");
     var path = "/api/cp/clusters/between/move";
     tenant.push("orders", "p", "before");
@@ -677,7 +644,7 @@ class MoveIT {
   }
 
   @Test
-  void aMoveThatWouldLoseSomethingIsRefused() throws IOException {
+  void aMoveThatWouldLoseSomethingIsRefused() {
     var tenant = cell.newTenant("careful", "left");
     tenant.push("orders", "p", "stored");
     assertStays("careful bench", "lacks an encryption key");
@@ -792,9 +759,8 @@ class MoveIT {
     "right, nobody, undone",
     "left, source, done"
   })
-  @Breadth
   void aMoveThatBreaksOffIsUndoneOrFinished(String locked, String killed, String end)
-      throws SQLException, IOException {
+      throws SQLException {
     var tenant = cell.newTenant(killed, "left");
     var path = "/api/cp/clusters/" + killed + "/move";
     Supplier<String> state = () -> stateOfMove(killed);
@@ -826,7 +792,7 @@ class MoveIT {
   }
 
   @Test
-  void aTargetThatHasLostTheArrivalGivesTheClusterBack() throws IOException {
+  void aTargetThatHasLostTheArrivalGivesTheClusterBack() {
     var tenant = cell.newTenant("lost", "left");
     tenant.push("orders", "p", "kept");
     sql(

@@ -9,7 +9,6 @@ import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -24,18 +23,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests draining a cell, and checking where the clusters' data is, on "bench" and "second". */
 class PlacementsIT {
-  private static final int PORT = Ports.free();
-
   @TempDir static Path folder;
   private static CellProcesses cell;
+  private static String secondUrl;
 
   @BeforeAll
   static void start() throws Exception {
     cell = new CellProcesses(folder, CellProcesses.SHARED_HOST, Map.of());
-    sql("postgres", "CREATE DATABASE second");
-    cell.startBroker(
-        PORT, "second", Map.of("FILE_BUFFER_DIR", folder.resolve("second").toString()));
-    cell.tenantCommand("cell second http://127.0.0.1:" + PORT);
+    secondUrl = cell.addCell("second");
   }
 
   @AfterAll
@@ -50,7 +45,7 @@ class PlacementsIT {
     }
   }
 
-  private static void assertSays(String words, int status, String text) throws IOException {
+  private static void assertSays(String words, int status, String text) {
     var said = cell.tenantCommand(words);
     assertTrue(said.startsWith(status + " ") && said.contains(text), said);
   }
@@ -60,7 +55,7 @@ class PlacementsIT {
   }
 
   @Test
-  void aDrainGoesOnPastAClusterThatCannotMoveAndASecondRunEndsIt() throws IOException {
+  void aDrainGoesOnPastAClusterThatCannotMoveAndASecondRunEndsIt() {
     cell.newTenant("fleeting", "second")
         .postOk("ephemeral/configure", "{'queue':'e','options':{}}");
     var plain = cell.newTenant("plain", "second");
@@ -77,13 +72,13 @@ class PlacementsIT {
     assertSays("drain bench", 1, "is the only cell");
     assertEquals(List.of("kept"), plain.take("orders"));
 
-    assertSays("cell second http://127.0.0.1:" + PORT, 0, "cell second is at");
+    assertSays("cell second " + secondUrl, 0, "cell second is at");
     var removed = cell.control("GET", "/api/cp/cells", "").get("removed");
     assertFalse(removed.toString().contains("second"));
   }
 
   @Test
-  void aRehearsalServesOnlyItsOwnClustersAndCallsNoTarget() throws IOException {
+  void aRehearsalServesOnlyItsOwnClustersAndCallsNoTarget() {
     var near = cell.newTenant("near", "bench");
     var far = cell.newTenant("far", "second");
     far.push("orders", "p", "kept");
@@ -115,7 +110,7 @@ class PlacementsIT {
   }
 
   @Test
-  void aCellThatIsDownGetsNoClusterAndCanBeRemoved() throws IOException {
+  void aCellThatIsDownGetsNoClusterAndCanBeRemoved() {
     cell.newTenant("hopeful", "bench").push("orders", "p", "kept");
     cell.tenantCommand("cell dead http://127.0.0.1:%d --capacity 9000".formatted(Ports.free()));
     assertSays("create fresh", 0, "");
@@ -129,7 +124,7 @@ class PlacementsIT {
   }
 
   @Test
-  void neitherCommandOfTheCheckTouchesAClustersPresentData() throws IOException {
+  void neitherCommandOfTheCheckTouchesAClustersPresentData() {
     var tenant = cell.newTenant("settled", "bench");
     tenant.push("orders", "p", "kept");
 

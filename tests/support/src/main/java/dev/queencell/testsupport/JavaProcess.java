@@ -63,6 +63,18 @@ public final class JavaProcess implements AutoCloseable {
   }
 
   /**
+   * A service from its built jar, in every kind of test run. The working directory is that of a
+   * module in {@code tests/}.
+   *
+   * @throws AssertionError if the jar is missing
+   */
+  public static Launch ofBuiltJar(String mainClass) {
+    var jar = ServiceJars.built(mainClass);
+    return new Launch(
+        ServiceJars.arguments(mainClass).orElseGet(() -> List.of("-jar", jar.toString())));
+  }
+
+  /**
    * A test's own program that starts a service. It may use only the service's jar, the classes of
    * its own module's tests and this package, so that the service's class archive fits it.
    */

@@ -35,6 +35,16 @@ final class ServiceJars {
 
   private ServiceJars() {}
 
+  /** A service's jar where Maven leaves it. */
+  static Path built(String mainClass) {
+    var name = JAR_OF_MAIN_CLASS.get(mainClass);
+    var jar = Path.of("../..", name.replace(".jar", ""), "target", name).toAbsolutePath();
+    if (!Files.isReadable(jar)) {
+      throw new AssertionError(jar.normalize() + " is missing: mvn -DskipTests package");
+    }
+    return jar;
+  }
+
   /** The JVM's arguments that run a main class; empty for other programs and other test runs. */
   static Optional<List<String>> arguments(String mainClass) {
     return arguments(mainClass, jar -> List.of("-jar", jar.toString()));
