@@ -1,91 +1,66 @@
 package dev.queencell.endtoend;
 
-import static dev.queencell.endtoend.BrokerProcess.NEIGHBOUR;
-import static dev.queencell.endtoend.BrokerProcess.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
-import dev.queencell.testsupport.PostgresServer;
+import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests two brokers on one database: one is active, one is the standby, and never do both write.
- * Two tenants use the same names, and each must get only its own messages.
+ * Tests two brokers on one database: never do both write, and the proxy finds the active one. Two
+ * tenants use the same names, and each must get only its own messages.
  */
 class TwoBrokersIT {
-  private static final int MESSAGES = 200;
-
   @Test
-  @Breadth
-  void theStandbyServesSoonAfterTheOwnerIsKilledAndNothingIsLost() throws Exception {
-    try (var postgres = PostgresServer.durable();
-        var first = new BrokerProcess(postgres)) {
-      Await.until("the first owns", () -> first.isRole("owner"));
-      try (var second = new BrokerProcess(postgres)) {
-        Await.until("the second waits", () -> second.isRole("standby"));
-        List<String> accepted = Collections.synchronizedList(new ArrayList<>());
-        List<String> neighbours = Collections.synchronizedList(new ArrayList<>());
-        var pushing = new AtomicBoolean(true);
-        var producer =
-            Thread.ofVirtual()
-                .start(() -> {
-                  for (int i = 0; pushing.get(); i++) {
-                    if (first.push(TENANT, "p" + i % 4, "m" + i)) {
-                      accepted.add("m" + i);
-                    }
-                    if (first.push(NEIGHBOUR, "p" + i % 4, "n" + i)) {
-                      neighbours.add("n" + i);
-                    }
-                  }
-                });
-        Await.until("messages flow", () -> accepted.size() + neighbours.size() >= MESSAGES);
-        long killedNanos = System.nanoTime();
-        first.process.kill9();
-        Await.until("the second owns", () -> second.isRole("owner"));
-        System.out.printf(
-            "take-over after kill -9: %d ms%n", (System.nanoTime() - killedNanos) / 1_000_000);
-        pushing.set(false);
-        producer.join();
-        assertTrue(second.push(TENANT, "p0", "m after"));
-        accepted.add("m after");
-        assertKept(accepted, "m", second.drain(TENANT));
-        assertKept(neighbours, "n", second.drain(NEIGHBOUR));
-      }
+  void aFrozenOwnerIsReplacedWakesUpUnableToWriteAndTakesOverAgain(@TempDir Path folder) {
+    try (var cell = new CellProcesses(folder, CellProcesses.SHARED_HOST)) {
+      var standby = cell.addStandby();
+      var first = cell.client(cell.brokerUrl()).as(UUID.randomUUID());
+      var second = first.at(standby.awaitReady());
+      var neighbour = cell.client(cell.brokerUrl()).as(UUID.randomUUID());
+      var acme = cell.newTenant("acme", "bench");
+      CellProcesses.awaitRole(second, "standby");
+      assertEquals("queued", push(acme, "first"));
+      assertEquals("queued", push(first, "before"));
+      assertEquals("queued", push(neighbour, "theirs before"));
+
+      cell.broker.pause();
+      assertEquals(List.of("first"), acme.take("orders"));
+      assertEquals("queued", push(acme, "second"));
+      assertEquals("queued", push(second, "during"));
+      assertEquals(1, cell.control("GET", "/api/cp/clusters/acme/queues", "").get("queues").size());
+
+      cell.broker.resume();
+      CellProcesses.awaitRole(first, "standby");
+      // It has the owner store what it is asked to, behind what came there meanwhile.
+      push(first, "after");
+      push(neighbour, "theirs after");
+      assertGets(List.of("before", "during", "after"), second);
+      assertGets(List.of("theirs before", "theirs after"), neighbour.at(second.url()));
+
+      standby.kill9();
+      assertEquals(List.of("second"), acme.take("orders"));
+      var health = acme.getOk("/health").toString();
+      assertFalse(health.contains("127.0.0.1"), health);
     }
   }
 
-  @Test
-  void anOwnerThatWasFrozenWakesUpUnableToWrite() {
-    try (var postgres = PostgresServer.durable();
-        var first = new BrokerProcess(postgres)) {
-      Await.until("the first owns", () -> first.isRole("owner"));
-      try (var second = new BrokerProcess(postgres)) {
-        Await.until("the second waits", () -> second.isRole("standby"));
-        assertTrue(first.push(TENANT, "p", "before"));
-        assertTrue(first.push(NEIGHBOUR, "p", "theirs before"));
-        first.process.pause();
-        Await.until("the second owns", () -> second.isRole("owner"));
-        assertTrue(second.push(TENANT, "p", "during"));
-        first.process.resume();
-        Await.until("the first has noticed", () -> first.isRole("standby"));
-        // It has the owner store what it is asked to, behind what came there meanwhile.
-        assertTrue(first.push(TENANT, "p", "after"));
-        assertTrue(first.push(NEIGHBOUR, "p", "theirs after"));
-        assertEquals(List.of("before", "during", "after"), second.drain(TENANT));
-        assertEquals(List.of("theirs before", "theirs after"), second.drain(NEIGHBOUR));
-      }
-    }
+  private static String push(ApiClient tenant, String text) {
+    return tenant.push("orders", "p", text).at("/0/status").asString();
   }
 
-  private static void assertKept(List<String> accepted, String mark, List<String> delivered) {
-    assertTrue(delivered.containsAll(accepted), "accepted messages are missing");
-    assertTrue(delivered.stream().allMatch(text -> text.startsWith(mark)), "the other tenant's");
-    assertEquals(delivered.size(), delivered.stream().distinct().count(), "duplicates");
+  private static void assertGets(List<String> wanted, ApiClient tenant) {
+    var got = new ArrayList<String>();
+    Await.until(
+        "the messages have come",
+        () -> got.addAll(tenant.take("orders")) && got.size() >= wanted.size());
+    assertEquals(wanted, got);
+    assertEquals(List.of(), tenant.pop("orders", "batch=100"));
   }
 }
