@@ -89,15 +89,15 @@ final class VerifiedLoad {
   }
 
   /**
-   * Ends the load, and returns its record. No accepted message may be missing, changed or at the
-   * other tenant, and lost responses must explain every duplicate.
+   * Ends the load, and returns its record. No accepted message may be missing, stuck, changed or at
+   * the other tenant, and lost responses must explain every duplicate.
    */
   JsonNode finish() {
     assertTrue(run.isRunning(), run::output);
     assertEquals(0, run.finish(), run::output);
     var record = JsonMapper.shared().readTree(folder.resolve("load.json"));
     assertEquals("PASS", record.get("verdict").asString(), run::output);
-    assertNone(record, "/missing", "/crossTenant");
+    assertNone(record, "/missing", "/backlog", "/crossTenant");
     return record;
   }
 
