@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.PostgresServer;
@@ -174,7 +173,6 @@ class BrokerStopIT {
   }
 
   @Test
-  @Breadth
   void aDatabaseThatHangsDoesNotHoldUpTheStop() throws Exception {
     try (var broker = start()) {
       var api = awaitOwner(broker);

@@ -17,7 +17,6 @@ import dev.queencell.platform.sql.DatabaseAges;
 import dev.queencell.platform.sql.Primary;
 import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.PostgresServer;
 import dev.queencell.testsupport.ServerPair;
@@ -105,7 +104,6 @@ class FailoverIT {
   }
 
   @Test
-  @Breadth
   void aCancelledWaitForTheStandbyIsNotConfirmedAsStored() {
     // A new partition takes an explicit transaction, a known one a single statement.
     for (var partition : List.of("p", "new")) {
@@ -156,7 +154,6 @@ class FailoverIT {
   }
 
   @Test
-  @Breadth
   void anotherRolesSnapshotAndAnIdleSlotAgeInHealthAndMetrics() throws SQLException {
     sql(servers.first(), "SELECT pg_create_physical_replication_slot('forgotten', true)");
     try (var superuser = servers.first().dataSource(ServerPair.OWNER).getConnection();
@@ -180,7 +177,6 @@ class FailoverIT {
   }
 
   @Test
-  @Breadth
   void walThatIsNotArchivedAgesUntilTheArchiverWorks() {
     var server = servers.first();
     sql(server, "ALTER SYSTEM SET archive_mode = on");
@@ -206,7 +202,6 @@ class FailoverIT {
   }
 
   @Test
-  @Breadth
   void aWritersSessionThatCarriesNothingIsGivenUp() {
     long journal = Long.parseLong(sql(servers.first(), "SELECT pid" + JOURNAL));
     Signal.STOP.send(journal);

@@ -174,7 +174,6 @@ class MoveIT {
   }
 
   @Test
-  @Breadth
   void aTargetGetsEachJobOnceAndInOrderThroughMoves() throws IOException {
     var called = new CopyOnWriteArrayList<String>();
     var endpoint = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -304,7 +303,6 @@ class MoveIT {
   }
 
   @Test
-  @Breadth
   void newTablesAreMovedAndDeletedWithTheirTenantInPagesOfPartitions() {
     var scratch =
         Map.of(
@@ -490,7 +488,6 @@ class MoveIT {
   }
 
   @Test
-  @Breadth
   void theSourceForgetsAClusterAndTakesItBackAsItHasBecome() {
     var sums = "entries|entries_bytes|trace_bytes|ephemeral_queues";
     var before = gauges("left", sums);
@@ -555,7 +552,6 @@ class MoveIT {
   }
 
   @Test
-  @Breadth
   void aClusterThatItsBrokerCannotLoadMovesAway() {
     var tenant = cell.newTenant("absent", "left");
     tenant.push("absent", "p", "kept");

@@ -6,7 +6,6 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.Ports;
@@ -30,7 +29,6 @@ import tools.jackson.databind.node.ObjectNode;
  * queue has no deduplication window, which would hide a dead letter that is replayed twice.
  */
 @Timeout(600)
-@Breadth
 class ReplayCrashIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

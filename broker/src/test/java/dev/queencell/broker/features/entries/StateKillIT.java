@@ -13,7 +13,6 @@ import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
@@ -43,7 +42,6 @@ import tools.jackson.databind.JsonNode;
  * process is killed.
  */
 @Timeout(400)
-@Breadth
 class StateKillIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

@@ -12,7 +12,6 @@ import dev.queencell.broker.FixtureEngine;
 import dev.queencell.broker.OpenApi;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests reading messages by offset through a standby broker, while the active broker is killed. */
 @Timeout(300)
-@Breadth
 class FetchTakeOverIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

@@ -10,7 +10,6 @@ import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
 import java.math.BigInteger;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -201,7 +200,6 @@ class WrongClockIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Breadth
   void aMoveKeepsAgesAndDeadlinesWhateverBothBrokerTimesAre(boolean sourceIsAhead)
       throws Exception {
     var none = new byte[0];
