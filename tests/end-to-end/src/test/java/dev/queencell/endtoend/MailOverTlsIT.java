@@ -74,7 +74,9 @@ class MailOverTlsIT {
 
   private void useHost(String host) throws IOException {
     var passwordFile = Files.writeString(folder.resolve("smtp-password"), PASSWORD + "\n");
-    var trust = "-Djavax.net.ssl.trustStore=%s/trusted.p12 -Djavax.net.ssl.trustStorePassword=%s";
+    var trust =
+        "-Djavax.net.ssl.trustStorePassword=changeit -Djavax.net.ssl.trustStore="
+            + folder.resolve("trusted.p12");
     shared
         .get()
         .restartState(
@@ -94,7 +96,7 @@ class MailOverTlsIT {
                 "QUEEN_PROXY_JWT_SECRET",
                 "a-signing-secret-of-32-bytes-or-more",
                 "_JAVA_OPTIONS",
-                trust.formatted(folder, "changeit")));
+                trust));
   }
 
   private void startServer(boolean offersTls, String password) {

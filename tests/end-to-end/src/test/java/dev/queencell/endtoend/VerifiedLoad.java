@@ -21,13 +21,6 @@ final class VerifiedLoad {
   private static final int MESSAGES_OF_A_STEP = 25;
   private static final Duration DEADLINE = Duration.ofMinutes(3);
 
-  /** With few pushes in flight, the loader sheds what a slow machine can't take. */
-  private static final String OPTIONS =
-      "-mode cloud -target proxy -queue orders -partitions 4 -rate 100 -max-inflight 128 -pop-wait"
-          + " -pop-timeout 1000 -timeout 180000 -duration 3600 -drain 120 -completed-retention 3600"
-          + " -run-id load -consumers-per-tenant %d -pop-batch %d -lease-time %d -url %s"
-          + " -tenants-file %s -out %s";
-
   /** The loader's entries, each with {@code cluster}, {@code clusterId} and {@code apiKey}. */
   final List<JsonNode> tenants;
 
@@ -42,9 +35,14 @@ final class VerifiedLoad {
     var file = folder.resolve("tenants.json");
     cell.provision(2, file);
     tenants = JsonMapper.shared().readTree(file).valueStream().toList();
+    // With few pushes in flight, the loader sheds what a slow machine can't take.
     run =
         cell.load(
-            OPTIONS.formatted(CONSUMERS, POP_BATCH, leaseSeconds, cell.proxyUrl(), file, folder));
+            ("-mode cloud -target proxy -queue orders -partitions 4 -rate 100 -max-inflight 128"
+                    + " -pop-wait -pop-timeout 1000 -timeout 180000 -duration 3600 -drain 120"
+                    + " -completed-retention 3600 -run-id load -consumers-per-tenant %d"
+                    + " -pop-batch %d -lease-time %d -url %s -tenants-file %s -out %s")
+                .formatted(CONSUMERS, POP_BATCH, leaseSeconds, cell.proxyUrl(), file, folder));
     awaitFlow("the start");
   }
 
