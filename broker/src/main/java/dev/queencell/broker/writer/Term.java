@@ -227,7 +227,6 @@ public final class Term {
         parts.reader.waiting());
   }
 
-  /** The partitions of all tenants, counted from memory and from summaries. */
   public long storedPartitionCount() {
     return queues.partitionsAtCommit.get() + ofUnloaded(TenantSummary::partitions);
   }

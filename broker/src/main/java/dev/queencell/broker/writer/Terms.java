@@ -111,8 +111,7 @@ public final class Terms {
         state.term == null
             ? lastPartitionCounts
             : partitionCounts(
-                state.term.queues.all().stream()
-                    .filter(queue -> queue.key.tenant().equals(tenant)));
+                state.term.queues.all().stream().filter(queue -> queue.tenant().equals(tenant)));
     var unloaded = Objects.requireNonNullElse(tenants.summary(tenant), TenantSummary.UNKNOWN);
     return new KnownQueues(
         counts.getOrDefault(tenant, Map.of()), unloaded.queues(), unloaded.partitions());
@@ -122,7 +121,7 @@ public final class Terms {
   private static Map<UUID, Map<String, Integer>> partitionCounts(Stream<Queue> queues) {
     return queues.collect(
         Collectors.groupingBy(
-            queue -> queue.key.tenant(),
+            queue -> queue.tenant(),
             Collectors.toMap(queue -> queue.key.name(), Queue::partitionCount, Math::max)));
   }
 

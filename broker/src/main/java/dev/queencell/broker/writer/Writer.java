@@ -110,6 +110,7 @@ final class Writer {
    * The {@code commands} of the pass in which the writer failed, and the failed {@code commit},
    * which may be that of the pass before.
    *
+   * @param commands those of the last pass, which may be in either list too
    * @param turn the index of the command that was being processed; their number for none
    * @param responses the commands that the commit was to carry
    * @param dropped the commands that were gathered or decided after the failed commit was sent

@@ -37,8 +37,8 @@ final class WriterMetering implements Metering {
       var unloaded = term.tenants.summariesById();
       for (var queue : term.queues.all()) {
         // A tenant that is being loaded or unloaded has queues too, but only its summary counts.
-        if (queue.deadLetters.get() > 0 && !unloaded.containsKey(queue.key.tenant())) {
-          depths.add(new QueueDepth(queue.key.tenant(), queue.key.name(), queue.deadLetters.get()));
+        if (queue.deadLetters.get() > 0 && !unloaded.containsKey(queue.tenant())) {
+          depths.add(new QueueDepth(queue.tenant(), queue.key.name(), queue.deadLetters.get()));
         }
       }
       unloaded.forEach((tenant, summary) ->

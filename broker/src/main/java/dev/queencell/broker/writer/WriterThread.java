@@ -78,9 +78,6 @@ final class WriterThread {
       LOG.warn("the writer of epoch {} failed, reloading: {}", term.epoch, text(cause));
       LOG.debug("cause", cause);
     }
-    // responses: the commands of the failed commit; dropped: those meant for the commit after it.
-    // commands: the last pass's, which may be in either list; turn: the index of the one that was
-    // being processed, or their number if the failure came later.
     var left = term.writer.unfinished();
     if (cause instanceof SQLException e && Database.rowsRefused(e)) {
       keepForRetry(left);

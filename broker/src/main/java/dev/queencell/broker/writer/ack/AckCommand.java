@@ -23,7 +23,7 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
   public AckCommand(
       UUID tenant,
       Grants grants,
-      String groupName,
+      String group,
       PartitionId partitionId,
       List<AckItem> items,
       FailedBatches failed) {
@@ -32,13 +32,7 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
     // Outside a transaction, an item that names no lease needs none.
     batch =
         new AckBatch(
-            partitionId,
-            groupName,
-            grants,
-            LeaseRule.NONE,
-            items,
-            failed,
-            /* inTransaction= */ false);
+            partitionId, group, grants, LeaseRule.NONE, items, failed, /* inTransaction= */ false);
   }
 
   @Override

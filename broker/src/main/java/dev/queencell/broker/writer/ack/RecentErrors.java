@@ -75,7 +75,7 @@ public final class RecentErrors {
 
   /** Forgets the errors of a group's cursors in some partitions, given by their ids. */
   public void forget(Group group, LongPredicate partitions) {
-    var own = byTenant.get(group.queue.key.tenant());
+    var own = byTenant.get(group.queue.tenant());
     if (own != null) {
       own.keySet().removeIf(id -> id.groupId == group.id && partitions.test(id.partitionId));
     }

@@ -62,7 +62,7 @@ public final class BacklogSamples {
     if (directory.partitionCount() > PARTITIONS_MAX) {
       return;
     }
-    var loaded = directory.queues().stream().filter(one -> !tenants.isUnloaded(one.key.tenant()));
+    var loaded = directory.queues().stream().filter(one -> !tenants.isUnloaded(one.tenant()));
     var backlogs = backlogsOf(loaded);
     if (backlogs.size() <= QUEUES_MAX) {
       var ids = backlogs.stream().mapToLong(Backlog::queueId).toArray();

@@ -30,8 +30,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * message's write, and the {@code ttl} from when it is first due. Changes nothing.
  *
  * <p>The writer thread plans reads for each partition: of the segments with undelivered messages,
- * and of the rows of open ones. The reader thread runs them one at a time. Partitions that are only
- * in the database (paged out) follow, page by page. After 3 seconds the count ends as inexact.
+ * and of the rows of open ones. The reader thread runs them one at a time. Paged-out partitions
+ * follow, page by page. After 3 seconds the count ends as inexact.
  */
 public final class ExpiryForecast {
   /** Only these options discard messages: retention by its two age limits, and the ttl. */
@@ -70,13 +70,10 @@ public final class ExpiryForecast {
     this.ageMicros =
         ifShorter(RetentionPolicy.of(changed).allSeconds(), queue.retention().allSeconds());
     long ttlMicros = ifShorter(changed.ttl(), queue.options().ttl());
+    long delayMicros = Visibility.delayMicros(changed);
     this.visibility =
         new Visibility(
-            commit.timeline(),
-            commit.nowMicros(),
-            ttlMicros,
-            Visibility.delayMicros(changed),
-            /* windowMicros= */ 0);
+            commit.timeline(), commit.nowMicros(), ttlMicros, delayMicros, /* windowMicros= */ 0);
   }
 
   /** A new limit in microseconds; 0, which is no limit, unless it is shorter than before. */
@@ -112,7 +109,7 @@ public final class ExpiryForecast {
       return;
     }
     reader.ask(
-        queue.key.tenant(),
+        queue.tenant(),
         stored -> {
           reads.remove().run(stored);
           return null;

@@ -32,13 +32,11 @@ import java.util.UUID;
  * hits the next message or consumer, even if the request is repeated or late.
  *
  * <p>A seek goes to a time or to the end, and is a <em>seek back</em> if it moves any cursor back.
- * It may cover millions of partitions, so {@code Seeks} runs it in steps. Those that exist only in
- * the database (<em>paged out</em>) get it from {@code movePagedOut}. In the others, a
- * <em>sweep</em> deletes the waiting messages that it ends, and {@code move} sets the cursors.
+ * It may cover millions of partitions, so {@code Seeks} runs it in steps. The paged-out ones get it
+ * from {@code movePagedOut}. In the others, a <em>sweep</em> deletes the waiting messages that it
+ * ends, and {@code move} sets the cursors.
  *
- * <p>A delayed message may outlive its segment, and then exists only as groups' copies. So the
- * {@link Handover} copies it to a group that seeks to an earlier time (<em>backfill</em>), and
- * appends it again before the last group that has it is deleted (<em>requeue</em>).
+ * <p>The {@link Handover} backfills after a seek to a time, and requeues before a deletion.
  */
 public record GroupAdmin(
     QueueDirectory directory,
@@ -134,7 +132,7 @@ public record GroupAdmin(
 
   /**
    * Returns the groups to delete. The waiting messages of a queue's last group must not be lost, so
-   * the queue records a time ({@code orphan}) from which its next group <em>inherits</em> them.
+   * the queue records a time ({@code orphan}) from which its next group inherits them.
    */
   public List<Group> beginDeletion(UUID tenant, String name, String queue, boolean deleteMetadata) {
     var groups = named(tenant, name, queue);

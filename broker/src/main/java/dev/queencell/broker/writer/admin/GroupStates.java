@@ -144,7 +144,6 @@ public record GroupStates(
   private GroupState.Cursor cursorState(GroupCursor cursor) {
     var partition = cursor.partition;
     var head = cursor.status().head();
-    // Up to the offset passed(), which starts at -1, every message is either completed or open.
     long completed = cursor.passed() + 1 - cursor.openCount();
     return new GroupState.Cursor(
         partition.name,
@@ -241,9 +240,8 @@ public record GroupStates(
     var backlogs = new ArrayList<QueueBacklog>();
     for (long cursors = 0; cursors < CURSORS_PER_STEP && backlogs.size() < queues.size(); ) {
       var queue = queues.get(backlogs.size());
-      boolean deleted = directory.find(queue.key.tenant(), queue.id) == null;
-      backlogs.add(
-          deleted ? new QueueBacklog(queue.key.tenant(), 0, 0, List.of()) : backlog(queue));
+      boolean deleted = directory.find(queue.tenant(), queue.id) == null;
+      backlogs.add(deleted ? new QueueBacklog(queue.tenant(), 0, 0, List.of()) : backlog(queue));
       long ofGroups = queue.groups.values().stream().mapToLong(LaggingCursors::countOf).sum();
       cursors += 1 + queue.partitions.size() + ofGroups; // A partition costs as much as a cursor.
     }
@@ -259,7 +257,7 @@ public record GroupStates(
             : queue.groups.values().stream()
                 .map(group -> of(group, mostAttempted(lagging.of(group))))
                 .toList();
-    return new QueueBacklog(queue.key.tenant(), view.pending(), view.deadLetters(), groups);
+    return new QueueBacklog(queue.tenant(), view.pending(), view.deadLetters(), groups);
   }
 
   LaggingCursors laggingCursors() {

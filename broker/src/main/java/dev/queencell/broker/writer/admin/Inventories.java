@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 
 /**
  * Sums up what tenants store, for their quotas and bills. An {@link Inventory} is the report that
- * the proxy gets, and its {@link Holdings} split the bytes by what holds them. <em>Entries</em> are
- * key-value pairs, timers and the like; their totals are in memory also for an unloaded tenant.
+ * the proxy gets, and its {@link Holdings} split the bytes by what holds them. The totals of
+ * entries are in memory also for an unloaded tenant.
  */
 public record Inventories(QueueDirectory directory, Tenants tenants, Entries entries) {
 

@@ -16,9 +16,9 @@ import java.util.Map;
  * show how large and how old that is. An instance caches lists of partitions, so it must not
  * outlive one step of the writer.
  *
- * <p>A subscriber also lags in each unread partition that has messages (is <em>filled</em>), and
- * gets a temporary cursor there. With 1,000 groups and 10,000 partitions that would be ten million
- * cursors. So only those with the oldest messages get one, and the rest are just counted.
+ * <p>A subscriber also lags in each unread partition, and gets a temporary cursor there. With 1,000
+ * groups and 10,000 partitions that would be ten million cursors. So only those with the oldest
+ * messages get one, and the rest are just counted.
  */
 final class LaggingCursors {
   /** A queue's subscribers share so many temporary cursors, but each may have the minimum below. */
@@ -35,7 +35,7 @@ final class LaggingCursors {
       var partitions = new ArrayList<>(queue.filled.inOrder());
       var byAge = Comparator.comparingLong(Partition::oldestAtMicros);
       partitions.sort(byAge.thenComparingLong(one -> one.id));
-      return new Filled(partitions, partitions.stream().mapToLong(LaggingCursors::stored).sum());
+      return new Filled(partitions, partitions.stream().mapToLong(Partition::messagesInLog).sum());
     }
   }
 
@@ -56,10 +56,6 @@ final class LaggingCursors {
         UNREAD_OF_GROUP_MIN, UNREAD_MAX / Math.max(1, queue.filled.subscribers().size()));
   }
 
-  private static long stored(Partition partition) {
-    return partition.nextOffset() - partition.firstOffset();
-  }
-
   Found of(Group group) {
     var own = group.cursors();
     var lagging = new ArrayList<>(own.stream().filter(GroupCursor::hasPending).toList());
@@ -73,9 +69,9 @@ final class LaggingCursors {
             .limit(Math.min(group.unreadPartitions(), unreadMax(group.queue)))
             .toList();
     unread.forEach(partition -> lagging.add(cursors.view(group, partition)));
-    long covered = unread.stream().mapToLong(LaggingCursors::stored).sum();
+    long covered = unread.stream().mapToLong(Partition::messagesInLog).sum();
     for (var cursor : own) {
-      covered += cursor.partition.isFilled() ? stored(cursor.partition) : 0;
+      covered += cursor.partition.isFilled() ? cursor.partition.messagesInLog() : 0;
     }
     return new Found(lagging, group.unreadPartitions() - unread.size(), all.messages - covered);
   }

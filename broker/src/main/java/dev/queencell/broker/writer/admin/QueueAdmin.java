@@ -140,7 +140,7 @@ public record QueueAdmin(
         .filter(group -> group.unreadPartitions() > 0 || options.target() != null)
         .forEach(group -> group.consumers.wakeAllPops());
     // A new namespace or task may match other discovery pops.
-    discovery.wakeAllPops(queue.key.tenant());
+    discovery.wakeAllPops(queue.tenant());
   }
 
   /** Refuses a change of {@code delivery} that the queue's groups don't allow. */
@@ -177,7 +177,7 @@ public record QueueAdmin(
         continue;
       }
       deleted += partition.retained();
-      long inSegments = partition.nextOffset() - partition.firstOffset();
+      long inSegments = partition.messagesInLog();
       if (inSegments > 0) {
         retention.purge(partition);
       }

@@ -13,10 +13,9 @@ import java.util.UUID;
 
 /**
  * Builds the snapshots of a queue's counts that the management API shows, since other threads must
- * not read the queue itself. Partitions in memory are counted from their offsets, and those that
- * are only in the database (paged out) add their totals. <em>Retained</em> messages are all stored
- * ones, <em>processing</em> ones are leased, and <em>ready</em> ones are pending, and neither
- * leased nor waiting.
+ * not read the queue itself. Partitions in memory are counted from their offsets, and paged-out
+ * ones add their totals. <em>Retained</em> messages are all stored ones, <em>processing</em> ones
+ * are leased, and <em>ready</em> ones are pending, and neither leased nor waiting.
  */
 public final class QueueViews {
   private QueueViews() {}
@@ -41,7 +40,6 @@ public final class QueueViews {
             && queue.groups.size() > 1
             && !group.subscribes()
             && new QueueTotals(queue).partitionsReadByName(group) > 0;
-    // depthOf also counts all messages of the partitions that the group does not read.
     var ofGroup = isByName ? pagedOut.backlogOf(group) : pagedOut.depthOf(group);
     var backlog = groupName == null ? pagedOut.backlog() : ofGroup;
     long retained = pagedOut.retained();
@@ -101,7 +99,7 @@ public final class QueueViews {
             ? partition.hasSubscriberWithoutCursor()
             : group != null && group.subscribes() && partition.cursor(group) == null;
     boolean hasReader = hasReaderAtStart;
-    long pending = hasReaderAtStart ? partition.nextOffset() - partition.firstOffset() : 0;
+    long pending = hasReaderAtStart ? partition.messagesInLog() : 0;
     long processing = 0;
     long notWaiting = pending;
     for (var cursor : partition.cursors()) {

@@ -19,8 +19,8 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Lets other threads delete and replay dead letters (messages that a group gave up on). A replay
- * appends the message to a queue again. Thread-safe; throws like {@link Engine}.
+ * Lets other threads delete and replay dead letters. A replay appends the message to a queue again.
+ * Thread-safe; throws like {@link Engine}.
  *
  * <p>The caller reads the letters' rows from the database, and the writer trusts that they still
  * exist. Two requests that read the same row would replay it twice. So a caller holds its tenant's

@@ -265,7 +265,6 @@ public abstract class EngineCalls implements Engine {
     return Arrays.asList(outcomes);
   }
 
-  /** The indices of the acknowledgements, grouped by partition and lease. */
   private static Collection<List<Integer>> byPartitionAndLease(List<AckItem> items) {
     if (items.size() == 1) {
       return List.of(List.of(0));

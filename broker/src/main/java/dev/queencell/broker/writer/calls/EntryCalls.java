@@ -11,10 +11,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Lets other threads read the totals of the stored entries (key-value pairs, timers, stream
- * processors' state), and tells the {@code DueEntries} threads when to fire timers and delete
- * expired keys. For that, memory has a <em>schedule</em> of tenants, each with the time of its
- * first due entry. Thread-safe; only {@link #stillUnloaded} waits for the writer.
+ * Lets other threads read the totals of the stored entries, and tells the {@code DueEntries}
+ * threads when to fire timers and delete expired keys. For that, memory has a <em>schedule</em> of
+ * tenants, each with the time of its first due entry. Thread-safe; only {@link #stillUnloaded}
+ * waits for the writer.
  */
 public record EntryCalls(Term term) {
 

@@ -33,9 +33,8 @@ import java.util.stream.Stream;
 
 /**
  * Lets request threads list, resubscribe, seek and delete consumer groups, and skip a stuck
- * message. Another tenant's group or queue counts as missing. A group's <em>backlog</em> or
- * <em>lag</em> is what it has yet to complete, and a <em>paged-out</em> partition exists only in
- * the database. Thread-safe; throws like {@link Engine}.
+ * message. Another tenant's group or queue counts as missing. Thread-safe; throws like {@link
+ * Engine}.
  */
 public record GroupCalls(WriterCalls calls) {
   /**
@@ -175,8 +174,8 @@ public record GroupCalls(WriterCalls calls) {
 
   /**
    * Removes a group's cursors, and so ends its leases and waiting pops. Its next pop is a first
-   * one. Messages that survive only as this group's copies are first appended to the queue again
-   * (<em>requeued</em>). That takes many commits, after which the deletion is tried again.
+   * one. Messages that survive only as this group's copies are first requeued. That takes many
+   * commits, after which the deletion is tried again.
    *
    * @param queue null: on all queues
    * @param deleteMetadata removes its subscriptions too; else they decide where it starts anew

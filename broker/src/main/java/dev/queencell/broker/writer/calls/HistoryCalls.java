@@ -51,7 +51,6 @@ public record HistoryCalls(WriterCalls calls) {
                 QueueViews.of(queue, calls.timeline()), queue.leases(), queue.parkedPops()));
   }
 
-  /** How recently the partitions of each queue of a scope were written. */
   public List<Liveness> liveness(Scope scope) {
     return ofEach(scope, (now, queue) -> new LivenessCount(queue, now, calls.timeline())).stream()
         .map(count -> count.finish(calls)) // Reads the database, so it runs on the caller's thread.

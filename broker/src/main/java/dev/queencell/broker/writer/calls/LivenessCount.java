@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Counts how many of a queue's partitions were written in the last hour, day and week. The
  * constructor counts those in memory, on the writer thread. Then {@link #finish}, on the caller's
- * thread, counts those that are only in the database (paged out), in batches.
+ * thread, counts the paged-out ones, in batches.
  */
 final class LivenessCount {
   private static final Statements SQL = Statements.beside(LivenessCount.class);

@@ -50,9 +50,9 @@ import java.util.stream.Collectors;
  * caller which offsets exist, and is returned after the commit, so all that it shows is durable. No
  * call takes a lease, advances a group or creates a queue. Thread-safe; throws like {@link Engine}.
  *
- * <p>A list of partitions has two sources: those in memory, and the idle ones that exist only in
- * the database (<em>paged out</em>). {@link PartitionLists} reads the latter in pages, and passes
- * each page to a callback (a {@code Copier}) on the writer thread.
+ * <p>A list of partitions has two sources: those in memory, and the paged-out ones. {@link
+ * PartitionLists} reads the latter in pages, and passes each page to a callback (a {@code Copier})
+ * on the writer thread.
  */
 public record LogCalls(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(LogCalls.class);
@@ -77,7 +77,7 @@ public record LogCalls(WriterCalls calls) {
       for (var one : partitions) {
         var end = new MessageOrder(one.writtenMicros(), one.id, Long.MAX_VALUE);
         // Without a segment, it may still have messages that survive as a group's copies.
-        boolean isFilled = one.firstOffset() < one.nextOffset() || BuiltPartition.mayRetain(one);
+        boolean isFilled = !one.isLogEmpty() || BuiltPartition.mayRetain(one);
         if (isFilled && horizon.isBefore(end) && ids.add(one.id)) {
           byEnd.put(end, stateOf(one));
         }
@@ -221,8 +221,7 @@ public record LogCalls(WriterCalls calls) {
         writer -> {
           var queue = writer.directory.find(tenant, queueName);
           var one = writer.directory.find(tenant, queueName, name);
-          return new Found(
-              queue != null && queue.options().sqs() != null, one == null ? null : logOf(one));
+          return new Found(queue != null && queue.isSqs(), one == null ? null : logOf(one));
         };
     var found = calls.onPartitions(tenant, used -> used.add(queueName, name), find);
     if (found.isSqs) { // Thrown on the writer thread, a 400 would end the term.
@@ -328,7 +327,7 @@ public record LogCalls(WriterCalls calls) {
   private static boolean hasId(FormerIds former, LogView.Entry entry, Partition partition) {
     var named = PartitionId.parse(entry.partitionId());
     return named != null
-        && former.present(partition.queue.key.tenant(), named).toUuid().equals(partition.uuid());
+        && former.present(partition.queue.tenant(), named).toUuid().equals(partition.uuid());
   }
 
   /**

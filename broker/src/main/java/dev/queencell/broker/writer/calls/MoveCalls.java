@@ -20,8 +20,8 @@ import java.util.UUID;
  * outside the writer. The tenant is {@linkplain #shut shut} to requests and unloaded first, and is
  * {@linkplain #open opened} where it lives afterwards. Valid until its term ends. Thread-safe.
  *
- * <p>An <em>entry</em> is a stored key-value pair, timer or the like. Its <em>version</em> follows
- * the broker's clock, and must go on rising after a move to a broker whose clock is behind.
+ * <p>An entry's version follows the broker's clock, and must go on rising after a move to a broker
+ * whose clock is behind.
  */
 public record MoveCalls(Term term) {
   private static final long RETRY_MS = 10;
@@ -80,7 +80,6 @@ public record MoveCalls(Term term) {
         .sum();
   }
 
-  /** Deletes the queues of a shut tenant. */
   public void deleteQueues(UUID tenant) {
     repeat(writer -> writer.removals.discard(tenant) && writer.removals.deleteStoredQueues(tenant));
   }

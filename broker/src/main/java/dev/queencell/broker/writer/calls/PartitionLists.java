@@ -27,9 +27,9 @@ import java.util.stream.Stream;
  * Lets request threads list a queue's partitions, of which there may be millions, without holding
  * up the writer: a list is a lazy {@link Stream} of pages, each one writer command. Thread-safe.
  *
- * <p>Partitions that are only in the database (<em>paged out</em>) come as temporary copies. Pages
- * ordered by name have all partitions. Pages in any other order have only the paged-out ones, so
- * the caller must add those in memory, {@code queue.partitions}.
+ * <p>Paged-out partitions come as temporary copies. Pages ordered by name have all partitions.
+ * Pages in any other order have only the paged-out ones, so the caller must add those in memory,
+ * {@code queue.partitions}.
  */
 public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   private static final int PAGE_MAX = 1_000;

@@ -186,7 +186,7 @@ public record QueueCalls(WriterCalls calls) {
   /** The tenants that store anything, as a new set. Does not wait for the writer. */
   public static Set<UUID> tenants(Term term) {
     var tenants = term.tenants.withFigures();
-    term.queues.all().forEach(queue -> tenants.add(queue.key.tenant()));
+    term.queues.all().forEach(queue -> tenants.add(queue.tenant()));
     term.parts.entries.tenants().forEach(tenants::add);
     return tenants;
   }

@@ -126,7 +126,6 @@ public final class RetentionCalls {
     return partitions;
   }
 
-  /** Whether a deleted queue, group or partition may have left rows. */
   public boolean hasOrphanedRows() {
     return term.queues.hasOrphanedRows.get();
   }

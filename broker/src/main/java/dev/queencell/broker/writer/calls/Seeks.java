@@ -37,10 +37,9 @@ import java.util.stream.Stream;
  *
  * <p>A group that pops by name is moved only where it has a cursor, or it would read everywhere.
  *
- * <p>Partitions that exist only in the database (<em>paged out</em>) get the seek as one record in
- * their queue. For the others, a <em>sweep</em> deletes the <em>deferred</em> messages (waiting in
- * rows of their own) that the seek ends, and the cursors move. Last, a <em>backfill</em> gives the
- * group those messages whose segments are deleted, but of which other groups still have copies.
+ * <p>Paged-out partitions get the seek as one record in their queue. For the others, a
+ * <em>sweep</em> deletes the deferred messages that the seek ends, and the cursors move. Last comes
+ * a backfill.
  */
 public record Seeks(WriterCalls calls) {
   private static final int PARTITIONS_PER_MOVE = 1_000; // Bounds one commit, and one read.

@@ -176,15 +176,10 @@ public record TransactionCalls(WriterCalls calls) {
       if (id == null) {
         return TransactionCommand.rejected(indices.getFirst(), AckOutcome.noUuid(text), null);
       }
+      var group = entry.getKey().group();
       var batch =
           new AckBatch(
-              id,
-              entry.getKey().group(),
-              request.grants(),
-              unnamed,
-              items,
-              failed,
-              /* inTransaction= */ true);
+              id, group, request.grants(), unnamed, items, failed, /* inTransaction= */ true);
       command.batches.put(batch, indices);
     }
     return null;

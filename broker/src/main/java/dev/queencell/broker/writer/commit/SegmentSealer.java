@@ -17,8 +17,8 @@ import dev.queencell.broker.writer.retention.TableSlots;
 import java.util.Arrays;
 
 /**
- * Turns the messages that a commit has appended to each partition into one compressed row (a
- * segment), and notifies the cache, retention, consumer groups and waiting readers of them.
+ * Turns the messages that a commit has appended to each partition into one compressed segment, and
+ * notifies the cache, retention, consumer groups and waiting readers of them.
  */
 public record SegmentSealer(
     OpenCommit commit,
@@ -66,12 +66,12 @@ public record SegmentSealer(
             createdAt,
             packed.bytes());
     rows.segment(row);
-    commit.countDiskUse(partition.queue.key.tenant(), packed.bytes().length);
+    commit.countDiskUse(partition.queue.tenant(), packed.bytes().length);
     var keys = newMessages.keyBytes();
     if (keys != null) {
       short slot = slots.slot(partition.queue.hashRing());
       rows.hashes.add(new HashRow(partition.id, segment.base(), slot, createdAt, keys));
-      commit.countDiskUse(partition.queue.key.tenant(), keys.length);
+      commit.countDiskUse(partition.queue.tenant(), keys.length);
     }
     cache.add(partition, segment);
     partition.countSealed(createdAt, packed.bytes().length);

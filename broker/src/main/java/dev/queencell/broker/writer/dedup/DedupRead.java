@@ -85,7 +85,7 @@ final class DedupRead {
   private StoredSegments segments;
 
   DedupRead(Partition partition, long sinceMicros) {
-    this.tenant = partition.queue.key.tenant();
+    this.tenant = partition.queue.tenant();
     this.keySource = partition.keySource();
     this.segmentSource = partition.segmentSource();
     this.nextOffset = partition.nextOffset();

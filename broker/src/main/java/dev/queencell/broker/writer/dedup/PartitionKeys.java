@@ -34,7 +34,6 @@ public final class PartitionKeys implements Partition.Part {
     return partition.dedupPart() instanceof PartitionKeys keys && keys.isReading;
   }
 
-  /** Whether a read or a command needs a partition's keys to stay in memory. */
   public static boolean areInUse(Partition partition) {
     return partition.dedupPart() instanceof PartitionKeys keys
         && (keys.isReading || keys.isPinned());

@@ -114,7 +114,6 @@ public record Cursors(OpenCommit commit, ColdReader reader, DeliveryMode span, D
     if (partition.hasSubscriberWithoutCursor()) {
       placeNew(partition.queue.filled.subscribers(), partition, isFirst);
     }
-    // These groups have a pop that waits for this partition by name.
     placeNew(partition.queue.groupsParkedOn(partition.name), partition, isFirst);
     for (var cursor : partition.cursors()) {
       cursor.group.rotation.notePush(cursor);

@@ -67,7 +67,7 @@ public record DeadLetterFiling(
 
   /** Whether the tenant is so far beyond its storage quota that it may get no dead letter. */
   public boolean isOverQuota(GroupCursor cursor) {
-    return appends.quota().isFarOver(cursor.partition.queue.key.tenant());
+    return appends.quota().isFarOver(cursor.tenant());
   }
 
   /**
@@ -128,7 +128,7 @@ public record DeadLetterFiling(
             producer == null ? null : producer.toBytes(),
             encryption.headersEncryptedIfRequired(frame.headers(), cursor.options()));
     commit.countCopiedBytes(letter.storedBytes());
-    appends.quota().countStored(partition.queue.key.tenant(), letter.storedBytes());
+    appends.quota().countStored(partition.queue.tenant(), letter.storedBytes());
     directory.file(partition, letter);
   }
 
@@ -150,11 +150,11 @@ public record DeadLetterFiling(
    */
   public Queue redriveQueue(GroupCursor cursor, Redrive redrive) {
     var source = cursor.partition.queue;
-    var queue = directory.find(source.key.tenant(), redrive.toQueue());
+    var queue = directory.find(source.tenant(), redrive.toQueue());
     boolean takes =
         queue != null
             && queue != source
-            && (queue.options().sqs() == null) == (source.options().sqs() == null)
+            && queue.isSqs() == source.isSqs()
             && !queue.options().paused().pushes()
             && growth.planAdmitsCopy(queue, cursor.partition.name)
             && encryption.missingKeyRefusal(queue.options()) == null
@@ -165,7 +165,7 @@ public record DeadLetterFiling(
     var name = redrivePartitionName(cursor.partition);
     boolean hasMemory =
         queue.partitions.containsKey(name)
-            || growth.hasMemory(queue.key.tenant(), QueueCharge.ofPartition(queue, name));
+            || growth.hasMemory(queue.tenant(), QueueCharge.ofPartition(queue, name));
     return hasMemory ? queue : null;
   }
 

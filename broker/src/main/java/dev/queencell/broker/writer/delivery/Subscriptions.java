@@ -22,16 +22,13 @@ import java.util.function.BooleanSupplier;
  * <p>The group then <em>subscribes</em>, which means that it reads a partition from the beginning
  * unless it has a cursor there. So <em>seeding</em> gives it a cursor wherever it must skip stored
  * messages. For a start time, these cursors wait at the partitions' ends, unstored, until a read
- * has found the offsets. Last, a <em>backfill</em> gives the group the messages since its start
- * that retention has deleted, but of which other groups still keep copies. While any of this waits
- * for reads or commits, the group gets no messages. A partition that is not in memory gets its
- * cursor when it is next read.
+ * has found the offsets. Last comes a backfill. While any of this waits for reads or commits, the
+ * group gets no messages. A partition that is not in memory gets its cursor when it is next read.
  *
  * <p>Only at the end does the group's row say <em>seeded</em>. After a crash, an unseeded row is
  * seeded again from its stored start, and without a row the next pop registers the group anew.
  *
- * <p>When a queue's last group is deleted, its waiting jobs are <em>orphaned</em>. The next group
- * <em>inherits</em> them: if it is the only one, its start "new" means the time of that deletion.
+ * <p>For an only group that inherits orphaned jobs, "new" means the time when they were orphaned.
  */
 public record Subscriptions(
     OpenCommit commit, ColdReader reader, Cursors cursors, Handover handover) {
@@ -115,7 +112,7 @@ public record Subscriptions(
   private List<GroupCursor> addCursorsAtEnds(Group group) {
     var placed = new ArrayList<GroupCursor>();
     for (var partition : group.queue.partitions.values()) {
-      if (partition.firstOffset() < partition.nextOffset() && partition.cursor(group) == null) {
+      if (!partition.isLogEmpty() && partition.cursor(group) == null) {
         placed.add(cursors.add(group, partition, partition.nextOffset() - 1));
       }
     }
@@ -232,7 +229,7 @@ public record Subscriptions(
     long sinceMicros = group.subscribedFromMicros();
     var ids = group.queue.partitionsById.keySet().stream().mapToLong(Long::longValue).toArray();
     reader.read(
-        group.queue.key.tenant(),
+        group.queue.tenant(),
         reader -> reader.firstOffsetsSince(ids, sinceMicros),
         starts -> {
           var placed = new ArrayList<GroupCursor>();

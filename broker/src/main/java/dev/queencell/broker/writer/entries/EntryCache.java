@@ -91,7 +91,6 @@ public final class EntryCache {
     this.budgetBytes = budgetBytes;
   }
 
-  /** Whether all keys are known; if not, the command is resumed once they are. */
   boolean knowsOrReads(List<EntryKey> keys, WriterCommand<?> command) {
     boolean all = known.keySet().containsAll(keys);
     if (!all) {

@@ -405,7 +405,6 @@ public final class Inbox {
     }
   }
 
-  /** Closes the inbox, and returns the commands that were waiting. */
   public List<Command> close() {
     try (var _ = locked()) {
       closed = true;

@@ -23,7 +23,6 @@ public abstract class WriterCommand<T> extends Command {
     /** The command is decided, and gets its response after the open commit. */
     void finished(WriterCommand<?> command);
 
-    /** Processes a waiting command again from its start. */
     void resume(Command command);
 
     /** Frees what is held for a waiting command, and sends no response. */

@@ -297,7 +297,6 @@ final class DeferredMessages {
     oldestMicros = Long.MAX_VALUE;
   }
 
-  /** Completes the message of a current row. */
   void close(OpenRow row) {
     remove(row);
     cursor.deleteRow(row.offset());

@@ -24,10 +24,7 @@ import java.util.stream.Stream;
  * {@link PartitionWalk} visit them. When a group subscribes or seeks in the past, a {@link
  * Backfill} gives it such messages. Before a group is deleted, a {@link Requeue} saves its own.
  *
- * <p>A <em>paged-out</em> partition exists only as rows, which the walk reads only if the queue's
- * totals say that they may matter; {@code outliving} counts the copies whose segment is deleted. A
- * seek or subscription <em>places</em> a group's cursors, but leaves those rows alone. It gets a
- * rising number, its <em>epoch</em>, and is applied when a row with a lower epoch is read.
+ * <p>The walk reads paged-out partitions only if the queue's totals say that they may matter.
  */
 public record JobHandover(
     OpenCommit commit,
@@ -182,7 +179,7 @@ public record JobHandover(
         last.unreadPartitions() > 0
             || hasPagedOutBacklog
             || last.cursors().stream().anyMatch(GroupCursor::hasPending);
-    boolean mayHaveJobs = last.queue.defersJobs() && last.queue.options().sqs() == null;
+    boolean mayHaveJobs = last.queue.defersJobs() && !last.queue.isSqs();
     return hasBacklog // Only jobs and copies are inherited.
         ? firstTryMicros(last, mayHaveJobs || holdsCopies(last) ? commit.nowMicros() : 0)
         : 0;
@@ -203,8 +200,7 @@ public record JobHandover(
    * open message that is not deferred has no known size, so it counts as huge.
    */
   private static long work(Partition partition) {
-    long work =
-        partition.nextOffset() - partition.firstOffset() + partition.deferredBytes() / 1_024;
+    long work = partition.messagesInLog() + partition.deferredBytes() / 1_024;
     for (var cursor : partition.cursors()) {
       int deferred = cursor instanceof MessageCursor messages ? messages.deferred.count : 0;
       work += deferred < cursor.openCount() ? Integer.MAX_VALUE : deferred;

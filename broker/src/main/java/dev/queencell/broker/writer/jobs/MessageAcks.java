@@ -34,7 +34,7 @@ import java.util.UUID;
 
 /**
  * Decides and applies a request's acknowledgements (acks) for one {@link MessageCursor}. An ack
- * names one message, by transaction id (the <em>key</em>), and perhaps by lease and offset.
+ * names one message, by key, and perhaps by lease and offset.
  *
  * <p>{@link #prepare} runs anew after each read, until it is ready. It loads the named messages
  * that are offloaded, finds each ack's message and verdict ({@code DONE}, or why it does not

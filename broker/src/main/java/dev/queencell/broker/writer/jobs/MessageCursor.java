@@ -375,7 +375,6 @@ final class MessageCursor extends GroupCursor {
     partition.queue.addCopyBytes(message.copyBytes);
   }
 
-  /** Gives an open message another state, lease or due time. */
   void place(OpenMessage message, State state, UUID leaseId, long dueMicros) {
     if (message.state() == State.LEASED && state != State.LEASED) {
       budget.capacityFreed(this);
@@ -503,7 +502,7 @@ final class MessageCursor extends GroupCursor {
 
   void writeCopy(long offset, Segment content) {
     commit.rows().open.copies.add(new CopyRow(partition.id, group.id, offset, content.frames()));
-    commit.countDiskUse(partition.queue.key.tenant(), content.frames().length);
+    commit.countDiskUse(partition.queue.tenant(), content.frames().length);
     markDirty();
   }
 

@@ -121,12 +121,12 @@ public final class OpenBudget {
 
   /** The open messages in memory of a group's whole tenant. */
   public int held(Group group) {
-    return (int) open.held(group.queue.key.tenant());
+    return (int) open.held(group.queue.tenant());
   }
 
   /** How many more messages a group may open, if its pop leases {@code redelivering} ones again. */
   public int available(Group group, MessageLimits terms, int redelivering) {
-    var tenant = group.queue.key.tenant();
+    var tenant = group.queue.tenant();
     var account = accounts.get(tenant);
     long planMax = terms.openMax();
     long leased = account == null ? 0 : account.leased;
@@ -144,7 +144,7 @@ public final class OpenBudget {
 
   /** How many offloaded redeliveries a group may load. They are open, so only the heap counts. */
   int capacityToLoad(Group group) {
-    var tenant = group.queue.key.tenant();
+    var tenant = group.queue.tenant();
     var account = accounts.get(tenant);
     long available = heapLeft(open, tenant) - (account == null ? 0 : account.loading);
     return Math.clamp(available, 0, Integer.MAX_VALUE);
@@ -173,7 +173,7 @@ public final class OpenBudget {
     if (isFull(group)) {
       return Deferral.NO;
     }
-    var account = accounts.get(group.queue.key.tenant());
+    var account = accounts.get(group.queue.tenant());
     boolean isThrottled =
         account != null
             && account.deferrals != null
@@ -184,7 +184,7 @@ public final class OpenBudget {
   }
 
   void chargeDeferral(Group group, int bytes) {
-    var account = accounts.computeIfAbsent(group.queue.key.tenant(), _ -> new Account());
+    var account = accounts.computeIfAbsent(group.queue.tenant(), _ -> new Account());
     long now = clock.nanoTime();
     if (account.deferrals == null) {
       account.deferrals = new Throttle(DEFERRAL_BYTES_PER_SECOND, DEFERRAL_BURST_BYTES, now);
@@ -194,7 +194,7 @@ public final class OpenBudget {
 
   /** Whether the quota of a group's tenant, or the disk, takes no more deferred messages. */
   boolean isFull(Group group) {
-    var tenant = group.queue.key.tenant();
+    var tenant = group.queue.tenant();
     var account = accounts.get(tenant);
     long bytesMax =
         group.terms() == null ? DEFERRED_BYTES_WITHOUT_TERMS : group.terms().deferredBytesMax();
@@ -214,7 +214,7 @@ public final class OpenBudget {
 
   /** Whether the bytes {@code elsewhere} are being counted, so the quota may only seem full. */
   boolean isCounting(Group group) {
-    return elsewhere.isCounting.test(group.queue.key.tenant());
+    return elsewhere.isCounting.test(group.queue.tenant());
   }
 
   /** Reserves capacity for messages that are being read; a negative number releases it. */

@@ -87,7 +87,7 @@ public record DelayWalks(
     }
     // The tenant's other reads go first: deferring costs a read per partition, which delays pops.
     if (paged.undeferredAfter.isEnd()
-        || reader.isReadingFor(queue.key.tenant())
+        || reader.isReadingFor(queue.tenant())
         || !hasCapacityForPage(queue)) {
       return false;
     }
@@ -100,8 +100,7 @@ public record DelayWalks(
   }
 
   private static boolean hasUndelivered(Partition partition) {
-    return (partition.hasSubscriberWithoutCursor()
-            && partition.firstOffset() < partition.nextOffset())
+    return (partition.hasSubscriberWithoutCursor() && !partition.isLogEmpty())
         || Stream.of(partition.cursors()).anyMatch(cursor -> cursor.undelivered() > 0);
   }
 

@@ -87,7 +87,7 @@ public final class Lookups {
 
   /** The partitions of a queue that some commands of its tenant name. */
   Named namedBy(Stream<Command> commands, Queue queue) {
-    var all = new Collector(directory, queue.key.tenant(), /* onlyUnknown= */ false);
+    var all = new Collector(directory, queue.tenant(), /* onlyUnknown= */ false);
     commands.forEach(command -> command.namePartitions(all));
     return all.of(queue);
   }
@@ -150,7 +150,7 @@ public final class Lookups {
     if (rows > SHARED_ROWS_OF_QUEUE_MAX
         || queue.pagedOut().hasDeferred()
         || PagedQueue.of(queue).hasOutdatedRows()) {
-      ask(queue.key.tenant(), List.of(asked));
+      ask(queue.tenant(), List.of(asked));
     } else {
       shared.add(asked);
       sharedRows += rows;
@@ -161,7 +161,6 @@ public final class Lookups {
     return true;
   }
 
-  /** Starts the read that the queues of this pass share. */
   void startSharedRead() {
     if (!shared.isEmpty()) {
       ask(Payer.BROKER_ITSELF, List.copyOf(shared));

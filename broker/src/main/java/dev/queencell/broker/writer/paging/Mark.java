@@ -37,7 +37,6 @@ enum Mark {
     return change;
   }
 
-  /** The reviews in a row that have found a partition unused. */
   static int idleReviews(Partition partition) {
     return partition.activityBits() >> Byte.SIZE;
   }

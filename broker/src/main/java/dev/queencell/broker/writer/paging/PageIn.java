@@ -45,7 +45,7 @@ public record PageIn(
   boolean end(PartitionRead read) {
     read.queue.activity.wakePager();
     return PagedQueue.of(read.queue).reads.end(read.rows)
-        && directory.find(read.queue.key.tenant(), read.queue.id) == read.queue;
+        && directory.find(read.queue.tenant(), read.queue.id) == read.queue;
   }
 
   void read(
@@ -61,7 +61,7 @@ public record PageIn(
       BiConsumer<PartitionRead, PagedReads.Page> then) {
     var queue = read.queue;
     reader.ask(
-        queue.key.tenant(),
+        queue.tenant(),
         stored -> {
           read.rows.addAll(stored.paged().page(queue.id, order, after, rowsMax));
           return read.readDetails(stored);
@@ -97,7 +97,7 @@ public record PageIn(
             placedEpoch);
     var slots = queue.slots();
     reader.askInSteps(
-        queue.key.tenant(),
+        queue.tenant(),
         stored -> {
           read.rows.addAll(stored.paged().candidates(wanted));
           return read.readDetails(stored).shortBacklogs(stored, group.id, placedEpoch, slots);
@@ -140,7 +140,7 @@ public record PageIn(
     int rows = Math.clamp(reads.scanRows, pageSize, SCAN_PAGES_MAX * pageSize);
     var scan = new PagedRows.Scan(queue.id, after, rows, summable, queue.storedSize());
     reader.ask(
-        queue.key.tenant(),
+        queue.tenant(),
         stored -> read.sum(stored, scan, pageSize),
         sum -> {
           // The next scan is twice as long, unless this one left over half a page to be read.
@@ -160,7 +160,6 @@ public record PageIn(
     }
   }
 
-  /** Pages in a partition that a read has built. */
   void take(Partition partition) {
     var idle = IdlePartitions.of(partition.queue);
     idle.walks.forEach(walk -> walk.beforePageIn(partition));

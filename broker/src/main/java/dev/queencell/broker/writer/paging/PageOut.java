@@ -99,7 +99,7 @@ public record PageOut(
 
   /** Whether a partition is unread by a group whose pops will soon reach its unread ones. */
   private static boolean isNextOfAny(List<Group> groups, Partition partition) {
-    return partition.firstOffset() < partition.nextOffset()
+    return !partition.isLogEmpty()
         && groups.stream()
             .anyMatch(group -> partition.cursor(group) == null && Lap.of(group).needsUnread());
   }

@@ -419,8 +419,7 @@ public final class PagedQueue implements PagedOut {
     withWork += Mark.HAS_WORK.isOn(partition) ? 1 : 0;
     addToSums(partition, 1);
     noteConsumed(partition);
-    boolean isEmpty = partition.firstOffset() == partition.nextOffset();
-    if (isEmpty) {
+    if (partition.isLogEmpty()) {
       rewind(Expiry.DISUSE, partition.usedMicros());
     } else {
       rewind(Expiry.AGE, partition.oldestAtMicros());

@@ -113,7 +113,7 @@ final class PagedSums implements PagedOut.Totals {
 
   /** Adds (1) or subtracts (-1) a partition. */
   void count(Partition partition, int sign) {
-    long messages = partition.nextOffset() - partition.firstOffset();
+    long messages = partition.messagesInLog();
     int filled = Long.signum(messages);
     var all = new Tally(1, filled, messages, partition.segmentCount(), partition.storedBytes());
     var copies = new Outliving(partition.retained() - messages, messages == 0 ? 1 : 0);

@@ -73,7 +73,7 @@ public record Pager(
 
   /** Pages out what is due, and starts a read or sets a wakeup; returns the rows paged out. */
   private int visit(Queue queue, int rowsMax) {
-    var tenant = queue.key.tenant();
+    var tenant = queue.tenant();
     long now = commit.nowMicros();
     boolean isDeletedOrUnloaded = directory.find(tenant, queue.id) != queue;
     if (isDeletedOrUnloaded) {

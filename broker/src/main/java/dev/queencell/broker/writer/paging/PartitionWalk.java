@@ -17,10 +17,8 @@ import java.util.stream.Stream;
 
 /**
  * Runs an asynchronous action (a {@link Turn}) on a queue's partitions, a few at a time, and pages
- * them in as needed. {@code JobHandover} uses it for messages that survive only as copies in one
- * group's rows: to give them to a group that subscribes or seeks in the past (a <em>backfill</em>),
- * or to save them before their group is deleted. A backfill also gives a group the jobs that it
- * inherits. This class is separate from the walks of {@code Walks}.
+ * them in as needed. {@code JobHandover} uses it for backfills, which also give a group the jobs
+ * that it inherits, and for requeues. This class is separate from the walks of {@code Walks}.
  *
  * <p>Partitions in memory come first, then, page by page, the paged-out ones with delayed or
  * deferred messages. Pages omit what is in memory, so the walk hears of every page-in, whichever

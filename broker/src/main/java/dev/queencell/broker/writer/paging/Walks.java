@@ -235,7 +235,7 @@ public record Walks(
   void tidyLoadIndex(Queue queue) {
     if (PagedQueue.of(queue).unscanned >= Math.max(UNSCANNED_MAX, queue.partitions.size())) {
       PagedQueue.of(queue).unscanned = 0;
-      reader.ask(queue.key.tenant(), stored -> stored.paged().countLoaded(queue.id), _ -> {});
+      reader.ask(queue.tenant(), stored -> stored.paged().countLoaded(queue.id), _ -> {});
     }
   }
 }

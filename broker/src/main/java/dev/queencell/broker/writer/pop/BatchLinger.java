@@ -85,7 +85,7 @@ final class BatchLinger {
         partitionsLeft--;
       }
     }
-    counted.removeIf(cursor -> cursor.isGone());
+    counted.removeIf(GroupCursor::isGone);
     counted.reversed().forEach(group.rotation::putFirst);
     return messages;
   }

@@ -147,7 +147,7 @@ public final class DiscoveryPops {
 
   public int waitingFor(Group group) {
     int count = 0;
-    for (var pop : waiting.getOrDefault(group.queue.key.tenant(), Set.of())) {
+    for (var pop : waiting.getOrDefault(group.queue.tenant(), Set.of())) {
       count += group.name.equals(pop.request.group()) && group.queue.matches(pop.request) ? 1 : 0;
     }
     return count;
@@ -177,11 +177,11 @@ public final class DiscoveryPops {
 
   /** Marks a queue that is new or got a message, so that matching pops subscribe to it. */
   public void wakePopsFor(Queue queue) {
-    mark(queue.key.tenant(), changes -> changes.queues.add(queue));
+    mark(queue.tenant(), changes -> changes.queues.add(queue));
   }
 
   void mark(Group group) {
-    mark(group.queue.key.tenant(), changes -> changes.groups.add(group));
+    mark(group.queue.tenant(), changes -> changes.groups.add(group));
   }
 
   private void mark(UUID tenant, Consumer<Changes> change) {

@@ -144,7 +144,6 @@ public final class ParkedPops {
     return countWithoutCapacity;
   }
 
-  /** Unparks a pop, and ends its reads and its timeout. */
   public void leave(PopCommand pop) {
     pop.reads.end(reader);
     if (awaitsCapacity(pop)) {

@@ -150,10 +150,10 @@ public record PopArrival(
 
   private boolean mayCreate(Group group, String name) {
     var queue = group.queue;
-    var tenant = queue.key.tenant();
+    var tenant = queue.tenant();
     long heapBytes = QueueCharge.ofPartition(queue, name) + queue.charge.ofCursors(group.name, 1);
     return !queue.awaited()
-        && queue.options().sqs() == null
+        && !queue.isSqs()
         && NameShape.problemOf(name) == null
         && !disk.refuses(tenant)
         && growth.hasMemory(tenant, heapBytes)

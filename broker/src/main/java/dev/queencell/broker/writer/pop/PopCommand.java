@@ -272,7 +272,6 @@ public final class PopCommand extends Command implements PopTicket, Basket.Pop {
     future.obtrudeValue(served); // The response has its own copy, so this frees the messages.
   }
 
-  /** Ends a waiting pop with a refusal for its client. */
   void reject(Throwable refusal) {
     if (state.compareAndSet(State.WAITING, State.DONE)) {
       future.completeExceptionally(refusal);

@@ -54,7 +54,6 @@ public record PopMatch(
       var partition = group.queue.partitions.get(name);
       var cursor = partition == null ? null : partition.cursor(group);
       if (cursor == null && partition != null && partition.isFilled()) {
-        // A subscribed group has no cursor in a partition that it has not begun to read.
         cursor = cursors.findOrAddCursor(partition, group.name);
       }
       if (cursor != null) {

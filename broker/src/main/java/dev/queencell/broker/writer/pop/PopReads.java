@@ -71,11 +71,11 @@ final class PopReads implements Rotation.Reads {
 
   @Override
   public boolean areUnderWay() {
-    return haveBegun() && !hadLastCall && newestRound.stream().anyMatch(one -> one.isFetching());
+    return haveBegun() && !hadLastCall && newestRound.stream().anyMatch(GroupCursor::isFetching);
   }
 
   boolean haveEnded() {
-    return haveBegun() && cursors.stream().noneMatch(cursor -> cursor.isFetching());
+    return haveBegun() && cursors.stream().noneMatch(GroupCursor::isFetching);
   }
 
   @Override

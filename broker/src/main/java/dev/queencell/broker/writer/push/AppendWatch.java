@@ -54,7 +54,7 @@ public final class AppendWatch {
 
   public void wakeFetchesOf(Queue queue) {
     wakeFetchesIf(
-        name -> name.tenant.equals(queue.key.tenant()) && name.queue.equals(queue.key.name()));
+        name -> name.tenant.equals(queue.tenant()) && name.queue.equals(queue.key.name()));
   }
 
   public void wakeFetchesIf(Predicate<Name> matches) {

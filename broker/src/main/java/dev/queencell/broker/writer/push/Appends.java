@@ -38,7 +38,6 @@ public record Appends(
     Disk disk,
     StorageQuota quota) {
 
-  /** The reason why a queue can't encrypt messages as its options require; null when it can. */
   public String missingKeyRefusal(Queue queue) {
     return encryption.missingKeyRefusal(queue.options());
   }
@@ -107,7 +106,7 @@ public record Appends(
     var item =
         target.options().encryptionEnabled() ? opened : encryption.stored(opened, source.options());
     append(directory.findOrCreatePartition(target, item.partition()), id, item, null, null);
-    quota.countStored(target.key.tenant(), item.contentBytes());
+    quota.countStored(target.tenant(), item.contentBytes());
     countPushed(target, 1);
   }
 

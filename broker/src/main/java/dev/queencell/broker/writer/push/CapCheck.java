@@ -24,8 +24,7 @@ import java.util.stream.Stream;
  * Checks a request against its plan's limits on queues and partitions, before the request changes
  * anything. Only new names are checked, so existing queues and partitions keep working under a
  * lowered limit. The destination of a pending timer counts as if it existed, because these limits
- * never refuse a timer's message. A partition counts only while it <em>has work</em>: messages that
- * some group has not completed.
+ * never refuse a timer's message. A partition counts only while it has work.
  */
 public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries entries) {
   private static final int SAMPLE_PARTITIONS = 100;
@@ -138,7 +137,6 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
     if (timers == 0) {
       return CapVerdict.EXCEEDS;
     }
-    // The destinations of pending timers; null while they are being read.
     var promised = entries.timerDestinations.of(command, queue);
     if (promised == null) {
       return CapVerdict.READING;

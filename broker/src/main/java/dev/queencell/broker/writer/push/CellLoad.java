@@ -35,7 +35,6 @@ public final class CellLoad {
     before = pushes.get();
   }
 
-  /** Whether the cell was saturated since the last measurement. */
   boolean wasFull() {
     var now = pushes.get();
     long commits = commitsWithSaved(now) - commitsWithSaved(before);

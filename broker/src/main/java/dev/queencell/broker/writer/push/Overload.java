@@ -132,12 +132,12 @@ public final class Overload {
     var freedResponses = new ArrayList<CompletableFuture<Void>>();
     watched.forEach((queue, flow) -> {
       boolean wasSlowed = flow.isSlowed();
-      boolean holding = wasSlowed && holds.isHolding(queue.key.tenant(), queue.key.name());
+      boolean holding = wasSlowed && holds.isHolding(queue.tenant(), queue.key.name());
       flow.review(seconds, now, wasSaturated, heavy.contains(queue), holding);
       if (flow.isSlowed()) {
-        holds.slow(queue.key.tenant(), queue.key.name(), flow.limit, holdNanosMax, now);
+        holds.slow(queue.tenant(), queue.key.name(), flow.limit, holdNanosMax, now);
       } else if (wasSlowed) {
-        freedResponses.addAll(holds.free(queue.key.tenant(), queue.key.name()));
+        freedResponses.addAll(holds.free(queue.tenant(), queue.key.name()));
       }
     });
     respond(freedResponses);
@@ -177,13 +177,13 @@ public final class Overload {
     var heaviestQueue = new HashMap<UUID, Long>();
     var ofTenant = new HashMap<UUID, Long>();
     weights.forEach((queue, weight) -> {
-      heaviestQueue.merge(queue.key.tenant(), weight, Math::max);
-      ofTenant.merge(queue.key.tenant(), weight, Long::sum);
+      heaviestQueue.merge(queue.tenant(), weight, Math::max);
+      ofTenant.merge(queue.tenant(), weight, Long::sum);
     });
     long heaviestTenant = ofTenant.values().stream().reduce(0L, Math::max);
     return weights.keySet().stream()
-        .filter(one -> weights.get(one) >= QUEUE_SHARE_MIN * heaviestQueue.get(one.key.tenant()))
-        .filter(one -> ofTenant.get(one.key.tenant()) >= TENANT_SHARE_MIN * heaviestTenant)
+        .filter(one -> weights.get(one) >= QUEUE_SHARE_MIN * heaviestQueue.get(one.tenant()))
+        .filter(one -> ofTenant.get(one.tenant()) >= TENANT_SHARE_MIN * heaviestTenant)
         .collect(Collectors.toSet());
   }
 }

@@ -61,7 +61,6 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       return EngineUnavailableException.inDoubt(SUPERSEDED.text());
     }
 
-    /** Whether a later attempt of an item's push has begun. */
     boolean isSuperseded(UUID tenant, PushItem item);
   }
 

@@ -144,7 +144,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
     if (destination.options().paused().pushes()) {
       return "pushes to the destination queue are paused";
     }
-    if (appends.isDiskFull(destination.key.tenant())) {
+    if (appends.isDiskFull(destination.tenant())) {
       return "the cell's disk is full";
     }
     if (!growth.planAdmitsCopy(destination, partition)) {

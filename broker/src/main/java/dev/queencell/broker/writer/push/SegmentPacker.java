@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Compresses the segments (batches of messages) of a commit. Only the writer thread calls this; a
- * large commit is compressed on several processors in parallel.
+ * Compresses the segments of a commit. Only the writer thread calls this; a large commit is
+ * compressed on several processors in parallel.
  */
 public final class SegmentPacker implements AutoCloseable {
   /** Fewer bytes are compressed in less time than it takes to wake another thread. */

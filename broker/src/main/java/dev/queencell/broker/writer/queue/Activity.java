@@ -29,7 +29,6 @@ public interface Activity {
   /** Notes that all partitions of a loaded queue are there. */
   void loaded();
 
-  /** Notes that a partition is about to get a new message, and so has work. */
   void noteNewWork(Partition partition);
 
   /** Notes that a partition is about to get a requeued message, which leaves it idle if it is. */

@@ -34,12 +34,12 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Reads what the writer lacks in memory (<em>cold</em> data), such as an old segment for a pop, so
- * that the writer never waits for a query. Reads run one at a time, tenants in turn, on a thread
- * and session of their own; callbacks run on the writer's thread. A read begins only after the
- * commit that was open at its request, so a row that is not found really is gone. Every read passes
- * {@link #ask}, {@link #start} and {@link #run}. A <em>short</em> read, of a few small messages,
- * first tries to share a statement in a {@link ReadBatch}, and else runs <em>alone</em>.
+ * Reads what the writer lacks in memory, such as an old segment for a pop, so that the writer never
+ * waits for a query. Reads run one at a time, tenants in turn, on a thread and session of their
+ * own; callbacks run on the writer's thread. A read begins only after the commit that was open at
+ * its request, so a row that is not found really is gone. Every read passes {@link #ask}, {@link
+ * #start} and {@link #run}. A <em>short</em> read, of a few small messages, first tries to share a
+ * statement in a {@link ReadBatch}, and else runs <em>alone</em>.
  *
  * <p>Two rules keep results from filling the heap. Segments that are <em>fetched</em> for a pop
  * stay in {@code cursor.fetched} for its next try, and count against the tenant's memory for
@@ -134,13 +134,13 @@ public final class ColdReader {
     if (read == null || read.offsets().isEmpty() || !isShort(partition, read.offsets().size())) {
       alone.run();
     } else {
-      shortReads.add(partition.queue.key.tenant(), read, then, alone);
+      shortReads.add(partition.queue.tenant(), read, then, alone);
     }
   }
 
   /** Reads the segment that holds an offset; the result lacks it if it has been deleted. */
   public void segmentAt(Partition partition, long offset, Consumer<List<Segment>> then) {
-    var tenant = partition.queue.key.tenant();
+    var tenant = partition.queue.tenant();
     var source = partition.segmentSource();
     askShort(
         partition,
@@ -331,7 +331,7 @@ public final class ColdReader {
         segments -> then.accept(wanted.messages(segments)),
         () ->
             readInSteps(
-                partition.queue.key.tenant(),
+                partition.queue.tenant(),
                 reader -> wanted.messages(wanted.segments(reader, FETCH_BYTES_MAX)),
                 then));
   }
@@ -392,9 +392,7 @@ public final class ColdReader {
     var source = partition.segmentSource();
     long to = partition.nextOffset;
     read(
-        partition.queue.key.tenant(),
-        reader -> reader.firstSince(source, from, to, sinceMicros),
-        then);
+        partition.queue.tenant(), reader -> reader.firstSince(source, from, to, sinceMicros), then);
   }
 
   public <T> void read(UUID tenant, SqlFunction<StoredSegments, T> reading, Consumer<T> then) {

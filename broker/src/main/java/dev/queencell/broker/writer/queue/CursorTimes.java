@@ -12,7 +12,6 @@ public interface CursorTimes {
   /** No new (never delivered) message is due before this time; 0 if nothing is known. */
   long delayedUntilMicros();
 
-  /** Whether the next new message is known not to be due yet. */
   boolean isDelayed();
 
   /** Whether some pending message is not known to be delayed. */

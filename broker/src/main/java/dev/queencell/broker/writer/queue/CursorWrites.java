@@ -19,10 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Persists the changes of cursors (consumer groups' positions in partitions). A commit that changes
- * few cursors updates their rows. A commit that changes many appends those that have a row to the
- * cursor log, as one entry, and their rows lag until the next checkpoint. A busy cursor then costs
- * PostgreSQL one update every few seconds, not one per commit.
+ * Persists the changes of cursors. A commit that changes few cursors updates their rows. A commit
+ * that changes many appends those that have a row to the cursor log, as one entry, and their rows
+ * lag until the next checkpoint. A busy cursor then costs PostgreSQL one update every few seconds,
+ * not one per commit.
  *
  * <p>The log is read only when a broker starts or takes over. A load, or a move to another cell,
  * reads the rows, so a tenant's rows are brought up to date before it is unloaded or moved. Wakeups
@@ -221,7 +221,6 @@ public final class CursorWrites {
     loggedAtClose = 0;
   }
 
-  /** Forgets the lagging cursors of a deleted queue. */
   void drop(Queue queue) {
     lagging.removeIf(cursor -> cursor.partition.queue == queue);
   }

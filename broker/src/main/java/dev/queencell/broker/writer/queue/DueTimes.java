@@ -29,7 +29,7 @@ public record DueTimes(Partition partition) {
 
   public void loadLastDue(long storedMicros) {
     if (partition.queue.options.delaysMessages()) {
-      partition.lastDueMicros = partition.firstOffset < partition.nextOffset ? storedMicros : 0;
+      partition.lastDueMicros = !partition.isLogEmpty() ? storedMicros : 0;
       raise(partition.newestAtMicros, UNSTORED_SECONDS_MAX);
     }
   }
@@ -62,7 +62,7 @@ public record DueTimes(Partition partition) {
   public boolean isRunningAt(long micros, Timeline timeline) {
     long oldest = partition.oldestAtMicros;
     return partition.lastDueMicros != 0
-        && partition.firstOffset < partition.nextOffset
+        && !partition.isLogEmpty()
         && micros <= partition.lastDueMicros + timeline.ageFrom(oldest) - oldest;
   }
 

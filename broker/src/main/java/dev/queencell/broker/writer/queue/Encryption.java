@@ -21,7 +21,6 @@ public record Encryption(PayloadCipher cipher) {
     return options.encryptionEnabled() && !cipher.loaded() ? NO_KEY : null;
   }
 
-  /** Refuses new options of a queue that enable encryption without a key. */
   public void requireKeyFor(QueueOptions options) {
     if (missingKeyRefusal(options) != null) {
       throw new OptionRefusedException(

@@ -151,7 +151,6 @@ public final class Group {
     /** Whether a pop waits, or a feature will pop as soon as a message is due. */
     boolean arePresent();
 
-    /** Whether a pop waits for whichever partition is ready. */
     boolean hasQueueWidePop();
 
     /** Wakes the pops that name a partition, and the queue-wide ones; for null only the latter. */
@@ -280,7 +279,6 @@ public final class Group {
     return subscription == Subscription.SEEDING || subscription == Subscription.BACKFILLING;
   }
 
-  /** Whether a seeding has yet to write some of the group's cursors. */
   public boolean isPlacingCursors() {
     return subscription == Subscription.SEEDING;
   }
@@ -398,7 +396,7 @@ public final class Group {
 
   private void reportLag() {
     if (behind) {
-      commit.laggingTenants.add(queue.key.tenant());
+      commit.laggingTenants.add(queue.tenant());
     }
   }
 
@@ -427,7 +425,6 @@ public final class Group {
     defersFromMicros = 0;
   }
 
-  /** Records an acknowledgement that the open commit responds to. */
   public void noteAck() {
     lastAckMicros = commit.nowMicros();
     reportLag();

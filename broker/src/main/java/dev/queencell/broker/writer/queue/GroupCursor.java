@@ -72,7 +72,7 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
   }
 
   public UUID tenant() {
-    return partition.queue.key.tenant();
+    return partition.queue.tenant();
   }
 
   public abstract CursorStatus status();
@@ -164,7 +164,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     return Math.max(0, partition.nextOffset - nextWanted());
   }
 
-  /** The messages that the group has yet to complete. */
   public long pending() {
     return undelivered() + openCount();
   }
@@ -183,11 +182,8 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     return !isHeld() && deliverable() > 0;
   }
 
-  /** Whether retention has emptied the partition ahead of the cursor. */
   private boolean isBehindGap() {
-    return !gone
-        && partition.firstOffset == partition.nextOffset
-        && passed() + 1 < partition.nextOffset;
+    return !gone && partition.isLogEmpty() && passed() + 1 < partition.nextOffset;
   }
 
   /** Moves the cursor to the end if retention has emptied the partition ahead of it. */
@@ -260,12 +256,10 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     return 0;
   }
 
-  /** Open messages that wait for a retry or for their own delay. */
   public int waitingCount() {
     return 0;
   }
 
-  /** Messages that are leased and not completed. */
   public abstract long leasedCount();
 
   public boolean isPending(long offset) {
@@ -280,7 +274,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     return !isPending(offset) && !(isUnplaced() && (fetching || group.isSeeding()));
   }
 
-  /** Whether the group has yet to complete a message of a segment. */
   protected boolean needs(Segment segment) {
     return passed() < segment.end() - 1;
   }
@@ -337,7 +330,6 @@ public abstract class GroupCursor extends ReadyCursors.Entry {
     return revision;
   }
 
-  /** Whether new messages wait at the limit of open messages. */
   protected boolean isAtOpenLimit() {
     return false;
   }

@@ -91,7 +91,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
       return true;
     }
     long groups = 0;
-    for (var own : directory.queuesOf(queue.key.tenant())) {
+    for (var own : directory.queuesOf(queue.tenant())) {
       groups += own.isFifo() ? own.activity.withWork() : 0;
     }
     return groups < groupsMax;
@@ -102,7 +102,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
    * was accepted earlier, and no request brings limits, so a multiple of the stored cap applies.
    */
   public boolean planAdmitsCopy(Queue queue, String partition) {
-    var plan = tenants.limits(queue.key.tenant());
+    var plan = tenants.limits(queue.tenant());
     // The FIFO cap is doubled, so that each message group can also be in a dead-letter queue.
     return queue.isFifo()
         ? admitsMessageGroup(queue, partition, 2L * plan.count(PlanLimit.MAX_MESSAGE_GROUPS))
@@ -115,12 +115,12 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   /** Whether the cap lets a pop by name create a partition; never asked for an SQS queue. */
   public boolean isBelowPartitionCap(Queue queue) {
     return queue.activity.withWork()
-        < tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
+        < tenants.limits(queue.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
   }
 
   /** Whether the row of a queue's next partition would count towards no storage quota. */
   public boolean includesAnotherPartition(Queue queue) {
-    int included = tenants.limits(queue.key.tenant()).includedPartitions();
+    int included = tenants.limits(queue.tenant()).includedPartitions();
     boolean isPlanUnknown = included == 0;
     return isPlanUnknown || queue.partitionCount() < included;
   }
@@ -128,7 +128,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   /** How many more partitions the plan's cap allows a standard (not FIFO) SQS queue. */
   public int partitionsLeft(Queue queue) {
     // This skips partitionsMax: the predefined plans include more than such a queue can have.
-    return tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
+    return tenants.limits(queue.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
         - queue.partitions.size();
   }
 
@@ -141,7 +141,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
     if (queue == null || !queue.isStandardSqs() || cap < QueueCaps.BEYOND_STORAGE) {
       return cap;
     }
-    var plan = tenants.limits(queue.key.tenant());
+    var plan = tenants.limits(queue.tenant());
     return plan.capsPartitions() ? plan.includedPartitions() : cap;
   }
 }

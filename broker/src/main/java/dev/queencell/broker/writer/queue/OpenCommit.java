@@ -84,7 +84,6 @@ public final class OpenCommit {
     return rows;
   }
 
-  /** Counts a row with some bytes of values towards its tenant's use of the disk. */
   public void countDiskUse(UUID tenant, long bytes) {
     disk.wrote(tenant, ROW_BYTES + bytes);
   }
@@ -205,7 +204,7 @@ public final class OpenCommit {
   }
 
   public void writeCursorRows(UUID tenant) {
-    cursors.checkpoint(rows, queue -> queue.key.tenant().equals(tenant));
+    cursors.checkpoint(rows, queue -> queue.tenant().equals(tenant));
   }
 
   /** Adds the checkpoint of some queues now, before their cursors are discarded. */

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Buffers a partition's new messages until they are sealed into one segment, the unit in which
- * messages are stored. That happens at the latest when the current commit closes.
+ * Buffers a partition's new messages until they are sealed into one segment. That happens at the
+ * latest when the current commit closes.
  */
 public final class OpenSegment {
   final long base; // The offset of the first message.

@@ -10,7 +10,6 @@ import java.util.Collection;
  * interface keeps the packages free of a cycle.
  */
 public interface PagedOut {
-  /** Whether the queue has ever paged out a partition. */
   boolean hasBegun();
 
   default long count() {
@@ -33,7 +32,6 @@ public interface PagedOut {
     return totals().deferredBytes() > 0;
   }
 
-  /** Whether some of the partitions have deferred messages of a group. */
   default boolean hasDeferred(Group group) {
     return totals().backlogOf(group).open().messages() > 0;
   }
@@ -98,7 +96,6 @@ public interface PagedOut {
      */
     Tally readBy(Group group);
 
-    /** What a group has yet to complete in the partitions that it reads. */
     Tally backlogOf(Group group);
 
     /** A group's backlog, plus all messages of the partitions that the group does not read. */

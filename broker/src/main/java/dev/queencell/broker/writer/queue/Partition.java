@@ -182,7 +182,6 @@ public class Partition extends FilledPartitions.Entry {
     lastDueMicros = in.number();
   }
 
-  /** Marks a new object as a detached copy of stored rows. */
   protected final void becomeDetachedCopy(long lastDue, long usedMicros, long letters) {
     state = State.DETACHED;
     lastDueMicros = lastDue;
@@ -199,12 +198,20 @@ public class Partition extends FilledPartitions.Entry {
     queue.filled.relist(this);
   }
 
+  /** The messages in segments, also in the open one; not those that survive only as copies. */
+  public long messagesInLog() {
+    return nextOffset - firstOffset;
+  }
+
+  public boolean isLogEmpty() {
+    return firstOffset >= nextOffset;
+  }
+
   /** Whether the partition holds sealed messages. */
   public boolean isFilled() {
     return filledAs != 0;
   }
 
-  /** Whether the queue has this object: it is neither deleted nor detached. */
   public boolean isInQueue() {
     return equals(queue.partitionsById.get(id));
   }
@@ -234,7 +241,6 @@ public class Partition extends FilledPartitions.Entry {
     return Stream.of(cursors).anyMatch(cursor -> !cursor.group.subscribes());
   }
 
-  /** Sets the time from which the partition's cleanup counts. */
   public void countCleanupFrom(long micros) {
     usedAtSeconds = (int) Math.min(Integer.MAX_VALUE, micros / 1_000_000);
   }
@@ -257,8 +263,7 @@ public class Partition extends FilledPartitions.Entry {
 
   /** The messages behind the slowest cursor; all stored ones where no group reads. */
   public long pending() {
-    long pending =
-        cursors.length == 0 || hasSubscriberWithoutCursor() ? nextOffset - firstOffset : 0;
+    long pending = cursors.length == 0 || hasSubscriberWithoutCursor() ? messagesInLog() : 0;
     for (var cursor : cursors) {
       pending = Math.max(pending, cursor.pending());
     }
@@ -271,7 +276,7 @@ public class Partition extends FilledPartitions.Entry {
     if (cursor != null) {
       return cursor.pending();
     }
-    return group.subscribes() ? nextOffset - firstOffset : 0;
+    return group.subscribes() ? messagesInLog() : 0;
   }
 
   /** Whether the partition is empty, or has readers that have all completed all its messages. */
@@ -279,11 +284,11 @@ public class Partition extends FilledPartitions.Entry {
     for (var cursor : cursors) {
       // A cursor without a row, whose start is being read, only seems to have nothing pending.
       boolean isBeingPlaced = cursor.revision == 0 && (cursor.fetching || cursor.group.isSeeding());
-      if (cursor.hasPending() || (isBeingPlaced && firstOffset < nextOffset)) {
+      if (cursor.hasPending() || (isBeingPlaced && !isLogEmpty())) {
         return false;
       }
     }
-    return firstOffset == nextOffset || (cursors.length > 0 && !hasSubscriberWithoutCursor());
+    return isLogEmpty() || (cursors.length > 0 && !hasSubscriberWithoutCursor());
   }
 
   /** The time of the last message, or else of the partition's creation. */
@@ -314,7 +319,7 @@ public class Partition extends FilledPartitions.Entry {
 
   /** The part of {@link #storedBytes} that every group has completed, by the number of messages. */
   public long completedBytes() {
-    return completedBytes(storedBytes(), nextOffset - firstOffset, pending());
+    return completedBytes(storedBytes(), messagesInLog(), pending());
   }
 
   /** The completed part of the bytes of some stored messages, of which some are pending. */
@@ -339,7 +344,7 @@ public class Partition extends FilledPartitions.Entry {
 
   /** Whether the partition is empty, and no lease, read or commit needs it. */
   public boolean isIdle(long nowMicros) {
-    if (firstOffset < nextOffset || hasExpiredRows) {
+    if (!isLogEmpty() || hasExpiredRows) {
       return false;
     }
     return Stream.of(cursors).allMatch(one -> one.isIdle(nowMicros) && !one.fetching && !one.dirty);
@@ -478,7 +483,7 @@ public class Partition extends FilledPartitions.Entry {
 
   /** The messages that are stored: in segments, or only as the copies of open messages. */
   public long retained() {
-    return nextOffset - firstOffset + outliving();
+    return messagesInLog() + outliving();
   }
 
   /** The open messages whose segments are gone; one that several groups have counts once. */

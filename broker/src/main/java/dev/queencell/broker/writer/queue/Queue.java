@@ -122,10 +122,13 @@ public final class Queue {
     pagedOut.optionsChanged(before); // Before is null for a new queue.
   }
 
-  /** Widens the range of table slots that reads of this queue must cover. */
   void widenSlots(SlotRange segments, SlotRange hashes) {
     slots = slots.with(segments);
     hashSlots = hashSlots.with(hashes);
+  }
+
+  public UUID tenant() {
+    return key.tenant();
   }
 
   QueueRow toRow() {
@@ -190,7 +193,6 @@ public final class Queue {
     return hasBecomeShort;
   }
 
-  /** Whether {@link #isCrowded} has changed since the last call. */
   public boolean takeCrowdingChange() {
     boolean hasChanged = wasCrowded != isCrowded();
     wasCrowded ^= hasChanged;
@@ -238,13 +240,16 @@ public final class Queue {
     return name == null ? partitions.values().stream() : Stream.ofNullable(partitions.get(name));
   }
 
-  /** All partitions, in memory or paged out. */
   public int partitionCount() {
     return (int) Math.min(Integer.MAX_VALUE, partitions.size() + pagedOut.count());
   }
 
+  public boolean isSqs() {
+    return options.sqs() != null;
+  }
+
   public boolean isFifo() {
-    return options.sqs() != null && SqsCommands.isFifo(key.name());
+    return isSqs() && SqsCommands.isFifo(key.name());
   }
 
   /** Whether some open message has a copy, in a partition in memory or in a paged-out one. */
@@ -276,7 +281,7 @@ public final class Queue {
 
   /** Whether it is a standard SQS queue: the broker picks its partitions, and pages none out. */
   public boolean isStandardSqs() {
-    return options.sqs() != null && !isFifo();
+    return isSqs() && !isFifo();
   }
 
   /** Whether a read, a task or a pop keeps the queue from being unloaded. */
@@ -298,7 +303,6 @@ public final class Queue {
     pagedOut.lookUp(List.of(partition), List.of(), then);
   }
 
-  /** Whether the queue has never paged out a partition, so {@link #partitions} has them all. */
   public boolean hasNeverPagedOut() {
     return !pagedOut.hasBegun();
   }

@@ -139,7 +139,6 @@ public final class QueueCharge {
     return isPaid ? 0 : GROUP_BYTES + bytesOf(name);
   }
 
-  /** Updates the charge after a change of the queue's options, namespace or task. */
   void chargeSettings() {
     describedBytes = describedBytes(queue.key.name(), queue.namespace, queue.task, queue.options);
     cursorBytes = cursorBytes(queue.options);
@@ -174,7 +173,6 @@ public final class QueueCharge {
     update();
   }
 
-  /** Counts heap that a cursor holds; less for a negative number. */
   public void addHeldBytes(long moreBytes) {
     if (moreBytes != 0) {
       heldBytes = Counts.add(heldBytes, moreBytes, "bytes that cursors hold");
@@ -195,7 +193,7 @@ public final class QueueCharge {
 
   /** Whether the tenant has memory left for another partition. */
   public boolean isWithinShare() {
-    return accounting.admits(queue.key.tenant(), PARTITION_BYTES);
+    return accounting.admits(queue.tenant(), PARTITION_BYTES);
   }
 
   /** Whether cursors may be created that no pop needs yet: memory is not far overdrawn. */
@@ -205,12 +203,12 @@ public final class QueueCharge {
 
   /** Whether the tenant may keep more idle partitions in memory than each queue is granted. */
   public boolean hasMemoryToSpare() {
-    return accounting.hasMemoryToSpare(queue.key.tenant());
+    return accounting.hasMemoryToSpare(queue.tenant());
   }
 
   /** Whether over half of the memory for all queues is taken, with the tenant's potential. */
   public boolean isMemoryShort() {
-    return accounting.isShort(queue.key.tenant());
+    return accounting.isShort(queue.tenant());
   }
 
   /** Refunds all, for a queue that leaves memory. Later changes of the queue don't count. */
@@ -233,7 +231,7 @@ public final class QueueCharge {
     long spareCursors = Math.max(0, possibleCursors(0) - chargedCursors);
     long potential = released ? 0 : spareCursors * cursorBytes;
     if (potential != potentialBytes) {
-      accounting.addPotential(queue.key.tenant(), potential - potentialBytes);
+      accounting.addPotential(queue.tenant(), potential - potentialBytes);
       potentialBytes = potential;
     }
     long bytes =
@@ -246,7 +244,7 @@ public final class QueueCharge {
                 + (long) queue.partitions.size() * PARTITION_BYTES
                 + chargedCursors * cursorBytes
                 + heldBytes;
-    accounting.charge(queue.key.tenant(), bytes - chargedBytes);
+    accounting.charge(queue.tenant(), bytes - chargedBytes);
     chargedBytes = bytes;
     long prepaid = released ? 0 : (chargedCursors - cursors) * cursorBytes;
     if (prepaid != prepaidBytes) {

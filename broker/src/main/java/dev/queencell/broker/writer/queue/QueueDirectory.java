@@ -139,7 +139,6 @@ public final class QueueDirectory {
     return partitionCount + pagedOutCount;
   }
 
-  /** Whether a partition is in memory: neither deleted nor paged out. */
   public boolean isInMemory(Partition partition) {
     return all.find(partition.queue.id) == partition.queue && partition.isInQueue();
   }
@@ -152,13 +151,13 @@ public final class QueueDirectory {
   /** A tenant's queue by number; null also for another tenant's. */
   public Queue find(UUID tenant, long id) {
     var queue = all.find(id);
-    return queue != null && queue.key.tenant().equals(tenant) ? queue : null;
+    return queue != null && queue.tenant().equals(tenant) ? queue : null;
   }
 
   /** The queue of a snapshot; null when that queue is gone. */
   public Queue find(SqsQueue seen) {
     var queue = find(seen.tenant(), seen.name());
-    return queue != null && queue.id == seen.id() && queue.options.sqs() != null ? queue : null;
+    return queue != null && queue.id == seen.id() && queue.isSqs() ? queue : null;
   }
 
   /** A partition by its names, or null. */
@@ -173,7 +172,6 @@ public final class QueueDirectory {
     return queue == null ? null : queue.partitionsById.get(id.partition());
   }
 
-  /** Finds a queue, or creates it with the default options. */
   public Queue queue(UUID tenant, String name) {
     return queue(tenant, name, IMPLICIT);
   }
@@ -193,7 +191,7 @@ public final class QueueDirectory {
   public static boolean hasImplicitOptions(Queue queue) {
     var implicit = OptionsJson.retaining(IMPLICIT, queue.options.defaultRetentionSeconds());
     var differing = DeclareRules.differingAsStored(queue.options, implicit);
-    return queue.options.sqs() == null
+    return !queue.isSqs()
         && (differing.isEmpty()
             || (differing.equals(List.of("delivery")) && queue.options.leasesSpans()))
         && queue.namespace.equals(part(queue.key.name(), 0))
@@ -225,7 +223,6 @@ public final class QueueDirectory {
     return queue != null ? queue : awaited.find(tenant, name);
   }
 
-  /** Finds a queue to pop from; a missing one is created as awaited. */
   public Queue findOrAwait(UUID tenant, String name) {
     var queue = findPopped(tenant, name);
     if (queue == null) {
@@ -312,7 +309,6 @@ public final class QueueDirectory {
     return new Queue(id, key, meters.of(tenant), accounting, features);
   }
 
-  /** Puts a queue's row, as it is now, into the open commit. */
   public void write(Queue queue) {
     commit.rows().queues.add(queue.toRow());
     all.publishSqsOptions(queue);
@@ -356,7 +352,7 @@ public final class QueueDirectory {
   }
 
   private void release(Queue queue) {
-    tenants.addGroups(queue.key.tenant(), -queue.namedGroups());
+    tenants.addGroups(queue.tenant(), -queue.namedGroups());
     addDeadLetterBytes(queue, -queue.deadLetterBytes);
     queue.charge.release();
     partitionCount = Counts.add(partitionCount, -queue.partitions.size(), "partitions in memory");
@@ -380,7 +376,6 @@ public final class QueueDirectory {
     return findOrCreatePartition(queue(tenant, item.queue()), item.partition());
   }
 
-  /** A partition, created when it is new. */
   public Partition findOrCreatePartition(Queue queue, String name) {
     var partition = queue.partitions.get(name);
     return partition != null ? partition : create(queue, name);
@@ -401,13 +396,13 @@ public final class QueueDirectory {
 
   /** Once a queue outgrows its plan's included partitions, keeps their number in its options. */
   private void noteCap(Queue queue) {
-    int cap = tenants.limits(queue.key.tenant()).includedPartitions();
+    int cap = tenants.limits(queue.tenant()).includedPartitions();
     int noted = queue.options.partitionsMax();
     boolean isPlanKnown = cap != 0;
     boolean wasNoted = noted != 0;
     boolean matters = wasNoted || queue.partitionCount() > cap;
     // The message groups of SQS have a limit and a cleanup of their own.
-    if (isPlanKnown && cap != noted && matters && queue.options.sqs() == null) {
+    if (isPlanKnown && cap != noted && matters && !queue.isSqs()) {
       storeOptions(queue, OptionsJson.capped(queue.options, cap));
     }
   }
@@ -448,7 +443,6 @@ public final class QueueDirectory {
     return partitionId;
   }
 
-  /** Takes a partition into memory that was built from its paged-out rows. */
   public void attach(Partition partition) {
     partition.state = Partition.State.CURRENT;
     add(partition);
@@ -490,7 +484,7 @@ public final class QueueDirectory {
     if (group.subscribes()) {
       queue.filled.subscribe(group);
     }
-    tenants.addGroups(queue.key.tenant(), group.isQueueMode() ? 0 : 1);
+    tenants.addGroups(queue.tenant(), group.isQueueMode() ? 0 : 1);
     return group;
   }
 
@@ -503,14 +497,13 @@ public final class QueueDirectory {
     if (group.subscribes()) {
       group.queue.filled.unsubscribe(group);
     }
-    tenants.addGroups(group.queue.key.tenant(), group.isQueueMode() ? 0 : -1);
+    tenants.addGroups(group.queue.tenant(), group.isQueueMode() ? 0 : -1);
     commit.rows().deletedGroups.add(group.id);
   }
 
-  /** Puts a dead letter into the open commit, and counts it. */
   public void file(Partition partition, DeadLetterRow letter) {
     commit.rows().deadLetters.add(letter);
-    commit.countDiskUse(partition.queue.key.tenant(), letter.storedBytes());
+    commit.countDiskUse(partition.queue.tenant(), letter.storedBytes());
     partition.addDeadLetters(1);
     addDeadLetterBytes(partition.queue, letter.storedBytes());
     history.add(partition.queue, QueueCount.DEAD_LETTERS, 1);
@@ -530,10 +523,9 @@ public final class QueueDirectory {
     }
   }
 
-  /** Changes the bytes of a queue's dead letters, and its tenant's sum. */
   public void addDeadLetterBytes(Queue queue, long more) {
     queue.deadLetterBytes += more;
-    tenants.addDeadLetterBytes(queue.key.tenant(), more);
+    tenants.addDeadLetterBytes(queue.tenant(), more);
   }
 
   /** Recreates a deleted group with only its subscription; its next pop places new cursors. */

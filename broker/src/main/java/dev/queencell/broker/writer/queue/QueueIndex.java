@@ -55,7 +55,7 @@ public final class QueueIndex {
 
   /** Publishes an immutable view of an SQS queue's options, which each send and receive needs. */
   void publishSqsOptions(Queue queue) {
-    if (queue.options.sqs() != null) {
+    if (queue.isSqs()) {
       var key = queue.key;
       var view =
           new SqsQueue(key.tenant(), queue.id, key.name(), queue.createdAtMicros, queue.options);

@@ -91,7 +91,6 @@ public final class QueueMinutes {
     counters.ackMessages.add(messages);
   }
 
-  /** Counts an acknowledgement that names its message by a receipt handle, as SQS does. */
   public void countAckByHandle(Queue queue, boolean succeeded) {
     acked(queue, succeeded ? 1 : 0, succeeded ? 0 : 1);
     counters.ackMessages.add(succeeded ? 1 : 0);
@@ -213,7 +212,7 @@ public final class QueueMinutes {
   }
 
   private static Named named(Queue queue) {
-    return new Named(queue.key.tenant(), queue.key.name(), queue.namespace, queue.task);
+    return new Named(queue.tenant(), queue.key.name(), queue.namespace, queue.task);
   }
 
   private static QueueCounts unwritten(Queue queue) {
@@ -247,7 +246,6 @@ public final class QueueMinutes {
     }
   }
 
-  /** Drops a deleted queue's counts, which must not be written. */
   void drop(Queue queue) {
     touched.remove(queue);
     closed.remove(queue);

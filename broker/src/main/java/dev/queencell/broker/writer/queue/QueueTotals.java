@@ -75,7 +75,7 @@ public record QueueTotals(Queue queue) {
     long messages = paged().depthOf(group).messages();
     for (var partition : queue.partitions.values()) {
       var cursor = group == null ? null : partition.cursor(group);
-      messages += cursor == null ? partition.nextOffset - partition.firstOffset : cursor.pending();
+      messages += cursor == null ? partition.messagesInLog() : cursor.pending();
     }
     return messages;
   }
@@ -101,7 +101,7 @@ public record QueueTotals(Queue queue) {
     long stored = 0;
     long newestMicros = queue.pagedOut.newestMicros();
     for (var partition : queue.partitions.values()) {
-      long here = partition.nextOffset - partition.firstOffset;
+      long here = partition.messagesInLog();
       stored += here;
       newestMicros = Math.max(newestMicros, partition.newestAtMicros);
       for (var cursor : partition.cursors()) {

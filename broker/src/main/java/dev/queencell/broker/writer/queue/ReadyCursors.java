@@ -146,7 +146,6 @@ public final class ReadyCursors<C extends ReadyCursors.Entry> {
     unflag(cursor);
   }
 
-  /** Removes the entries of detached cursors, once they are worth a sweep. */
   public void dropDetached() {
     if (detached > size() / SWEEP_PARTS) {
       sweep();

@@ -91,7 +91,6 @@ public abstract class Rotation {
 
   public abstract void added(GroupCursor cursor); // The group has got a new cursor.
 
-  /** Notes new messages, which may earn a cursor an early turn. */
   public final void notePush(GroupCursor cursor) {
     cursor.isPushed = true;
   }
@@ -99,7 +98,6 @@ public abstract class Rotation {
   /** Gives a ready cursor a turn, now or later. */
   protected abstract void offer(GroupCursor cursor);
 
-  /** Adds a cursor at the front of the ready list, unless it is in it. */
   public void putFirst(GroupCursor cursor) {
     ready.addFirst(cursor);
   }
@@ -111,7 +109,6 @@ public abstract class Rotation {
   /** Whether a cursor was chosen for the ready list, and so will be popped soon. */
   public abstract boolean isChosen(GroupCursor cursor);
 
-  /** Starts at the oldest partitions again, after a seek or a subscription. */
   public abstract void restartAtOldest();
 
   public abstract void clear(); // The group has lost all its cursors.

@@ -3,8 +3,7 @@ package dev.queencell.broker.writer.queue;
 import dev.queencell.broker.storage.Rows.OpenRow;
 
 /**
- * Decides what moving a consumer group's position (a seek or purge) does to its open messages:
- * those that were delivered or set aside, and are not completed.
+ * Decides what moving a consumer group's position (a seek or purge) does to its open messages.
  *
  * <ul>
  *   <li>Those at or after the new position are forgotten, and delivered anew.

@@ -30,7 +30,6 @@ public final class StateOutput {
     return number(value ? 1 : 0);
   }
 
-  /** Writes whether there is a value, and then the value. */
   public <T> StateOutput optional(T value, Consumer<T> write) {
     flag(value != null);
     if (value != null) {
@@ -39,7 +38,6 @@ public final class StateOutput {
     return this;
   }
 
-  /** Writes the number of some values, and then each of them. */
   public <T> StateOutput each(Collection<T> values, Consumer<T> write) {
     number(values.size());
     values.forEach(write);

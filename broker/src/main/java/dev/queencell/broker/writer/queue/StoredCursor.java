@@ -76,7 +76,6 @@ public interface StoredCursor {
     return 0;
   }
 
-  /** Has the open commit write a lease that a queue with relaxed durability has not yet stored. */
   default void writeRelaxedLease() {}
 
   default boolean hasStateToSave() {

@@ -13,10 +13,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Caches recent segments (batches of messages), unpacked, under one byte budget, so that a pop of
- * recent messages needs no SQL. The partitions hold the segments, and this class decides which
- * stay. A segment passes two lists, each first in, first out: the small {@link #young} one, and
- * then the {@link #old} one.
+ * Caches recent segments, unpacked, under one byte budget, so that a pop of recent messages needs
+ * no SQL. The partitions hold the segments, and this class decides which stay. A segment passes two
+ * lists, each first in, first out: the small {@link #young} one, and then the {@link #old} one.
  *
  * <p>A segment that all groups complete while it is young never gets old. It would otherwise reach
  * the JVM's old generation, where only a long garbage collection frees it. A large segment of a
@@ -47,7 +46,7 @@ public final class TailCache {
 
   private record Entry(Partition partition, Segment segment) {
     UUID tenant() {
-      return partition.queue.key.tenant();
+      return partition.queue.tenant();
     }
 
     boolean isLargeAndUnread() {
@@ -111,7 +110,7 @@ public final class TailCache {
     long available = available();
     while (!old.isEmpty() && (bytes > available || old.element().isCompleted())) {
       var oldest = old.remove();
-      var tenant = partition.queue.key.tenant();
+      var tenant = partition.queue.tenant();
       if (!oldest.tenant().equals(tenant)
           && !oldest.isCompleted()
           && oldBytes.getOrDefault(tenant, 0L) > available / 2) {

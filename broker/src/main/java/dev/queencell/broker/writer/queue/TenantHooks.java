@@ -12,6 +12,5 @@ public interface TenantHooks {
   /** Notes that only a tenant's summary is left in memory; null for a tenant without queues. */
   void unloaded(UUID tenant, TenantSummary summary);
 
-  /** Notes that a tenant's queues have come into memory. */
   void loaded(UUID tenant);
 }

@@ -17,14 +17,14 @@ public final class TenantQueues {
   }
 
   public void add(Queue queue) {
-    var own = byTenant.computeIfAbsent(queue.key.tenant(), tenant -> new LinkedHashMap<>());
+    var own = byTenant.computeIfAbsent(queue.tenant(), tenant -> new LinkedHashMap<>());
     own.put(queue.key.name(), queue);
   }
 
   public void remove(Queue queue) {
-    var own = byTenant.get(queue.key.tenant());
+    var own = byTenant.get(queue.tenant());
     if (own != null && own.remove(queue.key.name(), queue) && own.isEmpty()) {
-      byTenant.remove(queue.key.tenant());
+      byTenant.remove(queue.tenant());
     }
   }
 

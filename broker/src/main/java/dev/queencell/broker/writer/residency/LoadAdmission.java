@@ -104,7 +104,6 @@ public final class LoadAdmission {
     return Math.max(tenants.summary(tenant).heapBytes(), neededBytes.getOrDefault(tenant, 0L));
   }
 
-  /** The use of memory, as if the largest tenant that waits for it were loaded. */
   BudgetUse useWithLargestWaiting() {
     var use = use();
     return new BudgetUse(use.used() + lackingBytes, use.capacity());

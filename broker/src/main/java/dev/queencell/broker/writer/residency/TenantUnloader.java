@@ -93,7 +93,7 @@ public record TenantUnloader(
   private long wakeMicros(Collection<Queue> queues) {
     long micros = Long.MAX_VALUE;
     for (var queue : queues) {
-      if (queue.options().sqs() != null && queue.options().sqs().runningMove() != null) {
+      if (queue.isSqs() && queue.options().sqs().runningMove() != null) {
         return 0;
       }
       micros = Math.min(micros, queueWakeMicros.applyAsLong(queue));
@@ -199,7 +199,6 @@ public record TenantUnloader(
     return backlogs.lag(tenant).dormantAtMicros();
   }
 
-  /** Drops the metrics series that stood in for an unloaded tenant's queues. */
   void dropMetrics(UUID tenant) {
     backlogs.dropCopies(tenant);
   }

@@ -26,7 +26,6 @@ public final class Appointment extends Wakeups.Wakeup<Partition> implements Part
     return partition.retentionPart() instanceof Appointment own ? own : NONE;
   }
 
-  /** Whether the partition is scheduled or taken. */
   boolean isMade() {
     return this != NONE && this != NONE_WHILE_WAITING;
   }

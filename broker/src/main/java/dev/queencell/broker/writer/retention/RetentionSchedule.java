@@ -256,7 +256,6 @@ public final class RetentionSchedule {
     }
   }
 
-  /** Begins or ends the {@link UpgradeGrace} of a queue, if it is time for that. */
   public void beginOrEndGrace(Queue queue) {
     if (UpgradeGrace.isPending(queue)) {
       directory.storeOptions(queue, OptionsJson.upgraded(queue.options(), commit.nowMicros()));
@@ -286,7 +285,6 @@ public final class RetentionSchedule {
     return Appointment.waitsForGroup(partition) ? Long.MAX_VALUE : dueMicros(partition);
   }
 
-  /** Whether every group has completed a partition's oldest message. */
   public static boolean isHeadCompletedByAll(Partition partition) {
     return completedBelow(partition) > partition.firstOffset();
   }
@@ -312,8 +310,7 @@ public final class RetentionSchedule {
 
   /** The offset below which every group has completed every message; 0 without a group. */
   private static long completedBelow(Partition partition) {
-    if (partition.queue.options().sqs() != null
-        && partition.cursor(PopRequest.QUEUE_MODE) == null) {
+    if (partition.queue.isSqs() && partition.cursor(PopRequest.QUEUE_MODE) == null) {
       // An SQS queue keeps its messages for its receivers' group, also before the first receive.
       return 0;
     }

@@ -178,7 +178,6 @@ final class SpanAcks implements Acks {
     return last > cursor.nextWanted() && !cursor.group.conflates() ? last : -1;
   }
 
-  /** Finds the offsets of the items, or notes their keys as missing. */
   private void findOffsets() {
     var lease = cursor.lease;
     if (lease != null && lease.findInOrder(keys, cursor.committed(), offsets)) {

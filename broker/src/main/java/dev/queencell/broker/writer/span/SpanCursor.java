@@ -122,7 +122,6 @@ public final class SpanCursor extends GroupCursor {
     }
   }
 
-  /** Takes back the last attempt, whose messages never ran. */
   void uncountAttempt() {
     attempts = Math.max(0, attempts - 1);
   }

@@ -13,8 +13,8 @@ import dev.queencell.broker.writer.queue.Suspension;
  * the search for a poison message. When a tenant leaves memory, {@code save} keeps what no row has,
  * such as the leases' keys and recently ended leases, and {@code restore} adds it after the rows.
  *
- * <p>A <em>detached</em> partition is built from rows outside its queue, perhaps only to be listed.
- * It must have no wakeup (timer) until it joins the queue, which calls {@code attach}.
+ * <p>A detached partition may be built only to be listed, so it must have no wakeup until it joins
+ * the queue, which calls {@code attach}.
  */
 record StoredSpan(SpanCursor cursor, SpanLeases leases) implements StoredCursor {
   @Override

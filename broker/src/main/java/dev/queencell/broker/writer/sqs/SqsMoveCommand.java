@@ -83,7 +83,7 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
     var destination = directory.find(tenant, item.queue());
     if (destination == null
         || destination == source
-        || destination.options().sqs() == null
+        || !destination.isSqs()
         || SqsCommands.isFifo(item.queue()) != addressed.isFifo()) {
       return failed(task, "The destination of a message does not exist.");
     }

@@ -88,7 +88,7 @@ public record TargetAdmin(
    * popped} may be a placeholder with the groups whose pops wait for it.
    */
   private static void requireFit(Queue queue, Queue popped, From from) {
-    if (queue != null && queue.options().sqs() != null) {
+    if (queue != null && queue.isSqs()) {
       throw unsupported("an SQS queue can't have a target; set it on a new queue, and push there");
     }
     if (queue != null && queue.options().leasesSpans() && !queue.groups.isEmpty()) {
@@ -96,7 +96,7 @@ public record TargetAdmin(
           "a queue with delivery \"span\" can't have a target once it has been popped; "
               + "change its delivery to \"jobs\" or \"shared\" first");
     }
-    if (popped != null && popped.groups.values().stream().anyMatch(group -> group.conflates())) {
+    if (popped != null && popped.groups.values().stream().anyMatch(Group::conflates)) {
       throw unsupported("a consumer group conflates this queue; " + USE_A_NEW_QUEUE);
     }
     if (from == null
@@ -186,12 +186,13 @@ public record TargetAdmin(
     if (!isSameCall || before.stoppedBecause() != null) { // Any request restarts a stopped one.
       return TargetRules.fresh(now, isSameCall ? before.lastError() : null);
     }
+    long noRest = 0;
     return resumes && before.restUntilMicros() > now
         ? new Target.Health(
             before.sinceMicros(),
             null,
             before.outage(),
-            /* restUntilMicros= */ 0,
+            noRest,
             before.window(),
             before.lastError())
         : before;

@@ -16,8 +16,7 @@ import java.util.function.Predicate;
  *
  * <p>The largest tenants are refused first. One whose plan caps its partitions must leave as much
  * free as it holds, as in any {@link Budget}. One without a cap need leave only 1/32 of the
- * capacity, so that it can have a broker to itself. Another 1/32 is reserved for <em>open</em>
- * messages, which are leased, retrying or delayed.
+ * capacity, so that it can have a broker to itself. Another 1/32 is reserved for open messages.
  *
  * <p>A subscribed group gets a cursor in each partition that it reaches, and is never refused one.
  * The heap of those future cursors is the tenant's <em>potential</em>. It is not charged, but the

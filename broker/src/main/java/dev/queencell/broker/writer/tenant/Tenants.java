@@ -110,7 +110,6 @@ public final class Tenants {
     return summary != null && !summary.isKnown();
   }
 
-  /** The summaries of all unloaded tenants. */
   public Stream<TenantSummary> summaries() {
     return all().stream().map(Tenant::summary).filter(Objects::nonNull);
   }
@@ -122,7 +121,7 @@ public final class Tenants {
     return summaries;
   }
 
-  /** The loaded tenants, least recently used first. */
+  /** Only the loaded tenants. */
   public SequencedSet<Tenant> leastRecentlyUsedFirst() {
     return Collections.unmodifiableSequencedSet(loaded);
   }
@@ -214,7 +213,6 @@ public final class Tenants {
     return tenant == null ? TenantLimits.UNKNOWN : tenant.limits();
   }
 
-  /** Puts the limits that a request names in force. */
   public void nameLimits(UUID id, TenantLimits limits) {
     change(id, tenant -> tenant.namedLimits = shared(limits));
   }

@@ -96,7 +96,6 @@ public final class ParticipantContext {
     return entries.get(key);
   }
 
-  /** Whether an entry that was read outside the writer is unchanged since. */
   public boolean isCurrent(Entry read) {
     return entries.isCurrent(read);
   }
@@ -250,7 +249,6 @@ public final class ParticipantContext {
     var awaited = new ArrayList<Group>();
     for (var group : partition.readers()) {
       var cursor = partition.cursor(group);
-      // A subscriber without a cursor has yet to read the partition from its beginning.
       if (cursor == null ? group.subscribes() && isStored : cursor.isPending(offset)) {
         awaited.add(group);
       } else {
@@ -266,7 +264,6 @@ public final class ParticipantContext {
         : awaited.stream().map(group -> group.name).sorted().toList();
   }
 
-  /** Creates a queue as a push would, unless it exists. */
   public void createQueue(String queueName) {
     directory.queue(tenant, queueName);
   }

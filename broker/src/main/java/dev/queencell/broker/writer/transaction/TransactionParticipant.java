@@ -45,7 +45,6 @@ public interface TransactionParticipant {
         read, (context, entry) -> entry.dueOn(context.timeline()) <= context.nowMicros());
   }
 
-  /** Every key that the participant reads or changes. */
   default List<EntryKey> keys() {
     return List.of();
   }
@@ -53,7 +52,6 @@ public interface TransactionParticipant {
   /** Names each partition that it uses, by queue and name or by id, so that it is in memory. */
   default void partitions(BiConsumer<String, String> named, Consumer<PartitionId> numbered) {}
 
-  /** The bytes that the participant adds to a commit, roughly. */
   default long bytes() {
     return 0;
   }
