@@ -8,7 +8,6 @@ import dev.queencell.proxy.EdgeClient;
 import dev.queencell.proxy.TenantState;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a proxy that is killed, while its successor can't reach the tenant-state service. */
 @Tag(TenantState.OWN_PROCESS)
-@Breadth
 class KilledProxyIT {
   private static final String FILE = "directory.snapshot";
 

@@ -23,7 +23,6 @@ import dev.queencell.proxy.IsolationCases.Things;
 import dev.queencell.proxy.features.sqs.SqsRequest;
 import dev.queencell.proxy.features.sqs.SqsRequest.Pair;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
@@ -150,7 +149,6 @@ class GrantsIT extends EdgeFixture {
     assertTrue(ofOwner.error().contains(use), ofOwner::text);
   }
 
-  @Breadth
   @ParameterizedTest
   @CsvSource({
     "max_queues, 1, one more queue",
@@ -217,7 +215,6 @@ class GrantsIT extends EdgeFixture {
   }
 
   @Test
-  @Breadth
   void aStandbyPassesTheGrantsOn() {
     try (var standby = brokerOn(MESSAGES)) {
       walkAt(awaitRole(standby, "standby"));
@@ -639,7 +636,6 @@ class GrantsIT extends EdgeFixture {
   }
 
   @Test
-  @Breadth
   void grantsHoldAfterAMoveAlsoForThePartitionIdsOfTheFormerCell() {
     done(key, "POST", "push", items(item("own", "p")));
     var pop = "pop/queue/own?consumerGroup=g&subscriptionMode=all&leaseSeconds=3600";

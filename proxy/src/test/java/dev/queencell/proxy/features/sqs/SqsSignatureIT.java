@@ -30,7 +30,6 @@ import dev.queencell.proxy.RecordingBroker;
 import dev.queencell.proxy.TenantState;
 import dev.queencell.proxy.features.sqs.SqsRequest.Pair;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
 import io.javalin.http.Context;
@@ -340,7 +339,6 @@ class SqsSignatureIT extends EdgeFixture {
   }
 
   @Test
-  @Breadth
   void aPairOutlivesARestartWithoutTheTenantStateAndEndsWithItsSecret(@TempDir Path spool)
       throws IOException {
     int port = Ports.free();
