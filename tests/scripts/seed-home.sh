@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # seed-home.sh FOLDER: makes the home that the bats files copy (copy_home in cells.bash), unless it is there. Its cell
-# serves one tenant and stops, which also leaves the services' class archives for all later tests (quick-java.sh).
+# serves one tenant and stops, and the programs that it has run get class archives for all later tests (quick-java.sh).
 # shellcheck source=/dev/null # each is checked on its own
 set -euo pipefail
 ROOT=$(cd -- "${0%/*}/../.." && pwd -P)
@@ -16,6 +16,7 @@ tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@"; }
 call() { curl -fsS --noproxy '*' -H 'Host: seed.localhost' -H "Authorization: Bearer $key" "$(setting QUEENCELL_PROXY_URL)/api/v1/$1" "${@:2}"; }
 
 trap 'kit down --purge' EXIT
+list_classes
 QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=0 kit up --port-base "$(free_port_base)" --cap none --enforce 1
 key=$(tenant create seed --plan bench | sed -n 's/^key   *//p')
 call configure -d '{"queue":"q","options":{"leaseTime":60}}'
@@ -24,5 +25,6 @@ call ack -d "$(call 'pop/queue/q?batch=2' | jq '.messages[0] | {transactionId, p
 call resources/queues
 tenant delete seed --yes
 kit down
+link_listed_classes
 trap - EXIT
 : >"$CELL_HOME/seeded"

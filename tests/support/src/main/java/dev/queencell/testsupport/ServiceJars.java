@@ -1,7 +1,5 @@
 package dev.queencell.testsupport;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,9 +10,8 @@ import java.util.function.Function;
 
 /**
  * Builds the JVM arguments that start a service from its jar during {@code tests/all.sh}, with the
- * class data sharing (CDS) archive that the shell scripts' tests have created (see {@code
- * tests/scripts/quick-java.sh}). An archive halves the CPU time of a service's start. Java tests
- * only read archives: writing one delays a JVM's exit, and most JVMs here are killed.
+ * class data sharing (CDS) archive that {@code tests/scripts/seed-home.sh} has created. An archive
+ * halves the CPU time of a service's start.
  */
 final class ServiceJars {
   private static final Map<String, String> JAR_OF_MAIN_CLASS =
@@ -27,6 +24,8 @@ final class ServiceJars {
       List.of(
           // A cell's services run with these headers, and an archive fits only one kind.
           "-XX:+UseCompactObjectHeaders",
+          // A linked archive fits only the module options of its dump.
+          "--enable-native-access=ALL-UNNAMED",
           // At its own address an archive is mapped without being rewritten.
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:ArchiveRelocationMode=0",
@@ -63,19 +62,11 @@ final class ServiceJars {
     }
     var arguments = new ArrayList<>(FLAGS);
     arguments.add("-Djavax.net.ssl.trustStore=" + Path.of(run, "jdk", "trusted.jks"));
-    archive(Path.of(run, "jdk", "archives"), name)
-        .ifPresent(archive -> arguments.add("-XX:SharedArchiveFile=" + archive));
+    var archive = Path.of(run, "jdk", "linked", name + "-.jsa");
+    if (Files.exists(archive)) {
+      arguments.add("-XX:SharedArchiveFile=" + archive);
+    }
     arguments.addAll(program.apply(jar));
     return Optional.of(arguments);
-  }
-
-  /** An archive's name begins with the number of the user who wrote it. */
-  private static Optional<Path> archive(Path folder, String jarName) {
-    try (var archives = Files.newDirectoryStream(folder, "*-" + jarName + "-.jsa")) {
-      var found = archives.iterator();
-      return found.hasNext() ? Optional.of(found.next()) : Optional.empty();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }
