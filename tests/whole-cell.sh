@@ -8,6 +8,8 @@ ROOT=$(cd -- "${0%/*}/.." && pwd -P)
 source "$ROOT/tests/scripts/cells.bash"
 CELL_HOME=${TEST_RUN_FOLDER:?tests/check.sh runs this script}/whole-cell
 export QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=0 LOADER_JAVA_OPTS=-XX:TieredStopAtLevel=1
+# The gate has class archives (quick-java.bash), and package.bats runs its JVMs as users do.
+if [[ -d $TEST_RUN_FOLDER/jdk ]]; then export JAVA_HOME=$TEST_RUN_FOLDER/jdk; fi
 
 a_new_cell_delivers_every_message_of_four_tenants_through_the_proxy() {
   kit try --no-build --port-base "$(free_port_base)" --cell-mem 1 --enforce 1 --rate 50 --seconds 3
