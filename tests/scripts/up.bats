@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# What goes wrong while a cell comes up, and the less usual ways to bring one up: each test has a
-# cell of its own, on real processes. Runs as root and as anyone else. Needs the jars.
+# What goes wrong while a cell comes up, and the less usual ways to bring one up, on real processes. The first three
+# tests are steps of one new cell; each other has a home of its own. Runs as root and as anyone else. Needs the jars.
 # shellcheck disable=SC2016 # text for other shells: $ is meant literally
 
 load kit
@@ -12,8 +12,17 @@ setup_file() {
   load cells
   need_jars_built
   BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
-  export FOLDER BASE
+  export FOLDER BASE CELL_HOME=$FOLDER/first
   BASE=$(free_port_base)
+  mkdir -p "$FOLDER/postgresql/18"
+  ln -sfn "$(kit_shell 'find_jdk; QUEENCELL_HOME=/nonexistent; cell_jar pg install')" "$FOLDER/postgresql/18/bin"
+}
+
+teardown_file() { kit down --purge >/dev/null 2>&1 || true; }
+
+setup() {
+  FIRST_UP=(env QUEENCELL_AOT=0 "QUEENCELL_POSTGRES_FOLDER=$FOLDER/postgresql" "$ROOT/vm-cell.sh" up --no-build --home "$CELL_HOME"
+    --port-base "$BASE" --cell-cpus 1 --cell-mem 1 --pg system)
 }
 
 # Every home that a test makes of its own is taken down after it; an `up` that a failed test left would
@@ -25,6 +34,58 @@ teardown() {
     wait "$up" || true
   fi
   if [[ -n $OWN_HOME && -d $OWN_HOME ]]; then "$ROOT/vm-cell.sh" down --purge --home "$OWN_HOME" >/dev/null 2>&1 || true; fi
+}
+
+@test "an interrupted up leaves nothing half up" {
+  "${FIRST_UP[@]}" >"$BATS_TEST_TMPDIR/out" 2>&1 3>&- &
+  up=$!
+  eventually 180 test -s "$CELL_HOME/run/state.pid"
+  kill -TERM "$up"
+  status=0
+  wait "$up" || status=$?
+  [[ $status == 130 ]]
+  grep -q 'stopped what this call had started' "$BATS_TEST_TMPDIR/out"
+  nothing_runs "$CELL_HOME"
+  run kit status
+  exits 4
+}
+
+@test "a service that fails ends the up with its step, its own words and where to look, nothing left" {
+  mkdir -p "$CELL_HOME/conf"
+  echo 'QUEENCELL_STATE_PORT=none' >"$CELL_HOME/conf/state.local.env"
+  run "${FIRST_UP[@]}" 3>&-
+  rm "$CELL_HOME/conf/state.local.env"
+  exits 1
+  has 'vm-cell.sh: start queencell-state and queencell-broker: the process ended (status 1'
+  has "QUEENCELL_STATE_PORT is 'none'"
+  has "look further: $ROOT/vm-cell.sh logs state --home $CELL_HOME"
+  has 'stopped what this call had started: pg statepg state broker'
+  nothing_runs "$CELL_HOME"
+  run kit status
+  exits 4
+  run kit logs state
+  exits 0
+  has "QUEENCELL_STATE_PORT is 'none'"
+  run kit logs
+  exits 0
+}
+
+@test "the same home then comes up: --pg system finds a PostgreSQL of this machine, PGSS=1 preloads its statistics, --cap none is loud" {
+  OWN_HOME=$CELL_HOME
+  PGSS=1 run "${FIRST_UP[@]}" --cap none 3>&-
+  exits 0
+  has "find PostgreSQL: PostgreSQL 18 in $FOLDER/postgresql/18/bin"
+  has '*** THIS CELL RUNS UNCAPPED (asked for)'
+  has '*** UNCAPPED'
+  run own psql <<<'SELECT count(*) > 0 AS tracked FROM pg_stat_statements;'
+  exits 0
+  grep -qE '\bt(rue)?\b' <<<"$output"
+  grep -qx "QUEENCELL_CAPPED='false'" "$OWN_HOME/cell.env"
+  run own up --cell-cpus 2
+  exits 1
+  has 'this cell runs without a cap'
+  run own down --purge
+  exits 0
 }
 
 # bats test_tags=breadth
@@ -43,7 +104,7 @@ teardown() {
 }
 
 # bats test_tags=breadth
-@test "the next up finishes one that was killed, on a data folder that was there before" {
+@test "the next up finishes one that was killed, on a data folder that was there before; an up beside it says who is at it" {
   OWN_HOME=$FOLDER/killed
   mkdir -p "$OWN_HOME/pg/lost+found"
   "$ROOT/vm-cell.sh" up --no-build --home "$OWN_HOME" --port-base "$BASE" --cell-cpus 1 --cell-mem 1 >"$BATS_TEST_TMPDIR/out" 2>&1 3>&- &
@@ -52,99 +113,27 @@ teardown() {
   kill -KILL "$up"
   wait "$up" || true
   eventually 30 flock -n "$OWN_HOME/.lock" true
-  run own up
-  exits 0
-  has 'stop what an unfinished up had started'
-  has 'register the cell'
-  has ":$((BASE + 4))/console"
-  own down
-  nothing_runs "$OWN_HOME"
-}
-
-@test "a service that fails ends the up with its step, its own words and where to look, nothing left" {
-  OWN_HOME=$FOLDER/failing
-  copy_home "$OWN_HOME"
-  mkdir -p "$OWN_HOME/conf"
-  echo 'QUEENCELL_STATE_PORT=none' >"$OWN_HOME/conf/state.local.env"
-  run own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1
-  exits 1
-  has 'vm-cell.sh: start queencell-state and queencell-broker: the process ended (status 1'
-  has "QUEENCELL_STATE_PORT is 'none'"
-  has "look further: $ROOT/vm-cell.sh logs state --home $OWN_HOME"
-  has 'stopped what this call had started: pg statepg state broker'
-  nothing_runs "$OWN_HOME"
-  run own status
-  exits 4
-  run own logs state
-  exits 0
-  has "QUEENCELL_STATE_PORT is 'none'"
-  run own logs
-  exits 0
-  # What was wrong is mended, and the same home comes up.
-  rm "$OWN_HOME/conf/state.local.env"
-  run own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1
-  exits 0
-  run own down --purge
-  exits 0
-}
-
-@test "an interrupted up leaves nothing half up" {
-  OWN_HOME=$FOLDER/interrupted
-  copy_home "$OWN_HOME"
-  # The script itself, not a function around it, is to be interrupted.
-  QUEENCELL_AOT=0 "$ROOT/vm-cell.sh" up --no-build --home "$OWN_HOME" --port-base "$BASE" --cell-cpus 1 --cell-mem 1 >"$BATS_TEST_TMPDIR/out" 2>&1 3>&- &
-  up=$!
-  eventually 180 test -s "$OWN_HOME/run/state.pid"
-  kill -TERM "$up"
-  status=0
-  wait "$up" || status=$?
-  [[ $status == 130 ]]
-  grep -q 'stopped what this call had started' "$BATS_TEST_TMPDIR/out"
-  nothing_runs "$OWN_HOME"
-  run own status
-  exits 4
-}
-
-# bats test_tags=breadth
-@test "two ups at once on one home: one goes on, the other says who is at it" {
-  OWN_HOME=$FOLDER/twice
-  copy_home "$OWN_HOME"
   : >"$OWN_HOME/.lock"
-  own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1 >"$BATS_TEST_TMPDIR/out" 2>&1 &
+  own up >"$BATS_TEST_TMPDIR/out" 2>&1 &
   up=$!
   eventually 180 test -s "$OWN_HOME/.lock"
   run own up --port-base "$BASE"
   exits 1
   has 'another command is changing this cell (process '
   wait "$up"
-  all_well "$OWN_HOME"
+  output=$(<"$BATS_TEST_TMPDIR/out")
+  has 'stop what an unfinished up had started'
+  has 'register the cell'
+  has ":$((BASE + 4))/console"
   # From another folder, with the home in the environment.
   cd /
   QUEENCELL_HOME=$OWN_HOME run "$ROOT/vm-cell.sh" status
   exits 0
+  own down
+  nothing_runs "$OWN_HOME"
   QUEENCELL_HOME=$OWN_HOME run "$ROOT/vm-cell.sh" down --purge
   exits 0
   [[ ! -e $OWN_HOME ]]
-}
-
-@test "--pg system finds a PostgreSQL of this machine, PGSS=1 preloads its statistics, --cap none is loud" {
-  OWN_HOME=$FOLDER/system
-  mkdir -p "$FOLDER/postgresql/18"
-  ln -sfn "$(kit_shell 'find_jdk; QUEENCELL_HOME=/nonexistent; cell_jar pg install')" "$FOLDER/postgresql/18/bin"
-  QUEENCELL_POSTGRES_FOLDER=$FOLDER/postgresql PGSS=1 run own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1 --pg system --cap none
-  exits 0
-  has "find PostgreSQL: PostgreSQL 18 in $FOLDER/postgresql/18/bin"
-  has '*** THIS CELL RUNS UNCAPPED (asked for)'
-  has '*** UNCAPPED'
-  run own psql <<<'SELECT count(*) > 0 AS tracked FROM pg_stat_statements;'
-  exits 0
-  grep -qE '\bt(rue)?\b' <<<"$output"
-  grep -qx "QUEENCELL_CAPPED='false'" "$OWN_HOME/cell.env"
-  run own up --cell-cpus 2
-  exits 1
-  has 'this cell runs without a cap'
-  run own down --purge
-  exits 0
 }
 
 @test "--pg system without one says what to install" {
