@@ -1,28 +1,41 @@
 #!/usr/bin/env bats
-# The commands of docs/operators/cells.md on two whole cells. Needs PostgreSQL 18's programs on PATH or in QUEENCELL_PG_PROGRAMS.
+# The commands of docs/operators/cells.md on two whole cells, in two journeys whose steps run in order. Needs
+# PostgreSQL 18's programs on PATH or in QUEENCELL_PG_PROGRAMS.
 
 load kit
 load cells
 load quick-java
 
-setup() {
+setup_file() {
   need_jars_built
-  open_folder
+  BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
   export QUEENCELL_AOT=0 PATH=${QUEENCELL_PG_PROGRAMS:+$QUEENCELL_PG_PROGRAMS:}$PATH
   if [[ $(pg_dump --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi
-  FIRST=$FOLDER/first SECOND=$FOLDER/second CELL_HOME=$FOLDER/first
-  declare -gA PORTS=([$FIRST]=$(free_port_base) [$SECOND]=$(free_port_base))
+  FIRST_PORTS=$(free_port_base) SECOND_PORTS=$(free_port_base)
+  export FOLDER FIRST=$FOLDER/first SECOND=$FOLDER/second CELL_HOME=$FOLDER/first FIRST_PORTS SECOND_PORTS
+  export STATE_PG=postgres://queen:secret@127.0.0.1:$((FIRST_PORTS + 10))/postgres
+}
+
+teardown_file() { end_cells; }
+
+setup() { declare -gA PORTS=([$FIRST]=$FIRST_PORTS [$SECOND]=$SECOND_PORTS); }
+
+# begin_cells: a new first cell, whose tenant acme has an encrypted queue, and no second one.
+begin_cells() {
+  end_cells
   copy_home "$FIRST"
   on "$FIRST" './vm-cell.sh up --targets public'
-  KEY=$(on "$FIRST" 'tools/tenant.sh create acme --plan bench' | grep -om 1 'qk_[A-Za-z0-9_-]*')
+  on "$FIRST" 'tools/tenant.sh create acme --plan bench' | grep -om 1 'qk_[A-Za-z0-9_-]*' >"$FOLDER/key"
   api configure -d '{"queue":"orders","options":{"encryptionEnabled":true}}'
 }
 
-teardown() {
+end_cells() {
+  local CELL_HOME
   for CELL_HOME in "$SECOND" "$FIRST"; do
     if [[ -d $CELL_HOME ]]; then kit down --purge; fi
   done
-  if [[ -d $FOLDER/db ]]; then unprivileged "$SERVER_PROGRAMS/pg_ctl" stop -D "$FOLDER/db" -m immediate; fi
+  if [[ -e $FOLDER/db/postmaster.pid ]]; then unprivileged programs/pg_ctl stop -D db -m immediate; fi
+  rm -rf -- "$FIRST" "$SECOND" "$FIRST-backups" "$SECOND-backups"
 }
 
 unprivileged() (
@@ -31,25 +44,23 @@ unprivileged() (
   "$@" 3>&-
 )
 
-# start_own_postgres: sets STATE_PG. It takes the embedded server's programs, since those on PATH may lie in root's home.
+# start_own_postgres: the server of STATE_PG. It takes the embedded server's programs, since those on PATH may lie in root's home.
 start_own_postgres() {
-  local port=$((PORTS[$FIRST] + 10))
-  SERVER_PROGRAMS=$(setting QUEENCELL_PG_BIN)
+  ln -s "$(setting QUEENCELL_PG_BIN)" "$FOLDER/programs"
   echo secret >"$FOLDER/password"
-  unprivileged "$SERVER_PROGRAMS/initdb" -D "$FOLDER/db" -U queen -E UTF8 --locale C --auth scram-sha-256 --pwfile password --no-sync
-  unprivileged "$SERVER_PROGRAMS/pg_ctl" start -D "$FOLDER/db" -l db.log -o "-p $port -c unix_socket_directories= -c fsync=off"
-  STATE_PG=postgres://queen:secret@127.0.0.1:$port/postgres
+  unprivileged programs/initdb -D db -U queen -E UTF8 --locale C --auth scram-sha-256 --pwfile password --no-sync
+  unprivileged programs/pg_ctl start -D "$FOLDER/db" -l db.log -o "-p $((FIRST_PORTS + 10)) -c unix_socket_directories= -c fsync=off"
 }
 
 # on HOME COMMANDS: runs them as the manual's reader does on the machine of that home.
 on() {
   local up="vm-cell.sh up --no-build --port-base ${PORTS[$1]} --cap none --cell-cpus 1 --cell-mem 1"
-  (cd "$ROOT" && QUEENCELL_HOME=$1 BACKUP=$1-backups STATE_PG=${STATE_PG:-} ADDRESS=127.0.0.1 LISTEN=127.0.0.1 JOIN=$FOLDER/join.tar \
+  (cd "$ROOT" && QUEENCELL_HOME=$1 BACKUP=$1-backups ADDRESS=127.0.0.1 LISTEN=127.0.0.1 JOIN=$FOLDER/join.tar \
     bash -euo pipefail -c "${2//vm-cell.sh up/$up}" 3>&-)
 }
 
 page() { commands_of cells.md "$1"; }
-api() { curl -fsS --noproxy '*' -H 'Host: acme.localhost' -H "Authorization: Bearer $KEY" "$(setting QUEENCELL_PROXY_URL)/api/v1/$1" "${@:2}"; }
+api() { curl -fsS --noproxy '*' -H 'Host: acme.localhost' -H "Authorization: Bearer $(<"$FOLDER/key")" "$(setting QUEENCELL_PROXY_URL)/api/v1/$1" "${@:2}"; }
 push() { api push -d "{\"items\":[{\"queue\":\"orders\",\"payload\":\"$1\"}]}"; }
 take() { api 'pop/queue/orders?autoAck=true&batch=10' | jq -r '[.messages[].data] | join(" ")'; }
 back_up() { on "$1" "$(commands_of backup.md 'Back up')"; }
@@ -64,10 +75,14 @@ register_as_image() (
       ROOT=\$QUEENCELL_HOME JAVA=\$QUEENCELL_JDK/bin/java; register"
 )
 
-@test "a cell is added to a shared tenant state, drained and removed, and stays removed" {
+@test "shared state: the first cell's tenant state moves to a server of its own" {
+  begin_cells
   start_own_postgres
   push one
   on "$FIRST" "$(page 'Share the tenant state')"
+}
+
+@test "shared state: a second cell joins, and tells when its options disagree" {
   on "$FIRST" "$(page 'Add a cell' | sed '/^mkdir/,$d')"
   run on "$SECOND" "$(page 'Add a cell' | sed -n '/^mkdir/,$p')"
   exits 0
@@ -77,12 +92,17 @@ register_as_image() (
   run on "$SECOND" './vm-cell.sh up --targets off'
   has 'they disagree: 1 with --enforce 1 --targets off; 1 with --enforce 1 --targets public'
   [[ $(CELL_HOME=$SECOND api sqs/credentials -X POST) == "$(api sqs/credentials -X POST)" ]]
+}
+
+@test "shared state: a cluster moves to it, and it then can't be removed" {
   on "$FIRST" "$(page 'Move a cluster')"
   CELL_HOME=$SECOND push two
-
   run on "$FIRST" "$(page 'Remove a cell')"
   exits 1
   has 'still has clusters, such as acme'
+}
+
+@test "shared state: a drain waits for the cell's backup" {
   # This backup lasts until the drain has waited for it.
   fake pg_dump <<<"if [[ \$* == *queen_proxy* ]]; then touch '$FOLDER/dumping'; until grep -qs waiting '$FOLDER/drain'; do sleep 0.2; done; fi; exec $(command -v pg_dump) \"\$@\""
   back_up "$SECOND" >"$FOLDER/backup" &
@@ -95,7 +115,9 @@ register_as_image() (
   has 'waiting: cell second is being backed up'
   has '1 of 1: acme is on cell bench'
   has 'back up every cell, and stop this one'
+}
 
+@test "shared state: the drained cell is removed and stays removed, and no message is lost" {
   on "$SECOND" './vm-cell.sh down'
   on "$FIRST" "$(page 'Remove a cell')"
   run on "$SECOND" './vm-cell.sh up'
@@ -106,7 +128,8 @@ register_as_image() (
   [[ $(take) == 'one two' ]]
 }
 
-@test "a cluster that has moved to a mere broker is restored from its backup, and found after the first cell's loss" {
+@test "mere broker: a cluster moves to it with its messages" {
+  begin_cells
   mkdir "$SECOND"
   tar -C "$FIRST" -c secrets/{session-secret,sqs-secret,queue-key,operator-password} | tar -C "$SECOND" -x
   on "$SECOND" './vm-cell.sh up --listen-broker 127.0.0.1'
@@ -115,13 +138,18 @@ register_as_image() (
   back_up "$FIRST"
   on "$FIRST" "$(page 'Move a cluster')"
   [[ $(take) == old ]]
-  # A broker that refuses the proxy's token says nothing about the tenant's API key.
+}
+
+@test "mere broker: its refusal of the proxy's token is no fault of the tenant's API key" {
   local register="tools/tenant.sh cell second http://127.0.0.1:$((PORTS[$SECOND] + 3)) --capacity 200 --secret-file"
   on "$FIRST" "$register $FIRST/secrets/broker-token"
   run push refused
   has 503
   on "$FIRST" "$register $SECOND/secrets/broker-token"
   push new
+}
+
+@test "mere broker: its backup is recorded, and the cluster is restored from it" {
   back_up "$SECOND"
   on "$FIRST" "$(page "Record a broker's backup")"
   on "$FIRST" 'tools/tenant.sh cells --json' | jq -e '.cells[1].backup_age_seconds >= 0'
@@ -129,7 +157,9 @@ register_as_image() (
   exits 0
   has 'acme-restored holds the backup of acme'
   has '2 messages'
+}
 
+@test "mere broker: the cluster is found after the first cell's loss" {
   kit down --purge
   run on "$FIRST" "./vm-cell.sh up --restore '$FIRST-backups' --take-over"
   exits 0

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A real cell meets a later release: these scripts and jars with one more migration.
+# A real cell meets a later release: these scripts and jars with one more migration. The tests are steps of one cell.
 
 load kit
 load cells
@@ -18,24 +18,24 @@ later() {
   (cd "$LATER" && zip -q state-db/target/state-db.jar "$migration")
 }
 
-setup() {
+stored() { (cd "$OWN_HOME" && find pg pg/pg_wal/ statepg lib/*.jar -type f -exec cksum {} + | sort); }
+
+setup_file() {
   need_jars_built
-  open_folder
-  OWN_HOME="$FOLDER/my cell" LATER=$FOLDER/later
-}
-
-teardown() { own down --purge >/dev/null 2>&1 || true; }
-
-@test "a failed upgrade can be undone, a good one keeps the messages and fails no push, and the former release then refuses" {
-  base=$(free_port_base)
+  BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
+  export FOLDER OWN_HOME="$FOLDER/my cell" LATER=$FOLDER/later
   copy_home "$OWN_HOME"
   mv "$OWN_HOME/pg/pg_wal" "$FOLDER/wal"
   ln -s "$FOLDER/wal" "$OWN_HOME/pg/pg_wal"
-  own up --port-base "$base" --cell-cpus 1 --cell-mem 1
+  own up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 1
   CELL_HOME=$OWN_HOME at_broker /api/v1/push -d '{"items":[{"queue":"q","payload":"from before"}]}'
   own down
-  before=$(cd "$OWN_HOME" && find pg pg/pg_wal/ statepg lib/*.jar -type f -exec cksum {} + | sort)
+  stored >"$FOLDER/before"
+}
 
+teardown_file() { own down --purge >/dev/null 2>&1 || true; }
+
+@test "a failed upgrade names its migration, and the former release then refuses" {
   later 'SELECT 1 / 0;'
   ROOT=$LATER run own up
   exits 1
@@ -45,9 +45,14 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
   run own up
   exits 1
   has 'or undo its unfinished upgrade with: '
-  own rollback
-  [[ $(cd "$OWN_HOME" && find pg pg/pg_wal/ statepg lib/*.jar -type f -exec cksum {} + | sort) == "$before" ]]
+}
 
+@test "a rollback brings back every byte of the data and the jars, also of a linked pg_wal" {
+  own rollback
+  stored | diff "$FOLDER/before" -
+}
+
+@test "a good upgrade keeps the messages, and neither it nor a refused downgrade fails a push" {
   later 'CREATE TABLE public.later (n int);'
   own up
   begin_sending "$OWN_HOME"
@@ -61,6 +66,9 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
   end_sending
   CELL_HOME=$OWN_HOME run at_broker '/api/v1/pop/queue/q?batch=200'
   has 'from before'
+}
+
+@test "a finished upgrade has no rollback, and the former release leaves the home as it is" {
   own down
   run own rollback
   exits 1
@@ -73,6 +81,7 @@ teardown() { own down --purge >/dev/null 2>&1 || true; }
 }
 
 @test "without room for the copy, and after an interrupted rollback, up changes nothing" {
+  OWN_HOME=$FOLDER/full
   mkdir -p "$OWN_HOME/pg"
   touch "$OWN_HOME/cell.env"
   fake df <<<'echo "/dev/x 9 9 1024 1% /"'
