@@ -45,7 +45,7 @@
     <build.folder>target</build.folder>
     <!-- The profile tests puts Error Prone here. -->
     <javac.checks>-proc:none</javac.checks>
-    <!-- Tests end before the optimising compiler has paid for itself. tests/maven.sh reads this line too. -->
+    <!-- Tests end before the optimising compiler has paid for itself. tests/runner/maven.sh reads this line too. -->
     <test.jvmFlags>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx1g --enable-native-access=ALL-UNNAMED</test.jvmFlags>
     <!-- The processor of the PostgreSQL that goes into cell.jar; the profile arm64 changes it. -->
     <postgres.processor>amd64</postgres.processor>

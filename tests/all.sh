@@ -5,9 +5,9 @@
 # `--gate` leaves out the tests tagged @Breadth, as .ci/run does. `--only JOB|JOB…` runs only these jobs, and `--no-build` uses the last build.
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
-source tests/jobs.sh
-source tests/maven.sh
-source tests/reach.sh
+source tests/runner/jobs.sh
+source tests/runner/maven.sh
+source tests/runner/reach.sh
 
 # The modules whose tests take longest start first. A module that would outlast all others is dealt out to several jobs.
 SLOW_MODULES=(tests/end-to-end broker proxy loader state-db lib/http)
@@ -123,7 +123,7 @@ if reaches_services; then start_job seed tests/scripts/seed-home.sh "$TEST_RUN_F
 if is_reached error-prone; then start_idle_job error-prone tests/lint/error-prone.sh "${CHANGED_JAVA[@]}"; fi
 start_classes_job tidy tests/end-to-end < <(reached_classes tests/end-to-end | grep -E "$TIDY_CLASSES")
 if is_reached spotless; then start_spotless_job "${CHANGED_JAVA[@]}"; fi
-if is_reached lint; then start_job lint tests/lint.sh; fi
+if is_reached lint; then start_job lint tests/lint/shell.sh; fi
 if is_reached languages; then start_job languages tests/lint/languages.sh; fi
 await_job seed
 start_classes_job browser tests/end-to-end < <(reached_classes tests/end-to-end | grep -E "$CONSOLE_CLASSES")

@@ -5,8 +5,8 @@
 # simulation, the architecture tests and the repository's lint.
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
-source tests/jobs.sh
-source tests/maven.sh
+source tests/runner/jobs.sh
+source tests/runner/maven.sh
 
 TEST_BREADTH=0
 

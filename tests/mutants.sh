@@ -7,7 +7,7 @@ set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
 # shellcheck source=/dev/null # checked on its own
 source tools/lib/say.sh
-source tests/maven.sh
+source tests/runner/maven.sh
 
 # Each mutant that survives runs all tests that reach it, so a simulation gets only a few histories.
 HISTORIES=5

@@ -12,7 +12,7 @@ set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
 # shellcheck source=/dev/null # checked on its own
 source tools/lib/linux.sh && source tools/lib/say.sh
-source tests/maven.sh
+source tests/runner/maven.sh
 
 # In each module. Maven's `classes` there holds only resources, and javac's output goes to `compiled`.
 FOLDER=target/one

@@ -5,7 +5,7 @@ set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=/dev/null # checked on its own
 source tools/lib/say.sh
-source tests/maven.sh
+source tests/runner/maven.sh
 use_jdk
 
 WORK=$(mktemp -d)

@@ -11,8 +11,8 @@ ran() { sed 's/.*[.]//' classes | sort | xargs; }
 
 setup() {
   cd "$BATS_TEST_TMPDIR" || return
-  (cd "$ROOT" && cp -R --parents .ci pom.xml tests/*.{sh,py} tools/lib "$BATS_TEST_TMPDIR")
-  for script in .ci/install tests/{lint,whole-cell,lint/error-prone,lint/languages,scripts/seed-home}; do file "$script.sh" '#!/bin/sh'; done
+  (cd "$ROOT" && cp -R --parents .ci pom.xml tests/*.sh tests/runner tools/lib "$BATS_TEST_TMPDIR")
+  for script in .ci/install tests/{lint/shell,runner/whole-cell,lint/error-prone,lint/languages,scripts/seed-home}; do file "$script.sh" '#!/bin/sh'; done
   for class in UnitTest MigrationsIT OtherIT; do file "broker/src/test/java/a/$class.java" ''; done
   file broker/src/test/java/a/HeapIT.java @RunsAlone
   file broker/src/test/java/a/WideIT.java @Breadth
@@ -45,7 +45,7 @@ setup() {
 }
 
 @test "the gate ends with each job's CPU time, the dearest first" {
-  file tests/cpu-time.py '#!/bin/sh
+  file tests/runner/cpu-time.py '#!/bin/sh
     case $1 in */tidy.cpu) echo 9 ;; */one.bats.cpu) echo 80 ;; */build.cpu) echo 11 ;; *) echo 0 ;; esac >"$1"
     shift && exec "$@"'
   run .ci/run

@@ -17,7 +17,7 @@ module() {
 
 setup() {
   cd "$BATS_TEST_TMPDIR" || return
-  (cd "$ROOT" && cp -R --parents tools/lib .mvn tests/*.sh "$BATS_TEST_TMPDIR")
+  (cd "$ROOT" && cp -R --parents tools/lib .mvn tests/*.sh tests/runner "$BATS_TEST_TMPDIR")
   sed -E '/<module>/{/>lib\/(platform|http)</!d}' "$ROOT/pom.xml" >pom.xml
   module platform
   module http platform

@@ -9,7 +9,7 @@ commit() { git add -A && git -c user.name=test -c user.email=test@localhost comm
 
 setup() {
   cd "$BATS_TEST_TMPDIR" || return
-  (cd "$ROOT" && cp -R --parents .gitignore pom.xml ./*/pom.xml {client,lib,tests,tools}/*/pom.xml tests/*.sh tools/lib "$BATS_TEST_TMPDIR")
+  (cd "$ROOT" && cp -R --parents .gitignore pom.xml ./*/pom.xml {client,lib,tests,tools}/*/pom.xml tests/*.sh tests/runner tools/lib "$BATS_TEST_TMPDIR")
   for module in broker proxy tools/measure; do file "$module/src/test/java/OneTest.java"; done
   file proxy/src/test/java/PageIT.java docs/reader/page.md
   file tests/end-to-end/src/test/java/tidy/TidyTest.java

@@ -3,7 +3,7 @@
 # stops no other, and the output ends with every failure. Sourced in the repository's top folder.
 
 # shellcheck source=/dev/null # checked on its own
-source "${BASH_SOURCE[0]%/*}/../tools/lib/linux.sh"
+source "${BASH_SOURCE[0]%/*}/../../tools/lib/linux.sh"
 
 # Tests wait for much of their time. While the CPUs idle, further jobs start, up to JOBS_MAX. A job takes about 1 GiB.
 JOBS_AT_ONCE=${QUEENCELL_TEST_JOBS:-$(($(nproc) < 5 ? $(nproc) + 1 : 6))}
@@ -72,7 +72,7 @@ trap stop_jobs EXIT
 trap 'exit 130' INT TERM HUP
 
 # shellcheck source=/dev/null # checked on its own
-source "${BASH_SOURCE[0]%/*}/../tools/lib/say.sh"
+source "${BASH_SOURCE[0]%/*}/../../tools/lib/say.sh"
 
 is_wanted() { [[ $1 =~ ^($ONLY_JOBS)$ ]]; }
 
@@ -81,7 +81,7 @@ is_wanted() { [[ $1 =~ ^($ONLY_JOBS)$ ]]; }
 start_job() {
   local -a cpu_timer=()
   if ! is_wanted "$1"; then return 0; fi
-  if command -v python3 >/dev/null; then cpu_timer=(tests/cpu-time.py "$TEST_RUN_FOLDER/$1.cpu"); fi
+  if command -v python3 >/dev/null; then cpu_timer=(tests/runner/cpu-time.py "$TEST_RUN_FOLDER/$1.cpu"); fi
   await_place
   setsid env --default-signal=INT,QUIT PYTHONCOERCECLOCALE=0 timeout --verbose --signal INT --kill-after 2m "$JOB_DEADLINE" \
     "${cpu_timer[@]}" "${@:2}" >"$JOB_LOGS/$1.log" 2>&1 </dev/null {SILENT_PIPE}<&- &

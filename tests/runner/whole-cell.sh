@@ -4,7 +4,7 @@
 # shellcheck source=/dev/null # checked on its own
 # shellcheck disable=SC2317 # the checks are called by name
 set -euo pipefail
-ROOT=$(cd -- "${0%/*}/.." && pwd -P)
+ROOT=$(cd -- "${0%/*}/../.." && pwd -P)
 source "$ROOT/tests/scripts/cells.bash"
 CELL_HOME=${TEST_RUN_FOLDER:?tests/check.sh runs this script}/whole-cell
 export QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=0 LOADER_JAVA_OPTS=-XX:TieredStopAtLevel=1

@@ -98,7 +98,7 @@ start_quick_jobs() {
 start_check_jobs() {
   local module simulations=/broker/engine/
   local -a classes slow=(broker lib/http proxy)
-  start_job whole-cell tests/whole-cell.sh
+  start_job whole-cell tests/runner/whole-cell.sh
   mapfile -t classes < <(check_classes broker | grep -F "$simulations" | selecting)
   if ((${#classes[@]} > 0)); then start_java_job check-simulations broker "${classes[@]}"; fi
   for module in "${slow[@]}" $(modules_but "${slow[@]}"); do

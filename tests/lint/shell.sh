@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks the scripts and their tests with shellcheck and shfmt.
 set -euo pipefail
-cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
+cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 
 mapfile -t scripts < <(find ./*.sh .ci tools tests packaging -name '*.sh' -o -path .ci/run | sort)
 mapfile -t tests < <(find tests packaging -name '*.bats' | sort)
