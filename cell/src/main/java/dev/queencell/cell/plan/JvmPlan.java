@@ -146,7 +146,9 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
     } else if (processors <= LEAN_COMPILER_PROCESSORS_MAX) {
       addLeanCompiler(flags);
       addLateCompiler(flags);
-      addCompilingOnce(flags);
+      if (name.equals("proxy")) {
+        addCompilingOnce(flags);
+      }
     }
     add(
         flags,
@@ -233,7 +235,7 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
             + " restart");
   }
 
-  /** Keeps the code that the warm-up has compiled, whichever branches the tenants take. */
+  /** Keeps the code that the proxy's warm-up has compiled, whichever branches the tenants take. */
   private static void addCompilingOnce(List<Setting> flags) {
     var once = "few CPUs: a branch that the warm-up has not taken discards no compiled code";
     add(flags, "-XX:PerMethodTrapLimit=", "0", once);

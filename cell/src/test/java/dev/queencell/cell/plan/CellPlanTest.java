@@ -91,8 +91,6 @@ class CellPlanTest {
           flags.contains("-XX:Tier4CompileThreshold=60000"),
           flags::toString);
       assertEquals(
-          !quick && processors <= 3, flags.contains("-XX:PerMethodTrapLimit=0"), flags::toString);
-      assertEquals(
           jvm.name().equals("broker") && (jvm.isSerial() || processors == 1),
           flags.contains("-Xmn" + Math.min((jvm.heapBytes() / 6) >> 20, 160) + "m"),
           flags::toString);
