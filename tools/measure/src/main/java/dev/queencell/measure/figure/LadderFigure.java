@@ -26,14 +26,14 @@ final class LadderFigure {
       var name = alone ? own : own + " " + climb.folderName();
       var known = climb.target().equals("broker") ? "broker" : "proxy";
       var colour = alone ? known : "run" + climbs.indexOf(climb);
-      delivered.add(Mark.DOTS, name, colour, dots(climb.rungs(), Metric.DELIVERED));
+      delivered.add(Mark.DOTS, name, colour, dots(climb.rungs(), Metric.ARRIVED));
       latency.add(Mark.DOTS, name, colour, dots(climb.rungs(), Metric.P99));
       cost.add(Mark.DOTS, name, colour, dots(climb.rungs(), Metric.CELL_CPU));
     }
     var rungs = climbs.stream().flatMap(climb -> climb.rungs().stream()).toList();
     // A ring around each step that does not count.
     var failed = rungs.stream().filter(rung -> !rung.passes()).toList();
-    delivered.add(Mark.SCATTER, "did not pass", "failed", dots(failed, Metric.DELIVERED));
+    delivered.add(Mark.SCATTER, "did not pass", "failed", dots(failed, Metric.ARRIVED));
     latency.add(Mark.SCATTER, "did not pass", "failed", dots(failed, Metric.P99));
     climbs.stream().map(Climb::p99LimitMs).distinct().forEach(ms -> latency.limit("limit", ms));
     var rates = rungs.stream().map(Rung::ratePerSec).sorted();

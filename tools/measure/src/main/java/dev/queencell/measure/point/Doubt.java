@@ -76,13 +76,14 @@ public enum Doubt {
       case BUSY_MACHINE ->
           wasBusyDuring(point) || !point.summary().at("/neighbours/quiet").asBoolean(true);
       case OTHER_TRAFFIC ->
-          otherPerSec(point)
-              > Math.max(OTHER_PER_SEC_MIN, FOREIGN_SHARE_MAX * point.number("achievedPushPerSec"));
+          otherPerSec(point) > Math.max(OTHER_PER_SEC_MIN, FOREIGN_SHARE_MAX * ownPerSec(point));
       case BUSY_COMPILERS ->
           point.number("compilerCores") > FOREIGN_SHARE_MAX * point.number("cellCores");
       case OTHER_CAPS -> !point.text("tunedForOtherCaps").isEmpty();
       case NO_DELIVERIES ->
-          point.number("deliveredPerSec") == 0 && point.number("offeredPerSec") > IDLE_PER_SEC;
+          point.number("deliveredPerSec") == 0
+              && !(point.number("arrivedPerSec") > 0)
+              && point.number("offeredPerSec") > IDLE_PER_SEC;
       // A cell at its cap makes the loader late too, and is still what the point measures.
       case LOADER_SATURATED ->
           point.flag("loaderSaturated") && !point.text("limitedBy").equals("cpu-cap");
@@ -130,6 +131,12 @@ public enum Doubt {
   /** Whether other programs used more CPU during the run than a quiet machine allows before one. */
   private static boolean wasBusyDuring(Point point) {
     return point.number("othersCores") > point.number("neighbours.limitCpus");
+  }
+
+  private static double ownPerSec(Point point) {
+    double pushed = point.number("achievedPushPerSec");
+    double arrived = point.number("arrivedPerSec");
+    return arrived > pushed ? arrived : pushed;
   }
 
   /** Pushes that are not the loader's or, if the load bypasses the proxy, the proxy's requests. */

@@ -19,7 +19,7 @@ final class LadderText {
   static String line(Rung rung) {
     return "delivered %s/s, p99 %s ms, %s cores, %s CPU µs/msg: %s; %s"
         .formatted(
-            Metric.DELIVERED.text(rung.point()),
+            Metric.ARRIVED.text(rung.point()),
             Metric.P99.text(rung.point()),
             Metric.CELL_CORES.text(rung.point()),
             Metric.CELL_CPU.text(rung.point()),
@@ -53,7 +53,7 @@ final class LadderText {
         new TextTable("rate/s", "delivered (.: offered only)", "p99 ms (:: per power of 10)");
     for (var rung : ladder.rungs()) {
       int offered = cells(rung.ratePerSec() / top);
-      int delivered = Math.min(offered, cells(Metric.DELIVERED.of(rung.point()) / top));
+      int delivered = Math.min(offered, cells(Metric.ARRIVED.of(rung.point()) / top));
       table.row(
           Rates.plain(rung.ratePerSec()),
           "#".repeat(delivered) + ".".repeat(offered - delivered),

@@ -11,6 +11,14 @@ import java.util.List;
 public enum Metric {
   OFFERED("offeredPerSec", "offered/s", 0),
   DELIVERED("deliveredPerSec", "delivered/s", 0),
+  /** A cell's throughput. {@link #DELIVERED} falls towards 0 while the cell works off a backlog. */
+  ARRIVED("arrivedPerSec", "delivered/s", 0) {
+    @Override
+    public double of(Point point) {
+      double value = super.of(point);
+      return Double.isNaN(value) ? DELIVERED.of(point) : value;
+    }
+  },
   CELL_CPU("cellCpuMicrosPerMessage", "cell CPU µs/msg", 0),
   BROKER_CPU("brokerCpuMicrosPerMessage", "cpuMicrosPerMessage.broker", "broker CPU µs/msg", 1),
   PG_CPU("pgCpuMicrosPerMessage", "cpuMicrosPerMessage.pg", "pg CPU µs/msg", 1),
@@ -32,7 +40,7 @@ public enum Metric {
 
   /** The columns of a ladder's table. */
   static final List<Metric> OF_LADDER_TABLE =
-      List.of(PUSHED, DELIVERED, P50, P99, CELL_CORES, CELL_CPU, THROTTLED, COMMITS, LOADER_CORES);
+      List.of(PUSHED, ARRIVED, P50, P99, CELL_CORES, CELL_CPU, THROTTLED, COMMITS, LOADER_CORES);
 
   final String key;
   final String title;

@@ -110,6 +110,8 @@ final class Summary {
    *   <li>{@code plans}: how many of the loaded tenants were on each plan.
    *   <li>{@code offeredPerSec}, {@code achievedPushPerSec}, {@code deliveredPerSec}: messages due
    *       in the window, and those of them that were accepted, and first delivered, within it.
+   *   <li>{@code arrivedPerSec}: all messages first delivered in the window, whenever they were
+   *       due.
    *   <li>{@code missing}, {@code duplicate}, {@code crossTenant}: messages of the whole run. So
    *       are {@code refusedMessages}, whose push a limit refused, and {@code failedMessages},
    *       whose push failed otherwise.
@@ -128,6 +130,7 @@ final class Summary {
     copy(point.sampler(), "capped", "capCpus", "capMemoryBytes", "tunedForOtherCaps");
     copy(point.record(), "target", "mode", "config", "cell", "partial", "plans", "pushOnly");
     copy(point.record(), "offeredPerSec", "achievedPushPerSec", "deliveredPerSec");
+    put("arrivedPerSec", arrivedPerSec);
     copy(point.record(), "missing", "duplicate", "crossTenant", "loaderSaturated", "latencyMs");
     copy(point.record(), "tenantP99Ms", "backlog", "steadyTotals");
     copy(point.record(), "rampMaxLatencyMs", "latencyIncludesRamp", "tls");

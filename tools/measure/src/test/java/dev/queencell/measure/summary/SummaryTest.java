@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.sample.Sample;
+import dev.queencell.measure.series.Metric;
 import dev.queencell.platform.Json;
 import java.util.ArrayList;
 import java.util.List;
@@ -332,6 +334,14 @@ class SummaryTest {
     assertEquals(1_998, summary.path("deliveredPerSec").doubleValue());
     assertEquals(200, summary.path("cellCpuMicrosPerMessage").doubleValue());
     assertEquals("[]", doubtsAtPushes(record, 2_500));
+  }
+
+  @Test
+  void aCellThatWorksOffTheRampsBacklogShowsItsThroughputAndHasDeliveries() {
+    var record = record().put("deliveredInSteady", 100_000).put("deliveredPerSec", 0);
+    var point = Point.of("r1", summary(record, usage(), database()));
+    assertEquals(2_500, Metric.ARRIVED.of(point));
+    assertFalse(Doubt.NO_DELIVERIES.appliesTo(point));
   }
 
   @ParameterizedTest
