@@ -15,9 +15,9 @@ POINT_FILES=(
 EXIT_CROSSED=4
 # The loader's lines that only RUN-ID.stdout gets: they report nothing, or what the summary's table repeats.
 OFF_SCREEN=(
-  -e '^ *[0-9]+s offered 0/s accepted 0/s delivered 0/s shed 0/s open 0 inflight 0 .* errors 0 '
-  -e '^tenant [0-9]+ accepted ([0-9]+) delivered \1( [a-z]+ 0)+ (PASS|UNVERIFIED)$'
-  -e '^(… and [0-9]+ more tenants|offered |end to end |THE LOADER WAS SATURATED|VERDICT: )'
+  '^ *[0-9]+s offered 0/s accepted 0/s delivered 0/s shed 0/s open 0 inflight 0 .* errors 0 '
+  '^tenant [0-9]+ accepted ([0-9]+) delivered \1( [a-z]+ 0)+ (PASS|UNVERIFIED)$'
+  '^(… and [0-9]+ more tenants|offered |end to end |THE LOADER WAS SATURATED|VERDICT: )'
 )
 RUN_ID_PATTERN='^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$'
 
@@ -161,11 +161,22 @@ stop_sampler() {
   if [[ ! -s $log ]]; then rm -f -- "$log"; fi
 }
 
+# show_lines: copies all lines but those of OFF_SCREEN. A package measures without grep.
+show_lines() {
+  local line pattern
+  while IFS= read -r line || [[ -n $line ]]; do
+    for pattern in "${OFF_SCREEN[@]}"; do
+      if [[ $line =~ $pattern ]]; then continue 2; fi
+    done
+    printf '%s\n' "$line"
+  done
+}
+
 # run_loader: sets STATUS. What it prints goes into the record, and most of it to the terminal.
 run_loader() {
   local copier
   mkfifo -- "$WORK/output"
-  tee -- "$OUT/$RUN_ID.stdout" <"$WORK/output" | grep -avE --line-buffered "${OFF_SCREEN[@]}" &
+  tee -- "$OUT/$RUN_ID.stdout" <"$WORK/output" | show_lines &
   copier=$!
   "$QUEENCELL_ROOT/loader.sh" --home "$QUEENCELL_HOME" "${AFTER[@]}" -out "$OUT" -run-id "$RUN_ID" \
     </dev/null >"$WORK/output" 2>&1 &

@@ -26,6 +26,7 @@ teardown() { "$ROOT/vm-cell.sh" down --purge --force --home "$FOLDER/my cell" >/
   has 'missing 0  duplicate 0'
   has '/console'
   lacks 'missing: '
+  lacks 'command not found'
   lacks 'train the JVMs'
   [[ -z $(find "$FOLDER/un packed" -name chaos.sh -o -name faults.sh -o -name neighbours.sh) ]]
   [[ $("$FOLDER/un packed/bin/vm-cell.sh" --version) == "$("$ROOT/vm-cell.sh" --version)" ]]
