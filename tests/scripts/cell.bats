@@ -368,7 +368,7 @@ begin_point() {
   kill "$point"
   rm -f "$CELL_HOME/run/point.lock"
   exits 0
-  for unit in broker proxy; do grep -qE 'warm-up: [0-9]+ rounds' "$CELL_HOME/log/$unit.log"; done
+  for unit in broker proxy; do grep -qE 'warm-up: [0-9]+ of [0-9]+ rounds' "$CELL_HOME/log/$unit.log"; done
   [[ $(pid_of proxy) != "$proxy" ]]
   eventually 30 all_well
 }
