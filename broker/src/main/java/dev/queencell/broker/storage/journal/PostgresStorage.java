@@ -30,7 +30,6 @@ import java.util.UUID;
  */
 public record PostgresStorage(Database database, CommitWatch watch) implements Storage {
   static final Statements SQL = Statements.beside(PostgresStorage.class);
-  static final Statements STORE_SQL = SegmentReader.SQL;
 
   /** A read walks the primary key and stops, however few rows the planner expects of a backlog. */
   private static final String READER_SETTINGS =
@@ -47,7 +46,7 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     return new SessionReader(
         Database.withSettings(session, READER_SETTINGS),
         new Tx(session, SQL),
-        new Tx(session, STORE_SQL),
+        new Tx(session, SegmentReader.SQL),
         database.disk());
   }
 

@@ -1,6 +1,7 @@
 package dev.queencell.broker.storage.journal;
 
 import dev.queencell.broker.storage.Database;
+import dev.queencell.broker.storage.SegmentReader;
 import dev.queencell.platform.sql.Tx;
 import java.io.Reader;
 import java.sql.SQLException;
@@ -23,7 +24,7 @@ public final class ScratchStorage implements Storage, Journal {
         PostgresStorage.SQL.named("scratch_tables") + ";" + PostgresJournal.SESSION_SETTINGS;
     var session = Database.withSettings(database.open("warm-up"), setUp);
     var statements = PostgresStorage.SQL.moved("queen", "pg_temp");
-    var storeTx = new Tx(session, PostgresStorage.STORE_SQL.moved("queen", "pg_temp"));
+    var storeTx = new Tx(session, SegmentReader.SQL.moved("queen", "pg_temp"));
     journal = new PostgresJournal(session, statements, CommitWatch.NONE, database.disk());
     reader =
         new PostgresStorage.SessionReader(
