@@ -135,7 +135,7 @@ public final class RunOptions {
   public static final Option<String> PAYLOAD_FILL =
       Option.choice(
           "payload-fill",
-          "what payloads are filled with: text compresses 3:1, and random as little as encrypted data",
+          "what payloads are filled with: text compresses 3:1, and random, like encrypted data, by under a fifth",
           "text",
           "constant",
           "random");
