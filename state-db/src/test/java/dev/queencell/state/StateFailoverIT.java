@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.ServerPair;
 import java.time.Duration;
 import java.util.HashMap;
@@ -65,7 +64,6 @@ class StateFailoverIT {
   }
 
   @Test
-  @Breadth
   void aSilentPrimaryIsLeftAndTheFeedBeginsAnew() {
     var epoch = client.edge("/api/edge/changes").text("epoch");
     servers.first().pause();

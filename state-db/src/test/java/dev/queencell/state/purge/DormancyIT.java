@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.state.FrontFixture;
 import dev.queencell.state.RunningState;
-import dev.queencell.testsupport.Breadth;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -58,7 +57,6 @@ class DormancyIT extends FrontFixture {
   }
 
   @Test
-  @Breadth
   void otherTermsNeverBringTheDateForward() throws Exception {
     state.client().put("/api/cp/plans/free", "{\"max_idle_days\": 30}");
     pass(30);
@@ -76,7 +74,6 @@ class DormancyIT extends FrontFixture {
   }
 
   @Test
-  @Breadth
   void anOverrideThatWasWrittenBySqlCountsAsEverywhereElse() throws Exception {
     state.client().put("/api/cp/plans/free", TERMS);
     var update =

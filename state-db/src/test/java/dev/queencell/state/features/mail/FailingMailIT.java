@@ -8,7 +8,6 @@ import dev.queencell.state.RunningState;
 import dev.queencell.state.StateClient;
 import dev.queencell.state.StateSchema;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +53,6 @@ class FailingMailIT {
   }
 
   @Test
-  @Breadth
   void aStrangersBadAddressesNeitherRaiseNorHideAFailureOfTheServer() {
     state.client().put("/api/cp/sign-up", "{\"mode\": \"open\"}");
     int attempts = 0;
