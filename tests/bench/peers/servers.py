@@ -61,9 +61,11 @@ class Cell:
         # The load generators send no token, to any peer. The checkout may be of a release without one.
         opened = ["--broker-auth", "0"] if "--broker-auth" in script.read_text() else []
         is_used = self.home.exists()
+        # A load would end the warm-up. A used cell gets it from the reset.
+        warm = ["--warm"] if "--warm" in script.read_text() and not is_used else []
         try:
             host.run(script, "up", "--home", self.home, "--port-base", self.port, "--no-build",
-                     "--cell-cpus", host.CPUS, "--cell-mem", host.GIB, *opened)
+                     "--cell-cpus", host.CPUS, "--cell-mem", host.GIB, *opened, *warm)
             group = re.search("QUEENCELL_CGROUP='(.*)'", (self.home / "cell.env").read_text())[1]
             if not group:
                 raise host.Failure(f"the cell in {self.home} runs without a cap")

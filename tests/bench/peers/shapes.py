@@ -19,7 +19,6 @@ import resource
 import signal
 import sys
 import time
-import urllib.request
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -64,11 +63,6 @@ class Target:
                 with contextlib.suppress(FileNotFoundError):
                     disk += file.stat().st_size
         return {"cpuSeconds": cpu, "memoryMib": memory / 2**20, "diskMib": disk / 2**20}
-
-    def is_warm(self) -> bool:
-        """Whether a cell's broker has finished its warm-up, which a load would end."""
-        with urllib.request.urlopen(f"{self.url}/live", timeout=30) as response:
-            return b'"warming"' not in response.read()
 
     def is_idle(self) -> bool:
         before = self.usage()["cpuSeconds"]
@@ -159,7 +153,6 @@ class Comparison:
             group = self.stack.enter_context(peers.start(place, cell))
             [url] = re.findall("QUEENCELL_BROKER_URL='(.*)'", (cell.home / "cell.env").read_text())
             self.cells[server] = Target(url, group, cell.home)
-            host.wait_for("the cell's warm-up", self.cells[server].is_warm)
         target = self.cells[server]
         if shape == "s6" and not target.has_partitions:
             partitions.create(target.url)
