@@ -25,6 +25,7 @@ import dev.queencell.broker.features.kv.KvRoutes;
 import dev.queencell.broker.features.sqs.Actions;
 import dev.queencell.broker.features.sqs.SqsFront;
 import dev.queencell.broker.features.timers.Schedules;
+import dev.queencell.broker.features.timers.TimerRoutes;
 import dev.queencell.broker.features.transactions.KvAndTimers;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -150,6 +151,7 @@ record BrokerWarmUp(BrokerConfig config, Gates gates, SampleTraffic.Plan plan)
           var api = new ApiRoutes(routes, engine, tenancy, bodies);
           transactions.register(routes);
           keyValues.register(api);
+          new TimerRoutes(store, gates.maintenance()).register(api);
           new ConfigureRoute(engine).register(api);
           new QueueRoutes(engine, new QueueCalls(engine.calls()), _ -> 0, engine.calls()::sumsOf)
               .register(api);

@@ -35,7 +35,7 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
   private static final String CLUSTER =
       """
       {"id":"ID","slug":"SLUG","broker_tenant_uuid":"ID","status":"active",
-       "features":{"kv":true,"sqs":true,"targets":true},
+       "features":{"kv":true,"timers":true,"sqs":true,"targets":true},
        "limits":{"max_req_per_sec":100000,"req_burst":100000,"max_msgs_per_sec":1000000,
         "msgs_burst":1000000,"max_queues":100,"max_partitions_per_queue":100,"max_parked_pops":100,
         "max_payload_bytes":65536,"max_batch_items":1000,"max_retained_bytes":1000000000,

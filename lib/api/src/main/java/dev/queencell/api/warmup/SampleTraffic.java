@@ -183,6 +183,9 @@ public final class SampleTraffic {
     if (round % 7 == 0) {
       ask(tenant, pop + "&wait=false", "", round).join();
     }
+    if (tenant == 0 && round % 5 == 0) {
+      setTimers(queue, round);
+    }
     boolean autoAck = round % 13 == 5;
     var popped =
         ask(tenant, pop + "&wait=true&timeout=" + POLL_MS + "&autoAck=" + autoAck, "", round);
@@ -217,6 +220,18 @@ public final class SampleTraffic {
     ask(0, "POST /api/v1/transaction", transaction, round).join();
     ask(0, "PUT /api/v1/kv/sample/" + queue, "{\"value\":1,\"ttlSeconds\":600}", round).join();
     ask(0, "GET /api/v1/kv/sample/" + queue, "", round).join();
+  }
+
+  /** Replaces a timer and a schedule, neither of which falls due during the warm-up. */
+  private void setTimers(String queue, int round) {
+    var timers =
+        """
+        {"operations":[\
+        {"op":"schedule","queue":"%1$s","timerKey":"once","txn":"%2$d","delayMs":3600000,"payload":"e30="},\
+        {"op":"schedule","queue":"%1$s","timerKey":"cron","cron":"%2$d 0 29 2 *","payload":"e30="}]}\
+        """
+            .formatted(queue + "-timers", round % 60);
+    ask(0, "POST /api/v1/timers", timers, round).join();
   }
 
   private void sqsRound(String queue, int round) {
