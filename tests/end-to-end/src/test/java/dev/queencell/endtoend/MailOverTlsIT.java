@@ -11,6 +11,7 @@ import dev.queencell.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests mail as the manual sets it up: STARTTLS, a password in a file, and a private authority. */
 class MailOverTlsIT {
   private static final String PASSWORD = "password-of-the-mail-account";
+
+  /** A service's first mail loads the mail library and TLS. */
+  private static final Duration DEADLINE = Duration.ofMinutes(3);
 
   private static final String KEY_STORES =
       """
@@ -66,6 +70,7 @@ class MailOverTlsIT {
     var mails =
         Await.value(
             "the mail arrives",
+            DEADLINE,
             () -> server.getReceivedMessagesForDomain("invited.test"),
             arrived -> arrived.length > 0);
     var text = mails[0].getContent().toString();
@@ -123,6 +128,7 @@ class MailOverTlsIT {
     invite(email);
     Await.value(
         "the operator learns why the mail failed",
+        DEADLINE,
         () -> shared.get().control("GET", "/api/cp/mail", "").path("last_error").asString(""),
         error -> error.contains(why));
     assertEquals(0, server.getReceivedMessages().length);
