@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.api.warmup.SampleTraffic;
 import dev.queencell.broker.api.http.Tenancy;
 import dev.queencell.platform.Settings;
+import dev.queencell.testsupport.ApiClient;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -13,6 +15,8 @@ import org.junit.jupiter.api.Timeout;
 /** Tests the broker's side of the warm-up; {@link BrokerProcessIT} tests that it leaves nothing. */
 @Timeout(180)
 class BrokerWarmUpIT extends BrokerCase {
+  private final ApiClient neighbour = api.asNewTenant();
+
   @Test
   void theBrokerServesEachKindOfRound() throws Exception {
     var settings =
@@ -23,11 +27,13 @@ class BrokerWarmUpIT extends BrokerCase {
             "PG_PASSWORD", DATABASE.password(),
             "PG_DB", DATABASE.database());
     var config = BrokerConfig.read(new Settings(settings));
+    neighbour.push("plain0", "p0", "theirs");
     try (var open = new GatesFixture(engine)) {
       var workload = new BrokerWarmUp(config, open.gates, new SampleTraffic.Plan(40, 20));
 
       assertEquals(60, workload.run(() -> true));
     }
+    assertEquals(List.of("theirs"), neighbour.take("plain0"), "a queue of the same name");
   }
 
   @Test
