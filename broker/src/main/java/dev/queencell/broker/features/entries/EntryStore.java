@@ -14,6 +14,7 @@ import dev.queencell.broker.storage.crypto.PayloadCipher;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.EntryCalls;
 import dev.queencell.broker.writer.calls.TransactionCalls;
+import dev.queencell.broker.writer.transaction.ParticipantContext;
 import dev.queencell.broker.writer.transaction.TransactionParticipant;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -22,7 +23,7 @@ import dev.queencell.platform.sql.Tx;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -41,8 +42,10 @@ public final class EntryStore {
   /** Enough for the largest value of a key, so that every page makes progress. */
   private static final long PAGE_BYTES_MIN = 96 * 1024;
 
+  /** For the transactions that run under the caps of a request. */
+  public final TransactionCalls transactions;
+
   private final WriterCalls calls;
-  private final TransactionCalls transactions;
   private final PayloadCipher cipher;
 
   /** A namespace of a tenant's key-value store, and the number of its keys. */
@@ -56,6 +59,14 @@ public final class EntryStore {
 
   private record Counted(Entry entry, long spentBytes) {}
 
+  private record Change(List<EntryKey> keys, Consumer<ParticipantContext> step)
+      implements TransactionParticipant {
+    @Override
+    public void apply(ParticipantContext context) {
+      step.accept(context);
+    }
+  }
+
   public EntryStore(WriterCalls calls, PayloadCipher cipher) {
     this.calls = calls;
     this.transactions = new TransactionCalls(calls);
@@ -68,18 +79,16 @@ public final class EntryStore {
    * @param tenant whose place in the writer's inbox it takes; null for the broker's own
    */
   public boolean transact(UUID tenant, TransactionParticipant participant) {
-    return transact(tenant, participant, QueueCaps.NONE);
+    return transactions.transact(tenant, participant, QueueCaps.NONE);
   }
 
-  /** Runs a participant as a transaction, under the caps of a request. */
-  public boolean transact(UUID tenant, TransactionParticipant participant, QueueCaps caps) {
-    return transactions.transact(tenant, participant, caps);
-  }
-
-  /** Like {@link #transact}, without blocking. */
-  public CompletableFuture<Boolean> start(
-      UUID tenant, TransactionParticipant participant, QueueCaps caps) {
-    return transactions.start(tenant, participant, caps);
+  /**
+   * Runs a step that can't refuse as a transaction. The writer may run it more than once.
+   *
+   * @param keys of the entries that the step reads or writes
+   */
+  public void change(UUID tenant, List<EntryKey> keys, Consumer<ParticipantContext> step) {
+    transact(tenant, new Change(keys, step));
   }
 
   /**

@@ -245,7 +245,8 @@ public final class KvRoutes implements Feature {
           batch::reservePages,
           _ -> {
             hold(batch.share());
-            exchange.then(store.start(tenant, batch, exchange.caps()), respond, this::refuse);
+            exchange.then(
+                store.transactions.start(tenant, batch, exchange.caps()), respond, this::refuse);
           },
           this::refuse);
     }
@@ -263,7 +264,7 @@ public final class KvRoutes implements Feature {
     private Written awaitLocks(UUID tenant, List<Fields> requested) {
       var batch = new LockBatch(store, tenant, requested);
       hold(store.share(tenant, batch.readsHolders()));
-      while (!store.transact(tenant, batch, exchange.caps())) {
+      while (!store.transactions.transact(tenant, batch, exchange.caps())) {
         try (var search = store.share(tenant, true)) {
           batch.searchSlots(search.bytes());
         }

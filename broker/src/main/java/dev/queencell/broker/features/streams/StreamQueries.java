@@ -4,7 +4,6 @@ import dev.queencell.broker.features.entries.EntryStore;
 import dev.queencell.broker.storage.Entry;
 import dev.queencell.broker.storage.EntryKey;
 import dev.queencell.broker.writer.transaction.ParticipantContext;
-import dev.queencell.broker.writer.transaction.TransactionParticipant;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
@@ -109,19 +108,8 @@ record StreamQueries(EntryStore store) {
   /** Runs a function on the writer with a query's entry, or with null. */
   private <T> T onQuery(EntryKey key, BiFunction<ParticipantContext, Entry, T> step) {
     var value = new AtomicReference<T>();
-    store.transact(
-        key.tenant(),
-        new TransactionParticipant() {
-          @Override
-          public List<EntryKey> keys() {
-            return List.of(key);
-          }
-
-          @Override
-          public void apply(ParticipantContext context) {
-            value.set(step.apply(context, context.entry(key)));
-          }
-        });
+    store.change(
+        key.tenant(), List.of(key), context -> value.set(step.apply(context, context.entry(key))));
     return value.get();
   }
 }

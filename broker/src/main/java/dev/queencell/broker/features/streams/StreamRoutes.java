@@ -91,8 +91,8 @@ public final class StreamRoutes implements Feature {
     var address = StateAddress.read(request.tenant(), fields, calls);
     var cycle = new Cycle(CycleBody.read(address, request.exchange.producer(), fields));
     fields.reportUnread(request.exchange.ignored);
-    (store.transact(address.tenant(), cycle, request.exchange.caps()) ? committed : undone)
-        .increment();
+    boolean applied = store.transactions.transact(address.tenant(), cycle, request.exchange.caps());
+    (applied ? committed : undone).increment();
     return cycle.document();
   }
 

@@ -6,7 +6,6 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.features.entries.EntryStore;
 import dev.queencell.broker.storage.EntryKey;
 import dev.queencell.broker.writer.transaction.ParticipantContext;
-import dev.queencell.broker.writer.transaction.TransactionParticipant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +28,8 @@ public record Schedules(EntryStore store) implements QueueSchedules {
       if (found.isEmpty()) {
         return;
       }
-      store.transact(tenant, new Removal(tenant, found));
+      var keys = Stream.concat(found.stream(), Stream.of(ScheduleTotals.key(tenant))).toList();
+      store.change(tenant, keys, context -> remove(context, tenant, found));
       after = found.getLast();
     }
   }
@@ -39,7 +39,9 @@ public record Schedules(EntryStore store) implements QueueSchedules {
     var having = tenants.stream().filter(this::hasTotals).toList();
     var runs = new HashMap<UUID, ScheduledRuns>();
     if (!having.isEmpty()) {
-      store.transact(null, new Reconciling(having, blocked, runs));
+      var keys = having.stream().map(ScheduleTotals::key).toList();
+      // It is scheduled as the broker's own work, not a tenant's.
+      store.change(null, keys, context -> updateTotals(context, having, blocked, runs));
     }
     return runs;
   }
@@ -49,49 +51,31 @@ public record Schedules(EntryStore store) implements QueueSchedules {
   }
 
   /**
-   * A transaction step that deletes the given schedules, even if they have run since they were
-   * listed, and updates the tenant's count of schedules.
+   * Deletes the given schedules, even if they have run since they were listed, and updates the
+   * tenant's count of schedules.
    */
-  private record Removal(UUID tenant, List<EntryKey> found) implements TransactionParticipant {
-    @Override
-    public List<EntryKey> keys() {
-      return Stream.concat(found.stream(), Stream.of(ScheduleTotals.key(tenant))).toList();
-    }
-
-    @Override
-    public void apply(ParticipantContext context) {
-      var schedules =
-          found.stream()
-              .filter(key -> PendingTimer.scheduleOf(context.entry(key)) != null)
-              .toList();
-      schedules.forEach(context::remove);
-      ScheduleTotals.read(context, tenant).plus(-schedules.size(), 0).store(context, tenant);
-    }
+  private static void remove(ParticipantContext context, UUID tenant, List<EntryKey> found) {
+    var schedules =
+        found.stream().filter(key -> PendingTimer.scheduleOf(context.entry(key)) != null).toList();
+    schedules.forEach(context::remove);
+    ScheduleTotals.read(context, tenant).plus(-schedules.size(), 0).store(context, tenant);
   }
 
-  /**
-   * A transaction step that updates the blocked flag of many tenants' schedules, and collects their
-   * run counts in {@code runs}. It is scheduled as the broker's own work, not a tenant's.
-   */
-  private record Reconciling(List<UUID> tenants, Set<UUID> blocked, Map<UUID, ScheduledRuns> runs)
-      implements TransactionParticipant {
-    @Override
-    public List<EntryKey> keys() {
-      return tenants.stream().map(ScheduleTotals::key).toList();
-    }
-
-    @Override
-    public void apply(ParticipantContext context) {
-      runs.clear();
-      for (var tenant : tenants) {
-        var entry = context.entry(ScheduleTotals.key(tenant));
-        if (entry != null && !context.isMoving(tenant)) {
-          var totals = ScheduleTotals.read(context, tenant);
-          if (blocked != null) {
-            totals.withBlocked(blocked.contains(tenant)).store(context, tenant);
-          }
-          runs.put(tenant, new ScheduledRuns(entry.createdAtMicros(), totals.runs()));
+  /** Updates the tenants' blocked flags, and collects their run counts in {@code runs}. */
+  private static void updateTotals(
+      ParticipantContext context,
+      List<UUID> tenants,
+      Set<UUID> blocked,
+      Map<UUID, ScheduledRuns> runs) {
+    runs.clear();
+    for (var tenant : tenants) {
+      var entry = context.entry(ScheduleTotals.key(tenant));
+      if (entry != null && !context.isMoving(tenant)) {
+        var totals = ScheduleTotals.read(context, tenant);
+        if (blocked != null) {
+          totals.withBlocked(blocked.contains(tenant)).store(context, tenant);
         }
+        runs.put(tenant, new ScheduledRuns(entry.createdAtMicros(), totals.runs()));
       }
     }
   }

@@ -71,7 +71,7 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) implements 
     if (batch.schedules() && maintenance.paused(Switches.Kind.TIMERS_SCHEDULE)) {
       throw Refusal.paused("timers");
     }
-    if (!store.transact(tenant, batch, request.exchange.caps())) {
+    if (!store.transactions.transact(tenant, batch, request.exchange.caps())) {
       throw batch.refusal();
     }
     return batch.results();
