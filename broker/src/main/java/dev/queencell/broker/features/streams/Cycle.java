@@ -40,14 +40,12 @@ final class Cycle implements TransactionParticipant {
 
   private StreamAck.Done acked;
 
-  /** The output for each partition and status. */
-  private final Map<Sink, Output> sinks =
+  /** The sum of the outputs for each partition and status. */
+  private final Map<Output, Output> sinks =
       new TreeMap<>(
-          Comparator.comparing(Sink::queue)
-              .thenComparing(Sink::partition)
-              .thenComparing(Sink::status));
-
-  private record Sink(String queue, String partition, String status) {}
+          Comparator.comparing(Output::queue)
+              .thenComparing(Output::partition)
+              .thenComparing(Output::status));
 
   /**
    * The messages that a stream's step pushed to one partition with one status; the proxy meters
@@ -163,9 +161,9 @@ final class Cycle implements TransactionParticipant {
       }
       long original = context.originalOffset(item);
       long offset = original < 0 ? context.append(item) : original;
-      var sink = new Sink(item.queue(), item.partition(), original < 0 ? "queued" : "duplicate");
-      sinks.merge(
-          sink, new Output(sink.queue, sink.partition, sink.status, 1, offset), Output::plus);
+      var status = original < 0 ? "queued" : "duplicate";
+      var output = new Output(item.queue(), item.partition(), status, 1, offset);
+      sinks.merge(output, output, Output::plus);
     }
     acked = body.ack() == null ? null : context.acknowledge(body.ack());
   }
