@@ -54,15 +54,6 @@ record Cron(
    */
   record Due(long count, long last) {}
 
-  /**
-   * Parses an expression.
-   *
-   * @throws IllegalArgumentException with an error message for the tenant
-   */
-  static Cron parse(String text, ZoneId zone) {
-    return CronSyntax.parse(text, zone);
-  }
-
   /** The bit in {@link #weekdays} of a weekday's first to fifth occurrence in a month. */
   static int nthWeekday(int nth, int weekday) {
     return 8 * nth + weekday;

@@ -57,6 +57,11 @@ final class CronSyntax {
 
   private CronSyntax() {}
 
+  /**
+   * Parses an expression.
+   *
+   * @throws IllegalArgumentException with an error message for the tenant
+   */
   static Cron parse(String text, ZoneId zone) {
     var expression = text.strip().replaceAll("\\s+", " ");
     var upper = expression.toUpperCase(Locale.ROOT);

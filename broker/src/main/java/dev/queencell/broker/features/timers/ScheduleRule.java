@@ -47,7 +47,7 @@ record ScheduleRule(Cron cron, boolean skipsMissed, boolean skipsOverlap, int ji
     var expression = fields.text("cron", CRON_BYTES_MAX);
     try {
       // A request can have hundreds of expressions, which must not keep the carrier thread.
-      return LongWork.run(() -> Cron.parse(expression, ZoneId.of(zone)));
+      return LongWork.run(() -> CronSyntax.parse(expression, ZoneId.of(zone)));
     } catch (IllegalArgumentException e) {
       throw fields.wrong("cron", e.getMessage());
     }

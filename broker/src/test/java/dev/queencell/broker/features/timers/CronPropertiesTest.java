@@ -65,7 +65,7 @@ class CronPropertiesTest {
   @Property(tries = 150)
   void runsAreFoundAndCountedAsByLookingAtEveryMinute(
       @ForAll("expressions") Expression expression, @ForAll("starts") Start start) {
-    var cron = Cron.parse(expression.text(), start.zone);
+    var cron = CronSyntax.parse(expression.text(), start.zone);
     long until = start.seconds + SPAN_SECONDS;
     var expected =
         LongStream.rangeClosed(start.seconds / 60 + 1, until / 60)

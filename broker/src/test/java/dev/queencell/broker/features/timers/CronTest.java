@@ -30,7 +30,8 @@ class CronTest {
     "@daily,false"
   })
   void aStepBeyondItsPeriodGetsAWarning(String expression, boolean warns) {
-    assertEquals(warns, CronSyntax.warning(Cron.parse(expression, ZoneOffset.UTC)).isPresent());
+    assertEquals(
+        warns, CronSyntax.warning(CronSyntax.parse(expression, ZoneOffset.UTC)).isPresent());
   }
 
   @ParameterizedTest(name = "{0}")
@@ -65,7 +66,7 @@ class CronTest {
           a gap of half an hour | 15 2 * * * | Australia/Lord_Howe | 2030-10-05T00:00Z | 10-06T02:30+11:00 10-07T02:15+11:00 10-08T02:15+11:00
           """)
   void theNextRuns(String rule, String expression, String zone, String after, String expected) {
-    var cron = Cron.parse(expression, ZoneId.of(zone));
+    var cron = CronSyntax.parse(expression, ZoneId.of(zone));
     var runs =
         LongStream.iterate(cron.next(seconds(after)), cron::next)
             .limit(3)
@@ -79,10 +80,11 @@ class CronTest {
   void aRareDayIsFoundAndAnImpossibleOneIsNot() {
     var berlin = ZoneId.of("Europe/Berlin");
     long now = seconds("2088-03-01T00:00Z");
-    assertEquals(seconds("2128-02-29T00:00+01:00"), Cron.parse("0 0 29 2 */7", berlin).next(now));
-    assertEquals(Cron.NEVER, Cron.parse("0 0 30 2 *", ZoneOffset.UTC).next(now));
-    assertEquals(Cron.NEVER, Cron.parse("0 0 31 4,6 *", berlin).next(now));
-    assertEquals(Cron.NEVER, Cron.parse("* 2 25-31 3 */7", berlin).next(now));
+    assertEquals(
+        seconds("2128-02-29T00:00+01:00"), CronSyntax.parse("0 0 29 2 */7", berlin).next(now));
+    assertEquals(Cron.NEVER, CronSyntax.parse("0 0 30 2 *", ZoneOffset.UTC).next(now));
+    assertEquals(Cron.NEVER, CronSyntax.parse("0 0 31 4,6 *", berlin).next(now));
+    assertEquals(Cron.NEVER, CronSyntax.parse("* 2 25-31 3 */7", berlin).next(now));
   }
 
   @ParameterizedTest
@@ -119,7 +121,7 @@ class CronTest {
         "*/99999999999 * * * *"
       })
   void whatIsNoExpressionIsRefused(String text) {
-    assertThrows(IllegalArgumentException.class, () -> Cron.parse(text, ZoneOffset.UTC));
+    assertThrows(IllegalArgumentException.class, () -> CronSyntax.parse(text, ZoneOffset.UTC));
   }
 
   @ParameterizedTest
@@ -141,24 +143,24 @@ class CronTest {
     "0 0 * * L, 0 0 * * SAT"
   })
   void aShorthandRunsLikeItsLongForm(String shorthand, String longForm) {
-    var cron = Cron.parse(shorthand, ZoneOffset.UTC);
+    var cron = CronSyntax.parse(shorthand, ZoneOffset.UTC);
     assertEquals(shorthand, cron.expression());
-    assertTrue(cron.runsLike(Cron.parse(longForm, ZoneOffset.UTC)));
+    assertTrue(cron.runsLike(CronSyntax.parse(longForm, ZoneOffset.UTC)));
   }
 
   @Test
   void spellingMakesNoOtherSchedule() {
-    var cron = Cron.parse("0 9 * * 1-5", ZoneOffset.UTC);
-    assertTrue(cron.runsLike(Cron.parse(" 00  9 * * MON-FRI", ZoneOffset.UTC)));
-    assertFalse(cron.runsLike(Cron.parse("0 9 * * 1-6", ZoneOffset.UTC)));
-    assertFalse(cron.runsLike(Cron.parse("0 9 * * 1-5", ZoneId.of("Asia/Tokyo"))));
+    var cron = CronSyntax.parse("0 9 * * 1-5", ZoneOffset.UTC);
+    assertTrue(cron.runsLike(CronSyntax.parse(" 00  9 * * MON-FRI", ZoneOffset.UTC)));
+    assertFalse(cron.runsLike(CronSyntax.parse("0 9 * * 1-6", ZoneOffset.UTC)));
+    assertFalse(cron.runsLike(CronSyntax.parse("0 9 * * 1-5", ZoneId.of("Asia/Tokyo"))));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"*/20 * * * *", "0,30 2,3 * * *", "15 0-23 13 * 5", "0 0 * * *"})
   void theRunsOfAYearAreCountedAsOneByOne(String expression) {
     for (var zone : new String[] {"UTC", "Europe/Berlin", "America/Santiago"}) {
-      var cron = Cron.parse(expression, ZoneId.of(zone));
+      var cron = CronSyntax.parse(expression, ZoneId.of(zone));
       long first = cron.next(seconds("2030-01-01T07:07Z"));
       long until = seconds("2031-01-03T11:11Z");
       var runs = LongStream.iterate(first, run -> run <= until, cron::next).summaryStatistics();
