@@ -106,7 +106,7 @@ final class Move implements AutoCloseable {
 
   /** A description of the tables that move, which is equal in compatible cells. */
   String layout() throws SQLException {
-    return MovedTable.all(session).stream()
+    return MovedTable.in(Part.WHOLE, session).stream()
         .map(MovedTable::toString)
         .collect(Collectors.joining("", "format " + TenantCopy.FORMAT, ""));
   }

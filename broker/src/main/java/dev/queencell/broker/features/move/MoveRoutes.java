@@ -36,31 +36,26 @@ import tools.jackson.databind.node.ObjectNode;
  * steps of a tenant's {@link Move} between installations (cells), and lists the tenants of this
  * cell. Only the broker that owns the database serves them; a standby does not forward them.
  * Thread-safe.
+ *
+ * @param onMoved is notified when a tenant's rows have arrived or gone, while it is still locked
+ * @param busy the tenants that a step is changing
  */
-public final class MoveRoutes implements Feature {
+public record MoveRoutes(
+    WriterCalls calls,
+    Tenancy tenancy,
+    PayloadCipher cipher,
+    Consumer<UUID> onMoved,
+    Set<UUID> busy)
+    implements Feature {
   /** What this cell has of a tenant, with the number and the state of its last move here. */
   private record Copy(UUID tenant, long move, String state, boolean hasData) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(MoveRoutes.class);
   private static final int COPIES_MAX = 10_000;
 
-  private final WriterCalls calls;
-  private final Tenancy tenancy;
-  private final PayloadCipher cipher;
-  private final Consumer<UUID> onMoved;
-
-  /** Tenants that a step is changing. */
-  private final Set<UUID> busy = ConcurrentHashMap.newKeySet();
-
-  /**
-   * @param onMoved is notified when a tenant's rows have arrived or gone, while it is still locked
-   */
   public MoveRoutes(
       WriterCalls calls, Tenancy tenancy, PayloadCipher cipher, Consumer<UUID> onMoved) {
-    this.calls = calls;
-    this.tenancy = tenancy;
-    this.cipher = cipher;
-    this.onMoved = onMoved;
+    this(calls, tenancy, cipher, onMoved, ConcurrentHashMap.newKeySet());
   }
 
   /** The deleter of tenants, whose calls are mutually exclusive with the steps of their moves. */

@@ -37,8 +37,8 @@ record MovedTable(TenantTable stored) {
     }
   }
 
-  /** The tables that move. */
-  static List<MovedTable> all(Connection session) throws SQLException {
+  /** The tables that a part of a move has rows of. */
+  static List<MovedTable> in(Part part, Connection session) throws SQLException {
     var tables = TenantTable.all(session);
     for (var table : tables) {
       if (table.owner() == Owner.UNKNOWN) {
@@ -47,7 +47,8 @@ record MovedTable(TenantTable stored) {
                 .formatted(table.name()));
       }
     }
-    return tables.stream().filter(table -> !table.isDerived()).map(MovedTable::new).toList();
+    var moved = tables.stream().filter(table -> !table.isDerived()).map(MovedTable::new);
+    return moved.filter(table -> table.isIn(part)).toList();
   }
 
   static HttpProblem refusal(String why) {
@@ -71,7 +72,7 @@ record MovedTable(TenantTable stored) {
     return String.join(", ", stored.columns());
   }
 
-  boolean isIn(Part part) {
+  private boolean isIn(Part part) {
     return switch (part) {
       case AHEAD -> stored.isLog() || stored.is("partitions");
       case REST -> !stored.isHistory();

@@ -17,7 +17,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.postgresql.PGConnection;
-import org.postgresql.copy.CopyManager;
 
 /**
  * Streams a {@linkplain Part part} of a tenant's rows to the broker of another cell (installation),
@@ -37,8 +36,11 @@ import org.postgresql.copy.CopyManager;
  * each row prefixed with its length. The length 0 ends a table. Tables are ordered by {@link
  * Stage}. Partitions and the tables under them are repeated for each of the {@link PartitionPages},
  * so no statement or list has to hold a whole queue. Payloads stay compressed and encrypted.
+ *
+ * @param session has the tenant in its settings
+ * @param throttle throttles the copy
  */
-final class TenantCopy {
+record TenantCopy(MoveCalls writer, Connection session, Part part, Runnable throttle) {
   static final int BUFFER_BYTES = 64 * 1024;
 
   /** The version of the stream and of what its rows mean; a move needs the same in both cells. */
@@ -50,31 +52,9 @@ final class TenantCopy {
    */
   static final int UNPACED_PAGES = 10;
 
-  private final MoveCalls writer;
-  private final Connection session;
-  private final Tx tx;
-  private final CopyManager copies;
-  private final Part part;
-  private final Runnable throttle;
-  private final List<MovedTable> tables;
-  private int pages;
-
-  /**
-   * @param session has the tenant in its settings
-   * @param throttle throttles the copy
-   */
-  TenantCopy(MoveCalls writer, Connection session, Part part, Runnable throttle)
-      throws SQLException {
-    this.writer = writer;
-    this.session = session;
-    this.tx = new Tx(session, SQL);
-    this.copies = session.unwrap(PGConnection.class).getCopyAPI();
-    this.part = part;
-    this.throttle = throttle;
-    this.tables = MovedTable.all(session).stream().filter(table -> table.isIn(part)).toList();
-  }
-
   void write(Mark after, OutputStream stream) throws SQLException, IOException {
+    var tables = MovedTable.in(part, session);
+    var tx = new Tx(session, SQL);
     var out = new DataOutputStream(new BufferedOutputStream(stream, BUFFER_BYTES));
     // Every older segment is durable once the writer has responded, and so is in the snapshot.
     long untilMicros = part == Part.AHEAD ? writer.clockMicros() : Long.MAX_VALUE;
@@ -95,22 +75,25 @@ final class TenantCopy {
         .write(out);
     // The target compares the time in the head with its own.
     out.flush();
-    send(Stage.QUEUES, out);
-    send(Stage.GROUPS, out);
+    int pages = 0;
+    send(Stage.QUEUES.of(tables), pages, out);
+    send(Stage.GROUPS.of(tables), pages, out);
     if (part != Part.HISTORY) {
       for (var page = new PartitionPages(session); page.next(); pages++) {
         out.writeBoolean(true);
-        send(Stage.PARTITIONS, out);
-        send(Stage.UNDER_PARTITIONS, out);
+        send(Stage.PARTITIONS.of(tables), pages, out);
+        send(Stage.UNDER_PARTITIONS.of(tables), pages, out);
       }
     }
     out.writeBoolean(false);
-    send(Stage.OTHERS, out);
+    send(Stage.OTHERS.of(tables), pages, out);
     out.flush();
   }
 
-  private void send(Stage stage, DataOutputStream out) throws SQLException, IOException {
-    for (var table : stage.of(tables)) {
+  private void send(List<MovedTable> tables, int pages, DataOutputStream out)
+      throws SQLException, IOException {
+    var copies = session.unwrap(PGConnection.class).getCopyAPI();
+    for (var table : tables) {
       out.writeUTF(table.toString());
       var copy = copies.copyOut(table.copyOut());
       for (var row = copy.readFromCopy(); row != null; row = copy.readFromCopy()) {

@@ -104,7 +104,7 @@ final class TenantImport {
     this.move = move;
     this.shiftMicros = shiftMicros;
     this.throttle = throttle;
-    this.tables = MovedTable.all(session).stream().filter(table -> table.isIn(part)).toList();
+    this.tables = MovedTable.in(part, session);
   }
 
   /** Stores the stream in a transaction that the caller commits; returns the rows by table. */

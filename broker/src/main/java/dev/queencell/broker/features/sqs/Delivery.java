@@ -12,18 +12,7 @@ import java.util.Map;
  * Converts a message that the engine has delivered into its form in an SQS {@code ReceiveMessage}
  * response: receipt handle, body, digests and attributes.
  */
-final class Delivery {
-  private final String queueName;
-  private final long sequenceMicros;
-  private final Received received;
-  private final RedriveHistory history;
-
-  Delivery(SqsQueue queue, Received received) {
-    this.queueName = queue.name();
-    this.sequenceMicros = queue.options().unshiftedMicros(received.createdAtMicros());
-    this.received = received;
-    this.history = new RedriveHistory(queueName, received);
-  }
+record Delivery(SqsQueue queue, Received received) {
 
   /** The queue that has redriven a message; null for a message that was sent to its queue. */
   static String sourceQueue(RedriveHistory history) {
@@ -41,7 +30,7 @@ final class Delivery {
   void write(String region, Result result, List<String> attributeNames, List<String> systemNames) {
     var message = Message.of(received.payload(), received.frame().isSqs());
     result.text("MessageId", received.frame().id().toString());
-    result.text("ReceiptHandle", Receipts.text(queueName, received.handle()));
+    result.text("ReceiptHandle", Receipts.text(queue.name(), received.handle()));
     result.text("MD5OfBody", Digests.md5(message.body()));
     result.text("Body", message.body());
     if (!systemNames.isEmpty()) {
@@ -58,6 +47,7 @@ final class Delivery {
 
   private Map<String, String> system(String region, Message message) {
     var system = new LinkedHashMap<>(message.system());
+    var history = new RedriveHistory(queue.name(), received);
     var sender = received.frame().producer();
     boolean hasSender = sender != null && Texts.isAllowed(sender);
     system.put("SenderId", hasSender ? sender.text() : ActionCall.ACCOUNT);
@@ -68,12 +58,13 @@ final class Delivery {
     if (source != null) {
       system.put("DeadLetterQueueSourceArn", ActionCall.arn(region, source));
     }
-    if (SqsCommands.isFifo(queueName)) {
+    if (SqsCommands.isFifo(queue.name())) {
       var partition = received.partition();
       system.putIfAbsent(Message.GROUP_ID, Texts.isAllowed(partition) ? partition : "?");
       if (source != null || !system.containsKey(Message.DEDUPLICATION_ID)) {
         system.put(Message.DEDUPLICATION_ID, received.frame().id().toString());
       }
+      long sequenceMicros = queue.options().unshiftedMicros(received.createdAtMicros());
       long offset = received.handle().offset();
       system.put("SequenceNumber", Message.sequenceNumber(sequenceMicros, offset));
     }

@@ -12,17 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The key-value batch and the timer batch of one transaction. */
-public final class KvAndTimers implements TransactionParticipants {
-  private final KvBatch kv;
-  private final TimerBatch timers;
-  private final List<TransactionParticipant> all = new ArrayList<>(2);
-
-  private KvAndTimers(KvBatch kv, TimerBatch timers) {
-    this.kv = kv;
-    this.timers = timers;
-  }
-
+/**
+ * The key-value batch and the timer batch of one transaction.
+ *
+ * @param all those of the two that have operations
+ */
+public record KvAndTimers(KvBatch kv, TimerBatch timers, List<TransactionParticipant> all)
+    implements TransactionParticipants {
   public static Parser parser(EntryStore store, Maintenance maintenance) {
     return (access, producer, schedulesMax, kvFields, timerFields) -> {
       var timers =
@@ -34,14 +30,14 @@ public final class KvAndTimers implements TransactionParticipants {
         throw paused("timers");
       }
       var kv = new KvBatch(store, access.tenant(), access.grants(), kvFields, true);
-      var both = new KvAndTimers(kv, timers);
+      var all = new ArrayList<TransactionParticipant>(2);
       if (!kvFields.isEmpty()) {
-        both.all.add(kv);
+        all.add(kv);
       }
       if (!timerFields.isEmpty()) {
-        both.all.add(timers);
+        all.add(timers);
       }
-      return both;
+      return new KvAndTimers(kv, timers, all);
     };
   }
 
@@ -49,11 +45,6 @@ public final class KvAndTimers implements TransactionParticipants {
   private static Refusal paused(String family) {
     var problem = Refusal.paused(family).problem;
     return new Refusal(403, problem.code(), problem.getMessage());
-  }
-
-  @Override
-  public List<TransactionParticipant> all() {
-    return all;
   }
 
   @Override
