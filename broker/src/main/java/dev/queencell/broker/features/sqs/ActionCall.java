@@ -45,7 +45,8 @@ final class ActionCall {
   /** Known once the request has been admitted. */
   UUID tenant;
 
-  private Grants grants;
+  /** What the request's API key may use; known once the request has been admitted. */
+  Grants grants;
 
   /** Known once the request has been admitted. */
   SqsAction action;
@@ -64,11 +65,6 @@ final class ActionCall {
   void admit(Access access) {
     tenant = access.tenant();
     grants = access.grants();
-  }
-
-  /** What the request's API key may use; known once the request has been admitted. */
-  Grants grants() {
-    return grants;
   }
 
   /** Whether the request's path names a queue. */

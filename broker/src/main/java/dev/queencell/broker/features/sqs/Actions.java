@@ -47,7 +47,7 @@ public final class Actions implements AutoCloseable {
 
   /** Starts a call. Throws if it is refused at once; otherwise the handler sends the response. */
   void start(ActionCall call, Parameters parameters) {
-    if (call.grants().isLimited()) {
+    if (call.grants.isLimited()) {
       requireGrant(call, parameters);
     }
     boolean namesNoQueue =
@@ -94,9 +94,8 @@ public final class Actions implements AutoCloseable {
             ? parameters.required("QueueName")
             : call.queueName(parameters);
     var access = call.action.access();
-    call.grants()
-        .requireWholeQueue(
-            queue, access != SqsAction.Access.CONSUME, access != SqsAction.Access.PRODUCE);
+    call.grants.requireWholeQueue(
+        queue, access != SqsAction.Access.CONSUME, access != SqsAction.Access.PRODUCE);
   }
 
   private void onQueue(ActionCall call, Parameters parameters, Consumer<SqsQueue> action) {

@@ -29,7 +29,6 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Validates the SQS queue attributes that a client sets, converts them to the queue's options, and
@@ -244,10 +243,18 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
     var kept = new HashMap<>(before.attributes());
     var redrive = before.redrive();
     set.forEach((attribute, value) -> {
-      if (value.isEmpty()) {
-        kept.remove(attribute.wireName);
-      } else if (!putNative(options, attribute, value)) {
-        kept.put(attribute.wireName, value);
+      switch (attribute) {
+        case VISIBILITY_TIMEOUT -> options.put("leaseTime", value);
+        case RETENTION_PERIOD -> options.put("retentionSeconds", value).put("ttl", value);
+        case MANAGED_ENCRYPTION ->
+            options.put("encryptionEnabled", value.equals("true") ? true : null);
+        default -> {
+          if (value.isEmpty()) {
+            kept.remove(attribute.wireName);
+          } else {
+            kept.put(attribute.wireName, value);
+          }
+        }
       }
     });
     // A new delay applies to a FIFO queue's stored messages too, but not to a standard queue's.
@@ -261,20 +268,6 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
       }
     }
     return new Change(options, before.withAttributes(kept, redrive, calls.wallMicros()));
-  }
-
-  /** Sets the native option to which an attribute maps; false when it maps to none. */
-  private static boolean putNative(ObjectNode options, Attribute attribute, String value) {
-    switch (attribute) {
-      case VISIBILITY_TIMEOUT -> options.put("leaseTime", value);
-      case RETENTION_PERIOD -> options.put("retentionSeconds", value).put("ttl", value);
-      case MANAGED_ENCRYPTION ->
-          options.put("encryptionEnabled", value.equals("true") ? true : null);
-      default -> {
-        return false;
-      }
-    }
-    return true;
   }
 
   /** The first attribute whose value differs from the queue's; null when all are equal. */
@@ -323,7 +316,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
     if (!names.contains(ALL)) {
       all.keySet().retainAll(names);
     }
-    if (call.grants().isLimited()) {
+    if (call.grants.isLimited()) {
       // The policies name other queues.
       Stream.of(Attribute.REDRIVE_POLICY, Attribute.REDRIVE_ALLOW_POLICY, Attribute.POLICY)
           .forEach(policy -> all.remove(policy.wireName));
