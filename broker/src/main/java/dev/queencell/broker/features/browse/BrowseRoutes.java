@@ -29,11 +29,11 @@ public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) implements F
   private StoredPage list(ApiRequest request) {
     var browser =
         new MessageBrowser(calls, cipher, request.tenant(), request.query(), request.pageBytes());
-    if (browser.searchesPayloads()) {
+    if (browser.search.readsSegments()) {
       request.hold(calls.shares().pace.beginLongSteps(request.tenant()));
     }
     var page = browser.list();
-    meter(request, browser.scannedBytes());
+    meter(request, browser.search.readBytes());
     return page;
   }
 

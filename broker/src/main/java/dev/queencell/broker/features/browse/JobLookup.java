@@ -42,6 +42,7 @@ record JobLookup(WriterCalls calls, JobRows rows) {
                 JobStates.read(logs, rows, tenant, log.partition(), stored)
                     .map(states -> new Job(log.partition(), stored, states)))
             .orElse(null);
-    return new Result(job, job != null || search.isComplete(), search.searchedBytes());
+    boolean complete = job != null || search.segments.isComplete();
+    return new Result(job, complete, search.segments.searchedBytes());
   }
 }

@@ -31,12 +31,14 @@ final class JobSearch {
   /** Two guesses of a job's time that are closer than this count as one. */
   private static final long SAME_TIME_MICROS = 1_000_000;
 
+  /** Knows what the search has cost, and whether a bound has ended it. */
+  final IdSearch segments;
+
   private final JobRows rows;
   private final StoredLog log;
   private final Timeline timeline;
   private final String transactionId;
   private final TransactionKey key;
-  private final IdSearch segments;
 
   JobSearch(JobRows rows, StoredLog log, Timeline timeline, String transactionId) {
     this.rows = rows;
@@ -45,15 +47,6 @@ final class JobSearch {
     this.transactionId = transactionId;
     key = TransactionKey.of(Slice.utf8(transactionId));
     segments = new IdSearch(rows, log.partition(), log.source(), key, BYTES_MAX);
-  }
-
-  long searchedBytes() {
-    return segments.searchedBytes();
-  }
-
-  /** False if a bound has ended the search. */
-  boolean isComplete() {
-    return segments.isComplete();
   }
 
   /**

@@ -62,13 +62,14 @@ final class MessageBrowser {
   /** A page examines no further segment after this time. */
   private static final long NANOS_MAX = 15_000_000_000L;
 
+  final PayloadSearch search;
+
   private final WriterCalls calls;
   private final Page page;
   private final MessageOrder floor;
   private final MessageOrder ceiling;
   private final Bookmark start;
   private final Scope scope;
-  private final PayloadSearch search;
   private final PickedMessages picked;
 
   /** Null for all; so are the statuses. */
@@ -100,10 +101,6 @@ final class MessageBrowser {
     status = status(query, "status");
     overallStatus = status(query, "overallStatus");
     search = new PayloadSearch(query.text("contains"), WantedId.of(query), cipher);
-  }
-
-  boolean searchesPayloads() {
-    return search.readsSegments();
   }
 
   private static String status(Query query, String name) {
@@ -157,11 +154,6 @@ final class MessageBrowser {
                 .put(
                     "next",
                     picked.cutAt().or(() -> Optional.ofNullable(next)).map(Bookmark::token)));
-  }
-
-  /** The bytes that {@link #list} has searched for a text. */
-  long scannedBytes() {
-    return search.readBytes();
   }
 
   private boolean isFull() {

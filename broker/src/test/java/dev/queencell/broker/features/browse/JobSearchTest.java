@@ -131,7 +131,8 @@ class JobSearchTest {
     var log = new StoredLog(partition, Source.of(PARTITION), List.of());
     var search = new JobSearch(new MemoryJobRows(storage, () -> {}), log, timeline, padded(id));
     long offset = search.find(sentAt).map(JobState.Stored::offset).orElse(-1L);
-    return new Outcome(offset, search.searchedBytes() / MESSAGE_BYTES, search.isComplete());
+    return new Outcome(
+        offset, search.segments.searchedBytes() / MESSAGE_BYTES, search.segments.isComplete());
   }
 
   /** Pushes single messages, with a pause after each. */
