@@ -66,6 +66,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -314,6 +315,20 @@ abstract class StorageContract extends StorageFixture {
                     commit -> commit.open.opened.add(open(2, 1, 0))));
     assertTrue(Database.rowsRefused(twice));
     assertEquals(2, storedCursor().revision());
+  }
+
+  @Test
+  void closingConsecutiveMessagesLeavesTheirGapsAndTheOffsetsOfOtherCursors() throws SQLException {
+    var rows = LongStream.range(0, 10).mapToObj(offset -> open(offset, 1, 0)).toList();
+    write(commit -> commit.cursor(cursor(1, -1, 0)), commit -> commit.open.opened.addAll(rows));
+    var closed = new ArrayList<OpenKey>();
+    LongStream.of(7, 2, 1, 5, 3, 8, 2).forEach(offset -> closed.add(new OpenKey(id, id, offset)));
+    closed.add(new OpenKey(id, id + 1, 9));
+    closed.add(new OpenKey(id - 1, id, 0));
+
+    write(commit -> commit.cursor(cursor(2, -1, 0)), commit -> commit.open.closed.addAll(closed));
+
+    assertEquals(List.of(0L, 4L, 6L, 9L), storedOpen().stream().map(OpenRow::offset).toList());
   }
 
   @Test
