@@ -150,3 +150,10 @@ END
   has "off in $FOLDER/share"
   [[ -z $(ls -A "$FOLDER/share") ]]
 }
+
+@test "a password with control characters goes into JSON escaped" {
+  local password=$'a\tb\x01\n\x1f"\\t& é'
+  run kit_shell "json_object password=${password@Q} '' count:=1"
+  exits 0
+  [[ $output == '{"password":"a\u0009b\u0001\u000a\u001f\"\\t& é","count":1}' ]]
+}

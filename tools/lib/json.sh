@@ -2,10 +2,17 @@
 
 # json_object NAME=TEXT|NAME:=JSON…: an object of these fields, in their order. An empty word adds no field.
 json_object() {
-  local field name value fields='' backslash=\\
+  local field name value code escape control fields='' backslash=\\
   for field; do
     name=${field%%=*} value=${field#*=}
-    if [[ $name != *: ]]; then value=${value//"$backslash"/"$backslash$backslash"} value=\"${value//\"/"$backslash"\"}\"; fi
+    if [[ $name != *: ]]; then
+      value=${value//"$backslash"/"$backslash$backslash"} value=\"${value//\"/"$backslash"\"}\"
+      for ((code = 1; code < 32; code++)); do
+        printf -v escape '\\u%04x' "$code"
+        printf -v control %b "$escape"
+        value=${value//"$control"/"$escape"}
+      done
+    fi
     fields+=${field:+,\"${name%:}\":$value}
   done
   printf '{%s}' "${fields#,}"
