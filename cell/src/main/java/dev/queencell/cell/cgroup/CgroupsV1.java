@@ -2,7 +2,6 @@ package dev.queencell.cell.cgroup;
 
 import dev.queencell.platform.process.KernelFile;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -104,7 +103,6 @@ final class CgroupsV1 extends Cgroups {
         KernelFile.number(memory.resolve("memory.usage_in_bytes")),
         KernelFile.number(memory.resolve("memory.max_usage_in_bytes")),
         pageCache(memory, "total_cache", "total_shmem"),
-        oomKills(memory),
         KernelFile.get(io, "Read"),
         KernelFile.get(io, "Write"),
         pressureMicros(group));
@@ -113,19 +111,6 @@ final class CgroupsV1 extends Cgroups {
   @Override
   Path processFolder(String group) {
     return folder("cpu", group);
-  }
-
-  /** A kill counts in the group of the process only: a parent's are its children's too. */
-  private static OptionalLong oomKills(Path memory) {
-    try (var entries = Files.walk(memory)) {
-      return entries
-          .filter(Files::isDirectory)
-          .map(folder -> KernelFile.keyed(folder.resolve("memory.oom_control")))
-          .flatMapToLong(numbers -> KernelFile.get(numbers, "oom_kill").stream())
-          .reduce(Long::sum);
-    } catch (IOException | UncheckedIOException e) {
-      return OptionalLong.empty();
-    }
   }
 
   /** Lines {@code 8:0 Read 4096}, a device and an operation each. */

@@ -89,7 +89,6 @@ final class CgroupsV2 extends Cgroups {
         KernelFile.number(folder.resolve("memory.current")),
         KernelFile.number(folder.resolve("memory.peak")),
         pageCache(folder, "file", "shmem"),
-        KernelFile.get(KernelFile.keyed(folder.resolve("memory.events")), "oom_kill"),
         io.apply("rbytes="),
         io.apply("wbytes="),
         KernelFile.pressureMicros(folder));

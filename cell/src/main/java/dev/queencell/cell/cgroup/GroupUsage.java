@@ -15,7 +15,6 @@ import java.util.OptionalLong;
  * @param memoryBytes current memory, page cache included
  * @param memoryPeakBytes the peak of that memory
  * @param pageCacheBytes the part of the current memory that caches files, without shared memory
- * @param oomKills processes that the kernel killed for lack of memory
  * @param ioReadBytes read from devices
  * @param ioWriteBytes written to devices; version 1 does not see buffered writes
  * @param pressureMicros by {@code cpu}, {@code memory} and {@code io}: time in which some thread
@@ -29,7 +28,6 @@ public record GroupUsage(
     OptionalLong memoryBytes,
     OptionalLong memoryPeakBytes,
     OptionalLong pageCacheBytes,
-    OptionalLong oomKills,
     OptionalLong ioReadBytes,
     OptionalLong ioWriteBytes,
     Map<String, Long> pressureMicros) {
@@ -42,6 +40,6 @@ public record GroupUsage(
   }
 
   private static GroupUsage allUnknown(OptionalLong no) {
-    return new GroupUsage(no, no, no, no, no, no, no, no, no, no, Map.of());
+    return new GroupUsage(no, no, no, no, no, no, no, no, no, Map.of());
   }
 }

@@ -135,8 +135,6 @@ class CgroupsV1Test {
     set("memory/queencell/memory.usage_in_bytes", "1000");
     set("memory/queencell/memory.stat", "cache 1\ntotal_cache 700\ntotal_shmem 300\n");
     set("memory/queencell/memory.max_usage_in_bytes", "2000");
-    set("memory/queencell/pg/memory.oom_control", "oom_kill_disable 0\noom_kill 2\n");
-    set("memory/queencell/broker/memory.oom_control", "oom_kill_disable 0\noom_kill 1\n");
     set(
         "blkio/queencell/blkio.throttle.io_service_bytes_recursive",
         "8:0 Read 10\n8:0 Write 20\n8:16 Read 1\nTotal 31\n");
@@ -149,7 +147,6 @@ class CgroupsV1Test {
             OptionalLong.of(1000),
             OptionalLong.of(2000),
             OptionalLong.of(400),
-            OptionalLong.of(3),
             OptionalLong.of(11),
             OptionalLong.of(20),
             Map.of()),

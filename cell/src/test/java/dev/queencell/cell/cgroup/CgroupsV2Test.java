@@ -91,7 +91,6 @@ class CgroupsV2Test {
     set("memory.current", "1000\n");
     set("memory.stat", "anon 300\nfile 700\nshmem 300\n");
     set("memory.peak", "2000\n");
-    set("memory.events", "low 0\nhigh 0\nmax 5\noom 1\noom_kill 1\n");
     set(
         "io.stat",
         "8:0 rbytes=10 wbytes=20 rios=1 wios=1 dbytes=0 dios=0\n8:16 rbytes=1 wbytes=2\n");
@@ -107,7 +106,6 @@ class CgroupsV2Test {
             OptionalLong.of(1000),
             OptionalLong.of(2000),
             OptionalLong.of(400),
-            OptionalLong.of(1),
             OptionalLong.of(11),
             OptionalLong.of(22),
             Map.of("cpu", 55L)),

@@ -41,7 +41,6 @@ class StatusOutputTest {
               OptionalLong.empty(),
               OptionalLong.empty(),
               OptionalLong.empty(),
-              OptionalLong.empty(),
               Map.of()));
   private static final UnitRun RUNNING = UnitRun.running(4711, 1, "");
 

@@ -19,7 +19,6 @@ class UnitMeterTest {
           OptionalLong.of(5),
           OptionalLong.of(999),
           OptionalLong.of(6),
-          OptionalLong.of(7),
           OptionalLong.of(8),
           OptionalLong.of(9),
           Map.of("cpu", 10L, "io", 12L));
@@ -68,8 +67,7 @@ class UnitMeterTest {
     var much = OptionalLong.of(100);
     var pressure = Map.of("cpu", 100L, "io", 100L);
     meter.readGroup(
-        new GroupUsage(much, much, much, much, much, much, much, much, much, much, pressure),
-        version);
+        new GroupUsage(much, much, much, much, much, much, much, much, much, pressure), version);
     meter.takeLine(now);
     meter.readGroup(USAGE, version);
     var line = meter.takeLine(now);

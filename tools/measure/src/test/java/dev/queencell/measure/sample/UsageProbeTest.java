@@ -351,7 +351,7 @@ class UsageProbeTest {
     GroupUsage usage(String group) {
       var no = OptionalLong.empty();
       var cpu = cpuMicros.containsKey(group) ? OptionalLong.of(cpuMicros.get(group)) : no;
-      return new GroupUsage(cpu, no, no, no, no, no, no, no, no, no, Map.of());
+      return new GroupUsage(cpu, no, no, no, no, no, no, no, no, Map.of());
     }
 
     List<Long> processes(String group) {
