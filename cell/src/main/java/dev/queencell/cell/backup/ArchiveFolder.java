@@ -63,7 +63,8 @@ public final class ArchiveFolder {
   private final List<String> names;
   private final NavigableMap<WalName, String> segments = new TreeMap<>();
 
-  private ArchiveFolder(Share share, Path path) {
+  /** Lists the folder. */
+  public ArchiveFolder(Share share, Path path) {
     this.share = share;
     this.path = path;
     this.names = share.list(path);
@@ -71,10 +72,6 @@ public final class ArchiveFolder {
       var plain = name.endsWith(COMPRESSED) ? name.substring(0, name.lastIndexOf('.')) : name;
       WalName.parse(plain).ifPresent(segment -> segments.put(segment, name));
     }
-  }
-
-  public static ArchiveFolder read(Share share, Path path) {
-    return new ArchiveFolder(share, path);
   }
 
   /** The folder into which a home's server archives; empty if it does not. */
@@ -148,11 +145,6 @@ public final class ArchiveFolder {
         // A listing may skip a file that arrives meanwhile.
         .filter(name -> !has(name) && !share.exists(file(name)))
         .findFirst();
-  }
-
-  /** The newest segment that comes before this one, such as the last before a gap. */
-  public Optional<WalName> before(WalName segment) {
-    return Optional.ofNullable(segments.lowerKey(segment));
   }
 
   /** Oldest first. */

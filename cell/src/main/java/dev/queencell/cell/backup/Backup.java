@@ -3,11 +3,15 @@ package dev.queencell.cell.backup;
 import dev.queencell.cell.home.SettingsFile;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +27,8 @@ public record Backup(Path folder, Map<String, String> facts) {
 
   private static final DateTimeFormatter NAME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+  private static final String NAMES =
+      "[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]T[0-9][0-9][0-9][0-9][0-9][0-9]Z";
 
   /**
    * A base backup: a copy of a server's files, onto which WAL can be replayed. It is in tar files,
@@ -44,10 +50,6 @@ public record Backup(Path folder, Map<String, String> facts) {
       return tar(folder, "pg_wal");
     }
 
-    public Path manifest() {
-      return folder.resolve("backup_manifest");
-    }
-
     private static Path tar(Path folder, String name) {
       var compressed = folder.resolve(name + ".tar.gz");
       return Files.exists(compressed) ? compressed : folder.resolve(name + ".tar");
@@ -65,6 +67,27 @@ public record Backup(Path folder, Map<String, String> facts) {
     } catch (IOException e) {
       return new Backup(folder, Map.of());
     }
+  }
+
+  /**
+   * The backups that {@code vm-cell.sh backup} has made in a directory and nobody has renamed,
+   * oldest first. Several cells and homes may share it. What is no directory has no backups.
+   */
+  public static List<Backup> allIn(Path directory) throws IOException {
+    var backups = new ArrayList<Backup>();
+    if (Files.isDirectory(directory)) {
+      try (var entries = Files.newDirectoryStream(directory, NAMES)) {
+        for (var entry : entries) {
+          if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+            backups.add(read(entry));
+          }
+        }
+      }
+    }
+    return backups.stream()
+        .filter(Backup::hasItsName)
+        .sorted(Comparator.comparing(Backup::name))
+        .toList();
   }
 
   /** The name of a backup that begins then. Names sort as their times do. */

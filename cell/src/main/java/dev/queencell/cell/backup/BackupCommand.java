@@ -71,7 +71,7 @@ public final class BackupCommand {
       ArchiveFolder.of(home).values().forEach(share()::list);
       var retention =
           Retention.of(
-              BackupFolder.read(draft.getParent()),
+              Backup.allIn(draft.getParent()),
               origin(),
               keep.orElse(Integer.MAX_VALUE),
               made,

@@ -106,7 +106,7 @@ final class Draft {
     Optional<WalName> newest = Optional.empty();
     long progressNanos = System.nanoTime();
     do {
-      var archive = ArchiveFolder.read(share, path);
+      var archive = new ArchiveFolder(share, path);
       var last = archive.lastWalOfBackup(first).filter(archive::has);
       // While it waits, the archive's file of that name may be another cell's.
       if (last.isPresent() && !UnarchivedWal.read(home, server).waiting().contains(last.get())) {

@@ -41,7 +41,7 @@ record Pruning(CellHome home, Share share, Consumer<String> report) {
    */
   private void release(Server server, Path path, WalName firstWal) {
     try {
-      var folder = ArchiveFolder.read(share, path);
+      var folder = new ArchiveFolder(share, path);
       var markers = folder.markers();
       var released =
           markers.stream()
@@ -67,7 +67,7 @@ record Pruning(CellHome home, Share share, Consumer<String> report) {
   /** Deletes the WAL from before the oldest marker; none before the first backup. */
   void pruneArchive() {
     for (var path : ArchiveFolder.of(home).values()) {
-      var folder = ArchiveFolder.read(share, path);
+      var folder = new ArchiveFolder(share, path);
       folder.markers().stream()
           .findFirst()
           .ifPresent(oldest -> share.delete(folder.filesBefore(oldest.firstWal())));
@@ -89,7 +89,7 @@ record Pruning(CellHome home, Share share, Consumer<String> report) {
                   .flatMap(backup -> backup.base(server).stream())
                   .map(Backup.Base::firstWal)
                   .min(Comparator.naturalOrder());
-          for (var marker : ArchiveFolder.read(share, path).markers()) {
+          for (var marker : new ArchiveFolder(share, path).markers()) {
             if (needed.filter(marker.firstWal()::isBefore).isPresent()
                 || share.isGone(marker.backup())) {
               claims.computeIfAbsent(marker.backup(), _ -> new ArrayList<>()).add(marker);

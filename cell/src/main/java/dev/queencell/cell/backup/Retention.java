@@ -19,8 +19,8 @@ record Retention(List<Backup> kept, List<Backup> surplus, List<Backup> foreign) 
    * @param hasArchive whether the newest backup that can serve {@code --until} must stay too
    */
   static Retention of(
-      BackupFolder folder, Origin origin, int keep, Optional<Path> made, boolean hasArchive) {
-    var byOrigin = folder.backups().stream().collect(partitioningBy(origin::hasTaken));
+      List<Backup> all, Origin origin, int keep, Optional<Path> made, boolean hasArchive) {
+    var byOrigin = all.stream().collect(partitioningBy(origin::hasTaken));
     var own = new ArrayList<>(byOrigin.get(true));
     own.sort(Comparator.comparing(backup -> made.equals(Optional.of(backup.folder()))));
     var leastNeededFirst = new ArrayList<>(own);

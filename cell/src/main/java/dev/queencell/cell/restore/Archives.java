@@ -41,7 +41,7 @@ final class Archives {
   Optional<End> end(Backup backup, Server server) {
     try {
       return path(backup, server)
-          .map(path -> listed.computeIfAbsent(path, one -> ArchiveFolder.read(share, one)))
+          .map(path -> listed.computeIfAbsent(path, one -> new ArchiveFolder(share, one)))
           .flatMap(folder ->
               backup
                   .base(server)

@@ -1,7 +1,6 @@
 package dev.queencell.cell.restore;
 
 import dev.queencell.cell.backup.Backup;
-import dev.queencell.cell.backup.BackupFolder;
 import dev.queencell.cell.output.Refusal;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +20,7 @@ import java.util.stream.Collectors;
  */
 record BackupChoice(Backup backup, Optional<String> doubt) {
   static BackupChoice of(Path folder, Until until, Archives archives) throws IOException {
-    var all = BackupFolder.read(folder).backups();
+    var all = Backup.allIn(folder);
     if (all.isEmpty() || Files.exists(folder.resolve("cell.env"))) {
       return new BackupChoice(Backup.read(folder), Optional.empty());
     }

@@ -104,7 +104,7 @@ final class ArchiveReader {
     try {
       var folders =
           ArchiveFolder.of(home).values().stream()
-              .map(path -> ArchiveFolder.read(share, path))
+              .map(path -> new ArchiveFolder(share, path))
               .toList();
       sizeBytes = folders.stream().mapToLong(ArchiveFolder::sizeBytes).sum();
       var oldest = new ArrayList<Marker>();

@@ -22,7 +22,7 @@ class ArchiveFolderTest {
   @TempDir Path folder;
 
   private ArchiveFolder read() {
-    return ArchiveFolder.read(SHARE, folder);
+    return new ArchiveFolder(SHARE, folder);
   }
 
   @Test
@@ -34,7 +34,7 @@ class ArchiveFolderTest {
 
     archive(folder, 4098);
     assertEquals(Optional.of(wal(4097)), read().firstMissing(wal(4095)));
-    assertEquals(Instant.ofEpochSecond(4096), read().writtenAt(read().before(wal(4097)).get()));
+    assertEquals(Instant.ofEpochSecond(4096), read().writtenAt(wal(4096)));
   }
 
   @Test
@@ -70,6 +70,6 @@ class ArchiveFolderTest {
 
   @Test
   void aMissingFolderIsNotAnEmptyOne() {
-    assertThrows(Share.Unreachable.class, () -> ArchiveFolder.read(SHARE, folder.resolve("away")));
+    assertThrows(Share.Unreachable.class, () -> new ArchiveFolder(SHARE, folder.resolve("away")));
   }
 }

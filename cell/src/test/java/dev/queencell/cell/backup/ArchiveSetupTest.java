@@ -52,7 +52,7 @@ class ArchiveSetupTest {
     folders.forEach((server, path) -> {
       assertTrue(ArchiveFolder.named(folder, server, path.getFileName().toString()).isPresent());
       assertTrue(SHARE.isPrivate(path));
-      assertEquals(List.of(), ArchiveFolder.read(SHARE, path).markers());
+      assertEquals(List.of(), new ArchiveFolder(SHARE, path).markers());
     });
   }
 

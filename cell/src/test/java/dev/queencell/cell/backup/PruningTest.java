@@ -60,7 +60,7 @@ class PruningTest {
   }
 
   private boolean has(long segment) {
-    return ArchiveFolder.read(SHARE, folder).has(wal(segment));
+    return new ArchiveFolder(SHARE, folder).has(wal(segment));
   }
 
   @Test

@@ -33,7 +33,7 @@ class RetentionTest {
 
   private Retention keep(int count, Path made, boolean hasArchive) throws IOException {
     return Retention.of(
-        BackupFolder.read(backups), ORIGIN, count, Optional.ofNullable(made), hasArchive);
+        Backup.allIn(backups), ORIGIN, count, Optional.ofNullable(made), hasArchive);
   }
 
   private static String years(List<Backup> some) {
