@@ -2,7 +2,6 @@ package dev.queencell.cell.plan;
 
 import static dev.queencell.cell.plan.Budget.MIB;
 
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -117,31 +116,26 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
 
   /** The flags, each as one argument of {@code java}. */
   List<Setting> flags() {
-    var flags = new ArrayList<Setting>();
-    add(flags, "-Xmx", mib(heapBytes), "the heap's ceiling: " + name + "'s part of the memory");
+    var flags = new Settings();
+    flags.add("-Xmx", mib(heapBytes), "the heap's ceiling: " + name + "'s part of the memory");
     addGenerations(flags);
-    add(
-        flags,
+    flags.add(
         "-XX:MaxDirectMemorySize=",
         mib(directBytes),
         "network and compression buffers; without a limit it would equal the heap");
-    add(
-        flags,
+    flags.add(
         "-XX:ReservedCodeCacheSize=",
         mib(codeCacheBytes),
         "enough for a service of this size; the default of 240 MiB would count against the cap");
-    add(flags, "-Xss", "512k", "no deep recursion here; requests run on virtual threads");
-    add(
-        flags,
+    flags.add("-Xss", "512k", "no deep recursion here; requests run on virtual threads");
+    flags.add(
         "-XX:ActiveProcessorCount=",
-        Integer.toString(processors),
+        processors,
         "the cell's CPUs, not the machine's: sizes every pool of the JVM and of libraries");
     addCollector(flags);
     if (name.equals("state")) {
-      add(
-          flags,
+      flags.add(
           "-XX:TieredStopAtLevel=1",
-          "",
           "rarely called: saves the CPU and memory of the optimising compiler");
     } else if (processors <= LEAN_COMPILER_PROCESSORS_MAX) {
       addLeanCompiler(flags);
@@ -150,26 +144,20 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
         addCompilingOnce(flags);
       }
     }
-    add(
-        flags,
+    flags.add(
         "-XX:+UseCompactObjectHeaders",
-        "",
         "8 bytes less per object; millions of partitions are millions of objects");
     if (!name.equals("state")) {
-      add(
-          flags,
+      flags.add(
           "-XX:+UseTransparentHugePages",
-          "",
           "fewer misses of the address cache (TLB), which are costly in a virtual machine");
-      add(flags, "-Xlog:pagesize=", "off", "no warning where Linux has no huge pages");
+      flags.add("-Xlog:pagesize=", "off", "no warning where Linux has no huge pages");
     }
-    add(
-        flags,
+    flags.add(
         "-XX:+ExitOnOutOfMemoryError",
-        "",
         "a service that ran out of memory is restarted, not kept half alive");
-    add(flags, "-XX:-UsePerfData", "", "its mapped file can make a GC pause wait for the disk");
-    return List.copyOf(flags);
+    flags.add("-XX:-UsePerfData", "its mapped file can make a GC pause wait for the disk");
+    return flags.toList();
   }
 
   /**
@@ -179,102 +167,81 @@ record JvmPlan(String name, long heapBytes, long directBytes, long codeCacheByte
    * The heap starts with room beside it, or G1 would mark the old generation after every second
    * collection.
    */
-  private void addGenerations(List<Setting> flags) {
+  private void addGenerations(Settings flags) {
     boolean needsYoung = name.equals("proxy") && isSerial();
     boolean hasFixedYoung = name.equals("broker") && (isSerial() || processors <= 1);
-    add(
-        flags,
+    flags.add(
         "-Xms",
         mib(
             Math.min(
                 heapBytes, Math.max(heapBytes / (needsYoung || hasFixedYoung ? 2 : 4), 32 * MIB))),
         "below the ceiling, so that an idle cell stays small, but needs no growing at once");
     if (needsYoung) {
-      add(
-          flags,
-          "-XX:NewSize=",
-          mib(heapBytes / 4),
-          "most long polls end before a garbage collection");
+      flags.add(
+          "-XX:NewSize=", mib(heapBytes / 4), "most long polls end before a garbage collection");
     } else if (hasFixedYoung) {
       long youngBytes = Math.min(heapBytes / 6, FIXED_YOUNG_BYTES_MAX);
-      add(
-          flags,
-          "-Xmn",
-          mib(youngBytes),
-          "the old generation holds the whole memory budget for queues");
+      flags.add(
+          "-Xmn", mib(youngBytes), "the old generation holds the whole memory budget for queues");
     }
   }
 
   /**
    * With its defaults the optimising compiler takes most of a CPU for a minute after each start.
    */
-  private static void addLeanCompiler(List<Setting> flags) {
-    add(
-        flags,
-        "-XX:MaxInlineLevel=",
-        "6",
-        "few CPUs: small units compile in a fraction of the time");
-    add(flags, "-XX:FreqInlineSize=", "80", "few CPUs: long methods are called, not inlined");
-    add(flags, "-XX:InlineSmallCode=", "500", "few CPUs: compiled methods are not compiled again");
-    add(flags, "-XX:LoopOptsCount=", "5", "few CPUs: fewer passes over each loop");
-    add(flags, "-XX:LoopUnrollLimit=", "0", "few CPUs: the loops here are too short to unroll");
+  private static void addLeanCompiler(Settings flags) {
+    flags.add(
+        "-XX:MaxInlineLevel=", "6", "few CPUs: small units compile in a fraction of the time");
+    flags.add("-XX:FreqInlineSize=", "80", "few CPUs: long methods are called, not inlined");
+    flags.add("-XX:InlineSmallCode=", "500", "few CPUs: compiled methods are not compiled again");
+    flags.add("-XX:LoopOptsCount=", "5", "few CPUs: fewer passes over each loop");
+    flags.add("-XX:LoopUnrollLimit=", "0", "few CPUs: the loops here are too short to unroll");
   }
 
-  private static void addLateCompiler(List<Setting> flags) {
+  private static void addLateCompiler(Settings flags) {
     var later = "few CPUs: spreads the compiler's work over the first minute of a light load";
-    add(flags, "-XX:Tier4InvocationThreshold=", "15000", later);
-    add(flags, "-XX:Tier4MinInvocationThreshold=", "2000", later);
-    add(flags, "-XX:Tier4CompileThreshold=", "60000", later);
-    add(flags, "-XX:Tier4BackEdgeThreshold=", "400000", later);
-    add(flags, "-XX:+UnlockDiagnosticVMOptions", "", "allows the next flag");
-    add(
-        flags,
+    flags.add("-XX:Tier4InvocationThreshold=", "15000", later);
+    flags.add("-XX:Tier4MinInvocationThreshold=", "2000", later);
+    flags.add("-XX:Tier4CompileThreshold=", "60000", later);
+    flags.add("-XX:Tier4BackEdgeThreshold=", "400000", later);
+    flags.add("-XX:+UnlockDiagnosticVMOptions", "allows the next flag");
+    flags.add(
         "-XX:-AOTReplayTraining",
-        "",
         "few CPUs: the AOT cache's profiles would trigger all compilations at once after a"
             + " restart");
   }
 
   /** Keeps the code that the proxy's warm-up has compiled, whichever branches the tenants take. */
-  private static void addCompilingOnce(List<Setting> flags) {
+  private static void addCompilingOnce(Settings flags) {
     var once = "few CPUs: a branch that the warm-up has not taken discards no compiled code";
-    add(flags, "-XX:PerMethodTrapLimit=", "0", once);
-    add(flags, "-XX:PerBytecodeTrapLimit=", "0", once);
+    flags.add("-XX:PerMethodTrapLimit=", "0", once);
+    flags.add("-XX:PerBytecodeTrapLimit=", "0", once);
   }
 
-  private void addCollector(List<Setting> flags) {
+  private void addCollector(Settings flags) {
     if (isSerial()) {
-      add(
-          flags,
+      flags.add(
           "-XX:+UseSerialGC",
-          "",
           processors <= 1
               ? "one CPU: parallel collection would only spend the quota faster"
               : "a small heap: one thread collects it in milliseconds, without barriers");
-      add(
-          flags,
+      flags.add(
           "-XX:SweeperThreshold=",
           "75",
           "by default new compiled code starts a full collection, in the first minute of load");
       return;
     }
     int threads = Math.min(processors, COLLECTOR_THREADS_MAX);
-    add(flags, "-XX:+UseG1GC", "", "the heap is too large for the pause of a full collection");
-    add(
-        flags,
+    flags.add("-XX:+UseG1GC", "the heap is too large for the pause of a full collection");
+    flags.add(
         "-XX:ParallelGCThreads=",
-        Integer.toString(threads),
+        threads,
         "more GC threads than CPUs would use up the CPU quota and throttle the whole cell");
-    add(
-        flags,
+    flags.add(
         "-XX:ConcGCThreads=",
-        Integer.toString(Math.max(1, threads / 4)),
+        Math.max(1, threads / 4),
         "marking runs beside the service: a quarter of the CPUs at most");
-    add(flags, "-XX:MaxGCPauseMillis=", "50", "well below the latency that a client notices");
-  }
-
-  private static void add(List<Setting> flags, String flag, String value, String reason) {
-    flags.add(new Setting(flag, value, reason));
+    flags.add("-XX:MaxGCPauseMillis=", "50", "well below the latency that a client notices");
   }
 
   private static String mib(long bytes) {

@@ -3,7 +3,6 @@ package dev.queencell.cell.plan;
 import static dev.queencell.cell.plan.Budget.GIB;
 import static dev.queencell.cell.plan.Budget.MIB;
 
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -85,7 +84,7 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
             + busySessions * SESSION_BYTES
             + SORTING_SESSIONS * workMem
             + vacuumWorkers * (maintenanceWorkMem / 4 + SESSION_BYTES),
-        List.copyOf(settings.all));
+        settings.toList());
   }
 
   /** The small server that holds tenants, plans and usage. */
@@ -114,9 +113,7 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
     settings.add("io_method", "sync", "everything is in memory: no workers to pay for");
     addShape(settings, budget);
     return new PostgresPlan(
-        sharedBuffers + MIB,
-        12 * MIB + TENANT_STATE_SESSIONS * SESSION_BYTES,
-        List.copyOf(settings.all));
+        sharedBuffers + MIB, 12 * MIB + TENANT_STATE_SESSIONS * SESSION_BYTES, settings.toList());
   }
 
   long ceilingBytes() {
@@ -196,18 +193,6 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
         "track_wal_io_timing",
         "on",
         "the measured sync time goes with every result; one clock reading per sync");
-  }
-
-  /**
-   * A builder that collects PostgreSQL settings, each with its reason, in the order in which they
-   * are printed.
-   */
-  private static final class Settings {
-    final List<Setting> all = new ArrayList<>();
-
-    void add(String name, Object value, String reason) {
-      all.add(new Setting(name, value.toString(), reason));
-    }
   }
 
   private static String mb(long bytes) {
