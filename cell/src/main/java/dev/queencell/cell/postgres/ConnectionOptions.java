@@ -1,5 +1,6 @@
 package dev.queencell.cell.postgres;
 
+import dev.queencell.cell.home.CellHome;
 import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,8 +47,16 @@ public final class ConnectionOptions {
     return source(jdbcUrl, user, passwordFile).getDatabaseName();
   }
 
+  /** Connections to a server of a home, {@code PG} or {@code STATEPG}. */
+  public static PGSimpleDataSource source(CellHome home, String server) {
+    return source(
+        home.get(server + "_JDBC_URL"),
+        home.get(server + "_USER"),
+        Path.of(home.get(server + "_PASSWORD_FILE")));
+  }
+
   /** Connections to a database; without a file of the password $PGPASSWORD is it. */
-  public static PGSimpleDataSource source(String jdbcUrl, String user, Path passwordFile) {
+  private static PGSimpleDataSource source(String jdbcUrl, String user, Path passwordFile) {
     var source = new PGSimpleDataSource();
     if (!jdbcUrl.startsWith("jdbc:postgresql://")) {
       throw new IllegalArgumentException(

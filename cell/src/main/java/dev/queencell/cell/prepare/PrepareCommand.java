@@ -62,15 +62,12 @@ public final class PrepareCommand extends Subcommand implements Runnable {
   }
 
   private static String existingServer(CellHome home, String key, String contents) {
-    var url = home.get(key + "_JDBC_URL");
     try {
-      var source =
-          ConnectionOptions.source(
-              url, home.get(key + "_USER"), Path.of(home.get(key + "_PASSWORD_FILE")));
+      var source = ConnectionOptions.source(home, key);
       source.setSocketTimeout(SILENCE_S_MAX);
       return ExistingServer.check(source);
     } catch (IllegalStateException e) {
-      var hosts = url.split("/", -1)[2];
+      var hosts = home.get(key + "_JDBC_URL").split("/", -1)[2];
       throw new IllegalStateException(
           "%s can't hold %s: %s".formatted(hosts, contents, e.getMessage()), e);
     }
