@@ -1,8 +1,6 @@
 package dev.queencell.cell.status;
 
-import dev.queencell.platform.Json;
 import java.util.List;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * What the status says about the archive of a cell's write-ahead log (WAL).
@@ -35,9 +33,5 @@ record ArchiveStatus(
     }
     warnings.forEach(warning -> text.append("archive *** %s ***%n".formatted(warning)));
     return text.toString();
-  }
-
-  ObjectNode json() {
-    return Json.mapper().valueToTree(this);
   }
 }

@@ -3,6 +3,7 @@ package dev.queencell.cell.status;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 
+import dev.queencell.cell.home.CellHome;
 import dev.queencell.platform.sql.DatabaseAges;
 import java.util.List;
 import java.util.Objects;
@@ -15,49 +16,34 @@ import java.util.TreeMap;
  * A snapshot of the state of a whole cell (a queue installation), which the {@code status} command
  * prints.
  *
- * @param home the cell's home directory
+ * @param home the cell's home, with its settings
  * @param isUp whether it was brought up and not taken down since
- * @param isRehearsal whether it was restored, and has not taken over
  * @param caps the requested and the enforced CPU and memory limits
  * @param processes the cell's processes, in the order of their start
- * @param proxyAdminPort the port of the proxy's metrics and health
  * @param isEnforcing whether the proxy refuses requests over a limit, or only counts them
  * @param isBrokerOpen whether the broker serves callers without a token
  * @param targets which HTTP endpoints of tenants the proxy calls
  * @param proxies all proxies of the tenant state
  * @param pg the PostgreSQL server of the messages
- * @param pgMode embedded, system or external
  * @param statePg the PostgreSQL server of the tenant-state service
  * @param disk the used and free disk space
  * @param backupAgeSeconds the time since the last backup began; null if none is known
  * @param archive the archiving of the WAL
- * @param console the web console's URL and account
  */
 record CellStatus(
-    String home,
+    CellHome home,
     boolean isUp,
-    boolean isRehearsal,
     Caps caps,
     List<UnitStatus> processes,
-    int proxyAdminPort,
     boolean isEnforcing,
     boolean isBrokerOpen,
     Targets targets,
     Proxies proxies,
     PostgresView pg,
-    String pgMode,
     PostgresView statePg,
     Disk disk,
     Long backupAgeSeconds,
-    ArchiveStatus archive,
-    Console console) {
-
-  /**
-   * The URL of the web console, and the operator's account for signing in to it.
-   *
-   * @param email of the operator's account; empty, like the file, when {@code up} created none
-   */
-  record Console(String url, String email, String passwordFile) {}
+    ArchiveStatus archive) {
 
   /**
    * The mode of delivery to tenants' HTTP endpoints.
@@ -94,6 +80,10 @@ record CellStatus(
 
   CellStatus {
     processes = List.copyOf(processes);
+  }
+
+  String consoleUrl() {
+    return home.get("PROXY_URL") + "/console";
   }
 
   /** The ages in the database of a service, {@code broker} or {@code state}; null when unknown. */

@@ -27,15 +27,7 @@ record Health(
     return new Health(false, detail, null, null, false, null);
   }
 
-  Health with(DatabaseAges reported, Clocks read) {
-    return new Health(isHealthy, detail, reported, read, isWarming, isEnforcing);
-  }
-
   Health withWarming(boolean warming) {
     return new Health(isHealthy, detail, ages, clocks, warming, isEnforcing);
-  }
-
-  Health withEnforcing(Boolean enforcing) {
-    return new Health(isHealthy, detail, ages, clocks, isWarming, enforcing);
   }
 }

@@ -41,10 +41,14 @@ final class HttpHealth implements AutoCloseable {
                   "answered %d %s"
                       .formatted(
                           response.statusCode(), shortened(new String(response.body(), UTF_8))));
-      return health
-          .with(ages(json.at("/primary/ages")), Clocks.of(json, Clocks.SYSTEM_RULES))
-          .withWarming(json.path("warming").asBoolean(false))
-          .withEnforcing(json.path("enforce").booleanValueOpt().orElse(null));
+      var ages = json.at("/primary/ages");
+      return new Health(
+          health.isHealthy(),
+          health.detail(),
+          ages.isObject() ? DatabaseAges.of(ages) : null,
+          Clocks.of(json, Clocks.SYSTEM_RULES),
+          json.path("warming").asBoolean(false),
+          json.path("enforce").booleanValueOpt().orElse(null));
     } catch (IOException e) {
       return Health.unwell("no response (%s)".formatted(e.getClass().getSimpleName()));
     }
@@ -69,10 +73,6 @@ final class HttpHealth implements AutoCloseable {
   @Override
   public void close() {
     client.close();
-  }
-
-  private static DatabaseAges ages(JsonNode reported) {
-    return reported.isObject() ? DatabaseAges.of(reported) : null;
   }
 
   private HttpRequest.Builder request(String url) {

@@ -1,5 +1,6 @@
 package dev.queencell.cell.status;
 
+import dev.queencell.cell.home.CellHome;
 import dev.queencell.platform.Resources;
 import dev.queencell.platform.TextFile;
 import java.io.IOException;
@@ -31,9 +32,8 @@ record PostgresView(
    * Connects and queries, each within the timeout; a failure is reported in the health, never
    * thrown.
    */
-  static PostgresView read(
-      String jdbcUrl, String user, Path passwordFile, Duration responseDeadline) {
-    try (var connection = connect(jdbcUrl, user, passwordFile, responseDeadline);
+  static PostgresView read(CellHome home, String server, Duration responseDeadline) {
+    try (var connection = connect(home, server, responseDeadline);
         var query = connection.createStatement()) {
       query.setQueryTimeout((int) responseDeadline.toSeconds());
       var settings = new TreeMap<String, String>();
@@ -46,22 +46,21 @@ record PostgresView(
       var version = connection.getMetaData().getDatabaseProductVersion().split(" ", 2)[0];
       return new PostgresView(Health.well(""), version, settings, OptionalLong.of(size.getLong(1)));
     } catch (IOException e) {
-      return unwell("can't read " + passwordFile);
+      return unwell("can't read " + home.get(server + "_PASSWORD_FILE"));
     } catch (SQLException e) {
       return unwell(e.getMessage().lines().findFirst().orElse("no connection"));
     }
   }
 
-  static Connection connect(
-      String jdbcUrl, String user, Path passwordFile, Duration responseDeadline)
+  static Connection connect(CellHome home, String server, Duration responseDeadline)
       throws IOException, SQLException {
     var options = new Properties();
-    options.setProperty("user", user);
-    options.setProperty("password", TextFile.secret(passwordFile));
+    options.setProperty("user", home.get(server + "_USER"));
+    options.setProperty("password", TextFile.secret(Path.of(home.get(server + "_PASSWORD_FILE"))));
     options.setProperty("connectTimeout", Long.toString(responseDeadline.toSeconds()));
     options.setProperty("socketTimeout", Long.toString(responseDeadline.toSeconds()));
     options.setProperty("ApplicationName", "vm-cell status");
-    return new Driver().connect(jdbcUrl, options);
+    return new Driver().connect(home.get(server + "_JDBC_URL"), options);
   }
 
   private static PostgresView unwell(String why) {

@@ -16,11 +16,12 @@ final class StatusJson {
   private StatusJson() {}
 
   static ObjectNode of(CellStatus status) {
+    var home = status.home();
     var json = Json.object();
-    json.put("home", status.home());
+    json.put("home", home.get("HOME"));
     json.put("version", Program.version());
     json.put("up", status.isUp());
-    json.put("rehearsal", status.isRehearsal());
+    json.put("rehearsal", home.isRehearsal());
     json.put("healthy", status.exitCode() == CellStatus.EXIT_HEALTHY);
     json.set("caps", caps(status.caps()));
     var processes = json.putArray("processes");
@@ -32,21 +33,22 @@ final class StatusJson {
     json.put("brokerOpen", status.isBrokerOpen());
     json.put("targets", status.targets().mode());
     json.put("targetsWaiting", status.targets().waiting());
-    var console = status.console();
+    var operator = home.get("OPERATOR");
     json.putObject("console")
-        .put("url", console.url())
-        .put("email", console.email().isEmpty() ? null : console.email())
-        .put("passwordFile", console.email().isEmpty() ? null : console.passwordFile());
+        .put("url", status.consoleUrl())
+        .put("email", operator.isEmpty() ? null : operator)
+        .put("passwordFile", operator.isEmpty() ? null : home.get("OPERATOR_PASSWORD_FILE"));
     var postgres = json.putObject("postgres");
-    postgres.set("pg", postgres(status.pg(), status.ages("broker")).put("mode", status.pgMode()));
+    postgres.set(
+        "pg", postgres(status.pg(), status.ages("broker")).put("mode", home.get("PG_MODE")));
     postgres.set("statepg", postgres(status.statePg(), status.ages("state")));
     json.set("clock", Json.mapper().valueToTree(status.clocks().orElse(null)));
     var ports = json.putObject("ports");
     status.processes().forEach(one -> ports.put(one.name(), one.port()));
-    ports.put("proxyAdmin", status.proxyAdminPort());
+    ports.put("proxyAdmin", home.port("proxy_admin"));
     json.set("disk", Json.mapper().valueToTree(status.disk()));
     json.putObject("backup").put("ageSeconds", status.backupAgeSeconds());
-    json.set("archive", status.archive().json());
+    json.set("archive", Json.mapper().valueToTree(status.archive()));
     return json;
   }
 

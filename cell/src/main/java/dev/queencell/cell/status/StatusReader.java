@@ -42,8 +42,8 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
     // Not virtual threads: those that load classes at once can pin all carriers, and deadlock.
     try (var http = new HttpHealth(responseDeadline);
         var checks = Executors.newCachedThreadPool()) {
-      var pg = checks.submit(() -> postgres("PG"));
-      var statePg = checks.submit(() -> postgres("STATEPG"));
+      var pg = checks.submit(() -> PostgresView.read(home, "PG", responseDeadline));
+      var statePg = checks.submit(() -> PostgresView.read(home, "STATEPG", responseDeadline));
       var health = new HashMap<String, Callable<Health>>();
       health.put("pg", () -> pg.get().health());
       health.put("statepg", () -> statePg.get().health());
@@ -65,28 +65,21 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
         processes.add(unit.get());
       }
       return new CellStatus(
-          home.get("HOME"),
+          home,
           home.isUp(),
-          home.isRehearsal(),
           caps(processes),
           processes,
-          home.port("proxy_admin"),
           isEnforcing(processes),
           withoutToken.get().isHealthy(),
           targets(),
           CellStatus.Proxies.of(ask("STATEPG", "live-proxies.sql", String.class)),
           pg.get(),
-          home.get("PG_MODE"),
           statePg.get(),
           disk,
           ask("STATEPG", "backup-age.sql", Long.class, home.get("CELL_SLUG")).stream()
               .findFirst()
               .orElse(null),
-          archive.get(),
-          new CellStatus.Console(
-              home.get("PROXY_URL") + "/console",
-              home.get("OPERATOR"),
-              home.get("OPERATOR_PASSWORD_FILE")));
+          archive.get());
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause().getMessage(), e.getCause());
     }
@@ -183,14 +176,6 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
         });
   }
 
-  private PostgresView postgres(String prefix) {
-    return PostgresView.read(
-        home.get(prefix + "_JDBC_URL"),
-        home.get(prefix + "_USER"),
-        Path.of(home.get(prefix + "_PASSWORD_FILE")),
-        responseDeadline);
-  }
-
   private Disk disk() {
     var folder = home.folder();
     // Not by the file store, which Java does not find in a chroot.
@@ -217,13 +202,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
 
   /** A query's first column; empty when the query fails. */
   private <T> List<T> ask(String database, String file, Class<T> type, String... parameters) {
-    var passwordFile = Path.of(home.get(database + "_PASSWORD_FILE"));
-    try (var connection =
-            PostgresView.connect(
-                home.get(database + "_JDBC_URL"),
-                home.get(database + "_USER"),
-                passwordFile,
-                responseDeadline);
+    try (var connection = PostgresView.connect(home, database, responseDeadline);
         var query = connection.prepareStatement(Resources.text(StatusReader.class, file))) {
       for (int i = 0; i < parameters.length; i++) {
         query.setString(i + 1, parameters[i]);

@@ -40,13 +40,14 @@ final class StatusText {
   private StatusText() {}
 
   static String of(CellStatus status) {
+    var home = status.home();
     var text = new StringBuilder();
-    text.append("cell ").append(status.home()).append('\n');
+    text.append("cell ").append(home.get("HOME")).append('\n');
     text.append("version ").append(Program.version()).append('\n');
-    text.append(status.isRehearsal() ? REHEARSAL : "kind   live, not a rehearsal\n");
+    text.append(home.isRehearsal() ? REHEARSAL : "kind   live, not a rehearsal\n");
     text.append(caps(status.caps())).append('\n');
     text.append(processes(status)).append('\n');
-    text.append("proxy  %s; admin port %d%n".formatted(mode(status), status.proxyAdminPort()));
+    text.append("proxy  %s; admin port %d%n".formatted(mode(status), home.port("proxy_admin")));
     text.append(targets(status.targets()));
     text.append(proxies(status.proxies()));
     text.append(status.isBrokerOpen() ? OPEN_BROKER : "");
@@ -57,19 +58,19 @@ final class StatusText {
         .lateDeletions()
         .forEach(late -> text.append(line("a deleted tenant still has rows: " + late, true)));
     text.append(retentionAdvice(status.disk().plansWithoutRetention()));
-    text.append(status.isRehearsal() ? "" : backup(status.backupAgeSeconds()));
+    text.append(home.isRehearsal() ? "" : backup(status.backupAgeSeconds()));
     text.append(status.archive().text());
     status.clocks().map(Clocks::text).ifPresent(text::append);
-    text.append(postgres("pg", status.pgMode(), status.pg()));
+    text.append(postgres("pg", home.get("PG_MODE"), status.pg()));
     text.append(ages(status.ages("broker")));
     text.append(postgres("statepg", "", status.statePg()));
     text.append(ages(status.ages("state")));
-    var console = status.console();
-    text.append("%nconsole  %s%n".formatted(console.url()));
-    if (!console.email().isEmpty()) {
+    var operator = home.get("OPERATOR");
+    text.append("%nconsole  %s%n".formatted(status.consoleUrl()));
+    if (!operator.isEmpty()) {
       text.append(
           "  sign in as %s; the password: cat '%s'%n"
-              .formatted(console.email(), console.passwordFile()));
+              .formatted(operator, home.get("OPERATOR_PASSWORD_FILE")));
     }
     return text.toString();
   }
@@ -82,7 +83,7 @@ final class StatusText {
     }
     boolean isWarming = status.processes().stream().anyMatch(one -> one.health().isWarming());
     return "the cell in %s is up and healthy%s\n"
-            .formatted(status.home(), isWarming ? "; it serves while it warms up" : "")
+            .formatted(status.home().get("HOME"), isWarming ? "; it serves while it warms up" : "")
         + all.lines()
             .filter(IN_SUMMARY.asPredicate())
             .map(line -> line + "\n")

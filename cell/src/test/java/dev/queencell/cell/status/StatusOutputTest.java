@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.cell.cgroup.GroupUsage;
+import dev.queencell.cell.home.CellHome;
 import dev.queencell.cell.status.CellStatus.Caps;
 import dev.queencell.cell.status.CellStatus.Disk;
 import dev.queencell.cell.status.CellStatus.UnitStatus;
@@ -54,19 +55,26 @@ class StatusOutputTest {
         new PostgresView(
             Health.well(""), "18.6", Map.of("shared_buffers", "2GB"), OptionalLong.of(9 << 20));
     return new CellStatus(
-        "/srv/cell",
+        new CellHome(
+            Path.of("/srv/cell"),
+            Map.of(
+                "QUEENCELL_HOME",
+                "/srv/cell",
+                "QUEENCELL_PORT_PROXY_ADMIN",
+                "6712",
+                "QUEENCELL_PG_MODE",
+                "embedded",
+                "QUEENCELL_PROXY_URL",
+                "http://127.0.0.1:6711")),
         true,
-        false,
         caps,
         List.of(processes),
-        6712,
         true,
         false,
         new CellStatus.Targets("off", false, 2),
         CellStatus.Proxies.of(
             Arrays.asList("--enforce 1 --targets off", null, "--enforce 0 --targets off")),
         pg,
-        "embedded",
         pg,
         new Disk(
             2L << 20,
@@ -84,8 +92,11 @@ class StatusOutputTest {
             "/mnt/backups/a",
             "2027-01-02T03:00:00Z",
             false,
-            List.of("it is behind")),
-        new CellStatus.Console("http://127.0.0.1:6711/console", "", ""));
+            List.of("it is behind")));
+  }
+
+  private static Health wellWith(DatabaseAges ages) {
+    return new Health(true, "", ages, null, false, null);
   }
 
   private static Caps caps(GroupUse group) {
@@ -187,7 +198,7 @@ class StatusOutputTest {
   @Test
   void everyKeyForMachinesIsInTheReferenceAndNoOther() throws IOException {
     var keys = new TreeSet<String>();
-    var health = Health.well("").with(new DatabaseAges(0, 0, "", 0, 0, "", 1, 0, ""), null);
+    var health = wellWith(new DatabaseAges(0, 0, "", 0, 0, "", 1, 0, ""));
     collect(StatusJson.of(cell(caps(CAPPED), broker(RUNNING, health))), "", keys);
     var reference = Files.readString(Path.of("../docs/reference.md"));
     var section = reference.split("\n## The status for machines\n", -1)[1].split("\n## ", 2)[0];
@@ -264,7 +275,7 @@ class StatusOutputTest {
     var ages =
         new DatabaseAges(
             3_725, 144_000, "process 7 of ann (psql)", 60, 5 << 20, "copy", 900, 75, "");
-    var status = cell(caps(CAPPED), broker(RUNNING, Health.well("").with(ages, null)));
+    var status = cell(caps(CAPPED), broker(RUNNING, wellWith(ages)));
     var text = StatusText.of(status);
     var told =
         """
