@@ -13,19 +13,8 @@ import tools.jackson.databind.util.RawValue;
 record MessageCommands(QueueCommands calls, QueueOptions options) {
   private static final int NO_CONTENT = 204;
 
-  /** Sends the payload as it was typed, digit for digit. */
   void push() throws InterruptedException {
-    var body = body();
-    var item =
-        body(
-            "queue",
-            options.name,
-            "partition",
-            options.partition,
-            "transactionId",
-            options.transactionId);
-    body.putArray("items").add(item.putRawValue("payload", new RawValue(options.payload)));
-    var response = calls.post("push", body);
+    var response = calls.push(options.partition, options.transactionId, options.payload);
     var result = response.json().path(0);
     if (!result.path("status").asString("").matches("queued|buffered|duplicate")) {
       throw new IllegalStateException(result.path("error").asString("the message was not stored"));

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.util.RawValue;
 
 /**
  * The commands of the admin tool {@code tools/queue.sh}: each calls the HTTP API, and prints the
@@ -116,19 +117,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
         groups.add(group);
       }
     }
-    var table =
-        new TextTable(
-            "QUEUE",
-            "GROUP",
-            "BACKLOG",
-            "AGE-S",
-            "WAITING",
-            "REASON",
-            "PARTITION",
-            "UNTIL",
-            "OFFSET",
-            "BY",
-            "ERROR");
+    var table = table("QUEUE GROUP BACKLOG AGE-S WAITING REASON PARTITION UNTIL OFFSET BY ERROR");
     var targets =
         groups.valueStream().anyMatch(QueueCommands::mayAwaitTarget)
             ? troubledTargets()
@@ -310,12 +299,8 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
     if (options.allGroups) {
       body.put("allGroups", true);
     }
-    if (!options.limit.isEmpty()) {
-      body.put("limit", Integer.parseInt(options.limit));
-    }
-    if (!options.perSecond.isEmpty()) {
-      body.put("perSecond", Integer.parseInt(options.perSecond));
-    }
+    putWhole(body, "limit", options.limit);
+    putWhole(body, "perSecond", options.perSecond);
     var job = post("dlq/replay", body);
     if (text(job.json(), "total").equals("0")) {
       note("no dead letter matches; 'causes' lists the texts that --cause takes");
@@ -371,7 +356,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   }
 
   private void showJob(Response job) {
-    var table = new TextTable(JOB_HEADINGS.split(" ", -1));
+    var table = table(JOB_HEADINGS);
     addJob(table, job.json());
     show(job.body(), table);
   }
@@ -448,6 +433,14 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
     return call("GET", route + query, "");
   }
 
+  /** Sends the payload as it was typed, digit for digit. */
+  Response push(String partition, String id, String payload) throws InterruptedException {
+    var item = body("queue", options.name, "partition", partition, "transactionId", id);
+    var body = body();
+    body.putArray("items").add(item.putRawValue("payload", new RawValue(payload)));
+    return post("push", body);
+  }
+
   Response post(String route, ObjectNode body) throws InterruptedException {
     return call("POST", route, body.toString());
   }
@@ -485,9 +478,20 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
     return body;
   }
 
+  /** Adds the number of an option, if that was given. */
+  static void putWhole(ObjectNode body, String name, String value) {
+    if (!value.isEmpty()) {
+      body.put(name, Integer.parseInt(value));
+    }
+  }
+
+  private static TextTable table(String headings) {
+    return new TextTable(headings.split(" ", -1));
+  }
+
   private void show(
       String json, String headings, JsonNode rows, BiConsumer<TextTable, JsonNode> addRow) {
-    var table = new TextTable(headings.split(" ", -1));
+    var table = table(headings);
     rows.forEach(row -> addRow.accept(table, row));
     show(json, table);
   }

@@ -1,6 +1,7 @@
 package dev.queencell.cell.queue;
 
 import static dev.queencell.cell.queue.QueueCommands.body;
+import static dev.queencell.cell.queue.QueueCommands.putWhole;
 
 import dev.queencell.cell.api.Api;
 import dev.queencell.platform.TextFile;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.UUID;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
-import tools.jackson.databind.util.RawValue;
 
 /**
  * The commands of {@code tools/queue.sh} for a queue's target, the HTTP endpoint to which its
@@ -61,12 +61,8 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
   /** Sets what was given. A target on a new host gets a new secret, which is shown only here. */
   void set() throws InterruptedException {
     var body = body("url", options.toQueue, "from", options.from);
-    if (!options.timeoutSeconds.isEmpty()) {
-      body.put("timeoutSeconds", Integer.parseInt(options.timeoutSeconds));
-    }
-    if (!options.concurrency.isEmpty()) {
-      body.put("concurrency", Integer.parseInt(options.concurrency));
-    }
+    putWhole(body, "timeoutSeconds", options.timeoutSeconds);
+    putWhole(body, "concurrency", options.concurrency);
     if (options.headersFile != null) {
       addHeaders(body.putObject("headers"));
     }
@@ -156,11 +152,8 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
   /** Returns the message's transaction id. */
   private String push() throws InterruptedException {
     var id = "test-" + UUID.randomUUID();
-    var payload = new RawValue(options.payload.isEmpty() ? "{\"test\":true}" : options.payload);
-    var item = body("queue", options.name, "partition", TEST_PARTITION, "transactionId", id);
-    var body = body();
-    body.putArray("items").add(item.putRawValue("payload", payload));
-    var result = calls.post("push", body).json().path(0);
+    var payload = options.payload.isEmpty() ? "{\"test\":true}" : options.payload;
+    var result = calls.push(TEST_PARTITION, id, payload).json().path(0);
     if (result.hasNonNull("error")) {
       throw new IllegalStateException(result.path("error").asString());
     }
