@@ -8,11 +8,14 @@ import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.StreamReadConstraints;
@@ -26,6 +29,8 @@ import tools.jackson.databind.node.MissingNode;
  * connection or a timeout never throws: it becomes a response with status 0. Thread-safe.
  */
 public final class Api implements AutoCloseable {
+  private static final int SECRET_BYTES = 32;
+
   /** Payloads are the users' JSON, which the broker never parses, so they may be of any shape. */
   private static final JsonMapper RESPONSES =
       JsonMapper.builder(
@@ -93,6 +98,13 @@ public final class Api implements AutoCloseable {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
+  /** A random secret for a queue's target. */
+  public static String newTargetSecret() {
+    var key = new byte[SECRET_BYTES];
+    new SecureRandom().nextBytes(key);
+    return "whsec_" + Base64.getEncoder().encodeToString(key);
+  }
+
   public String url() {
     return url;
   }
@@ -128,17 +140,23 @@ public final class Api implements AutoCloseable {
     client.close();
   }
 
+  /** Trusts only these certificates; without any, the JDK's authorities. */
+  public static TrustManager[] trustManagers(List<X509Certificate> trusted)
+      throws GeneralSecurityException, IOException {
+    var store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    for (var certificate : trusted) {
+      store.setCertificateEntry("trusted-" + store.size(), certificate);
+    }
+    var factory = TrustManagerFactory.getInstance("PKIX");
+    factory.init(trusted.isEmpty() ? null : store);
+    return factory.getTrustManagers();
+  }
+
   private static SSLContext trusting(List<X509Certificate> trusted) {
     try {
-      var store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      for (var certificate : trusted) {
-        store.setCertificateEntry("trusted-" + store.size(), certificate);
-      }
-      var managers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      managers.init(store);
       var context = SSLContext.getInstance("TLS");
-      context.init(null, managers.getTrustManagers(), null);
+      context.init(null, trustManagers(trusted), null);
       return context;
     } catch (GeneralSecurityException | IOException e) {
       throw new IllegalArgumentException("the certificates can't be used: " + e.getMessage(), e);

@@ -10,9 +10,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.List;
 import java.util.UUID;
 import tools.jackson.databind.JsonNode;
@@ -24,7 +22,6 @@ import tools.jackson.databind.node.ObjectNode;
  */
 record TargetCommands(QueueCommands calls, QueueOptions options) {
   private static final int NOT_FOUND = 404;
-  private static final int SECRET_BYTES = 32;
   private static final int FILE_BYTES_MAX = 16_384;
 
   /** In a partition of its own, a test that fails blocks no job of an ordered queue. */
@@ -70,9 +67,7 @@ record TargetCommands(QueueCommands calls, QueueOptions options) {
     if (options.secretFile != null) {
       lines(options.secretFile).forEach(body.putArray("secrets")::add);
     } else if (!options.toQueue.isEmpty() && !keepsHost()) {
-      var key = new byte[SECRET_BYTES];
-      new SecureRandom().nextBytes(key);
-      made = "whsec_" + Base64.getEncoder().encodeToString(key);
+      made = Api.newTargetSecret();
       body.putArray("secrets").add(made);
     }
     var target = (ObjectNode) calls.call("PUT", route(), body.toString()).json();

@@ -2,6 +2,7 @@ package dev.queencell.loader.cloud;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import dev.queencell.cell.api.Api;
 import dev.queencell.client.Codec;
 import dev.queencell.client.QueenException;
 import dev.queencell.client.QueueTarget;
@@ -15,10 +16,8 @@ import dev.queencell.platform.Interrupts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.Executors;
 import org.slf4j.Logger;
@@ -33,11 +32,10 @@ final class CallServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CallServer.class);
   private static final String HOST = "127.0.0.1";
   private static final int CONNECTIONS_MAX = 4_096;
-  private static final int SECRET_BYTES = 32;
 
   private final Bench bench;
   private final int callMs;
-  private final String secret = newSecret();
+  private final String secret = Api.newTargetSecret();
   private final TargetReceiver receiver = new TargetReceiver(secret);
   private final List<CalledWorker> workers;
   private final List<Member> withTarget = new ArrayList<>();
@@ -55,12 +53,6 @@ final class CallServer implements AutoCloseable {
     server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
     server.createContext("/", this::serve);
     server.start();
-  }
-
-  private static String newSecret() {
-    var key = new byte[SECRET_BYTES];
-    new SecureRandom().nextBytes(key);
-    return "whsec_" + Base64.getEncoder().encodeToString(key);
   }
 
   /** Points each member's queue at this server; returns the workers that get the calls. */

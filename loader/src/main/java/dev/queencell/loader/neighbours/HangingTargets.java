@@ -2,6 +2,7 @@ package dev.queencell.loader.neighbours;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.queencell.cell.api.Api;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
 import java.io.IOException;
@@ -9,9 +10,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Locale;
 import java.util.stream.Stream;
 
@@ -30,7 +29,6 @@ final class HangingTargets {
   private static final int TENANTS = 20;
   private static final int BATCH = 10;
   private static final int TIMEOUT_SECONDS = 5;
-  private static final int SECRET_BYTES = 32;
   private static final long DRIP_MS = 200;
 
   /** What an endpoint does in place of a response. */
@@ -44,10 +42,8 @@ final class HangingTargets {
 
   private static Runnable of(Trial trial) {
     var ports = Stream.of(Vice.values()).map(vice -> listen(trial, vice)).toList();
-    var key = new byte[SECRET_BYTES];
-    new SecureRandom().nextBytes(key);
     var target = Json.object().put("timeoutSeconds", TIMEOUT_SECONDS);
-    target.putArray("secrets").add("whsec_" + Base64.getEncoder().encodeToString(key));
+    target.putArray("secrets").add(Api.newTargetSecret());
     var push = Bodies.push("jobs", "{}", BATCH, 1);
     var loads = new ArrayList<Runnable>();
     for (int i = 0; i < TENANTS; i++) {

@@ -1,12 +1,12 @@
 package dev.queencell.loader.run;
 
+import dev.queencell.cell.api.Api;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.platform.token.Pem;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.Provider;
 import java.security.Security;
 import java.security.cert.CertificateException;
@@ -19,7 +19,6 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.apache.hc.client5.http.ssl.DefaultHostnameVerifier;
 import org.apache.hc.core5.io.Closer;
@@ -123,7 +122,7 @@ public final class ClientTls implements QueenTransport.Tls {
   private synchronized SSLContext context() throws IOException {
     try {
       if (trustManager == null) {
-        trustManager = new JdkTrust(jdkTrustManager());
+        trustManager = new JdkTrust((X509TrustManager) Api.trustManagers(trusted)[0]);
       }
       if (context == null || !resumesSessions) {
         context = SSLContext.getInstance("TLS", provider());
@@ -133,17 +132,6 @@ public final class ClientTls implements QueenTransport.Tls {
     } catch (GeneralSecurityException e) {
       throw new SSLException("TLS can't be set up: " + e.getMessage(), e);
     }
-  }
-
-  private X509TrustManager jdkTrustManager() throws GeneralSecurityException, IOException {
-    var store = KeyStore.getInstance("PKCS12");
-    store.load(null, null);
-    for (var certificate : trusted) {
-      store.setCertificateEntry("trusted-" + store.size(), certificate);
-    }
-    var factory = TrustManagerFactory.getInstance("PKIX");
-    factory.init(trusted.isEmpty() ? null : store);
-    return (X509TrustManager) factory.getTrustManagers()[0];
   }
 
   /**
