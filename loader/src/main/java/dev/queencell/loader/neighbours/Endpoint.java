@@ -3,6 +3,7 @@ package dev.queencell.loader.neighbours;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.queencell.loader.run.ClientTls;
+import dev.queencell.loader.run.SetupException;
 import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -116,14 +117,13 @@ record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, St
   /**
    * Sends a request of the set-up.
    *
-   * @throws SetupFailedException unless it succeeds
+   * @throws SetupException unless it succeeds
    */
   Response must(String method, String path, String body) {
     var response = call(method, path, body == null ? null : body.getBytes(UTF_8));
     if (!response.isOk()) {
       var excerpt = new String(response.body(), 0, Math.min(200, response.body().length), UTF_8);
-      throw new SetupFailedException(
-          "%s %s: %s %s".formatted(method, path, response.outcome(), excerpt));
+      throw new SetupException("%s %s: %s %s".formatted(method, path, response.outcome(), excerpt));
     }
     return response;
   }

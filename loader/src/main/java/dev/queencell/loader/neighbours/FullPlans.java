@@ -1,5 +1,6 @@
 package dev.queencell.loader.neighbours;
 
+import dev.queencell.loader.run.SetupException;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
@@ -47,7 +48,7 @@ final class FullPlans {
         return;
       }
       if (!response.isOk()) {
-        throw new SetupFailedException("a tenant that fills its plan got " + response.outcome());
+        throw new SetupException("a tenant that fills its plan got " + response.outcome());
       }
     }
   }

@@ -3,6 +3,7 @@ package dev.queencell.loader.neighbours;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.queencell.cell.api.Api;
+import dev.queencell.loader.run.SetupException;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
 import java.io.IOException;
@@ -62,7 +63,7 @@ final class HangingTargets {
       Thread.startVirtualThread(() -> serveNext(trial, listener, vice));
       return listener.getLocalPort();
     } catch (IOException e) {
-      throw new SetupFailedException("no port for a target: " + e.getMessage());
+      throw new SetupException("no port for a target: " + e.getMessage());
     }
   }
 

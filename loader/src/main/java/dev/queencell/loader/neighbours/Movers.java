@@ -14,24 +14,16 @@ final class Movers {
           new Kind(
               "move-in",
               "pro: moves into this cell with 128 MiB; needs a second cell",
-              Movers::moveIn),
+              trial -> move(trial, trial.secondCell, trial.measuredCell)),
           new Kind(
               "move-out",
               "pro: moves out of this cell with 128 MiB; needs a second cell",
-              Movers::moveOut));
+              trial -> move(trial, trial.measuredCell, trial.secondCell)));
 
   private static final int STORED_MIB = 128;
   private static final long POLL_MS = 250;
 
   private Movers() {}
-
-  private static Runnable moveIn(Trial trial) {
-    return move(trial, trial.cells.second(), trial.cells.measured());
-  }
-
-  private static Runnable moveOut(Trial trial) {
-    return move(trial, trial.cells.measured(), trial.cells.second());
-  }
 
   private static Runnable move(Trial trial, String source, String target) {
     var tenant = trial.tenantOn(source, "pro");

@@ -81,17 +81,19 @@ public final class NeighboursMode {
 
   /** Runs the mode; returns the exit code. */
   public static int run(Invocation call) throws InterruptedException {
-    var kinds = kinds(call.options().get(KINDS));
-    if (call.options().get(LIST)) {
+    var options = call.options();
+    var kinds = kinds(options.get(KINDS));
+    if (options.get(LIST)) {
       kinds.forEach(kind -> call.out().printf("%-16s %s%n", kind.name(), kind.does()));
       return 0;
     }
-    if (call.options().get(SECOND_CELL) == null) {
-      kinds = withoutMovers(kinds, call.options().get(KINDS) != null);
+    if (options.get(SECOND_CELL) == null) {
+      kinds = without(kinds, Movers.KINDS, options, "move-in and move-out require -second-cell");
     }
-    var home = Home.find(call.options(), call.environment());
+    var home = Home.find(options, call.environment());
     if (!home.get("QUEENCELL_TARGETS", "off").equals("trusted")) {
-      kinds = withoutTargets(kinds, call.options().get(KINDS) != null);
+      var refusal = "hanging-targets requires a cell with --targets trusted";
+      kinds = without(kinds, List.of(HangingTargets.KIND), options, refusal);
     }
     var state = URI.create(home.get("QUEENCELL_STATE_URL", "http://127.0.0.1:6720"));
     var token = Map.of("x-queen-cp-token", ProvisionMode.adminToken(home, call.environment()));
@@ -102,7 +104,7 @@ public final class NeighboursMode {
       }
     } catch (IOException e) {
       call.out().println("set-up failed: " + Reason.of(e));
-    } catch (SetupFailedException | SetupException e) {
+    } catch (SetupException e) {
       call.out().println("set-up failed: " + e.getMessage());
     }
     return Exit.SETUP_FAILED;
@@ -114,19 +116,14 @@ public final class NeighboursMode {
         : Arrays.stream(names.split(",", -1)).distinct().map(NeighboursMode::kind).toList();
   }
 
-  private static List<Kind> withoutMovers(List<Kind> kinds, boolean named) {
-    var others = kinds.stream().filter(kind -> !Movers.KINDS.contains(kind)).toList();
-    if (named && others.size() < kinds.size()) {
-      throw new BadOptionException("move-in and move-out require -second-cell");
+  /** Leaves out the kinds that can't run here, and refuses a command line that names one. */
+  private static List<Kind> without(
+      List<Kind> kinds, List<Kind> impossible, Options options, String refusal) {
+    var others = kinds.stream().filter(kind -> !impossible.contains(kind)).toList();
+    if (options.get(KINDS) != null && others.size() < kinds.size()) {
+      throw new BadOptionException(refusal);
     }
     return others;
-  }
-
-  private static List<Kind> withoutTargets(List<Kind> kinds, boolean named) {
-    if (named && kinds.contains(HangingTargets.KIND)) {
-      throw new BadOptionException("hanging-targets requires a cell with --targets trusted");
-    }
-    return kinds.stream().filter(kind -> !kind.equals(HangingTargets.KIND)).toList();
   }
 
   private static Kind kind(String name) {
@@ -170,14 +167,14 @@ public final class NeighboursMode {
         new Endpoint(controlPlane.http(), controlPlane.tls(), proxy, Map.of())
             .must("GET", "/healthz", null);
     if (!health.json().path("enforce").asBoolean(false)) {
-      throw new SetupFailedException(
+      throw new SetupException(
           "the proxy does not enforce limits; run `tools/tenant.sh enforce on`");
     }
   }
 
   private Trial newTrial() {
     var measured = home.get("QUEENCELL_CELL_SLUG", "bench");
-    return new Trial(controlPlane, proxy, new Trial.Cells(measured, options.get(SECOND_CELL)));
+    return new Trial(controlPlane, proxy, measured, options.get(SECOND_CELL));
   }
 
   private Outcome tryKind(Kind kind, List<Endpoint> quietTenants)
@@ -197,7 +194,7 @@ public final class NeighboursMode {
       var results = runQuiet(quietTenants, options.get(SECONDS));
       heavy.join();
       return Outcome.of(kind, results, trial, options.get(P99_MS));
-    } catch (SetupFailedException e) {
+    } catch (SetupException e) {
       return Outcome.notTried(kind, e.getMessage());
     }
   }

@@ -25,7 +25,10 @@ import java.util.function.IntFunction;
 final class Trial implements AutoCloseable {
   private static final long POLL_MS = 50;
 
-  final Cells cells;
+  final String measuredCell;
+
+  /** The slug of a cell to move tenants to; null when there is none. */
+  final String secondCell;
 
   private final Endpoint controlPlane;
   private final URI proxy;
@@ -40,21 +43,15 @@ final class Trial implements AutoCloseable {
     void send(Socket socket) throws IOException;
   }
 
-  /**
-   * The slugs of the measured cell, and of a second cell to move tenants to.
-   *
-   * @param second null when there is none
-   */
-  record Cells(String measured, String second) {}
-
-  Trial(Endpoint controlPlane, URI proxy, Cells cells) {
+  Trial(Endpoint controlPlane, URI proxy, String measuredCell, String secondCell) {
     this.controlPlane = controlPlane;
     this.proxy = proxy;
-    this.cells = cells;
+    this.measuredCell = measuredCell;
+    this.secondCell = secondCell;
   }
 
   TrialTenant tenant(String plan, String... features) {
-    return tenantOn(cells.measured(), plan, features);
+    return tenantOn(measuredCell, plan, features);
   }
 
   TrialTenant tenantOn(String cell, String plan, String... features) {
