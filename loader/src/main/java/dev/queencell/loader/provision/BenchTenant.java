@@ -13,15 +13,6 @@ public record BenchTenant(
     String brokerTenantUuid,
     String apiKey,
     String plan) {
-  public BenchTenant(
-      int index,
-      String tenant,
-      String cluster,
-      String clusterId,
-      String brokerTenantUuid,
-      String apiKey) {
-    this(index, tenant, cluster, clusterId, brokerTenantUuid, apiKey, null);
-  }
 
   BenchTenant onPlan(String code) {
     return new BenchTenant(index, tenant, cluster, clusterId, brokerTenantUuid, apiKey, code);

@@ -3,7 +3,6 @@ package dev.queencell.loader.provision;
 import dev.queencell.cell.api.Api;
 import dev.queencell.platform.Json;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,42 +38,26 @@ final class ControlPlane implements AutoCloseable {
    *
    * @param apiKey plain text of the key that this call created; empty when it created none
    */
-  record Tenant(
-      String tenantId, String clusterId, String brokerTenantUuid, String keyId, String apiKey) {}
+  record Tenant(String clusterId, String brokerTenantUuid, String apiKey) {}
 
   /**
-   * Creates tenant, cluster and key where they are missing; names that exist are left alone.
-   *
-   * @param cell slug of the cell to place it on; empty takes the only one
-   * @param keyName a key of this name is created when there is none yet
-   */
-  Tenant bootstrap(String slug, String plan, String cell, String keyName) {
-    var request = Json.object();
-    request.put("tenant_slug", slug).put("plan", plan).put("key_name", keyName);
-    return tenant(post("/api/cp/bootstrap", cell.isEmpty() ? request : request.put("cell", cell)));
-  }
-
-  /**
-   * {@link #bootstrap} for many tenants in one transaction; returns them in request order.
+   * Creates tenants, clusters and keys where they are missing, in one transaction; names that exist
+   * are left alone. Returns the tenants in request order.
    *
    * @param slugs at most {@link #BOOTSTRAPS_MAX}
    * @param cell slug of the cell to place them on
+   * @param keyName a key of this name is created where there is none yet
    */
   List<Tenant> bootstrapAll(List<String> slugs, String plan, String cell, String keyName) {
     var request = Map.of("tenant_slugs", slugs, "plan", plan, "cell", cell, "key_name", keyName);
-    var tenants = new ArrayList<Tenant>();
-    post("/api/cp/bootstrap/batch", request)
-        .path("tenants")
-        .forEach(one -> tenants.add(tenant(one)));
-    return tenants;
+    var tenants = post("/api/cp/bootstrap/batch", request).path("tenants");
+    return tenants.valueStream().map(ControlPlane::tenant).toList();
   }
 
   private static Tenant tenant(JsonNode response) {
     return new Tenant(
-        response.path("tenant_id").asString(""),
         response.path("cluster_id").asString(""),
         response.path("broker_tenant_uuid").asString(""),
-        response.path("key_id").asString(""),
         response.path("api_key").asString(""));
   }
 
@@ -85,10 +68,8 @@ final class ControlPlane implements AutoCloseable {
    * @return the key's plain text, returned only this once
    */
   String issueKey(String clusterId, String name) {
-    var request = new LinkedHashMap<String, Object>();
-    request.put("cluster_id", clusterId);
-    request.put("name", name);
-    request.put("scopes", List.of("produce", "consume", "admin", "read"));
+    var request = Json.object().put("cluster_id", clusterId).put("name", name);
+    request.putPOJO("scopes", List.of("produce", "consume", "admin", "read"));
     return post("/api/cp/keys", request).path("api_key").asString("");
   }
 

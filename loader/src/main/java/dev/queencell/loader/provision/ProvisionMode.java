@@ -80,7 +80,7 @@ public final class ProvisionMode {
       PrintStream out,
       BooleanSupplier interrupted) {
     var home = Home.find(options, environment);
-    var token = token(options, home, environment);
+    var token = options.isGiven(TOKEN) ? options.get(TOKEN) : adminToken(home, environment);
     var url = options.get(STATE_URL, home.get("QUEENCELL_STATE_URL", "http://127.0.0.1:6720"));
     var cell = options.get(CELL, home.get("QUEENCELL_CELL_SLUG", "bench"));
     var file = home.tenantsFile(options, FILE);
@@ -111,11 +111,6 @@ public final class ProvisionMode {
       text.append("; NOT all are on the plan %s: -plan %s moves them".formatted(wanted, wanted));
     }
     return text.toString();
-  }
-
-  private static String token(Options options, Home home, Map<String, String> environment) {
-    var given = options.get(TOKEN);
-    return given == null ? adminToken(home, environment) : given;
   }
 
   /**

@@ -78,7 +78,8 @@ record Provisioner(
     try {
       while (made < wanted.size() && !interrupted.getAsBoolean()) {
         int end = Math.min(wanted.size(), made + ControlPlane.BOOTSTRAPS_MAX);
-        for (var tenant : bootstrap(wanted.subList(made, end))) {
+        var slugs = wanted.subList(made, end).stream().map(index -> prefix + index).toList();
+        for (var tenant : control.bootstrapAll(slugs, plan, cell, KEY_NAME)) {
           held.put(wanted.get(made), withKey(wanted.get(made), tenant));
           made++;
         }
@@ -97,14 +98,6 @@ record Provisioner(
       }
     }
     return made;
-  }
-
-  /** Creates these tenants, or only the first if no cell is named, as a batch must. */
-  private List<Tenant> bootstrap(List<Integer> indexes) {
-    var slugs = indexes.stream().map(index -> prefix + index).toList();
-    return cell.isEmpty()
-        ? List.of(control.bootstrap(slugs.getFirst(), plan, cell, KEY_NAME))
-        : control.bootstrapAll(slugs, plan, cell, KEY_NAME);
   }
 
   /**
@@ -146,7 +139,8 @@ record Provisioner(
       throw new IllegalStateException(
           "the tenant-state service returned no API key for tenant " + slug);
     }
-    return new BenchTenant(index, slug, slug, made.clusterId(), made.brokerTenantUuid(), apiKey);
+    return new BenchTenant(
+        index, slug, slug, made.clusterId(), made.brokerTenantUuid(), apiKey, null);
   }
 
   /** Plain keys that are still accepted, with the cluster that each opens. */

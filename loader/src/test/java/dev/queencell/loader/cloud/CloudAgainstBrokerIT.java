@@ -63,8 +63,8 @@ class CloudAgainstBrokerIT {
     TenantsFile.write(
         directory.resolve("tenants.json"),
         List.of(
-            new BenchTenant(0, "t0", "t0", "", "00000000-0000-4000-8000-000000000001", ""),
-            new BenchTenant(1, "t1", "t1", "", "00000000-0000-4000-8000-000000000002", "")));
+            new BenchTenant(0, "t0", "t0", "", "00000000-0000-4000-8000-000000000001", "", null),
+            new BenchTenant(1, "t1", "t1", "", "00000000-0000-4000-8000-000000000002", "", null)));
   }
 
   @AfterAll

@@ -60,8 +60,10 @@ class CloudModeTest {
     TenantsFile.write(
         directory.resolve("tenants.json"),
         List.of(
-            new BenchTenant(0, "t0", "t0", "c0", "00000000-0000-4000-8000-000000000000", "qk_0"),
-            new BenchTenant(1, "t1", "t1", "c1", "00000000-0000-4000-8000-000000000001", "qk_1")));
+            new BenchTenant(
+                0, "t0", "t0", "c0", "00000000-0000-4000-8000-000000000000", "qk_0", null),
+            new BenchTenant(
+                1, "t1", "t1", "c1", "00000000-0000-4000-8000-000000000001", "qk_1", null)));
   }
 
   @AfterEach

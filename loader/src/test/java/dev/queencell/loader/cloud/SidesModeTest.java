@@ -34,7 +34,9 @@ class SidesModeTest {
   void provision() throws IOException {
     TenantsFile.write(
         home.resolve("tenants.json"),
-        List.of(new BenchTenant(0, "t0", "t0", "c0", "00000000-0000-4000-8000-000000000000", "k")));
+        List.of(
+            new BenchTenant(
+                0, "t0", "t0", "c0", "00000000-0000-4000-8000-000000000000", "k", null)));
     Files.writeString(
         home.resolve("cell.env"),
         "QUEENCELL_PROXY_URL='%s'\nQUEENCELL_BROKER_URL='%s'\nQUEENCELL_PORT_PROXY_ADMIN='%d'\n"

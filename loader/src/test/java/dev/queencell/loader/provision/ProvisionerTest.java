@@ -48,7 +48,6 @@ class ProvisionerTest {
           0,
           100,
           routes -> {
-            routes.post("/api/cp/bootstrap", this::bootstrapOne);
             routes.post("/api/cp/bootstrap/batch", this::bootstrapAll);
             routes.get("/api/cp/clusters", this::listClusters);
             routes.put("/api/cp/clusters/{id}/plan", this::setPlan);
@@ -79,11 +78,6 @@ class ProvisionerTest {
           });
   private final ByteArrayOutputStream said = new ByteArrayOutputStream();
   @TempDir private Path directory;
-
-  private void bootstrapOne(Context ctx) throws IOException {
-    var request = Json.readObject(HttpServer.body(ctx, 1 << 20));
-    HttpServer.json(ctx, 200, Json.bytes(bootstrap(request.path("tenant_slug"), request)));
-  }
 
   private void bootstrapAll(Context ctx) throws IOException {
     var request = Json.readObject(HttpServer.body(ctx, 1 << 20));
@@ -147,7 +141,7 @@ class ProvisionerTest {
   private Provisioner.Outcome provision(String prefix, int count) throws IOException {
     try (var control =
         new ControlPlane("http://127.0.0.1:" + server.port(), "token", Duration.ofMinutes(1))) {
-      return new Provisioner(control, file(), prefix, "bench", "", _ -> {}, () -> false)
+      return new Provisioner(control, file(), prefix, "bench", "bench", _ -> {}, () -> false)
           .provision(count);
     }
   }
@@ -182,9 +176,9 @@ class ProvisionerTest {
 
   @Test
   void keysThatWereMadeBeforeAFailureAreInTheFile() throws IOException {
-    failAfter = 2;
-    assertThrows(IllegalStateException.class, () -> provision("t", 5));
-    assertEquals(2, TenantsFile.read(file()).size());
+    failAfter = ControlPlane.BOOTSTRAPS_MAX;
+    assertThrows(IllegalStateException.class, () -> provision("t", failAfter + 5));
+    assertEquals(failAfter, TenantsFile.read(file()).size());
   }
 
   @Test
