@@ -23,7 +23,7 @@ public final class DeliveryTracker {
 
   /** Creates a tracker in which each tenant reads its own messages, in order. */
   public DeliveryTracker(int tenantCount, int partitions, boolean verify) {
-    this(tenantCount, partitions, verify, 1, true);
+    this(tenantCount, partitions, verify, 1, _ -> true);
   }
 
   /**
@@ -32,15 +32,9 @@ public final class DeliveryTracker {
    * @param verify false keeps counts only, and detects no missing, duplicate or reordered message
    * @param readers the first this many tenants are groups that read the same messages: each of them
    *     must receive the messages of tenant 0
-   * @param ordered false for messages that leave the queue as they are popped: several consumers
-   *     may then hold messages of a partition at once, and there is no order to check
+   * @param ordered false for a tenant whose messages leave the queue as they are popped: several
+   *     consumers may then hold messages of a partition at once, and there is no order to check
    */
-  public DeliveryTracker(
-      int tenantCount, int partitions, boolean verify, int readers, boolean ordered) {
-    this(tenantCount, partitions, verify, readers, _ -> ordered);
-  }
-
-  /** The same, where only some tenants have an order to check. */
   public DeliveryTracker(
       int tenantCount, int partitions, boolean verify, int readers, IntPredicate ordered) {
     this.readers = readers;

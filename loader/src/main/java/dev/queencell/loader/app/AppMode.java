@@ -46,12 +46,13 @@ public final class AppMode {
     var members = members(client);
     int retryLimit = options.get(AppOptions.RETRY_LIMIT);
     var queueOptions =
-        frame.queueOptions().retryLimit(retryLimit).retryDelayMs(0).deadLetterQueue(true);
+        RunFrame.queueOptions(options).retryLimit(retryLimit).retryDelayMs(0).deadLetterQueue(true);
     client.configure(members.getFirst().queue(), queueOptions);
     client.configure(members.getLast().queue(), queueOptions);
     int partitions = options.get(RunOptions.PARTITIONS);
     // All but the last read the orders.
-    var tracker = new DeliveryTracker(members.size(), partitions, true, members.size() - 1, true);
+    var tracker =
+        new DeliveryTracker(members.size(), partitions, true, members.size() - 1, _ -> true);
     var bench = new Bench(options, members, tracker);
     var aim = new Skew(partitions, options.get(AppOptions.SKEW));
     var load = PacedLoad.of(bench, options.get(AppOptions.RATE), aim);

@@ -27,10 +27,6 @@ final class LoadedServer {
   private final URI url;
   private final String brokerToken;
 
-  LoadedServer(RunFrame frame) {
-    this(frame, frame.options.get(RunOptions.TARGET));
-  }
-
   /** The target of this name, {@code proxy} or {@code broker}. */
   LoadedServer(RunFrame frame, String name) {
     this.frame = frame;
@@ -65,7 +61,7 @@ final class LoadedServer {
 
   /** Opens the connections of a second side, after the first side's {@link #open}. */
   QueenTransport openSecond(int connections) {
-    return frame.openSecond(url.toString(), connections);
+    return frame.openPool(url.toString(), connections);
   }
 
   Caller caller(BenchTenant tenant) {

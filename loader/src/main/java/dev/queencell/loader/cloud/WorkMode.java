@@ -88,7 +88,7 @@ public final class WorkMode {
   }
 
   private Bench bench() throws IOException, InterruptedException {
-    var target = new LoadedServer(frame);
+    var target = new LoadedServer(frame, options.get(RunOptions.TARGET));
     var tenants = target.tenants();
     if (tenants.size() > 1 && !target.toProxy && !options.get(CloudOptions.BROKER_TENANT_HEADER)) {
       throw new BadOptionException("-tenants takes 1 without -broker-tenant-header");
@@ -107,13 +107,12 @@ public final class WorkMode {
     int partitions = options.get(CloudOptions.PARTITIONS);
     boolean ordered = delivery != DeliveryMode.SHARED;
     return new Bench(
-        options, members, new DeliveryTracker(members.size(), partitions, true, 1, ordered));
+        options, members, new DeliveryTracker(members.size(), partitions, true, 1, _ -> ordered));
   }
 
   private Member configure(Member member) {
     var queueOptions =
-        frame
-            .queueOptions()
+        RunFrame.queueOptions(options)
             .delivery(delivery)
             .partitionConcurrency(options.get(WorkOptions.CONCURRENCY))
             .partitionRate(options.get(WorkOptions.PARTITION_RATE), 1)

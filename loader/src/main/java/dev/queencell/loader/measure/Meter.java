@@ -39,11 +39,7 @@ public final class Meter {
   public final boolean latencyIncludesRamp;
 
   public Meter(SteadyWindow window) {
-    this(window, false);
-  }
-
-  public Meter(SteadyWindow window, boolean latencyIncludesRamp) {
-    this(window, latencyIncludesRamp, 0);
+    this(window, false, 0);
   }
 
   /** A meter that also measures time slices of this length, unless it is 0. */

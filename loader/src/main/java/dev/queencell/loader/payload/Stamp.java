@@ -41,9 +41,4 @@ public final class Stamp {
     sentMicros = other.sentMicros;
     return this;
   }
-
-  @Override
-  public String toString() {
-    return "tenant %d partition %d sequence %d".formatted(tenant, partition, sequence);
-  }
 }

@@ -83,7 +83,7 @@ public final class CmMode {
     int pushes = Math.min(Pipeline.FLOWS * properties, options.get(RunOptions.MAX_INFLIGHT));
     int pops = pipeline.stages.stream().mapToInt(this::workersOf).sum();
     var client = frame.openBroker(pushes + pops);
-    Pipeline.QUEUES.forEach(queue -> client.configure(queue, frame.queueOptions()));
+    Pipeline.QUEUES.forEach(queue -> client.configure(queue, RunFrame.queueOptions(options)));
     Files.createDirectories(logdir);
     var flows = List.of(pipeline.first(0).member(client), pipeline.first(1).member(client));
     // Counts what enters; the stages keep their own accounts.

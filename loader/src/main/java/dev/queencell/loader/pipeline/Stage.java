@@ -26,7 +26,7 @@ record Stage(int flow, String queue, String group, String next, StageAccount acc
   }
 
   Member member(QueenClient client) {
-    return new Member(flow, name(), client, queue, group, "prop-");
+    return new Member(flow, name(), client, queue, group, "prop-", client);
   }
 
   /** Every delivery in the order of its arrival, a line each: {@code PROPERTY SEQUENCE}. */

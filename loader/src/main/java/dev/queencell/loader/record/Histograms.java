@@ -1,10 +1,8 @@
 package dev.queencell.loader.record;
 
-import dev.queencell.loader.measure.Series;
 import dev.queencell.platform.Json;
 import java.nio.ByteBuffer;
 import java.util.Base64;
-import java.util.function.Function;
 import java.util.zip.Deflater;
 import org.HdrHistogram.Histogram;
 import tools.jackson.databind.node.ObjectNode;
@@ -12,14 +10,6 @@ import tools.jackson.databind.node.ObjectNode;
 /** Writes latency histograms into a run's JSON record: as readable percentiles, and in full. */
 final class Histograms {
   private Histograms() {}
-
-  /** Sets a record's percentiles from its histograms. */
-  static void setPercentiles(ObjectNode record, Function<Series, Histogram> histograms) {
-    record.set("latencyMs", percentiles(histograms.apply(Series.END_TO_END)));
-    record.set("pushLatencyMs", percentiles(histograms.apply(Series.PUSH)));
-    record.set("pushFromSendLatencyMs", percentiles(histograms.apply(Series.PUSH_FROM_SEND)));
-    record.set("ackLatencyMs", percentiles(histograms.apply(Series.ACK)));
-  }
 
   /** Percentiles in ms of a histogram in µs; null where it is empty. */
   static ObjectNode percentiles(Histogram micros) {

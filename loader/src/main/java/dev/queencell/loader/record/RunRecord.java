@@ -71,7 +71,12 @@ public record RunRecord(ObjectNode json) {
     json.set("totals", meter.total.json());
     json.set("steadyTotals", meter.steady.json());
     set("errors", meter.errors());
-    Histograms.setPercentiles(json, meter.latencies::steady);
+    json.set("latencyMs", Histograms.percentiles(meter.latencies.steady(Series.END_TO_END)));
+    json.set("pushLatencyMs", Histograms.percentiles(meter.latencies.steady(Series.PUSH)));
+    json.set(
+        "pushFromSendLatencyMs",
+        Histograms.percentiles(meter.latencies.steady(Series.PUSH_FROM_SEND)));
+    json.set("ackLatencyMs", Histograms.percentiles(meter.latencies.steady(Series.ACK)));
     json.put("latencyIncludesRamp", meter.latencyIncludesRamp);
     json.put("rampMaxLatencyMs", meter.rampMaxLatencyMs());
     json.set("tenantP99Ms", meter.steadyByTenant.p99OverTenants());

@@ -19,18 +19,9 @@ public record Member(
     String group,
     String partitionPrefix,
     QueenClient pushClient) {
-  public Member(
-      int index,
-      String name,
-      QueenClient client,
-      String queue,
-      String group,
-      String partitionPrefix) {
-    this(index, name, client, queue, group, partitionPrefix, client);
-  }
 
   public Member(int index, String name, QueenClient client, String queue, String group) {
-    this(index, name, client, queue, group, "p");
+    this(index, name, client, queue, group, "p", client);
   }
 
   public String partitionName(int partition) {

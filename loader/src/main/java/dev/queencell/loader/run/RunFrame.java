@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -61,7 +62,7 @@ public final class RunFrame {
   public final Path out;
   public final String runId;
   QueenTransport transport;
-  private QueenTransport secondTransport;
+  private final List<QueenTransport> transports = new ArrayList<>();
   private final RunRecord record = new RunRecord(Json.object());
   private ClientTls tls;
   private Bench bench;
@@ -103,12 +104,7 @@ public final class RunFrame {
     } catch (IOException e) {
       invocation.out().println("set-up failed: " + Reason.of(e));
     } finally {
-      if (frame.transport != null) {
-        frame.transport.close();
-      }
-      if (frame.secondTransport != null) {
-        frame.secondTransport.close();
-      }
+      frame.transports.forEach(QueenTransport::close);
     }
     return Exit.SETUP_FAILED;
   }
@@ -147,7 +143,7 @@ public final class RunFrame {
     }
     this.tls = tls;
     record.json().put("tls", url.startsWith("https:") ? tls.provider().getName() : null);
-    transport = newTransport(url, connections);
+    transport = openPool(url, connections);
     return transport;
   }
 
@@ -156,13 +152,7 @@ public final class RunFrame {
    * pushes would take the consumers' connections, as they can't from another program.
    */
   public QueenClient openBrokerForConsumers(int connections) {
-    return openSecond(brokerUrl(), connections).client(brokerCaller(brokerUrl()));
-  }
-
-  /** Opens the run's second connection pool, after {@link #open}. The frame closes it too. */
-  public QueenTransport openSecond(String url, int connections) {
-    secondTransport = newTransport(url, connections);
-    return secondTransport;
+    return openPool(brokerUrl(), connections).client(brokerCaller(brokerUrl()));
   }
 
   /** Who calls the broker at this URL; see {@link BrokerToken}. */
@@ -175,7 +165,8 @@ public final class RunFrame {
     return options.get(RunOptions.BROKER_URL, usual);
   }
 
-  private QueenTransport newTransport(String url, int connections) {
+  /** Opens a connection pool, which the frame closes. A mode calls it only after {@link #open}. */
+  public QueenTransport openPool(String url, int connections) {
     int idle = options.get(RunOptions.IDLE_CONNS, 0);
     var pool =
         QueenTransport.Options.DEFAULTS
@@ -183,7 +174,8 @@ public final class RunFrame {
             .withIdleConnectionsMax(idle == 0 ? Integer.MAX_VALUE : idle)
             .withResponseTimeoutMs(options.get(RunOptions.TIMEOUT));
     try {
-      return new QueenTransport(URI.create(url), pool, tls);
+      transports.add(new QueenTransport(URI.create(url), pool, tls));
+      return transports.getLast();
     } catch (IllegalArgumentException e) {
       throw new SetupException(e.getMessage());
     }
@@ -200,12 +192,9 @@ public final class RunFrame {
     return cell;
   }
 
-  /** The options of the run's queues; a retention of 0 keeps messages for ever. */
-  public QueueOptions queueOptions() {
-    return queueOptions(options);
-  }
-
-  /** The same for one side of a run. */
+  /**
+   * The options of the queues of a run or of one side; a retention of 0 keeps messages for ever.
+   */
   public static QueueOptions queueOptions(Options options) {
     int completedSeconds = options.get(RunOptions.COMPLETED_RETENTION);
     int pendingSeconds = options.get(RunOptions.PENDING_RETENTION, 0);

@@ -62,8 +62,9 @@ public final class ThroughputMode {
         frame.openBroker(
             options.get(paced ? RunOptions.MAX_INFLIGHT : ThroughputOptions.PRODUCERS, 1));
     var queue = options.get(RunOptions.QUEUE);
-    client.configure(queue, frame.queueOptions());
-    var tracker = new DeliveryTracker(1, partitions, verified(), 1, hasOrder());
+    client.configure(queue, RunFrame.queueOptions(options));
+    boolean ordered = hasOrder();
+    var tracker = new DeliveryTracker(1, partitions, verified(), 1, _ -> ordered);
     var member = new Member(0, "broker", client, queue, options.get(RunOptions.GROUP, ""));
     var bench = new Bench(options, List.of(member), tracker);
     var reader = frame.openBrokerForConsumers(consumersConnections());

@@ -144,7 +144,7 @@ class DeliveryTrackerTest {
 
   @Test
   void messagesThatLeaveAsTheyArePoppedHaveNoOrderButAreCountedAllTheSame() {
-    var tracker = new DeliveryTracker(1, 1, true, 1, false);
+    var tracker = new DeliveryTracker(1, 1, true, 1, _ -> false);
     tracker.issue(0, 0, 3);
     assertEquals(Column.DELIVERED, tracker.deliver(0, stamp(2, -1, 0)));
     assertEquals(Column.DELIVERED, tracker.deliver(0, stamp(1, -1, 0)));

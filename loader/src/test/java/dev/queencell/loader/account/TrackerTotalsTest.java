@@ -88,7 +88,7 @@ class TrackerTotalsTest {
 
   @Test
   void eachReadingGroupMustReceiveAMessageAndSoMustTheStageThatItIsPassedOnTo() {
-    var tracker = new DeliveryTracker(3, 1, true, 2, true);
+    var tracker = new DeliveryTracker(3, 1, true, 2, _ -> true);
     push(tracker, 0, 1);
     assertEquals(2, tracker.undelivered());
 
