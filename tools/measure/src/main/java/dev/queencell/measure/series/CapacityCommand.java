@@ -238,14 +238,6 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
 
   @Override
   void takeIn(Path out, Planned planned, String runId) throws IOException {
-    add(out, runId);
-  }
-
-  @Command(name = "add", description = "Adds a measured point and prints its result.")
-  void add(
-      @Option(names = "--out", required = true) Path out,
-      @Option(names = "--run-id", required = true) String runId)
-      throws IOException {
     var plan = folder(out).plan(CapacityPlan.class);
     var point =
         Point.whole(out, runId)

@@ -112,14 +112,7 @@ public final class LadderCommand extends SeriesCommand<LadderPlan> {
 
   @Override
   void takeIn(Path out, Planned planned, String runId) throws IOException {
-    add(out, Double.parseDouble(planned.what()));
-  }
-
-  @Command(name = "add", description = "Adds the measured point of a rate and prints its result.")
-  void add(
-      @Option(names = "--out", required = true) Path out,
-      @Option(names = "--rate", required = true) double rate)
-      throws IOException {
+    double rate = Double.parseDouble(planned.what());
     var folder = folder(out);
     var ladder = read(folder, folder.plan(LadderPlan.class), rate);
     save(folder, ladder);

@@ -47,8 +47,8 @@ public abstract class SeriesCommand<P extends Record> extends Subcommand impleme
   }
 
   /**
-   * The loop of a series. Prints what {@link #next(Path)} prints, waits for the script's line that
-   * the point is measured, and prints how the point went. An empty line ends the series.
+   * The loop of a series. Prints what comes next and a run id for it, waits for the script's line
+   * that the point is measured, and prints how the point went. An empty line ends the series.
    */
   @Command(name = "conduct", description = "Asks for point after point; see tools/lib/points.sh.")
   public void conduct(@Option(names = "--out", required = true) Path out) throws IOException {
@@ -68,23 +68,6 @@ public abstract class SeriesCommand<P extends Record> extends Subcommand impleme
 
   /** Takes a measured point into the series, and prints on one line how the point went. */
   void takeIn(Path out, Planned planned, String runId) throws IOException {
-    point(out, runId);
-  }
-
-  @Command(name = "next", description = "Prints what comes next and a RUN-ID for it, if any.")
-  public void next(@Option(names = "--out", required = true) Path out) throws IOException {
-    var folder = folder(out);
-    var next = next(folder, folder.plan(planType));
-    if (next.isPresent()) {
-      print("%s %s%n".formatted(next.get().what(), folder.freeRunId(next.get().name())));
-    }
-  }
-
-  @Command(name = "point", description = "Prints verdict and rate of a point that was measured.")
-  public void point(
-      @Option(names = "--out", required = true) Path out,
-      @Option(names = "--run-id", required = true) String runId)
-      throws IOException {
     print(Point.whole(out, runId).map(PointTable::line).orElse("no summary") + "\n");
   }
 

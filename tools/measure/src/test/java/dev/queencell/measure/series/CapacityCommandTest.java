@@ -49,10 +49,10 @@ class CapacityCommandTest {
     assertEquals(
         "4000 -target proxy -tenants 4000 -active-tenants 400 -busy-tenants 0 -per-tenant-rate 1"
             + " -busy-rate 1.66 proxy-4000\n",
-        run("next"));
+        script().next());
     measure("proxy-4000", Points.late(400, 900));
     measure("proxy-2000", point(0.24, 540, 16));
-    assertEquals("", run("next"));
+    assertEquals("", script().next());
 
     var shown = run("show").replaceAll(" +", " ");
     var answer =
@@ -127,7 +127,7 @@ class CapacityCommandTest {
         point -> point.putObject("tenantP99Ms").put("p99", 251),
         "the worst tenants' p99 251 ms");
     assertFails("proxy-10", point -> point.put("failedRequests", 1), "1 requests failed");
-    assertEquals("", run("next"));
+    assertEquals("", script().next());
     assertTrue(run("show").contains("No step passed through the proxy"));
   }
 
@@ -143,7 +143,7 @@ class CapacityCommandTest {
     beginQuick();
     quickSteps(
         "1000 passes", "2000 fails", "1400 fails", "1200 fails", "1100 passes", "1200_2 fails");
-    assertEquals("", run("next"));
+    assertEquals("", script().next());
     var shown = run("show");
     assertTrue(
         shown.contains("1,100 tenants of the plan free fit through the proxy with TLS,"), shown);
@@ -156,10 +156,10 @@ class CapacityCommandTest {
   @Test
   void aQuickSearchContinuesAboveAFailureThatDoesNotRepeatAndAvoidsItsQueues() throws IOException {
     beginQuick();
-    assertTrue(run("next").endsWith(" -queue orders-0 proxy-1000\n"));
+    assertTrue(script().next().endsWith(" -queue orders-0 proxy-1000\n"));
     quickSteps(
         "1000 fails", "500 passes", "710 passes", "840 passes", "920 passes", "1000_2 passes");
-    assertTrue(run("next").endsWith(" -queue orders-1 proxy-2000\n"));
+    assertTrue(script().next().endsWith(" -queue orders-1 proxy-2000\n"));
     assertTrue(run("show").contains("1,000 fit, and no higher step failed"));
   }
 
@@ -168,9 +168,9 @@ class CapacityCommandTest {
     beginQuick();
     quickSteps("1000 passes", "2000 fails");
     now = Instant.ofEpochSecond(775);
-    assertTrue(run("next").endsWith(" proxy-1400\n"));
+    assertTrue(script().next().endsWith(" proxy-1400\n"));
     now = now.plusSeconds(1);
-    assertEquals("", run("next"));
+    assertEquals("", script().next());
     var shown = run("show");
     assertTrue(shown.contains("2,000 don't (failed once): within 100%"), shown);
     assertTrue(shown.contains("ended early"), shown);
@@ -219,10 +219,13 @@ class CapacityCommandTest {
 
   /** Plays the script's part for the point that must come next. */
   private String measure(String runId, ObjectNode summary) throws IOException {
-    var next = run("next");
+    var next = script().next();
     assertTrue(next.endsWith(" " + runId + "\n"), next);
-    Points.write(folder, runId, summary);
-    return run("add", "--run-id=" + runId);
+    return script().measure(summary);
+  }
+
+  private Script script() {
+    return new Script(new CapacityCommand(() -> now), folder);
   }
 
   private String begin(String... options) throws IOException {

@@ -27,16 +27,14 @@ class LadderCommandTest {
   @Test
   void aLadderIsClimbedStepByStepAndLeavesItsTables() throws IOException {
     assertEquals(0, begin("--rates=500,1000", "--refine=0", "--", "-mode", "cloud"));
-    assertEquals("500 rate-500\n", run("next"));
-    Points.write(folder, "rate-500", Points.passing(500));
+    assertEquals("500 rate-500\n", script().next());
     assertEquals(
         "delivered 500/s, p99 20.0 ms, 0.50 cores, 1000 CPU µs/msg: passed;"
             + " rate held (achieved 100.0% of offered, shed 0.0%, p99 20.0 ms)\n",
-        run("add", "--rate=500"));
-    assertEquals("1000 rate-1000\n", run("next"));
-    Points.write(folder, "rate-1000", Points.falling(1000, 0.5));
-    run("add", "--rate=1000");
-    assertEquals("", run("next"));
+        script().measure(Points.passing(500)));
+    assertEquals("1000 rate-1000\n", script().next());
+    script().measure(Points.falling(1000, 0.5));
+    assertEquals("", script().next());
 
     var ladder = Json.mapper().readTree(Files.readString(folder.resolve("ladder.json")));
     assertEquals("ladder", ladder.path("kind").asString());
@@ -65,7 +63,7 @@ class LadderCommandTest {
     assertEquals(2, begin("--rates=500,1000"));
     assertTrue(err.toString().contains("there is a ladder in"), err::toString);
     assertEquals(0, begin("--rates=500,1000", "--resume"));
-    assertEquals("1000 rate-1000\n", run("next"));
+    assertEquals("1000 rate-1000\n", script().next());
   }
 
   @Test
@@ -80,31 +78,29 @@ class LadderCommandTest {
     begin("--rates=500,1000", "--refine=2");
     Points.write(folder, "rate-500", Points.passing(500));
     Points.write(folder, "rate-1000", Points.falling(1000, 0.5));
-    assertEquals("710 rate-710\n", run("next"));
-    Points.write(folder, "rate-710", Points.passing(710));
-    run("add", "--rate=710");
+    assertEquals("710 rate-710\n", script().next());
+    script().measure(Points.passing(710));
     assertEquals(0, begin("--rates=500,1000", "--refine=2", "--resume"));
-    assertEquals("840 rate-840\n", run("next"));
+    assertEquals("840 rate-840\n", script().next());
   }
 
   @Test
   void aPointThatWasCutShortIsMeasuredAgainUnderAnotherName() throws IOException {
     begin("--rates=500");
     Points.write(folder, "rate-500", Points.passing(500).put("partial", true));
-    assertEquals("500 rate-500_2\n", run("next"));
+    assertEquals("500 rate-500_2\n", script().next());
     Files.writeString(folder.resolve("rate-500_2.stdout"), "");
-    assertEquals("500 rate-500_3\n", run("next"));
-    Points.write(folder, "rate-500_3", Points.passing(500));
-    assertEquals("", run("next"));
-    run("add", "--rate=500");
+    assertEquals("500 rate-500_3\n", script().next());
+    script().measure(Points.passing(500));
+    assertEquals("", script().next());
     assertTrue(Files.readString(folder.resolve("ladder.csv")).contains("500,rate-500_3,true"));
   }
 
   @Test
   void aStepWithoutASummaryIsNoStep() {
     begin("--rates=500");
-    assertEquals("", run("add", "--rate=500"));
-    assertTrue(err.toString().contains("left no complete summary"), err::toString);
+    var said = script().reply(() -> {});
+    assertTrue(said.contains("left no complete summary"), said);
   }
 
   @Test
@@ -142,12 +138,8 @@ class LadderCommandTest {
     return status(words.toArray(String[]::new));
   }
 
-  private String run(String command, String... more) {
-    out.getBuffer().setLength(0);
-    status(
-        Stream.concat(Stream.of(command, "--out=" + folder), Stream.of(more))
-            .toArray(String[]::new));
-    return out.toString();
+  private Script script() {
+    return new Script(new LadderCommand(), folder);
   }
 
   private int status(String... words) {

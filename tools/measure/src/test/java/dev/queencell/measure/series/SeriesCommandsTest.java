@@ -74,12 +74,10 @@ class SeriesCommandsTest {
   }
 
   /** Asks for one point after the other and leaves each of them. */
-  private List<String> measureAll(Object command) throws IOException {
+  private List<String> measureAll(SeriesCommand<?> command) throws IOException {
     var asked = new ArrayList<String>();
     while (true) {
-      out.getBuffer().setLength(0);
-      run(command, "next");
-      var line = out.toString().strip();
+      var line = new Script(command, folder).next().strip();
       if (line.isEmpty()) {
         return asked;
       }
