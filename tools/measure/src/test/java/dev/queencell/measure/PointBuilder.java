@@ -90,6 +90,6 @@ public final class PointBuilder {
 
   /** Points without any metadata from the scripts that measured them. */
   public static Measured measured(List<Point> points) {
-    return new Measured(points, Map.of(), Map.of(), List.of());
+    return new Measured(points, Map.of(), Map.of(), Map.of(), Map.of(), List.of());
   }
 }

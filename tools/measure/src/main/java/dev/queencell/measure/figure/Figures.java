@@ -5,7 +5,9 @@ import dev.queencell.measure.series.Climb;
 import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Measured;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
@@ -36,27 +38,24 @@ public final class Figures {
 
   /** The groups about many tenants, which come before all others. */
   public static List<Group> ofTenants(Measured measured) {
-    var capacities = new ArrayList<Figure>();
-    measured
-        .capacities()
-        .values()
-        .forEach(one -> capacities.add(TenantFigures.capacity(one, capacities.size() + 1)));
-    var neighbours = new ArrayList<Figure>();
-    measured
-        .neighbours()
-        .values()
-        .forEach(one -> neighbours.add(TenantFigures.neighbours(one, neighbours.size() + 1)));
     return shown(
         new Group(
             "capacity",
             "By tenants",
             "The line without marks is the p99 that all but the worst 1% of the tenants stay within.",
-            capacities),
+            numbered(measured.capacities().values(), TenantFigures::capacity)),
         new Group(
             "neighbours",
             "Beside each neighbour",
             "From the instant at which a quiet tenant's message was due to its delivery.",
-            neighbours));
+            numbered(measured.neighbours().values(), TenantFigures::neighbours)));
+  }
+
+  /** Makes something of each thing and its place among them, from 1. */
+  public static <T, R> List<R> numbered(Collection<T> things, BiFunction<T, Integer, R> make) {
+    var made = new ArrayList<R>();
+    things.forEach(thing -> made.add(make.apply(thing, made.size() + 1)));
+    return made;
   }
 
   private static List<Group> shown(Group... groups) {
@@ -65,12 +64,8 @@ public final class Figures {
 
   /** The groups with a chart over time for each point. */
   public static List<Group> overTime(List<Point> points) {
-    var each = new ArrayList<TimeFigures>();
-    if (points.size() <= POINTS_OVER_TIME_MAX) {
-      for (int i = 0; i < points.size(); i++) {
-        each.add(new TimeFigures(points.get(i), i + 1));
-      }
-    }
+    var charted = points.size() <= POINTS_OVER_TIME_MAX ? points : List.<Point>of();
+    var each = numbered(charted, TimeFigures::new);
     return shown(
         new Group(
             "throughput",

@@ -11,11 +11,9 @@ import dev.queencell.measure.series.Comparisons;
 import dev.queencell.measure.series.Measured;
 import dev.queencell.measure.summary.Flatness;
 import dev.queencell.platform.Resources;
+import dev.queencell.platform.token.Sha256;
 import java.io.IOException;
 import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -24,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -66,10 +63,7 @@ public final class Page {
     (mixesSides ? leadingGroups : pointGroups)
         .addAll(Figures.overall(points, ladders, comparisons));
     pointGroups.addAll(Figures.overTime(points));
-    var compared =
-        IntStream.range(0, comparisons.size())
-            .mapToObj(i -> new ComparisonSection(comparisons.get(i), i + 1))
-            .toList();
+    var compared = Figures.numbered(comparisons, ComparisonSection::new);
     var comparedGroups = compared.stream().map(ComparisonSection::group).toList();
     groups = Stream.of(comparedGroups, leadingGroups, pointGroups).flatMap(List::stream).toList();
     page.put("comparisons", compared);
@@ -162,13 +156,7 @@ public final class Page {
   }
 
   private static String hash(String script) {
-    try {
-      var digest = MessageDigest.getInstance("SHA-256");
-      return Base64.getEncoder()
-          .encodeToString(digest.digest(script.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    return Base64.getEncoder().encodeToString(Sha256.of(script));
   }
 
   /** The "common" build of ECharts, which lacks the series type "lines" of CVE-2026-45249. */

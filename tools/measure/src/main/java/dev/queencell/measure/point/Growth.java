@@ -39,12 +39,8 @@ public record Growth(double bytesPerHour, double bytes) {
       Point point, MeasuredSpan span, List<Sample> samples, ToLongFunction<Sample> size) {
     double ms = span.endMs() - span.startMs();
     var before = new MeasuredSpan(span.startMs() - ms, span.startMs());
-    double peak = known(span.max(samples, size));
-    return of(point, (peak - known(before.max(samples, size))) / ms * MS_PER_HOUR, peak);
-  }
-
-  private static double known(long bytes) {
-    return bytes == Sample.UNKNOWN ? Double.NaN : bytes;
+    double peak = span.max(samples, size);
+    return of(point, (peak - before.max(samples, size)) / ms * MS_PER_HOUR, peak);
   }
 
   /** As a point's summary has it, of {@code database} or {@code brokerMemory}. */

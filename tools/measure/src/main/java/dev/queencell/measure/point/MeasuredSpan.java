@@ -89,13 +89,15 @@ public record MeasuredSpan(double startMs, double endMs) {
     return new Total(amount, coveredMs);
   }
 
-  /** The largest value of a gauge inside the window; {@link Sample#UNKNOWN} when none is known. */
-  public long max(List<Sample> samples, ToLongFunction<Sample> gauge) {
+  /** The largest value of a gauge inside the window; NaN when none is known. */
+  public double max(List<Sample> samples, ToLongFunction<Sample> gauge) {
     return samples.stream()
         .filter(sample -> contains(sample.monotonicMs()))
         .mapToLong(gauge)
+        .filter(value -> value != Sample.UNKNOWN)
+        .asDoubleStream()
         .max()
-        .orElse(Sample.UNKNOWN);
+        .orElse(Double.NaN);
   }
 
   /** A counter's increase per second; NaN when too little of the window was sampled. */

@@ -34,14 +34,6 @@ public record Measured(
     Map<String, JsonNode> capacities,
     Map<String, JsonNode> neighbours,
     List<String> problems) {
-  /** Points and series of rates, with nothing about tenants. */
-  public Measured(
-      List<Point> points,
-      Map<String, JsonNode> ladders,
-      Map<String, JsonNode> comparisons,
-      List<String> problems) {
-    this(points, ladders, comparisons, Map.of(), Map.of(), problems);
-  }
 
   /**
    * Reads all points of the folders in the order of their starts (of their rates where no start is

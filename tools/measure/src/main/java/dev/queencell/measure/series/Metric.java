@@ -67,12 +67,9 @@ public enum Metric {
     return Double.isNaN(value) ? point.number(key) : value;
   }
 
-  String text(Point point) {
-    return text(of(point));
-  }
-
   /** As a table shows it, in the unit of the title. */
-  String text(double value) {
+  String text(Point point) {
+    double value = of(point);
     return Numbers.rounded(this == THROTTLED ? value * 100 : value, decimals);
   }
 }

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
-import java.util.function.ToLongFunction;
 import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
@@ -273,7 +272,7 @@ final class Summary {
     byUnit(
         "memoryPeakWithoutCacheBytes",
         units,
-        unit -> state(point.unit(unit), Sample::memoryWithoutCacheBytes));
+        unit -> window.max(point.unit(unit), Sample::memoryWithoutCacheBytes));
     put("memoryBytes", state(point.unit("slice"), "memoryBytes"));
     byUnit("restarts", UNITS, this::restarts);
   }
@@ -410,12 +409,7 @@ final class Summary {
   }
 
   private double state(List<Sample> samples, String column) {
-    return state(samples, sample -> sample.value(column));
-  }
-
-  private double state(List<Sample> samples, ToLongFunction<Sample> gauge) {
-    long max = window.max(samples, gauge);
-    return max == Sample.UNKNOWN ? Double.NaN : max;
+    return window.max(samples, sample -> sample.value(column));
   }
 
   private void put(String key, Growth growth) {

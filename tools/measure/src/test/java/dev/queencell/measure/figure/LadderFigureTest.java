@@ -101,7 +101,8 @@ class LadderFigureTest {
 
   private static List<Climb> judged(List<Point> points) {
     var document = Json.mapper().readTree(JUDGED);
-    return Climb.of(new Measured(points, Map.of("out", document), Map.of(), List.of()));
+    return Climb.of(
+        new Measured(points, Map.of("out", document), Map.of(), Map.of(), Map.of(), List.of()));
   }
 
   private static List<Double> rates(Climb ladder) {

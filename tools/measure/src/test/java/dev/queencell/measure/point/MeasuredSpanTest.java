@@ -81,8 +81,7 @@ class MeasuredSpanTest {
             Recorded.line("pg", 4_000, 1_000, Map.of("memoryBytes", 950L)));
     assertEquals(700, new MeasuredSpan(2_000, 4_000).max(samples, one -> one.value("memoryBytes")));
     assertEquals(
-        Sample.UNKNOWN,
-        new MeasuredSpan(2_000, 4_000).max(samples, one -> one.value("databaseBytes")));
+        Double.NaN, new MeasuredSpan(2_000, 4_000).max(samples, one -> one.value("databaseBytes")));
   }
 
   /** Whatever window is cut in two, nothing is lost or counted twice. */

@@ -63,7 +63,8 @@ class ComparisonsTest {
             named("new-700-1", 90),
             named("new-700-2", 30),
             named("old-700-2", 70));
-    var comparisons = Comparisons.in(new Measured(points, Map.of(), documents, List.of()));
+    var comparisons =
+        Comparisons.in(new Measured(points, Map.of(), documents, Map.of(), Map.of(), List.of()));
     assertEquals(1, comparisons.size(), "nothing was measured at 900/s");
     var one = comparisons.getFirst();
     assertEquals(List.of("old", "new"), List.of(one.nameA(), one.nameB()));
