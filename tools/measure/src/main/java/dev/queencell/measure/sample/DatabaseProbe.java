@@ -43,7 +43,7 @@ final class DatabaseProbe implements Sampling.Probe {
   @Override
   public void sample(Clock.Instant now) throws SQLException, IOException {
     if (query == null) {
-      query = Resources.text(Postgres.class, queryOf(postgres.server().getDatabaseMajorVersion()));
+      query = queryOf(postgres.server().getDatabaseMajorVersion());
     }
     var rows = postgres.outside(query, postgres.database());
     if (rows.isEmpty()) {
@@ -84,11 +84,11 @@ final class DatabaseProbe implements Sampling.Probe {
           "PostgreSQL %d can't be sampled; it takes %d or newer"
               .formatted(release, OLDEST_RELEASE));
     }
-    return switch (release) {
-      case 14, 15, 16 -> "counters-14.sql";
-      case 17 -> "counters-17.sql";
-      default -> "counters-18.sql";
-    };
+    return Resources.text(Postgres.class, "counters.sql")
+        .formatted(
+            Resources.text(Postgres.class, release < 18 ? "wal-io-14.sql" : "wal-io-18.sql"),
+            Resources.text(
+                Postgres.class, release < 17 ? "checkpoints-14.sql" : "checkpoints-17.sql"));
   }
 
   /**

@@ -1,4 +1,5 @@
--- Counters of one database and of its server since their last reset, for PostgreSQL 14 to 16.
+-- Counters of one database and of its server since their last reset.
+-- The two subqueries, wal-io and checkpoints, depend on PostgreSQL's release.
 -- Parameter 1: the name of the broker's database.
 -- Reads statistics in shared memory: no index, no lock but the catalogues' own.
 -- Without track_wal_io_timing the server's times are 0, which is not what they were: they are null here.
@@ -20,18 +21,15 @@ select
   w.wal_fpi as "walFullPageImages",
   w.wal_bytes::bigint as "walBytes",
   w.wal_buffers_full as "walBuffersFull",
-  w.wal_write as "walWrites",
-  case when t.timed then (w.wal_write_time * 1000)::bigint end as "walWriteMicros",
-  w.wal_sync as "walFsyncs",
-  case when t.timed then (w.wal_sync_time * 1000)::bigint end as "walFsyncMicros",
-  c.stats_reset::text as "checkpointGeneration",
-  c.checkpoints_timed as "checkpointsTimed",
-  c.checkpoints_req as "checkpointsRequested",
-  c.checkpoint_write_time::bigint as "checkpointWriteMs",
-  c.checkpoint_sync_time::bigint as "checkpointSyncMs",
-  c.buffers_checkpoint as "checkpointBuffers"
+  i.generation as "ioGeneration",
+  i.writes as "walWrites",
+  case when t.timed then i.write_micros end as "walWriteMicros",
+  i.fsyncs as "walFsyncs",
+  case when t.timed then i.fsync_micros end as "walFsyncMicros",
+  c.*
 from pg_stat_database d
 cross join pg_stat_wal w
-cross join pg_stat_bgwriter c
+cross join (%s) i
+cross join (%s) c
 cross join (select current_setting('track_wal_io_timing')::boolean as timed) t
 where d.datname = ?
