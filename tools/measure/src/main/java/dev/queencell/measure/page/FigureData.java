@@ -1,10 +1,7 @@
 package dev.queencell.measure.page;
 
-import dev.queencell.measure.figure.Figure;
 import dev.queencell.measure.figure.Group;
-import dev.queencell.measure.figure.Series;
 import dev.queencell.platform.Json;
-import java.util.HashMap;
 import java.util.List;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.MapperFeature;
@@ -15,10 +12,7 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * Serialises the charts as JSON for the report page's script. Panes of the same name in one group
- * share their scale, so that charts side by side are comparable.
- */
+/** Serialises the charts as JSON for the report page's script. */
 final class FigureData {
   private static final JsonMapper MAPPER =
       Json.mapper()
@@ -55,18 +49,9 @@ final class FigureData {
   static String json(List<Group> groups) {
     var figures = Json.mapper().createArrayNode();
     for (var group : groups) {
-      var tops = new HashMap<String, Double>();
-      for (var figure : group.figures()) {
-        figure.panes().forEach(pane -> tops.merge(pane.name(), top(pane), Math::max));
-      }
       for (var figure : group.figures()) {
         ObjectNode node = MAPPER.valueToTree(figure);
-        if (group.figures().size() > 1) {
-          for (var pane : node.path("panes")) {
-            ((ObjectNode) pane).put("shared", tops.get(pane.path("name").asString()));
-          }
-        }
-        figures.add(node);
+        figures.add(node.put("group", group.id()));
       }
     }
     return figures
@@ -76,21 +61,5 @@ final class FigureData {
         .replace("&", "\\u0026")
         .replace("\u2028", "\\u2028")
         .replace("\u2029", "\\u2029");
-  }
-
-  /** How high a pane's drawing reaches, stacks included. */
-  private static double top(Figure.Pane pane) {
-    var stacks = new HashMap<Double, Double>();
-    double top = Double.NEGATIVE_INFINITY;
-    for (var series : pane.series()) {
-      boolean stacked = series.mark() == Series.Mark.AREA || series.mark() == Series.Mark.BAR;
-      for (var dot : series.dots()) {
-        if (Double.isFinite(dot.y())) {
-          double height = stacked ? stacks.merge(dot.x(), dot.y(), Double::sum) : dot.y();
-          top = Math.max(top, height);
-        }
-      }
-    }
-    return top;
   }
 }

@@ -108,7 +108,7 @@
   // How far a pane's drawing reaches, stacks included.
   function reach(pane) {
     const stacks = new Map();
-    let top = pane.shared || 0;
+    let top = 0;
     for (const one of pane.series) {
       for (const [x, y] of one.data) {
         if (!known(y)) continue;
@@ -118,6 +118,13 @@
       }
     }
     return top;
+  }
+
+  // Panes of the same name in one group share their scale, so that charts side by side are comparable.
+  function shared(figure, pane) {
+    const group = figures.filter((one) => one.group === figure.group);
+    const alike = group.flatMap((one) => one.panes).filter((one) => one.name === pane.name);
+    return group.length > 1 ? Math.max(...alike.map(reach)) : 0;
   }
 
   // Where bars and areas know nothing between what they know: [from, to] on the axis.
@@ -212,12 +219,12 @@
     if (pane.logarithmic) {
       const all = drawn(pane).flatMap((one) => one.data.map(([, y]) => y)).filter((y) => known(y) && y > 0);
       axis.min = Math.pow(10, Math.floor(Math.log10(Math.min(...all))));
-      axis.max = Math.pow(10, Math.ceil(Math.log10(Math.max(pane.shared || 0, ...all, ...(figure.axis === 'offered' ? [] : limits(pane).map((one) => one.data[0][1]))))));
+      axis.max = Math.pow(10, Math.ceil(Math.log10(Math.max(shared(figure, pane), ...all, ...(figure.axis === 'offered' ? [] : limits(pane).map((one) => one.data[0][1]))))));
       if (axis.max <= axis.min) axis.max = axis.min * 10;
       return axis;
     }
     const low = paneHeight(figure, pane) < 90;
-    axis.max = above(reach(pane), pane.unit);
+    axis.max = above(Math.max(reach(pane), shared(figure, pane)), pane.unit);
     axis.min = 0;
     axis.interval = axis.max / (low ? 2 : 4);
     if (pane.unit === 'count' && axis.max < 4) axis.interval = 1;
