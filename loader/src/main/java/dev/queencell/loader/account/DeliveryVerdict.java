@@ -14,21 +14,15 @@ import java.util.List;
 public record DeliveryVerdict(Kind kind, List<String> reasons, List<Offence> offenders) {
   /** The possible verdicts of a load run, from best to worst. */
   public enum Kind {
-    PASS("PASS"),
+    PASS,
     /** Every shortfall is explained by recorded refusals and the broker's own backlog. */
-    PASS_ENFORCED("PASS (enforced)"),
+    PASS_ENFORCED,
     /** The run only counted its messages. */
-    UNVERIFIED("UNVERIFIED"),
-    FAIL("FAIL");
-
-    private final String text;
-
-    Kind(String text) {
-      this.text = text;
-    }
+    UNVERIFIED,
+    FAIL;
 
     public String text() {
-      return text;
+      return this == PASS_ENFORCED ? "PASS (enforced)" : name();
     }
   }
 
