@@ -1,11 +1,9 @@
 package dev.queencell.cell.restore;
 
 import dev.queencell.cell.backup.ArchiveFolder;
-import dev.queencell.cell.backup.Server;
 import dev.queencell.cell.home.CellHome;
 import dev.queencell.cell.output.Refusal;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -90,9 +88,7 @@ record Original(CellHome cell) {
 
   /** Shows that the archive's share is mounted; without it, folders would begin below its mount. */
   Optional<Path> archiveFolder() {
-    return Arrays.stream(Server.values())
-        .flatMap(server -> ArchiveFolder.of(cell, server).stream())
-        .findFirst();
+    return ArchiveFolder.of(cell).values().stream().findFirst();
   }
 
   private Map<String, String> settings(List<String> names) {

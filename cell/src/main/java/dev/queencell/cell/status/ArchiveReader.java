@@ -46,8 +46,7 @@ final class ArchiveReader {
   ArchiveStatus read(Map<String, PostgresView> servers, Callable<JsonNode> recovery)
       throws Exception {
     var own = home.units().stream().filter(servers::containsKey).toList();
-    var archiving =
-        Stream.of(Server.values()).filter(one -> ArchiveFolder.of(home, one).isPresent()).toList();
+    var archiving = List.copyOf(ArchiveFolder.of(home).keySet());
     if (!archiving.isEmpty()) {
       return readArchive(archiving, recovery.call());
     }

@@ -76,9 +76,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
           pg.get(),
           statePg.get(),
           disk,
-          ask("STATEPG", "backup-age.sql", Long.class, home.get("CELL_SLUG")).stream()
-              .findFirst()
-              .orElse(null),
+          number("STATEPG", "backup-age.sql", home.get("CELL_SLUG")).orElse(null),
           archive.get());
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause().getMessage(), e.getCause());
@@ -109,7 +107,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
         mode,
         mode.equals("trusted") && ask("STATEPG", "sign-up-mode.sql", String.class).contains("open"),
         mode.equals("off") && !home.isRehearsal()
-            ? ask("PG", "active-targets.sql", Long.class).stream().findFirst().orElse(0L)
+            ? number("PG", "active-targets.sql").orElse(0L)
             : 0);
   }
 
@@ -186,7 +184,9 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
         sizeBytes(folder.resolve("log")),
         sizeBytes(folder),
         freeBytes,
-        home.get("PG_MODE").equals("external") ? null : promisedBytes(),
+        home.get("PG_MODE").equals("external")
+            ? null
+            : number("STATEPG", "promised-bytes.sql", home.get("BROKER_URL")).orElse(null),
         ask("STATEPG", "plans-without-retention.sql", String.class),
         Stream.concat(
                 ask("STATEPG", "late-purges.sql", String.class).stream(),
@@ -194,10 +194,8 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
             .toList());
   }
 
-  private Long promisedBytes() {
-    return ask("STATEPG", "promised-bytes.sql", Long.class, home.get("BROKER_URL")).stream()
-        .findFirst()
-        .orElse(null);
+  private Optional<Long> number(String database, String file, String... parameters) {
+    return ask(database, file, Long.class, parameters).stream().findFirst();
   }
 
   /** A query's first column; empty when the query fails. */
