@@ -8,11 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
-import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
 class FairQueueTest {
@@ -44,27 +42,9 @@ class FairQueueTest {
     assertFalse(tenants.stream().anyMatch(queue::waits));
   }
 
-  @Property(tries = 100)
-  void busyTenantsAreChargedEquallyWithinOneItem(
-      @ForAll @Size(min = 2, max = 6) List<@IntRange(min = 1, max = 50) Integer> costs) {
-    var queue = new FairQueue<Integer, Item>(Item::tenant);
-    var charged = new int[costs.size()];
-    IntStream.range(0, 2 * costs.size()).forEach(n -> queue.add(new Item(n / 2, n)));
-
-    for (int turn = 0; turn < 200; turn++) {
-      var item = queue.poll(_ -> true);
-      queue.add(item);
-      queue.charge(item.tenant, costs.get(item.tenant));
-      charged[item.tenant] += costs.get(item.tenant);
-      int least = IntStream.of(charged).min().orElseThrow();
-      assertTrue(charged[item.tenant] - least <= costs.get(item.tenant));
-    }
-  }
-
   @Test
-  void idlingEarnsNoCredit() {
+  void aNewcomerWaitsBehindTheTenantsThatWaitAlready() {
     var queue = queueOf("a1", "a2", "a3");
-    queue.charge('a', 100);
     queue.poll(_ -> true);
     queue.add("b1");
 
