@@ -37,40 +37,6 @@ public record AckItem(
     }
   }
 
-  /** A consumer's acknowledgement. */
-  public AckItem(
-      Slice transactionId,
-      String partitionId,
-      AckStatus status,
-      String leaseId,
-      String error,
-      boolean retriesPerMessage,
-      long offset,
-      int retryDelayMs) {
-    this(
-        transactionId,
-        partitionId,
-        status,
-        leaseId,
-        error,
-        retriesPerMessage,
-        offset,
-        retryDelayMs,
-        null);
-  }
-
-  /** An acknowledgement that leaves the backoff to its queue. */
-  public AckItem(
-      Slice transactionId,
-      String partitionId,
-      AckStatus status,
-      String leaseId,
-      String error,
-      boolean retriesPerMessage,
-      long offset) {
-    this(transactionId, partitionId, status, leaseId, error, retriesPerMessage, offset, -1);
-  }
-
   /** The same acknowledgement from the deliverer, which judges each message by its own call. */
   public AckItem after(TargetCall ended) {
     return new AckItem(

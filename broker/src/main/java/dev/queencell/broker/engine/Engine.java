@@ -66,7 +66,7 @@ public interface Engine extends AutoCloseable {
    * FAILED}; so is, after a deadline, one whose commit is in doubt.
    */
   default List<PushOutcome> push(UUID tenant, List<PushItem> items) {
-    return EngineResults.await(startPush(tenant, items));
+    return push(tenant, items, QueueCaps.NONE);
   }
 
   /** The same under the caps of a request, which refuse all items together. */
@@ -79,11 +79,6 @@ public interface Engine extends AutoCloseable {
    * engine, which must not be blocked.
    */
   CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items, QueueCaps caps);
-
-  /** The same without caps. */
-  default CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items) {
-    return startPush(tenant, items, QueueCaps.NONE);
-  }
 
   /** Starts to check destinations as a push would, and creates none of them. */
   CompletableFuture<Void> startCapCheck(
@@ -109,12 +104,6 @@ public interface Engine extends AutoCloseable {
    */
   CompletableFuture<List<AckOutcome>> startAck(
       UUID tenant, Grants grants, String group, List<AckItem> items);
-
-  /** The same for a caller that may use every queue. */
-  default CompletableFuture<List<AckOutcome>> startAck(
-      UUID tenant, String group, List<AckItem> items) {
-    return startAck(tenant, Grants.ALL, group, items);
-  }
 
   /**
    * Starts to extend every live lease that {@code leaseId} holds for this tenant; for the future

@@ -25,19 +25,9 @@ public record MessageLimits(
     Redrive redrive,
     long deferredBytesMax,
     long targetRevision) {
-  /** The limits of a consumer's pop. */
-  public MessageLimits(
-      int openMax,
-      int leaseSeconds,
-      boolean passesDelayed,
-      Redrive redrive,
-      long deferredBytesMax) {
-    this(openMax, leaseSeconds, passesDelayed, redrive, deferredBytesMax, 0);
-  }
-
-  /** Limits without a bound on deferred messages. */
+  /** The limits of a consumer's pop, without a bound on deferred messages. */
   public MessageLimits(int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive) {
-    this(openMax, leaseSeconds, passesDelayed, redrive, Long.MAX_VALUE);
+    this(openMax, leaseSeconds, passesDelayed, redrive, Long.MAX_VALUE, 0);
   }
 
   /** The same limits for a tenant whose deferred messages may take so many stored bytes. */

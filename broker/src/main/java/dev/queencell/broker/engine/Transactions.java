@@ -25,10 +25,6 @@ public interface Transactions {
    */
   record Push(PushItem item, UUID traceId, boolean wasEncrypted, boolean skipDuplicate)
       implements Operation {
-    public Push(PushItem item, UUID traceId) {
-      this(item, traceId, false, false);
-    }
-
     public Push withTag(PushTag tag) {
       return new Push(item.withTag(tag), traceId, wasEncrypted, skipDuplicate);
     }
@@ -55,11 +51,6 @@ public interface Transactions {
     public Request(
         UUID tenant, List<Operation> operations, List<String> requiredLeases, QueueCaps caps) {
       this(tenant, operations, requiredLeases, caps, Grants.ALL);
-    }
-
-    /** A transaction without caps. */
-    public Request(UUID tenant, List<Operation> operations, List<String> requiredLeases) {
-      this(tenant, operations, requiredLeases, QueueCaps.NONE);
     }
   }
 

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.QueueCaps;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -37,7 +38,7 @@ record EngineOrOwner(Engine engine, OwnerClient owner, BooleanSupplier paused)
       return () -> push(tenant, items);
     }
     try {
-      var outcomes = engine.startPush(tenant, items);
+      var outcomes = engine.startPush(tenant, items, QueueCaps.NONE);
       return () -> EngineResults.await(outcomes);
     } catch (RuntimeException e) {
       return () -> {

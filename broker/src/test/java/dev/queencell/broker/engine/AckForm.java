@@ -39,6 +39,7 @@ record AckForm(boolean namesOffset, boolean retriesPerMessage, int retryDelayMs)
         retriesPerMessage && status.isFailure() ? "the handler has failed" : null,
         retriesPerMessage && status != AckStatus.COMPLETED,
         namesOffset ? message.offset() : -1,
-        status.isUnfinished() ? retryDelayMs : -1);
+        status.isUnfinished() ? retryDelayMs : -1,
+        null);
   }
 }

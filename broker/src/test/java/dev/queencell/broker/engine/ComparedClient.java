@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.SqsCommands.Change;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
@@ -414,7 +415,8 @@ final class ComparedClient {
                     reportsErrors ? "error" : null,
                     perMessage,
                     namesOffset ? one.handle().offset() : -1,
-                    retryDelayMs))
+                    retryDelayMs,
+                    null))
             .toList();
     var subject = " " + group + " " + status + describe(some);
     switch (choices.below("case", 7)) {
@@ -426,7 +428,7 @@ final class ComparedClient {
       case 1, 2 -> {
         var acks =
             items.stream().<Transactions.Operation>map(item -> new Transactions.Ack(group, item));
-        var request = new Transactions.Request(TENANT, acks.toList(), List.of());
+        var request = new Transactions.Request(TENANT, acks.toList(), List.of(), QueueCaps.NONE);
         call(
             "transaction" + subject,
             () ->
@@ -434,7 +436,9 @@ final class ComparedClient {
                     new TransactionCalls(engine().calls()).submit(request, List.of())));
       }
       default ->
-          call("ack" + subject, () -> EngineResults.await(engine().startAck(TENANT, group, items)));
+          call(
+              "ack" + subject,
+              () -> EngineResults.await(engine().startAck(TENANT, Grants.ALL, group, items)));
     }
   }
 

@@ -2,6 +2,7 @@ package dev.queencell.broker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.api.deadletters.DeadLetterList;
@@ -252,7 +253,8 @@ final class EngineFixture implements AutoCloseable {
 
   AckOutcome ack(Got message, AckStatus status, String leaseId) {
     return EngineResults.await(
-            engine.startAck(TENANT, PopRequest.QUEUE_MODE, List.of(item(message, status, leaseId))))
+            engine.startAck(
+                TENANT, Grants.ALL, PopRequest.QUEUE_MODE, List.of(item(message, status, leaseId))))
         .getFirst();
   }
 
@@ -262,7 +264,7 @@ final class EngineFixture implements AutoCloseable {
       var status = statuses.length == 0 ? AckStatus.COMPLETED : statuses[i];
       items.add(item(messages.get(i), status, messages.get(i).leaseId()));
     }
-    return EngineResults.await(engine.startAck(TENANT, PopRequest.QUEUE_MODE, items));
+    return EngineResults.await(engine.startAck(TENANT, Grants.ALL, PopRequest.QUEUE_MODE, items));
   }
 
   /** An acknowledgement with its offset, as the libraries send it; a span ignores the offset. */

@@ -5,6 +5,7 @@ import static dev.queencell.broker.engine.EngineFixture.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.storage.Slice;
@@ -65,7 +66,7 @@ class EngineGroupsIT {
   private void complete(List<Got> got) {
     for (var message : got) {
       var item = EngineFixture.item(message, AckStatus.COMPLETED, message.leaseId());
-      EngineResults.await(cell.engine.startAck(TENANT, queue, List.of(item)));
+      EngineResults.await(cell.engine.startAck(TENANT, Grants.ALL, queue, List.of(item)));
     }
   }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.engine.EngineFixture.Got;
@@ -77,7 +78,7 @@ class EnginePopIT {
   private List<AckOutcome> ack(List<Got> messages, AckStatus status) {
     var items = new ArrayList<AckItem>();
     messages.forEach(m -> items.add(EngineFixture.item(m, status, m.leaseId())));
-    return EngineResults.await(cell.engine.startAck(TENANT, "g", items));
+    return EngineResults.await(cell.engine.startAck(TENANT, Grants.ALL, "g", items));
   }
 
   private void restartWithMessagesADayOlder() {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.Simulation;
@@ -387,6 +388,7 @@ class EngineRulesTest {
         EngineResults.await(
             cell.engine.startAck(
                 Neighbour.TENANT,
+                Grants.ALL,
                 PopRequest.QUEUE_MODE,
                 List.of(
                     EngineFixture.item(

@@ -4,6 +4,7 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.features.browse.SimulatedJobs;
 import dev.queencell.broker.storage.Slice;
@@ -127,8 +128,8 @@ class JobStateTest {
     var id = Slice.utf8(job.transactionId());
     var item =
         new AckItem(
-            id, job.partitionId(), status, job.leaseId(), null, true, job.offset(), HOUR_MS);
-    var acked = cell.engine.startAck(TENANT, PopRequest.QUEUE_MODE, List.of(item));
+            id, job.partitionId(), status, job.leaseId(), null, true, job.offset(), HOUR_MS, null);
+    var acked = cell.engine.startAck(TENANT, Grants.ALL, PopRequest.QUEUE_MODE, List.of(item));
     assertTrue(EngineResults.await(acked).getFirst().success());
   }
 

@@ -4,6 +4,7 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.features.browse.SimulatedJobs;
 import dev.queencell.broker.storage.Slice;
@@ -210,7 +211,7 @@ final class MessageModelHistory {
       model.push(text, nowMs + 1_000L * delaySeconds);
     }
     commits
-        .response(() -> cell.engine.startPush(TENANT, items))
+        .response(() -> cell.engine.startPush(TENANT, items, QueueCaps.NONE))
         .forEach(outcome -> expect(PushOutcome.Status.QUEUED, outcome.status()));
   }
 
@@ -279,7 +280,7 @@ final class MessageModelHistory {
       model.ack(allHeld ? items : List.of(), options, nowMs);
       return;
     }
-    var outcomes = commits.response(() -> cell.engine.startAck(TENANT, GROUP, sent));
+    var outcomes = commits.response(() -> cell.engine.startAck(TENANT, Grants.ALL, GROUP, sent));
     steps.add(outcomes.toString());
     expect(
         expected,
@@ -318,7 +319,7 @@ final class MessageModelHistory {
   private boolean transact(List<AckItem> items) {
     var acks =
         items.stream().<Transactions.Operation>map(item -> new Transactions.Ack(GROUP, item));
-    var request = new Transactions.Request(TENANT, acks.toList(), List.of());
+    var request = new Transactions.Request(TENANT, acks.toList(), List.of(), QueueCaps.NONE);
     var outcome =
         WriterCalls.joined(new TransactionCalls(cell.engine.calls()).submit(request, List.of()));
     steps.add("in a transaction: " + outcome);

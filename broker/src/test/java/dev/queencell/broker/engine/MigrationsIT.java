@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.rule.OptionsJson;
@@ -87,7 +88,7 @@ class MigrationsIT {
     assertTrue(cell.ack(got.getFirst(), AckStatus.COMPLETED).success());
     held = got.getLast();
     var inGroup = cell.pop(request(KEPT, "q", G, 1));
-    EngineResults.await(cell.engine.startAck(TENANT, G, completed(inGroup)));
+    EngineResults.await(cell.engine.startAck(TENANT, Grants.ALL, G, completed(inGroup)));
     cell.ack(cell.pop("dead", 1).getFirst(), AckStatus.DLQ);
     fillBesideAVip();
   }
@@ -103,7 +104,7 @@ class MigrationsIT {
   private static void completeOneBesideTheVip(EngineFixture on) throws Exception {
     on.push(WITH_VIP, "p1", "order");
     var got = on.pop(request(WITH_VIP, null, G, 1));
-    EngineResults.await(on.engine.startAck(TENANT, G, completed(got)));
+    EngineResults.await(on.engine.startAck(TENANT, Grants.ALL, G, completed(got)));
   }
 
   @AfterAll

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.features.browse.SimulatedJobs;
@@ -191,7 +192,7 @@ final class ModelHistory {
       items.add(item(where, text));
       expected.add(model.push(where, text) ? Status.QUEUED : Status.DUPLICATE);
     }
-    var outcomes = commits.response(() -> cell.engine.startPush(TENANT, items));
+    var outcomes = commits.response(() -> cell.engine.startPush(TENANT, items, QueueCaps.NONE));
     outcomes.forEach(outcome -> responses.add(outcome.messageId()));
     assertEquals(expected, outcomes.stream().map(PushOutcome::status).toList());
   }
@@ -307,7 +308,7 @@ final class ModelHistory {
           if (where.equals(each + name) && model.isHeld(each, name, message.leaseId())) {
             var item = EngineFixture.item(message, AckStatus.RETRY, message.leaseId());
             assertTrue(
-                EngineResults.await(cell.engine.startAck(TENANT, each, List.of(item)))
+                EngineResults.await(cell.engine.startAck(TENANT, Grants.ALL, each, List.of(item)))
                     .getFirst()
                     .success());
             model.ack(each, name, List.of(item));
@@ -389,14 +390,16 @@ final class ModelHistory {
               lease,
               null,
               false,
-              -1));
+              -1,
+              -1,
+              null));
     }
     if (items.isEmpty()) {
       return;
     }
     var sent = random.nextInt(4) == 0 ? items.reversed() : items;
     var actual =
-        commits.response(() -> cell.engine.startAck(TENANT, group, sent)).stream()
+        commits.response(() -> cell.engine.startAck(TENANT, Grants.ALL, group, sent)).stream()
             .map(o -> o.success() ? o.noop() ? "noop" : "ok" : o.error())
             .toList();
     assertEquals(model.ack(group, partition, sent), actual);

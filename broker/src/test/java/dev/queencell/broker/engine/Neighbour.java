@@ -3,6 +3,7 @@ package dev.queencell.broker.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.storage.Slice;
 import dev.queencell.testsupport.Await;
 import java.util.ArrayList;
@@ -129,7 +130,8 @@ public final class Neighbour {
     if (!got.isEmpty()) {
       var acks = items.toList();
       for (var outcome :
-          awaited(() -> EngineResults.await(engine.get().startAck(TENANT, group, acks)))) {
+          awaited(
+              () -> EngineResults.await(engine.get().startAck(TENANT, Grants.ALL, group, acks)))) {
         assertTrue(outcome.success(), outcome.error());
       }
     }

@@ -197,7 +197,7 @@ class PartitionMemoryIT {
       var limits = "{\"plan\":\"free\",\"default_retention_seconds\":86400}";
       tenants.forEach(tenant -> calls.admit(tenant, TenantLimits.parse(limits)));
       tenants.stream()
-          .map(tenant -> cell.engine.startPush(tenant, items))
+          .map(tenant -> cell.engine.startPush(tenant, items, QueueCaps.NONE))
           .toList()
           .forEach(EngineResults::await);
       tenants.stream()

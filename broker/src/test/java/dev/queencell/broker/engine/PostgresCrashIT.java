@@ -3,6 +3,7 @@ package dev.queencell.broker.engine;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -167,11 +168,13 @@ class PostgresCrashIT {
                 leaseId.toString(),
                 null,
                 false,
-                -1));
+                -1,
+                -1,
+                null));
       }
     }
     checkOrder(claim.partition(), texts, lastFirst);
-    var outcomes = EngineResults.await(engine.startAck(tenant, "g", items));
+    var outcomes = EngineResults.await(engine.startAck(tenant, Grants.ALL, "g", items));
     for (int i = 0; i < outcomes.size(); i++) {
       if (outcomes.get(i).success()) {
         finished.add(texts.get(i));

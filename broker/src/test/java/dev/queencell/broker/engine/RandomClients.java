@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.storage.Slice;
@@ -177,7 +178,7 @@ final class RandomClients {
 
   private void push(List<PushItem> items) {
     history.call(
-        () -> history.engine().startPush(tenant, items),
+        () -> history.engine().startPush(tenant, items, QueueCaps.NONE),
         outcomes -> {
           for (int i = 0; i < items.size(); i++) {
             var item = items.get(i);
@@ -308,7 +309,7 @@ final class RandomClients {
     }
     var stale = sent.stream().filter(accounting::isSuperseded).toList();
     history.call(
-        () -> history.engine().startAck(tenant, batch.group(), items),
+        () -> history.engine().startAck(tenant, Grants.ALL, batch.group(), items),
         outcomes -> {
           history.note(outcomes.toString());
           for (var got : stale) {

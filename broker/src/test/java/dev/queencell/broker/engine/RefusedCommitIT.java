@@ -164,7 +164,8 @@ class RefusedCommitIT {
     return WriterCalls.joined(
         new TransactionCalls(cell.engine.calls())
             .submit(
-                new Transactions.Request(TENANT, List.of(new Push(item, null)), List.of()),
+                new Transactions.Request(
+                    TENANT, List.of(new Push(item, null, false, false)), List.of(), QueueCaps.NONE),
                 List.of()));
   }
 

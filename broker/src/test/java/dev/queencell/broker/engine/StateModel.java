@@ -86,7 +86,10 @@ final class StateModel {
             new TransactionCalls(engine.calls())
                 .submit(
                     new Transactions.Request(
-                        TENANT, List.of(new Transactions.Push(message, null)), List.of()),
+                        TENANT,
+                        List.of(new Transactions.Push(message, null, false, false)),
+                        List.of(),
+                        QueueCaps.NONE),
                     List.of(kv, timer)));
     assertEquals(applies || !required, outcome.reason() == null, change.toString());
     if (outcome.reason() != null) {

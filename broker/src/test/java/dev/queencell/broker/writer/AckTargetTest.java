@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
@@ -16,6 +17,7 @@ import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.storage.Slice;
@@ -56,7 +58,7 @@ class AckTargetTest {
     var partitionId = message.handle().partitionId().toString();
     var lease = leaseId == null ? null : leaseId.toString();
     return new AckItem(
-        message.frame().transactionId(), partitionId, status, lease, null, false, offset);
+        message.frame().transactionId(), partitionId, status, lease, null, false, offset, -1, null);
   }
 
   private static AckItem item(Received message, AckStatus status, long offset) {
@@ -69,7 +71,8 @@ class AckTargetTest {
         new Transactions.Request(
             queue.tenant(),
             List.of(new Transactions.Ack(PopRequest.QUEUE_MODE, item)),
-            List.of(requiredLease.toString()));
+            List.of(requiredLease.toString()),
+            QueueCaps.NONE);
     return WriterCalls.joined(
             new TransactionCalls(simulation.engine().calls()).submit(request, List.of()))
         .reason();
@@ -121,7 +124,9 @@ class AckTargetTest {
     var item = SimulatedQueue.item(queue.pop(1).getFirst(), COMPLETED);
     simulation.hold();
     var response =
-        simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, List.of(item));
+        simulation
+            .engine()
+            .startAck(queue.tenant(), Grants.ALL, PopRequest.QUEUE_MODE, List.of(item));
     simulation.clock().advance(Duration.ofMinutes(1).toNanos());
 
     var refusal =
@@ -205,7 +210,9 @@ class AckTargetTest {
                 lease,
                 null,
                 false,
-                NO_OFFSET);
+                NO_OFFSET,
+                -1,
+                null);
 
     assertEquals(
         AckOutcome.UNRESOLVABLE,
@@ -222,11 +229,13 @@ class AckTargetTest {
     var leased = queue.startOn("other", 0).join().getFirst();
     var partitionId = queue.startOn("p", 0).join().getFirst().handle().partitionId().toString();
     var beyond =
-        new AckItem(Slice.utf8("same"), partitionId, COMPLETED, null, null, false, NO_OFFSET);
+        new AckItem(
+            Slice.utf8("same"), partitionId, COMPLETED, null, null, false, NO_OFFSET, -1, null);
     var acks =
         Stream.of(item(leased, COMPLETED, NO_OFFSET), beyond)
             .<Transactions.Operation>map(item -> new Transactions.Ack(PopRequest.QUEUE_MODE, item));
-    var request = new Transactions.Request(queue.tenant(), acks.toList(), List.of());
+    var request =
+        new Transactions.Request(queue.tenant(), acks.toList(), List.of(), QueueCaps.NONE);
 
     var outcome =
         WriterCalls.joined(
@@ -243,7 +252,8 @@ class AckTargetTest {
     queue.ack(job, RETRY);
     var partitionId = job.handle().partitionId().toString();
     var unknown =
-        new AckItem(Slice.utf8("?"), partitionId, COMPLETED, null, null, false, NO_OFFSET);
+        new AckItem(
+            Slice.utf8("?"), partitionId, COMPLETED, null, null, false, NO_OFFSET, -1, null);
 
     assertEquals(AckOutcome.UNRESOLVABLE, queue.ack(unknown).getFirst().error());
     assertTrue(queue.ack(item(job, COMPLETED, null, 0)).getFirst().success());

@@ -4,6 +4,7 @@ import static dev.queencell.broker.engine.AckStatus.DLQ;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received;
@@ -66,7 +67,8 @@ class DeadLetterBoundsTest {
       var writer = simulation.engine().calls().onWriter(null, self -> self);
 
       simulation.hold();
-      var outcomes = simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, items);
+      var outcomes =
+          simulation.engine().startAck(queue.tenant(), Grants.ALL, PopRequest.QUEUE_MODE, items);
 
       assertSmallCommits(queue, writer);
       assertTrue(outcomes.join().stream().allMatch(AckOutcome::deadLettered));

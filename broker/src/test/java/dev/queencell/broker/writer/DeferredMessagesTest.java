@@ -14,6 +14,7 @@ import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.storage.Caller;
@@ -148,12 +149,16 @@ class DeferredMessagesTest {
               null,
               null,
               false,
-              -1);
+              -1,
+              -1,
+              null);
       acks.add(new Transactions.Ack(PopRequest.QUEUE_MODE, item));
     }
     WriterCalls.joined(
         new TransactionCalls(simulation.engine().calls())
-            .submit(new Transactions.Request(queue.tenant(), acks, List.of()), List.of()));
+            .submit(
+                new Transactions.Request(queue.tenant(), acks, List.of(), QueueCaps.NONE),
+                List.of()));
 
     assertEquals(0, queue.view().pending());
   }
@@ -206,7 +211,9 @@ class DeferredMessagesTest {
             null,
             null,
             false,
-            -1);
+            -1,
+            -1,
+            null);
 
     assertTrue(queue.ack(item).getFirst().success());
     assertEquals(Outcome.DONE, groups().deadLetter(place("p"), 1, "by hand"));
@@ -285,7 +292,10 @@ class DeferredMessagesTest {
     var item = new PushItem("q", "p", null, null, Slice.utf8("later"), null, 3_600, null);
     var request =
         new Transactions.Request(
-            queue.tenant(), List.of(new Transactions.Push(item, null)), List.of());
+            queue.tenant(),
+            List.of(new Transactions.Push(item, null, false, false)),
+            List.of(),
+            QueueCaps.NONE);
     WriterCalls.joined(
         new TransactionCalls(simulation.engine().calls()).submit(request, List.of()));
 

@@ -148,16 +148,18 @@ class FullMemoryTest {
         List.of(
             new Transactions.Ack(
                 PopRequest.QUEUE_MODE, SimulatedQueue.item(leased, AckStatus.COMPLETED)),
-            new Transactions.Push(item("jobs", "p"), null),
-            new Transactions.Push(item("jobs", "a new one"), null));
+            new Transactions.Push(item("jobs", "p"), null, false, false),
+            new Transactions.Push(item("jobs", "a new one"), null, false, false));
     var transactions = new TransactionCalls(calls());
 
     assertRefused(() ->
         WriterCalls.joined(
             transactions.submit(
-                new Transactions.Request(tenant, operations, List.of()), List.of())));
+                new Transactions.Request(tenant, operations, List.of(), QueueCaps.NONE),
+                List.of())));
 
-    var rest = new Transactions.Request(tenant, operations.subList(0, 2), List.of());
+    var rest =
+        new Transactions.Request(tenant, operations.subList(0, 2), List.of(), QueueCaps.NONE);
     assertNull(WriterCalls.joined(transactions.submit(rest, List.of())).reason());
     assertEquals(List.of("m"), texts(jobs.pop(10)));
   }
@@ -280,7 +282,7 @@ class FullMemoryTest {
   void aPushThatWaitsForCapacityGetsAResponseWhenItsTermEnds() {
     fill(tenant);
     simulation.hold();
-    var response = simulation.engine().startPush(tenant, List.of(item("new", "p")));
+    var response = simulation.engine().startPush(tenant, List.of(item("new", "p")), QueueCaps.NONE);
     simulation.step();
     assertFalse(response.isDone());
 

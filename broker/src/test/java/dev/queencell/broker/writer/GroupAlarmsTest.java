@@ -94,7 +94,8 @@ class GroupAlarmsTest {
             null,
             true,
             job.offset(),
-            (int) wait.toMillis()));
+            (int) wait.toMillis(),
+            null));
   }
 
   @ParameterizedTest

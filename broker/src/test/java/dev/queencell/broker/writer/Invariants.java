@@ -77,7 +77,8 @@ final class Invariants {
         .queues()
         .queues(
             term.tenants.leastRecentlyUsedFirst().stream().map(tenant -> tenant.id).toList(),
-            (row, saved) -> require(saved == null, "a loaded queue has no saved state", row));
+            (row, saved) -> require(saved == null, "a loaded queue has no saved state", row),
+            _ -> {});
     storage.view().tenants(invariants::checkPresence);
     invariants.checkCursorsOfAbsent(storage);
   }
@@ -120,7 +121,9 @@ final class Invariants {
     var durable = storage.queues();
     var queues = new ArrayList<Long>();
     durable.queues(
-        List.copyOf(term.tenants.summariesById().keySet()), (row, _) -> queues.add(row.id()));
+        List.copyOf(term.tenants.summariesById().keySet()),
+        (row, _) -> queues.add(row.id()),
+        _ -> {});
     queues.removeIf(id -> term.queues.find(id) != null);
     var queueIds = queues.stream().mapToLong(Long::longValue).toArray();
     var groups = new HashSet<Long>();

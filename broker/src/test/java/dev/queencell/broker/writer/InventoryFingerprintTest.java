@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import java.util.List;
@@ -40,7 +41,7 @@ class InventoryFingerprintTest {
     new SimulatedQueue(simulation, TENANT, "q").configure("");
     simulation.hold();
     var item = new PushItem("q", "p", null, null, Slice.utf8("first"));
-    var _ = simulation.engine().startPush(TENANT, List.of(item));
+    var _ = simulation.engine().startPush(TENANT, List.of(item), QueueCaps.NONE);
     var duringPush = read();
     simulation.release();
     var _ = new QueueCalls(simulation.engine().calls()).purge(TENANT, "q", null);

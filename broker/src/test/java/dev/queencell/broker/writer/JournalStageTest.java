@@ -10,6 +10,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Status;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.storage.journal.FaultyStorage.Fault;
 import java.util.List;
@@ -50,7 +51,7 @@ class JournalStageTest {
 
   private CompletableFuture<List<PushOutcome>> push(String id) {
     var item = new PushItem("jobs", "p", Slice.utf8(id), null, Slice.utf8("1"));
-    return simulation.engine().startPush(TENANT, List.of(item));
+    return simulation.engine().startPush(TENANT, List.of(item), QueueCaps.NONE);
   }
 
   private long stored() {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Transactions.Outcome;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Request;
@@ -30,7 +31,8 @@ class LargeTransactionsTest {
 
   private CompletableFuture<Outcome> start(UUID tenant, int bytes) {
     var item = new PushItem("q", "p", null, null, Slice.utf8("1".repeat(bytes)), null, 0, null);
-    var request = new Request(tenant, List.of(new Push(item, null)), List.of());
+    var request =
+        new Request(tenant, List.of(new Push(item, null, false, false)), List.of(), QueueCaps.NONE);
     var term = simulation.engine().calls().termNow();
     return term.start(new TransactionCommand(request, List.of(), null));
   }

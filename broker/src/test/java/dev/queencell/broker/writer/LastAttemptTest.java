@@ -91,7 +91,9 @@ class LastAttemptTest extends PagingFixture {
               item.leaseId(),
               null,
               retriesPerMessage,
-              item.offset()));
+              item.offset(),
+              -1,
+              null));
     }
     queue.ackItems(items);
     assertEquals(nextPopSize, queue.pop(100).size());

@@ -80,7 +80,8 @@ class OffloadedMessagesTest {
   private AckOutcome ackWithoutLease(Received message, AckStatus status) {
     var partitionId = message.handle().partitionId().toString();
     var item =
-        new AckItem(message.frame().transactionId(), partitionId, status, null, null, false, -1);
+        new AckItem(
+            message.frame().transactionId(), partitionId, status, null, null, false, -1, -1, null);
     return queue.ack(item).getFirst();
   }
 

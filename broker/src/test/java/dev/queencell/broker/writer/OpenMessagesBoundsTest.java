@@ -180,7 +180,9 @@ class OpenMessagesBoundsTest {
     var id = got.getFirst().handle().partitionId().toString();
     var items =
         got.stream()
-            .map(each -> new AckItem(each.frame().transactionId(), id, DLQ, null, null, false, -1));
+            .map(each ->
+                new AckItem(
+                    each.frame().transactionId(), id, DLQ, null, null, false, -1, -1, null));
     var outcomes = queue.ackItems(items.toList());
 
     int filed = (int) outcomes.stream().filter(AckOutcome::deadLettered).count();

@@ -16,6 +16,7 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.ack.AckCommand;
@@ -45,10 +46,18 @@ class OpenMessagesCallsTest extends SharedQueueCase {
         Stream.of(id, id.substring(0, 14) + "4" + id.substring(15))
             .map(text ->
                 new AckItem(
-                    message.frame().transactionId(), text, COMPLETED, null, null, false, -1))
+                    message.frame().transactionId(),
+                    text,
+                    COMPLETED,
+                    null,
+                    null,
+                    false,
+                    -1,
+                    -1,
+                    null))
             .<Transactions.Operation>map(item -> new Transactions.Ack(PopRequest.QUEUE_MODE, item))
             .toList();
-    var request = new Transactions.Request(queue.tenant(), acks, List.of());
+    var request = new Transactions.Request(queue.tenant(), acks, List.of(), QueueCaps.NONE);
 
     assertNull(
         WriterCalls.joined(
@@ -67,7 +76,7 @@ class OpenMessagesCallsTest extends SharedQueueCase {
       simulation.engine().push(queue.tenant(), List.of(item));
     }
     var partitionId = queue.pop(10).getFirst().handle().partitionId().toString();
-    var ack = List.of(new AckItem(id, partitionId, COMPLETED, null, null, false, -1));
+    var ack = List.of(new AckItem(id, partitionId, COMPLETED, null, null, false, -1, -1, null));
 
     assertTrue(queue.ackItems(ack).getFirst().success());
     var again = queue.ackItems(ack).getFirst();
@@ -122,7 +131,15 @@ class OpenMessagesCallsTest extends SharedQueueCase {
           got.stream()
               .map(m ->
                   new AckItem(
-                      m.frame().transactionId(), id.toString(), DLQ, null, null, false, -1));
+                      m.frame().transactionId(),
+                      id.toString(),
+                      DLQ,
+                      null,
+                      null,
+                      false,
+                      -1,
+                      -1,
+                      null));
       commands.add(
           new AckCommand(
               queue.tenant(),

@@ -178,7 +178,9 @@ class PagingTest extends PagingFixture {
             message.handle().leaseId().toString(),
             "declined",
             false,
-            -1);
+            -1,
+            -1,
+            null);
     queue.ack(failure);
     assertNotNull(pagedOutFailure());
 

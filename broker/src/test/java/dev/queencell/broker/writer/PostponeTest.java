@@ -47,7 +47,8 @@ class PostponeTest {
         null,
         true,
         named.offset(),
-        waitMs);
+        waitMs,
+        null);
   }
 
   private void postpone(Received job, int waitMs) {

@@ -11,6 +11,7 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Metering.QueueDepth;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.storage.Rows.QueueRow;
 import dev.queencell.broker.storage.Slice;
@@ -317,7 +318,7 @@ class ResidencyTest {
 
   private CompletableFuture<List<PushOutcome>> start(SimulatedQueue queue, String text) {
     var item = new PushItem(queue.name(), "p", null, null, Slice.utf8(text));
-    return simulation.engine().startPush(queue.tenant(), List.of(item));
+    return simulation.engine().startPush(queue.tenant(), List.of(item), QueueCaps.NONE);
   }
 
   private void push(SimulatedQueue queue, String text) {

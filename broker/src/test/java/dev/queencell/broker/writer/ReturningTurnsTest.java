@@ -82,7 +82,8 @@ class ReturningTurnsTest {
         null,
         perMessage,
         named.offset(),
-        waitMs);
+        waitMs,
+        null);
   }
 
   private void ack(Received job, AckStatus status, int waitMs) {

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
@@ -125,7 +126,8 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
   }
 
   List<AckOutcome> ackItems(List<AckItem> items) {
-    return EngineResults.await(simulation.engine().startAck(tenant, PopRequest.QUEUE_MODE, items));
+    return EngineResults.await(
+        simulation.engine().startAck(tenant, Grants.ALL, PopRequest.QUEUE_MODE, items));
   }
 
   /** An acknowledgement with its offset, as the libraries send it; a span ignores the offset. */
@@ -137,7 +139,9 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
         message.handle().leaseId().toString(),
         null,
         false,
-        message.handle().offset());
+        message.handle().offset(),
+        -1,
+        null);
   }
 
   /** Seeks to the end of all partitions; returns their number. */

@@ -79,7 +79,9 @@ class SpanLeaseTest {
                 last.leaseId(),
                 null,
                 perMessage,
-                -1));
+                -1,
+                -1,
+                null));
 
     queue.ackItems(items);
 

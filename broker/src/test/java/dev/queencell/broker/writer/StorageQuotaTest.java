@@ -118,7 +118,8 @@ class StorageQuotaTest {
     var result = new PushItem("results", "p", null, null, Slice.utf8("x".repeat(resultBytes)));
     var operations =
         List.<Transactions.Operation>of(
-            new Transactions.Ack(PopRequest.QUEUE_MODE, ack), new Transactions.Push(result, null));
+            new Transactions.Ack(PopRequest.QUEUE_MODE, ack),
+            new Transactions.Push(result, null, false, false));
     var request = new Transactions.Request(queue.tenant(), operations, List.of(), CAPS);
     return WriterCalls.joined(
         new TransactionCalls(simulation.engine().calls()).submit(request, List.of()));
@@ -151,7 +152,8 @@ class StorageQuotaTest {
 
     var own = SimulatedQueue.item(message, COMPLETED);
     var late =
-        new AckItem(own.transactionId(), own.partitionId(), COMPLETED, null, null, false, -1);
+        new AckItem(
+            own.transactionId(), own.partitionId(), COMPLETED, null, null, false, -1, -1, null);
 
     assertThrows(HttpProblem.class, () -> commit(late, 1));
     assertEquals(List.of("a"), texts(pop()));

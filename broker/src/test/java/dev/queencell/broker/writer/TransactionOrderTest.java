@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.writer.calls.TransactionCalls;
@@ -50,12 +51,14 @@ class TransactionOrderTest {
     var ack =
         namesLease
             ? own
-            : new AckItem(own.transactionId(), own.partitionId(), COMPLETED, null, null, false, -1);
+            : new AckItem(
+                own.transactionId(), own.partitionId(), COMPLETED, null, null, false, -1, -1, null);
     var output = new PushItem("out", "p", null, null, message.payload());
     var operations =
         List.<Transactions.Operation>of(
-            new Transactions.Ack(PopRequest.QUEUE_MODE, ack), new Transactions.Push(output, null));
-    var request = new Transactions.Request(in.tenant(), operations, List.of());
+            new Transactions.Ack(PopRequest.QUEUE_MODE, ack),
+            new Transactions.Push(output, null, false, false));
+    var request = new Transactions.Request(in.tenant(), operations, List.of(), QueueCaps.NONE);
     return WriterCalls.joined(
         new TransactionCalls(simulation.engine().calls()).submit(request, List.of()));
   }
@@ -111,7 +114,7 @@ class TransactionOrderTest {
               .map(i -> SimulatedQueue.item(got.get(i), COMPLETED))
               .<Transactions.Operation>map(
                   item -> new Transactions.Ack(PopRequest.QUEUE_MODE, item));
-      var request = new Transactions.Request(in.tenant(), acks.toList(), List.of());
+      var request = new Transactions.Request(in.tenant(), acks.toList(), List.of(), QueueCaps.NONE);
       var refusal =
           WriterCalls.joined(
               new TransactionCalls(simulation.engine().calls()).submit(request, List.of()));

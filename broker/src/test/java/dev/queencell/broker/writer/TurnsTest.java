@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
@@ -276,7 +277,7 @@ class TurnsTest {
       var messages = startPop("audit", WIDTH, WIDTH).resultNow();
       assertTrue(seen.addAll(SimulatedQueue.texts(messages)), "stopped after " + seen.size());
       var acks = messages.stream().map(one -> SimulatedQueue.item(one, AckStatus.COMPLETED));
-      simulation.engine().startAck(TENANT, "audit", acks.toList()).resultNow();
+      simulation.engine().startAck(TENANT, Grants.ALL, "audit", acks.toList()).resultNow();
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.queencell.enginebench;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckStatus;
@@ -152,10 +153,12 @@ final class Group {
                       lease,
                       null,
                       false,
-                      -1)));
+                      -1,
+                      -1,
+                      null)));
     }
     loop.onResponse(
-        engine.startAck(Topic.TENANT, request.group(), items),
+        engine.startAck(Topic.TENANT, Grants.ALL, request.group(), items),
         outcomes -> {
           for (var outcome : outcomes) {
             if (!outcome.success()) {

@@ -3,6 +3,7 @@ package dev.queencell.enginebench;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.QueueCaps;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
@@ -40,7 +41,7 @@ final class Topic {
   /** Pushes messages of one partition, and continues when all are committed. */
   void push(int partition, List<PushItem> items, Runnable then) {
     loop.onResponse(
-        engine.startPush(TENANT, items),
+        engine.startPush(TENANT, items, QueueCaps.NONE),
         outcomes -> {
           for (var outcome : outcomes) {
             if (outcome.status() != PushOutcome.Status.QUEUED) {

@@ -324,7 +324,8 @@ final class ItemReader {
                 error,
                 perMessage,
                 offset,
-                status == AckStatus.POSTPONE ? postponeMs : retryDelayMs));
+                status == AckStatus.POSTPONE ? postponeMs : retryDelayMs,
+                /* call= */ null));
     lastAck = idFirst ? ack : null;
     lastAckRestFrom = restFrom;
     lastAckRestTo = scan.mark();
@@ -374,7 +375,8 @@ final class ItemReader {
             last.error(),
             last.retriesPerMessage(),
             last.offset(),
-            last.retryDelayMs()));
+            last.retryDelayMs(),
+            /* call= */ null));
   }
 
   /**

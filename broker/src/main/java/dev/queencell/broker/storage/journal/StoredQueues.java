@@ -39,12 +39,10 @@ public interface StoredQueues extends AutoCloseable {
   /** Maps the id that a partition had before its tenant moved to this cell to its current id. */
   record FormerId(UUID tenant, UUID formerId, UUID partitionId) {}
 
-  /** Visits the queues of some tenants, oldest first, each with its saved state or null. */
-  default void queues(List<UUID> tenants, BiConsumer<QueueRow, byte[]> each) throws SQLException {
-    queues(tenants, each, _ -> {});
-  }
-
-  /** Visits the queues, and the paging row of each queue that has paged-out partitions. */
+  /**
+   * Visits the queues of some tenants, oldest first, each with its saved state or null, and the
+   * paging row of each queue that has paged-out partitions.
+   */
   void queues(List<UUID> tenants, BiConsumer<QueueRow, byte[]> each, Consumer<PagingRow> paging)
       throws SQLException;
 

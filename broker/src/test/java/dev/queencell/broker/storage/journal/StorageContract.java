@@ -430,7 +430,7 @@ abstract class StorageContract extends StorageFixture {
   private byte[] savedState() throws SQLException {
     var states = new HashMap<Long, byte[]>();
     try (var stored = reader.queues()) {
-      stored.queues(List.of(tenant), (row, state) -> states.put(row.id(), state));
+      stored.queues(List.of(tenant), (row, state) -> states.put(row.id(), state), _ -> {});
     }
     return states.get(id);
   }

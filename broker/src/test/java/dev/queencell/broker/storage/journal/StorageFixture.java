@@ -133,7 +133,7 @@ abstract class StorageFixture {
   List<Record> queuesAndGroups() throws SQLException {
     var rows = new ArrayList<Record>();
     try (var stored = reader.queues()) {
-      stored.queues(List.of(tenant), (row, _) -> rows.add(row));
+      stored.queues(List.of(tenant), (row, _) -> rows.add(row), _ -> {});
       stored.groups(new long[] {id}, rows::add);
     }
     return rows;
