@@ -29,6 +29,7 @@ import dev.queencell.broker.storage.QueueOptions;
 import dev.queencell.broker.storage.Timeline;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.platform.sql.DatabaseAges;
 import dev.queencell.platform.sql.PrimaryStatus;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -278,7 +279,7 @@ public final class FixtureEngine implements Engine {
 
   @Override
   public PrimaryStatus primary() {
-    return PrimaryStatus.NONE;
+    return new PrimaryStatus(null, 0, 0, null, false, 0, DatabaseAges.NONE, 0, null, null);
   }
 
   @Override

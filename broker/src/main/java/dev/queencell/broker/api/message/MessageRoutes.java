@@ -48,8 +48,7 @@ public record MessageRoutes(
     PopRoute pops,
     Tenancy tenancy,
     BodyBudget bodies,
-    Refusals refusals)
-    implements AsyncRoutes<AsyncExchange> {
+    Refusals refusals) {
   private static final String DISCOVERY = "/api/v1/pop";
   private static final String QUEUE = DISCOVERY + "/queue/";
   private static final String PARTITION = "/partition/";
@@ -105,8 +104,7 @@ public record MessageRoutes(
         405, "HEAD is not allowed, since a pop consumes messages", "method_not_allowed");
   }
 
-  @Override
-  public boolean begin(AsyncExchange request) {
+  private boolean begin(AsyncExchange request) {
     if (engine.role() == Engine.Role.STANDBY) {
       // A standby forwards the request to the owner, on a thread.
       return false;
@@ -199,11 +197,6 @@ public record MessageRoutes(
         return engine.burst();
       }
     };
-  }
-
-  @Override
-  public Runnable burst() {
-    return engine.burst();
   }
 
   /**

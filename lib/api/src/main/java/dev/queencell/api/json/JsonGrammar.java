@@ -28,7 +28,6 @@ public final class JsonGrammar {
   private static final long BACKSLASHES = '\\' * ONES;
   private static final long SPACES = ' ' * ONES;
 
-  private final int nestingMax;
   private boolean hadEscape;
 
   private final byte[] text;
@@ -37,13 +36,7 @@ public final class JsonGrammar {
   private long[] objects = new long[1];
 
   public JsonGrammar(byte[] text) {
-    this(text, NESTING_MAX);
-  }
-
-  /** A grammar that refuses a value which is nested deeper than {@code nestingMax}. */
-  public JsonGrammar(byte[] text, int nestingMax) {
     this.text = text;
-    this.nestingMax = nestingMax;
   }
 
   /** Whether the last string that was walked over holds an escape. */
@@ -244,8 +237,8 @@ public final class JsonGrammar {
   }
 
   private void open(int depth, boolean object, int at) {
-    if (depth >= nestingMax) {
-      throw bad("nesting deeper than %d at byte %d".formatted(nestingMax, at));
+    if (depth >= NESTING_MAX) {
+      throw bad("nesting deeper than %d at byte %d".formatted(NESTING_MAX, at));
     }
     int word = depth / Long.SIZE;
     if (word == objects.length) {

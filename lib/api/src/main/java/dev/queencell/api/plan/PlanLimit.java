@@ -14,28 +14,28 @@ import java.util.Optional;
  * <p>{@code docs/contributors/extending.md} lists the steps for adding a limit.
  */
 public enum PlanLimit {
-  MAX_REQ_PER_SEC(Type.RATE, "requests", 0),
+  MAX_REQ_PER_SEC(Type.RATE, 0),
   REQ_BURST(MAX_REQ_PER_SEC),
-  MAX_MSGS_PER_SEC(Type.RATE, "messages", 0),
+  MAX_MSGS_PER_SEC(Type.RATE, 0),
   MSGS_BURST(MAX_MSGS_PER_SEC),
-  MAX_QUEUES(Type.CAP, "queues", 0),
-  MAX_PARTITIONS_PER_QUEUE(Type.CAP, "partitions", 0),
-  MAX_PARKED_POPS(Type.CAP, "pops", 0),
-  MAX_PAYLOAD_BYTES(Type.SIZE, "bytes", 0),
-  MAX_BATCH_ITEMS(Type.SIZE, "messages", 0),
-  MAX_RETAINED_BYTES(Type.QUOTA, "bytes", 0),
-  MAX_RETENTION_SECONDS(Type.CAP, "seconds", 0),
-  MONTHLY_MSGS_QUOTA(Type.QUOTA, "messages", 0),
-  MAX_GROUPS(Type.CAP, "groups", 0),
-  MAX_CONNECTIONS(Type.CAP, "connections", 0),
-  MAX_BYTES_PER_SEC(Type.RATE, "bytes", 1),
-  MAX_MESSAGE_GROUPS(Type.CAP, "groups", 0),
-  MAX_OPEN_MESSAGES(Type.CAP, "messages", 0),
-  MAX_SCHEDULES(Type.CAP, "schedules", 0),
-  MAX_TARGET_CALLS(Type.CAP, "calls", 0),
-  DEFAULT_RETENTION_SECONDS(Type.DEFAULT, "seconds", 1),
-  MAX_IDLE_DAYS(Type.AGE, "days", 1),
-  MAX_DORMANT_DAYS(Type.AGE, "days", 7);
+  MAX_QUEUES(Type.CAP, 0),
+  MAX_PARTITIONS_PER_QUEUE(Type.CAP, 0),
+  MAX_PARKED_POPS(Type.CAP, 0),
+  MAX_PAYLOAD_BYTES(Type.SIZE, 0),
+  MAX_BATCH_ITEMS(Type.SIZE, 0),
+  MAX_RETAINED_BYTES(Type.QUOTA, 0),
+  MAX_RETENTION_SECONDS(Type.CAP, 0),
+  MONTHLY_MSGS_QUOTA(Type.QUOTA, 0),
+  MAX_GROUPS(Type.CAP, 0),
+  MAX_CONNECTIONS(Type.CAP, 0),
+  MAX_BYTES_PER_SEC(Type.RATE, 1),
+  MAX_MESSAGE_GROUPS(Type.CAP, 0),
+  MAX_OPEN_MESSAGES(Type.CAP, 0),
+  MAX_SCHEDULES(Type.CAP, 0),
+  MAX_TARGET_CALLS(Type.CAP, 0),
+  DEFAULT_RETENTION_SECONDS(Type.DEFAULT, 1),
+  MAX_IDLE_DAYS(Type.AGE, 1),
+  MAX_DORMANT_DAYS(Type.AGE, 7);
 
   /**
    * The kinds of plan limit, by what the value means. Sizes and quotas always refuse a request that
@@ -65,13 +65,11 @@ public enum PlanLimit {
 
   private final String column = name().toLowerCase(Locale.ROOT);
   private final Type type;
-  private final String unit;
   private final long min;
   private final PlanLimit rate;
 
-  PlanLimit(Type type, String unit, long min) {
+  PlanLimit(Type type, long min) {
     this.type = type;
-    this.unit = unit;
     this.min = min;
     this.rate = null;
   }
@@ -79,7 +77,6 @@ public enum PlanLimit {
   /** The burst of a rate. */
   PlanLimit(PlanLimit rate) {
     this.type = Type.BURST;
-    this.unit = rate.unit;
     this.min = rate.min;
     this.rate = rate;
   }
@@ -101,11 +98,6 @@ public enum PlanLimit {
 
   public Type type() {
     return type;
-  }
-
-  /** What the limit counts, in the plural. */
-  public String unit() {
-    return unit;
   }
 
   /** The least value; the greatest is {@link Long#MAX_VALUE}. */

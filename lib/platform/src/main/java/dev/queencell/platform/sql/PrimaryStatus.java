@@ -27,9 +27,6 @@ public record PrimaryStatus(
     long clockOffsetMs,
     String unreachable,
     String unwritable) {
-  /** Before the first session. */
-  public static final PrimaryStatus NONE =
-      new PrimaryStatus(null, 0, 0, null, false, 0, DatabaseAges.NONE, 0, null, null);
 
   static final String NOT_SYNCHRONOUS =
       "the primary has replicas and none is synchronous: a failover loses the last commits";
