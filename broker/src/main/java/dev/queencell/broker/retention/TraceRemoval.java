@@ -13,26 +13,18 @@ import java.util.UUID;
  * bounded rows and bytes, outside the broker's writer thread. Used by one thread, on a session that
  * ends if another broker takes over.
  */
-final class TraceRemoval {
+record TraceRemoval(Term term, Connection session) {
   private static final Statements SQL = Statements.beside(TraceRemoval.class);
   private static final int STEP_ROWS = 500;
   private static final long STEP_BYTES = 4L * 1024 * 1024;
 
-  private final Term term;
-  private final Tx tx;
-
-  TraceRemoval(Term term, Connection session) {
-    this.term = term;
-    this.tx = new Tx(session, SQL);
-  }
-
   /** Deletes some traces that are older than {@code days}; false when there were none. */
   boolean expire(int days) throws SQLException {
-    var tenant = tx.one("traces/oldest_tenant", UUID.class, days);
-    return tenant.isPresent() && remove(tenant.get(), days);
-  }
-
-  private boolean remove(UUID tenant, int days) throws SQLException {
+    var tx = new Tx(session, SQL);
+    var tenant = tx.one("traces/oldest_tenant", UUID.class, days).orElse(null);
+    if (tenant == null) {
+      return false;
+    }
     long bytes = tx.number("traces/remove", tenant, STEP_ROWS, STEP_BYTES, days);
     new RetentionCalls(term).tracesDeleted(tenant, bytes);
     if (term.totals(tenant).traceBytes() == 0) {

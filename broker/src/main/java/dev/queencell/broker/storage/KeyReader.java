@@ -14,26 +14,16 @@ import java.util.Set;
  * messages) from PostgreSQL. It reads whole ranges to load a deduplication window into memory. For
  * a window that is too large for that, it builds an index in steps and looks up single keys. Each
  * statement reads only the requested rows. Not thread-safe: one per session.
+ *
+ * @param tx has the statements of this package
+ * @param id the partition's
  */
-public final class KeyReader implements StoredKeys {
+public record KeyReader(Tx tx, long id, SlotRange slots, Disk disk) implements StoredKeys {
 
   /** The most rows and bytes that one step of indexing reads. */
   private static final int INDEX_ROWS_MAX = 5_000;
 
   private static final long INDEX_BYTES_MAX = 16L * 5_000;
-
-  private final Tx tx;
-  private final Disk disk;
-  private final long id;
-  private final SlotRange slots;
-
-  /** Reads through {@code tx}, which has the statements of this package. */
-  public KeyReader(Tx tx, Source source, Disk disk) {
-    this.disk = disk;
-    this.id = source.partitionId();
-    this.slots = source.slots();
-    this.tx = tx;
-  }
 
   @Override
   public Mark mark(long sinceMicros) throws SQLException {

@@ -28,18 +28,7 @@ import java.util.stream.Stream;
  * Reads the rows for loading tenants from PostgreSQL. The reads share one transaction, because the
  * JDBC driver fetches results in batches only inside a transaction.
  */
-final class PostgresQueues implements StoredQueues {
-
-  private final Connection session;
-  private final Tx tx;
-  private final SegmentReader segments;
-
-  PostgresQueues(Connection session, Tx tx, SegmentReader segments) throws SQLException {
-    this.session = session;
-    this.tx = tx;
-    this.segments = segments;
-    session.setAutoCommit(false);
-  }
+record PostgresQueues(Connection session, Tx tx, SegmentReader segments) implements StoredQueues {
 
   @Override
   public void queues(

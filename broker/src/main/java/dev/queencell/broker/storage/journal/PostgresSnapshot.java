@@ -28,19 +28,11 @@ import java.util.stream.Stream;
  * A consistent, read-only view of the broker's database ({@link Snapshot}), implemented as one
  * repeatable-read transaction on a dedicated connection.
  */
-final class PostgresSnapshot implements Snapshot {
+record PostgresSnapshot(Connection connection, Tx tx) implements Snapshot {
   private static final Statements SQL = Statements.beside(PostgresSnapshot.class);
 
   /** The newest segments are found by their index, also where the planner would rather read all. */
   private static final String SESSION_SETTINGS = "SET enable_seqscan = off; SET jit = off";
-
-  private final Connection connection;
-  private final Tx tx;
-
-  private PostgresSnapshot(Connection connection) {
-    this.connection = connection;
-    this.tx = new Tx(connection, SQL);
-  }
 
   static Snapshot open(Database database) throws SQLException {
     var connection =
@@ -48,7 +40,7 @@ final class PostgresSnapshot implements Snapshot {
     try {
       connection.setAutoCommit(false);
       connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
-      return new PostgresSnapshot(connection);
+      return new PostgresSnapshot(connection, new Tx(connection, SQL));
     } catch (SQLException e) {
       Database.close(connection);
       throw e;

@@ -67,6 +67,7 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
 
     @Override
     public StoredQueues queues() throws SQLException {
+      session.setAutoCommit(false);
       return new PostgresQueues(session, tx, segments);
     }
 
@@ -77,7 +78,7 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
 
     @Override
     public StoredKeys keys(SegmentReader.Source partition) {
-      return new KeyReader(storeTx, partition, disk);
+      return new KeyReader(storeTx, partition.partitionId(), partition.slots(), disk);
     }
 
     @Override

@@ -5,19 +5,10 @@ import java.util.Arrays;
 /**
  * The number of billable messages in a broker's response. The multiplexed connection to the proxy
  * carries this count beside the response, so that the proxy need not scan the body. Immutable.
+ *
+ * @param starts null when the messages count however much of the response arrives
  */
-public final class MessageCount {
-  /** Null when the messages count however much of the response arrives. */
-  private final int[] starts;
-
-  private final int total;
-  private final int spooled;
-
-  private MessageCount(int[] starts, int total, int spooled) {
-    this.starts = starts;
-    this.total = total;
-    this.spooled = spooled;
-  }
+public record MessageCount(int[] starts, int total, int spooled) {
 
   /**
    * The messages that a push has stored.
@@ -45,9 +36,5 @@ public final class MessageCount {
     }
     int found = Arrays.binarySearch(starts, 0, total, bytes);
     return found < 0 ? -found - 1 : found;
-  }
-
-  public int spooled() {
-    return spooled;
   }
 }
