@@ -7,6 +7,7 @@ import dev.queencell.broker.api.maintenance.Maintenance;
 import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineStats;
+import dev.queencell.broker.engine.Metering.Commands;
 import dev.queencell.broker.engine.Metering.TenantCounts;
 import dev.queencell.broker.host.ProcessUse;
 import dev.queencell.broker.spool.Pushes;
@@ -35,6 +36,7 @@ import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
+import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -285,47 +287,32 @@ public final class MetricsPages {
 
   /** The meters of the writer's inbox, of the requests in each commit, and of autopilot. */
   private void commandMeters() {
-    var metering = engine.metering();
     for (var kind : CommandKind.values()) {
       var name = kind.name().toLowerCase(Locale.ROOT);
-      DoubleSupplier waiting = () -> metering.commands(kind).waiting();
-      meters.gauge(
-          "queen.admission.waiting", "Commands waiting for the writer", waiting, "lane", name);
+      String[] lane = {"lane", name};
+      var waiting = of(kind, Commands::waiting);
+      var admitted = of(kind, Commands::admitted);
+      var waited = of(kind, commands -> commands.waitNanos() / NANOS_PER_SECOND);
+      meters.gauge("queen.admission.waiting", "Commands waiting for the writer", waiting, lane);
+      meters.counter("queen.admission.admitted", "Commands admitted to the writer", admitted, lane);
       meters.counter(
-          "queen.admission.admitted",
-          "Commands admitted to the writer",
-          () -> engine.metering().commands(kind).admitted(),
-          "lane",
-          name);
-      meters.counter(
-          "queen.admission.wait.seconds",
-          "Time that commands waited for the writer",
-          () -> engine.metering().commands(kind).waitNanos() / NANOS_PER_SECOND,
-          "lane",
-          name);
+          "queen.admission.wait.seconds", "Time that commands waited for the writer", waited, lane);
       if (kind != CommandKind.MAINT) {
-        meters.counter(
-            "queen.batch.commits",
-            "Commits that included this operation",
-            () -> engine.metering().commands(kind).commits(),
-            "op",
-            name);
-        meters.counter(
-            "queen.batch.requests",
-            "Requests in commits, by operation",
-            () -> engine.metering().commands(kind).requests(),
-            "op",
-            name);
-        meters.counter(
-            "queen.batch.messages",
-            "Messages in commits, by operation",
-            () -> engine.metering().commands(kind).messages(),
-            "op",
-            name);
+        String[] op = {"op", name};
+        var commits = of(kind, Commands::commits);
+        var requests = of(kind, Commands::requests);
+        var messages = of(kind, Commands::messages);
+        meters.counter("queen.batch.commits", "Commits that included this operation", commits, op);
+        meters.counter("queen.batch.requests", "Requests in commits, by operation", requests, op);
+        meters.counter("queen.batch.messages", "Messages in commits, by operation", messages, op);
       }
     }
     autopilotMeters("on", true);
     autopilotMeters("shadow", false);
+  }
+
+  private DoubleSupplier of(CommandKind kind, ToDoubleFunction<Commands> value) {
+    return () -> value.applyAsDouble(engine.metering().commands(kind));
   }
 
   private void autopilotMeters(String mode, boolean applied) {
