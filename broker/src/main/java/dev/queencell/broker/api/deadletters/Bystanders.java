@@ -1,7 +1,6 @@
 package dev.queencell.broker.api.deadletters;
 
 import dev.queencell.broker.api.deadletters.DeadLetters.DeadLetter;
-import dev.queencell.broker.api.json.BodyScan;
 import dev.queencell.broker.storage.ReplayJob.Mark;
 import dev.queencell.broker.storage.ReplayJob.Order;
 import dev.queencell.platform.HttpProblem;
@@ -10,7 +9,6 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.UUID;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Refuses a replay that would repeat the work of <em>bystanders</em>: the consumer groups that read
@@ -20,14 +18,6 @@ import tools.jackson.databind.node.ObjectNode;
  */
 record Bystanders(SearchBudget budget) {
   private static final int NAMED_MAX = 20;
-
-  /** Whether a request asks for the replay although it has bystanders. */
-  static boolean areAccepted(ObjectNode request) {
-    if (request.hasNonNull("allGroups") && !request.get("allGroups").isBoolean()) {
-      throw BodyScan.bad("allGroups must be true or false");
-    }
-    return request.path("allGroups").booleanValue(false);
-  }
 
   /**
    * @param ids those that a search has found between the two positions; null for all

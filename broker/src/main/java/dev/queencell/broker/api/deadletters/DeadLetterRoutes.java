@@ -180,7 +180,7 @@ public record DeadLetterRoutes(
     return new Destination(
         queue == null ? toQueue : queue,
         destinationName(body, "partition"),
-        Bystanders.areAccepted(body));
+        ApiRequest.flag(body, "allGroups"));
   }
 
   /** The queue or the partition of a destination, trimmed; null when it is not given. */

@@ -44,7 +44,7 @@ public record ReplayRoutes(ReplayRunner runner) {
   private Document start(UUID tenant, ObjectNode request, QueueCaps caps) {
     var order = order(request);
     int limit = number(request, "limit", Integer.MAX_VALUE, Integer.MAX_VALUE);
-    boolean allGroups = Bystanders.areAccepted(request);
+    boolean allGroups = ApiRequest.flag(request, "allGroups");
     try {
       return document(runner.jobs.start(tenant, order, limit, allGroups, caps)).withStatus(202);
     } finally {

@@ -118,10 +118,7 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
    * @param endByDefault whether a body without a target means the end
    */
   private static String seekTime(ObjectNode body, boolean endByDefault) {
-    if (body.hasNonNull("toEnd") && !body.get("toEnd").isBoolean()) {
-      throw BodyScan.bad("toEnd must be true or false");
-    }
-    boolean toEnd = body.path("toEnd").booleanValue(false);
+    boolean toEnd = ApiRequest.flag(body, "toEnd");
     var time = ApiRequest.text(body, "timestamp");
     if (time != null && !time.isEmpty()) {
       if (toEnd) {

@@ -279,4 +279,21 @@ public final class ApiRequest {
     }
     return body.path(field).stringValue(null);
   }
+
+  /** The same for a field that must be there. */
+  public static String requiredText(ObjectNode body, String field) {
+    var text = text(body, field);
+    if (text == null) {
+      throw BodyScan.bad(field + " is missing");
+    }
+    return text;
+  }
+
+  /** A field of a body that must be true or false; false when it is absent or null. */
+  public static boolean flag(ObjectNode body, String field) {
+    if (body.hasNonNull(field) && !body.get(field).isBoolean()) {
+      throw BodyScan.bad(field + " must be true or false");
+    }
+    return body.path(field).booleanValue(false);
+  }
 }

@@ -1,6 +1,5 @@
 package dev.queencell.broker.api.http;
 
-import dev.queencell.broker.api.json.BodyScan;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.http.selector.AsyncExchange;
@@ -71,7 +70,7 @@ public final class BodyBudget {
     int cap = Math.min(Routing.of(ctx).bodyBytesMax(), bodyBytesMax);
     long announced = ctx.req().getContentLengthLong();
     if (announced > cap) {
-      throw tooLarge(cap);
+      throw HttpServer.tooLarge(cap);
     }
     var share = take(ctx, announced < 0 ? cap : announced);
     try (var upload = uploads.open(ctx)) {
@@ -121,7 +120,7 @@ public final class BodyBudget {
   private static byte[] readExactly(InputStream body, int length) throws IOException {
     var bytes = new byte[length];
     if (length > 0 && body.readNBytes(bytes, 0, length) < length) {
-      throw BodyScan.bad("the connection closed before the body was complete");
+      throw HttpServer.brokenBody();
     }
     return bytes;
   }
@@ -129,7 +128,7 @@ public final class BodyBudget {
   private static byte[] readUnannounced(InputStream body, int cap) throws IOException {
     var bytes = body.readNBytes(cap + 1);
     if (bytes.length > cap) {
-      throw tooLarge(cap);
+      throw HttpServer.tooLarge(cap);
     }
     return bytes;
   }
@@ -163,10 +162,5 @@ public final class BodyBudget {
 
   private long counted(long bytes) {
     return bytes <= UNCOUNTED_BYTES_MAX ? 0 : Math.min(shares.budgetBytes(), bytes);
-  }
-
-  /** The 413 for a body; the server itself discards the unread rest. */
-  private static HttpProblem tooLarge(int cap) {
-    return new HttpProblem(413, "body is larger than " + cap + " bytes", "payload_too_large");
   }
 }

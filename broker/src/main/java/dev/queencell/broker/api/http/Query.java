@@ -71,7 +71,8 @@ public final class Query {
 
   /** A search string, checked by {@link Names#text}; null when it is absent or empty. */
   public String storable(String name) {
-    return text(name) == null ? null : Names.text(text(name), name);
+    var value = text(name);
+    return value == null ? null : Names.text(value, name);
   }
 
   /**

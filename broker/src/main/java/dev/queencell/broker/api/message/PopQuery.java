@@ -77,8 +77,8 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
         fromNew(query.text("subscriptionMode"), from, config.subscribeFromNew()) && !queueMode;
     var fromInstant = queueMode || from == null ? null : Times.parse(from);
     boolean piloted = query.flag("autopilot") && group != null && !conflation;
-    var namespace = checkedOrNull(query, "namespace");
-    var task = checkedOrNull(query, "task");
+    var namespace = query.storable("namespace");
+    var task = query.storable("task");
 
     // Autopilot chooses the parameters that a pop of a whole queue has not sent.
     var mode = piloted && queue != null && partition == null ? config.autopilot().mode() : Mode.OFF;
@@ -171,10 +171,5 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
       // "all", and any other value that clients send: none of them means to skip existing messages.
       default -> false;
     };
-  }
-
-  private static String checkedOrNull(Query query, String name) {
-    var value = query.text(name);
-    return value == null ? null : Names.text(value, name);
   }
 }

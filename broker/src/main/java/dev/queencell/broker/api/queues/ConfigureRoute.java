@@ -42,7 +42,7 @@ public record ConfigureRoute(Engine engine) {
 
   private Document configure(ApiRequest request, Access access, ObjectNode body) {
     var tenant = access.tenant();
-    var queue = queueName(body);
+    var queue = Names.checked(ApiRequest.requiredText(body, "queue"), "bad body: queue");
     access.grants().requireQueue(queue);
     boolean replace = replaces(body.get("mode"));
     var options = options(body);
@@ -126,14 +126,6 @@ public record ConfigureRoute(Engine engine) {
     return Stream.concat(unknown, misplaced).toList();
   }
 
-  private static String queueName(ObjectNode request) {
-    var queue = ApiRequest.text(request, "queue");
-    if (queue == null) {
-      throw BodyScan.bad("queue is missing");
-    }
-    return Names.checked(queue, "bad body: queue");
-  }
-
   private static boolean replaces(JsonNode mode) {
     if (mode == null || mode.isNull()) {
       return false;
@@ -176,13 +168,11 @@ public record ConfigureRoute(Engine engine) {
     for (var name : SINK_HOLDS) {
       var option = OptionTable.named(name).orElseThrow();
       if (options.hasNonNull(name) && !option.accepts(options.get(name))) {
-        return invalid(name, option.bounds());
+        return Document.of("error", name + " " + option.bounds())
+            .put("invalid", name)
+            .withStatus(400);
       }
     }
     return null;
-  }
-
-  private static Document invalid(String option, String what) {
-    return Document.of("error", option + " " + what).put("invalid", option).withStatus(400);
   }
 }

@@ -5,7 +5,6 @@ import dev.queencell.broker.api.http.ApiRoutes;
 import dev.queencell.broker.api.http.Document;
 import dev.queencell.broker.api.http.Names;
 import dev.queencell.broker.api.http.Refusals;
-import dev.queencell.broker.api.json.BodyScan;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import java.util.UUID;
@@ -44,10 +43,7 @@ public record QueueRemovals(
   private Document purge(ApiRequest request) {
     var tenant = request.tenant();
     var body = request.utf8Json();
-    var queue = ApiRequest.text(body, "queue");
-    if (queue == null) {
-      throw BodyScan.bad("queue is missing");
-    }
+    var queue = ApiRequest.requiredText(body, "queue");
     var partition = ApiRequest.text(body, "partition");
     long deleted =
         purges

@@ -440,7 +440,7 @@ public final class HttpServer implements AutoCloseable {
     response.getOutputStream().write(body);
   }
 
-  private static HttpProblem tooLarge(long maxBytes) {
+  public static HttpProblem tooLarge(long maxBytes) {
     return new HttpProblem(413, "body is larger than " + maxBytes + " bytes", "payload_too_large");
   }
 
