@@ -4,7 +4,6 @@ import dev.queencell.broker.api.json.JsonOut;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.http.server.HttpServer;
-import dev.queencell.http.server.StalledResponse;
 import dev.queencell.platform.Json;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -27,7 +26,7 @@ public final class Responses {
   static void send(Context ctx, int status, String type, byte[] body, int length)
       throws IOException {
     if (length > TenantShares.SMALL_BYTES) {
-      StalledResponse.watch(ctx, Shares.STALL_MS_MAX);
+      HttpServer.watchResponse(ctx, Shares.STALL_MS_MAX);
     }
     var response = ctx.res();
     response.setStatus(status);
@@ -38,7 +37,7 @@ public final class Responses {
 
   /** Starts a 200 response of unknown length, and returns the stream for its chunks. */
   static OutputStream chunked(Context ctx) throws IOException {
-    StalledResponse.watch(ctx, Shares.STALL_MS_MAX);
+    HttpServer.watchResponse(ctx, Shares.STALL_MS_MAX);
     var response = ctx.res();
     response.setStatus(200);
     response.setContentType(JSON);

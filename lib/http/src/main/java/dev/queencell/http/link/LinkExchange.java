@@ -233,8 +233,7 @@ final class LinkExchange implements AsyncExchange {
   @Override
   public void send(HttpProblem problem) {
     problem.headers(this::responseHeader);
-    var json = problem.body();
-    send(problem.status(), json, json.length, () -> {});
+    refuse(problem.status(), problem.body());
   }
 
   @Override

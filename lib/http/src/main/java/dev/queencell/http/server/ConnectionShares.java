@@ -1,10 +1,10 @@
 package dev.queencell.http.server;
 
+import dev.queencell.http.selector.ClientEndPoint;
 import dev.queencell.http.tls.TlsConnection;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Throttle;
 import java.io.IOException;
-import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -17,8 +17,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.eclipse.jetty.io.Connection;
-import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.io.IdleTimeout;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -230,7 +228,7 @@ public final class ConnectionShares implements Connection.Listener {
   private void sweep() {
     var evicted = choose();
     closed.add(evicted.size());
-    evicted.forEach(connection -> socket(connection).close());
+    evicted.forEach(connection -> ClientEndPoint.of(connection.getEndPoint()).close());
   }
 
   /** Takes the connections that are to be closed out of the count. */
@@ -274,8 +272,8 @@ public final class ConnectionShares implements Connection.Listener {
 
   private Candidate candidate(Connection connection, boolean isListenerFull) {
     var holder = holders.get(connection);
-    var socket = socket(connection);
-    long idleMs = socket instanceof IdleTimeout timed ? timed.getIdleFor() : 0;
+    var socket = ClientEndPoint.of(connection.getEndPoint());
+    long idleMs = socket.getIdleFor();
     boolean isOverShare = holder.count > Math.max(1, evictionThreshold / (tenants.size() + 1));
     boolean isIdle =
         connection.getMessagesIn() <= connection.getMessagesOut() && idleMs >= IDLE_MS_MIN;
@@ -301,17 +299,11 @@ public final class ConnectionShares implements Connection.Listener {
     return new Candidate(connection, rank, holder.count, idleMs);
   }
 
-  private static boolean hasUnreadBytes(EndPoint socket) {
+  private static boolean hasUnreadBytes(ClientEndPoint socket) {
     try {
-      return socket.getTransport() instanceof SocketChannel channel
-          && channel.socket().getInputStream().available() > 0;
+      return socket.getChannel().socket().getInputStream().available() > 0;
     } catch (IOException e) {
       return false;
     }
-  }
-
-  private static EndPoint socket(Connection connection) {
-    var endPoint = connection.getEndPoint();
-    return endPoint instanceof EndPoint.Wrapper tls ? tls.unwrap() : endPoint;
   }
 }

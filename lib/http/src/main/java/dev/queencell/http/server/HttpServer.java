@@ -397,31 +397,37 @@ public final class HttpServer implements AutoCloseable {
 
   /** Ends the connection of a request, whatever is on its way; may be called on any thread. */
   public static void cut(Context ctx) {
-    ServletContextRequest.getServletContextRequest(ctx.req())
-        .getConnectionMetaData()
-        .getConnection()
-        .getEndPoint()
-        .close();
+    jettyRequest(ctx).getConnectionMetaData().getConnection().getEndPoint().close();
   }
 
   /** All header fields of a request. */
   public static Headers headers(Context ctx) {
-    return new Headers(ServletContextRequest.getServletContextRequest(ctx.req()).getHeaders());
+    return new Headers(jettyRequest(ctx).getHeaders());
   }
 
   /** The address at the other end of a request's connection; null when it is not known. */
   public static InetAddress peer(Context ctx) {
-    return JettyBridge.of(ServletContextRequest.getServletContextRequest(ctx.req()))
-        .connection
-        .peer;
+    return JettyBridge.of(jettyRequest(ctx)).connection.peer;
+  }
+
+  /**
+   * Makes the response that a route is about to write fail if the client reads nothing for a while,
+   * so that its memory is freed. A slow client is not cut off, since each byte that it reads
+   * restarts the timeout.
+   */
+  public static void watchResponse(Context ctx, long stallMsMax) {
+    JettyBridge.of(jettyRequest(ctx)).connection.shortenIdleTimeout(stallMsMax);
+  }
+
+  private static ServletContextRequest jettyRequest(Context ctx) {
+    return ServletContextRequest.getServletContextRequest(ctx.req());
   }
 
   /** Sends another server's response. The servlet API would respell its {@code Content-Type}. */
   public static void relay(
       Context ctx, int status, List<Map.Entry<String, String>> headers, byte[] body)
       throws IOException {
-    var response =
-        ServletContextRequest.getServletContextRequest(ctx.req()).getServletContextResponse();
+    var response = jettyRequest(ctx).getServletContextResponse();
     response.setStatus(status);
     response.getHeaders().remove(HttpHeader.CONTENT_TYPE);
     headers.forEach(header -> response.getHeaders().add(header.getKey(), header.getValue()));
