@@ -67,7 +67,7 @@ import java.util.function.Consumer;
  * pops get their responses.
  */
 final class BrokerApi implements AutoCloseable {
-  private final HttpServer server;
+  final HttpServer server;
   private final Core core;
   private final Actions sqsActions;
   private final List<Feature> features;
@@ -205,15 +205,6 @@ final class BrokerApi implements AutoCloseable {
 
   long tenantRequests() {
     return core.tenancy.requestCount();
-  }
-
-  long requestsOnThreads() {
-    return server.requestsOnThreads();
-  }
-
-  /** The registered routes. */
-  List<HttpServer.Route> routes() {
-    return server.routes();
   }
 
   /** Refuses new requests, so that proxies keep them for the next broker. */

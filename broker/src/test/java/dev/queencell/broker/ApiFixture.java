@@ -140,7 +140,7 @@ public final class ApiFixture extends ApiClient {
   }
 
   public List<HttpServer.Route> routes() {
-    return api.routes();
+    return api.server.routes();
   }
 
   long tenantRequests() {
@@ -148,7 +148,7 @@ public final class ApiFixture extends ApiClient {
   }
 
   public long requestsOnThreads() {
-    return api.requestsOnThreads();
+    return api.server.requestsOnThreads();
   }
 
   /** Opens an API without a spool or authentication, which encrypts with the cipher. */

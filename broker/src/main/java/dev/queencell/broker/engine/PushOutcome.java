@@ -1,6 +1,7 @@
 package dev.queencell.broker.engine;
 
 import dev.queencell.broker.storage.Slice;
+import java.util.List;
 import java.util.UUID;
 
 /**
@@ -78,6 +79,10 @@ public record PushOutcome(Status status, UUID messageId, Slice transactionId, Fa
   /** An item that was not taken. */
   public static PushOutcome failed(Slice transactionId, Failure failure) {
     return new PushOutcome(Status.FAILED, UNKNOWN_ID, transactionId, failure);
+  }
+
+  public static List<PushOutcome> allFailed(List<PushItem> items, Failure failure) {
+    return items.stream().map(item -> failed(item.transactionId(), failure)).toList();
   }
 
   public boolean failedFor(Cause cause) {

@@ -277,11 +277,7 @@ public final class Pushes implements AutoCloseable {
       throw e;
     }
     var reason = e.inDoubt() ? PushOutcome.IN_DOUBT : PushOutcome.NOT_COMMITTED;
-    return spoolFailed(tenant, items, caps, failed(items, reason));
-  }
-
-  private static List<PushOutcome> failed(List<PushItem> items, PushOutcome.Failure why) {
-    return items.stream().map(item -> PushOutcome.failed(item.transactionId(), why)).toList();
+    return spoolFailed(tenant, items, caps, PushOutcome.allFailed(items, reason));
   }
 
   /** Spools the items that were not committed, and those in doubt that deduplication covers. */
@@ -319,11 +315,11 @@ public final class Pushes implements AutoCloseable {
         && !caps.isUnlimited()
         && !destinations.add(
             tenant, Destination.of(items), caps, () -> engine.knownQueues(tenant))) {
-      return failed(items, TOO_MANY_NAMES);
+      return PushOutcome.allFailed(items, TOO_MANY_NAMES);
     }
     var named = items.stream().map(this::named).toList();
     if (!spool.append(tenant, named)) {
-      return failed(items, SPOOL_REFUSES);
+      return PushOutcome.allFailed(items, SPOOL_REFUSES);
     }
     return named.stream()
         .map(item -> new PushOutcome(Status.BUFFERED, item.id(), item.transactionId()))

@@ -86,11 +86,6 @@ public final class JsonOut {
     return markCount == 0 ? null : MessageCount.delivered(marks, markCount);
   }
 
-  /** A copy of serialised JSON. */
-  public static JsonOut of(byte[] json) {
-    return new JsonOut(json.length).raw(json);
-  }
-
   /** Removes the closing brace of an object, so that more fields can follow. */
   public JsonOut reopen() {
     size--;

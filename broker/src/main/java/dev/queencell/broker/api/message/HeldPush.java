@@ -64,7 +64,7 @@ record HeldPush(List<PushItem> items, Pushes.Result result, CompletableFuture<Vo
       bareItems.add(bare);
       var outcome = result.outcomes().get(i);
       if (outcome.transactionId() != null) {
-        var id = copy(outcome.transactionId());
+        var id = Slice.of(outcome.transactionId().toBytes());
         outcome = new PushOutcome(outcome.status(), outcome.messageId(), id, outcome.failure());
         bytes += PART_BYTES + id.length();
       }
@@ -74,9 +74,5 @@ record HeldPush(List<PushItem> items, Pushes.Result result, CompletableFuture<Vo
     return turn == null
         ? null
         : new HeldPush(bareItems, new Pushes.Result(outcomes, result.pauseRefused()), turn);
-  }
-
-  private static Slice copy(Slice slice) {
-    return Slice.of(slice.toBytes());
   }
 }

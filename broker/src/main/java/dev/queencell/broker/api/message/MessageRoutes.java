@@ -276,7 +276,7 @@ public record MessageRoutes(
                 .put("newExpiresAt", outcome.expiresAt())
                 .put("expiresAt", outcome.expiresAt())
                 .put("lease_expires_at", outcome.expiresAt()));
-    exchange.send(200, JsonOut.of(json));
+    exchange.send(200, new JsonOut(json));
   }
 
   /** Passes the pushes from a standby's spool to the engine, never to this broker's spool. */

@@ -59,7 +59,8 @@ final class PopResponse {
   /** The deliverer must not send what it can't read, so it is told. */
   private final boolean isForTarget;
 
-  private PopResponse(
+  /** Prepares a response with messages; the result has at least one claim. */
+  PopResponse(
       PopResult result,
       String group,
       PayloadCipher cipher,
@@ -71,24 +72,6 @@ final class PopResponse {
     this.cipher = cipher;
     this.timeline = timeline;
     this.out = new JsonOut(Math.toIntExact(HEAD_BYTES + result.bytes()));
-  }
-
-  /**
-   * Serialises a response with messages.
-   *
-   * @param result with at least one claim
-   * @param queue as in the path; empty for a discovery pop
-   * @param chosen autopilot's choices, other than the number of partitions
-   */
-  static JsonOut write(
-      PopResult result,
-      String queue,
-      String group,
-      Chosen chosen,
-      PayloadCipher cipher,
-      Timeline timeline,
-      boolean isForTarget) {
-    return new PopResponse(result, group, cipher, timeline, isForTarget).document(queue, chosen);
   }
 
   /** The empty response for a conflating group, or for a pop that conflicts with that setting. */
@@ -116,7 +99,13 @@ final class PopResponse {
     return Json.bytes(response.put("paused", true).put("conflation", true));
   }
 
-  private JsonOut document(String queue, Chosen chosen) {
+  /**
+   * Serialises the response; once.
+   *
+   * @param queue as in the path; empty for a discovery pop
+   * @param chosen autopilot's choices, other than the number of partitions
+   */
+  JsonOut write(String queue, Chosen chosen) {
     var first = result.claims().getFirst();
     out.raw(HEAD).string(queue);
     out.raw(PARTITION).string(first.partition());

@@ -74,14 +74,13 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
   /** Serialises the response for a result that has messages. */
   JsonOut write(PopQuery query, PopResult result) {
     var json =
-        PopResponse.write(
-            result,
-            query.queueShown(),
-            query.request().group(),
-            query.chosen(),
-            cipher,
-            pops.timeline(),
-            query.request().terms().isForTarget());
+        new PopResponse(
+                result,
+                query.request().group(),
+                cipher,
+                pops.timeline(),
+                query.request().terms().isForTarget())
+            .write(query.queueShown(), query.chosen());
     counters.popResponseBytes.add(json.size());
     return json;
   }

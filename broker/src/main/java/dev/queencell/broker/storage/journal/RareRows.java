@@ -5,7 +5,6 @@ import dev.queencell.broker.storage.ReplayJob;
 import dev.queencell.broker.storage.Rows.CellMinuteRow;
 import dev.queencell.broker.storage.Rows.DeadLetterRow;
 import dev.queencell.broker.storage.Rows.GroupRow;
-import dev.queencell.broker.storage.Rows.LimitsRow;
 import dev.queencell.broker.storage.Rows.QueueRow;
 import dev.queencell.broker.storage.Rows.SavedQueueRow;
 import dev.queencell.broker.storage.Rows.TraceRow;
@@ -25,7 +24,7 @@ final class RareRows {
       write(tx, row);
     }
     for (var row : commit.limits) {
-      write(tx, row);
+      tx.change("limits/put", row.tenant(), row.json());
     }
     for (var row : commit.groups) {
       write(tx, row);
@@ -53,11 +52,10 @@ final class RareRows {
           "summaries/delete_saved_queues", Part.longs(commit.savedQueuesGone, Long::longValue));
     }
     if (!commit.savedQueues.isEmpty()) {
-      Part.of(
-              "summaries/save_queues",
-              Part.longs(commit.savedQueues, SavedQueueRow::queueId),
-              commit.savedQueues.stream().map(SavedQueueRow::state).toArray(byte[][]::new))
-          .write(tx);
+      tx.change(
+          "summaries/save_queues",
+          Part.longs(commit.savedQueues, SavedQueueRow::queueId),
+          commit.savedQueues.stream().map(SavedQueueRow::state).toArray(byte[][]::new));
     }
     for (var row : commit.summaries) {
       write(tx, row);
@@ -90,10 +88,6 @@ final class RareRows {
         row.hashSlots().last(),
         row.createdAtMicros(),
         row.awaited());
-  }
-
-  private static void write(Tx tx, LimitsRow row) throws SQLException {
-    tx.change("limits/put", row.tenant(), row.json());
   }
 
   private static void write(Tx tx, GroupRow row) throws SQLException {

@@ -131,7 +131,7 @@ public abstract class EngineCalls implements Engine {
         clock, response, WriterCalls.deadlineNanos(clock), () -> response.complete(null));
     return response.thenApply(outcomes -> {
       terms.counters.pushMessages.add(items.size());
-      return outcomes == null ? PushCommand.failed(items, PushOutcome.IN_DOUBT) : outcomes;
+      return outcomes == null ? PushOutcome.allFailed(items, PushOutcome.IN_DOUBT) : outcomes;
     });
   }
 

@@ -258,11 +258,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
 
   @Override
   public void failAsRejected() {
-    future.complete(failed(items, PushOutcome.REFUSED));
-  }
-
-  public static List<PushOutcome> failed(List<PushItem> items, Failure why) {
-    return items.stream().map(item -> PushOutcome.failed(item.transactionId(), why)).toList();
+    future.complete(PushOutcome.allFailed(items, PushOutcome.REFUSED));
   }
 
   @Override

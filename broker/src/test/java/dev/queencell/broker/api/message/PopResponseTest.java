@@ -44,8 +44,8 @@ class PopResponseTest {
     var run = new Run(0, 0, frames.toBytes(), 0, messages, 1, 0, false, false);
     var result = new PopResult(LEASE, List.of(claim("p", 1, run)));
     var response =
-        PopResponse.write(
-            result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY, false);
+        new PopResponse(result, "g", PayloadCipher.NONE, Timeline.STEADY, false)
+            .write("q", new Chosen(0, 0));
     var text = new String(response.toBytes(), StandardCharsets.US_ASCII);
     int at = 0;
     for (int i = 0; i < messages; i++) {
@@ -145,8 +145,8 @@ class PopResponseTest {
             LEASE,
             List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1, 1, 0, false, false))));
     var out =
-        PopResponse.write(
-            result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY, false);
+        new PopResponse(result, "g", PayloadCipher.NONE, Timeline.STEADY, false)
+            .write("q", new Chosen(0, 0));
     var text = new String(out.toBytes(), UTF_8);
     int at = text.indexOf(",\"data\":") + 8;
     assertEquals(
@@ -183,14 +183,8 @@ class PopResponseTest {
   private static JsonNode read(PopResult result, String queue, String group) {
     return Json.mapper()
         .readTree(
-            PopResponse.write(
-                    result,
-                    queue,
-                    group,
-                    new Chosen(0, 0),
-                    PayloadCipher.NONE,
-                    Timeline.STEADY,
-                    false)
+            new PopResponse(result, group, PayloadCipher.NONE, Timeline.STEADY, false)
+                .write(queue, new Chosen(0, 0))
                 .toBytes());
   }
 }

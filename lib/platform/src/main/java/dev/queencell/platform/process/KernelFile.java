@@ -1,5 +1,6 @@
 package dev.queencell.platform.process;
 
+import dev.queencell.platform.Numbers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,10 +80,6 @@ public final class KernelFile {
   }
 
   private static OptionalLong parse(String text) {
-    try {
-      return OptionalLong.of(Long.parseLong(text.strip()));
-    } catch (NumberFormatException e) {
-      return OptionalLong.empty();
-    }
+    return Numbers.parse(text.strip(), Long.MIN_VALUE, Long.MAX_VALUE);
   }
 }
