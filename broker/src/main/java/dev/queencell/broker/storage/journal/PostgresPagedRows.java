@@ -21,18 +21,17 @@ import java.util.function.Consumer;
  */
 record PostgresPagedRows(Tx tx) implements PagedRows {
   @Override
-  public List<PagedRows.Row> named(long[] queueIds, List<String> names) throws SQLException {
+  public List<Row> named(long[] queueIds, List<String> names) throws SQLException {
     return tx.list("paging/named", PostgresPagedRows::row, queueIds, names);
   }
 
   @Override
-  public List<PagedRows.Row> numbered(long[] partitionIds) throws SQLException {
+  public List<Row> numbered(long[] partitionIds) throws SQLException {
     return tx.list("paging/numbered", PostgresPagedRows::row, partitionIds);
   }
 
   @Override
-  public List<PagedRows.Row> page(
-      long queueId, PagedRows.Order order, PagedRows.Position after, int rowsMax)
+  public List<Row> page(long queueId, Order order, Position after, int rowsMax)
       throws SQLException {
     var statement =
         switch (order) {
@@ -44,14 +43,14 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
           case DUE -> "paging/by_due";
           case LAST_DUE -> "paging/by_last_due";
         };
-    return order == PagedRows.Order.NAME
+    return order == Order.NAME
         ? tx.list(statement, PostgresPagedRows::row, queueId, after.name(), rowsMax)
         : tx.list(
             statement, PostgresPagedRows::row, queueId, after.micros(), after.name(), rowsMax);
   }
 
   @Override
-  public List<PagedRows.Row> candidates(PagedRows.Candidates wanted) throws SQLException {
+  public List<Row> candidates(Candidates wanted) throws SQLException {
     return tx.list(
         "paging/candidates",
         PostgresPagedRows::row,
@@ -66,19 +65,18 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
   }
 
   @Override
-  public PagedRows.Sum sum(PagedRows.Scan scan) throws SQLException {
-    Tx.Row<PagedRows.Sum> sum =
+  public Sum sum(Scan scan) throws SQLException {
+    Tx.Row<Sum> sum =
         row ->
-            new PagedRows.Sum(
+            new Sum(
                 row.getInt("scanned"),
                 row.getLong("partitions"),
                 row.getLong("messages"),
                 row.getLong("bytes"),
                 Set.of((Long[]) row.getArray("other_ids").getArray()),
                 row.getInt("scanned") < scan.rowsMax()
-                    ? PagedRows.Position.END
-                    : new PagedRows.Position(
-                        row.getLong("last_micros"), row.getString("last_name")));
+                    ? Position.END
+                    : new Position(row.getLong("last_micros"), row.getString("last_name")));
     return tx.one(
             "paging/sum",
             sum,
@@ -95,9 +93,9 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
         .orElseThrow();
   }
 
-  private static PagedRows.Row row(ResultSet row) throws SQLException {
+  private static Row row(ResultSet row) throws SQLException {
     var stored = PostgresQueues.partition(row);
-    return new PagedRows.Row(
+    return new Row(
         stored.row(),
         stored.contents(),
         row.getLong("paged_epoch"),
