@@ -26,8 +26,7 @@ record EngineOrOwner(Engine engine, OwnerClient owner, BooleanSupplier paused)
     };
   }
 
-  @Override
-  public List<PushOutcome> push(UUID tenant, List<PushItem> items) {
+  private List<PushOutcome> push(UUID tenant, List<PushItem> items) {
     var url = engine.role() == Engine.Role.STANDBY ? engine.ownerUrl() : null;
     return url == null ? engine.push(tenant, items) : owner.push(url, tenant, items);
   }

@@ -62,21 +62,13 @@ final class Replay implements Runnable {
     boolean open();
 
     /**
-     * Stores items; one outcome per item.
-     *
-     * @throws EngineUnavailableException when the destination is unavailable
+     * Begins to store items, without blocking. The result waits for one outcome per item, and
+     * throws {@link EngineUnavailableException} when the destination is unavailable.
      */
-    List<PushOutcome> push(UUID tenant, List<PushItem> items);
-
-    /** Begins a push without blocking. The result waits for the outcomes, like {@link #push}. */
-    default Supplier<List<PushOutcome>> begin(UUID tenant, List<PushItem> items) {
-      return () -> push(tenant, items);
-    }
+    Supplier<List<PushOutcome>> begin(UUID tenant, List<PushItem> items);
 
     /** Runs a task that begins pushes, so that these share a commit where they can. */
-    default void together(Runnable beginning) {
-      beginning.run();
-    }
+    void together(Runnable beginning);
   }
 
   Replay(Spool spool, Destination destination, long retryMs) {

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tests that a failing or stalled replay of one tenant's spooled pushes does not affect another
  * tenant's.
  */
-class ReplayIsolationTest implements Replay.Destination {
+class ReplayIsolationTest implements BlockingDestination {
   private static final UUID TROUBLED = new UUID(0, 1);
   private static final UUID HEALTHY = new UUID(0, 2);
   private static final int SPOOL_BYTES = 100_000;

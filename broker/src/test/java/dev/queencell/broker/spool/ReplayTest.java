@@ -33,7 +33,7 @@ class ReplayTest {
   private Spool spool;
   private Replay replay;
 
-  private final class Fake implements Replay.Destination {
+  private final class Fake implements BlockingDestination {
     @Override
     public boolean open() {
       return open;

@@ -432,7 +432,7 @@ class SpoolTest {
             .iterator();
     var stored = new ArrayList<String>();
     var destination =
-        new Replay.Destination() {
+        new BlockingDestination() {
           @Override
           public boolean open() {
             return true;
