@@ -46,7 +46,9 @@ class PayloadTest {
     var read = new Stamp();
     var reader = new PayloadReader(FILLER, 77);
     assertEquals(PayloadReader.Finding.INTACT, reader.read(writer.buffer(), 0, length, read));
-    assertEquals(written.toString(), read.toString());
+    assertEquals(written.tenant, read.tenant);
+    assertEquals(written.partition, read.partition);
+    assertEquals(written.sequence, read.sequence);
     assertEquals(written.confirmed, read.confirmed);
     assertEquals(written.base, read.base);
     assertEquals(written.scheduledMicros, read.scheduledMicros);
