@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.page.Page;
+import dev.queencell.measure.series.CompareCommand;
 import dev.queencell.measure.series.Measured;
+import dev.queencell.measure.series.Script;
 import dev.queencell.platform.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -127,8 +129,7 @@ class PairedComparisonTest {
     run(
         "compare begin --paired --a-name x --b-name y --rates 100 --rounds 4 --seconds 4"
             + " --drain 1 --warmup 0");
-    run("compare next");
-    assertEquals("paired 100 paired-100\n", out.toString());
+    assertEquals("paired 100 paired-100\n", new Script(new CompareCommand(), folder).next());
     var record = Json.object().put("runId", "paired-100").put("verdict", verdict);
     record.put("config", "mode=cloud rate=100");
     record.put("steadyStartEpochMs", EPOCH_MS + 1_500).put("steadySeconds", 32);

@@ -10,9 +10,9 @@ import picocli.CommandLine;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Plays the script's part in the dialogue of {@code conduct}. */
-record Script(SeriesCommand<?> command, Path folder) {
+public record Script(SeriesCommand<?> command, Path folder) {
   /** The line that asks for the next point; empty when the series is done. */
-  String next() {
+  public String next() {
     return conduct(InputStream.nullInputStream()).stripLeading();
   }
 
