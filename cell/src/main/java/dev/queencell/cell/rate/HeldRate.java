@@ -19,6 +19,8 @@ public record HeldRate(
   public static final double ACHIEVED_SHARE_MIN = 0.97;
 
   private static final double P99_MS_MAX = 1_000;
+
+  /** The records that 2.0 wrote have no field {@code closedLoop}. */
   private static final Set<String> CLOSED_LOOP_MODES = Set.of("max", "order");
 
   /** What a load test asked of the server. */

@@ -127,7 +127,8 @@ final class Summary {
     out.set("runId", point.record().path("runId"));
     out.set("verdict", point.record().path("verdict"));
     copy(point.sampler(), "capped", "capCpus", "capMemoryBytes", "tunedForOtherCaps");
-    copy(point.record(), "target", "mode", "config", "cell", "partial", "plans", "pushOnly");
+    copy(point.record(), "target", "mode", "config", "cell", "partial", "plans");
+    copy(point.record(), "pushOnly", "closedLoop");
     copy(point.record(), "offeredPerSec", "achievedPushPerSec", "deliveredPerSec");
     put("arrivedPerSec", arrivedPerSec);
     copy(point.record(), "missing", "duplicate", "crossTenant", "loaderSaturated", "latencyMs");

@@ -457,6 +457,14 @@ class SummaryTest {
   }
 
   @Test
+  void aClosedLoopOfAModeThatIsUsuallyPacedIsJudgedByNoRate() {
+    var summary = summary(record().put("closedLoop", true), usage(), database());
+    assertTrue(summary.path("rateHeld").isNull());
+    var table = PointTable.render(Point.of("r1", summary));
+    assertTrue(table.contains("no fixed rate (closed loop)"), table);
+  }
+
+  @Test
   void aHeldRateIsCloseToTheCapAndNotLimitedByIt() {
     var summary = ((ObjectNode) summary(record(), usage(), database())).put("limitedBy", "cpu-cap");
     var table = PointTable.render(Point.of("r1", summary));
