@@ -4,74 +4,19 @@ import static dev.queencell.state.cli.ControlPlane.part;
 
 import dev.queencell.api.grant.Grants;
 import dev.queencell.platform.Json;
-import dev.queencell.platform.TextTable;
-import java.io.PrintStream;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ScopeType;
-import picocli.CommandLine.Spec;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * The commands of {@code tools/tenant.sh}. Each is a method of the same name, or a subcommand
- * class. The script's {@code -h} describes them. An omitted option is sent to the control plane as
- * null, which the API treats as omitted.
- */
-@Command(
-    name = "tenant.sh",
-    subcommands = {
-      CellCommands.Cells.class,
-      CellCommands.Cell.class,
-      CellCommands.Move.class,
-      CellCommands.Repoint.class,
-      CellCommands.DeleteStale.class,
-      DrainCommand.class,
-      LinkCommand.class,
-      ListCommands.Tenants.class,
-      ListCommands.Top.class,
-      ListCommands.Find.class,
-      NoticeCommands.Mail.class,
-      NoticeCommands.OpenIncidents.class,
-      PeopleCommands.SignUp.class,
-      PeopleCommands.SignUpLink.class,
-      PeopleCommands.Users.class,
-      PeopleCommands.DeleteUser.class,
-      PeopleCommands.Operator.class,
-      PeopleCommands.ResetSecondFactor.class,
-      RestoreCommand.class,
-      UsageExport.class,
-      PlanCommands.Plans.class,
-      PlanCommands.Define.class,
-      PlanCommands.Delete.class
-    })
-final class Commands {
-  final PrintStream out;
-  final PrintStream progress;
-
-  @Spec private CommandSpec spec;
-
-  @Mixin ControlPlane plane;
-
-  @Mixin private SqsHint sqs;
-
-  /** Prints the raw JSON response instead of text. */
-  @Option(names = "--json", scope = ScopeType.INHERIT)
-  private boolean json;
-
-  Commands(PrintStream out, PrintStream progress) {
-    this.out = out;
-    this.progress = progress;
-  }
-
+/** The commands of {@code tools/tenant.sh} for one tenant, its clusters and their API keys. */
+@Command(subcommands = RestoreCommand.class)
+final class Commands extends CommandGroup {
   @Command
   void create(
       @Parameters(paramLabel = "SLUG") String slug,
@@ -169,34 +114,6 @@ final class Commands {
     return limits.retain(cluster.get("overrides").propertyNames());
   }
 
-  /** Applies arguments of the form LIMIT=VALUE; null for none. */
-  void putTerms(ObjectNode terms, List<String> changes) {
-    for (var change : changes == null ? List.<String>of() : changes) {
-      int equals = change.indexOf('=');
-      if (equals < 1) {
-        throw wrongUse("'%s' is not LIMIT=VALUE".formatted(change));
-      }
-      put(terms, change.substring(0, equals), change.substring(equals + 1));
-    }
-  }
-
-  private void put(ObjectNode overrides, String limit, String value) {
-    switch (value) {
-      case "plan" -> overrides.remove(limit);
-      case "on", "off" -> overrides.put(limit, value.equals("on"));
-      case "unlimited", "null" -> overrides.putNull(limit);
-      default -> {
-        try {
-          overrides.put(limit, Long.parseLong(value));
-        } catch (NumberFormatException e) {
-          throw wrongUse(
-              "%s=%s takes a number, 'unlimited' or 'plan'; a feature takes 'on' or 'off'"
-                  .formatted(limit, value));
-        }
-      }
-    }
-  }
-
   @Command
   void grace(
       @Parameters(paramLabel = "SLUG") String slug, @Option(names = "--reason") String reason) {
@@ -239,7 +156,7 @@ final class Commands {
   }
 
   /** The number of clusters in a response, with its noun. */
-  static String clusters(JsonNode response) {
+  private static String clusters(JsonNode response) {
     int number = response.get("clusters").size();
     return number == 1 ? "1 cluster" : number + " clusters";
   }
@@ -483,29 +400,11 @@ final class Commands {
     return "/clusters/" + part(text(cluster, "id")) + rest;
   }
 
-  private void printTable(JsonNode response, String list, String... columns) {
-    print(response, table(response.get(list), columns));
-  }
-
-  void print(JsonNode response, String text) {
-    out.println(
-        json ? Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(response) : text);
-  }
-
-  ParameterException wrongUse(String text) {
-    return new ParameterException(spec.commandLine(), text);
-  }
-
   private static String keyText(JsonNode response) {
     return response.path("api_key").asString("(shown once, when it was created)");
   }
 
   private static String text(JsonNode node, String name) {
     return node.path(name).asString("-");
-  }
-
-  /** Some fields of objects as a table, without its last line end. */
-  static String table(JsonNode objects, String... fields) {
-    return TextTable.of(objects, fields).render().stripTrailing();
   }
 }

@@ -25,7 +25,7 @@ final class DrainCommand implements Callable<Void> {
   /** How long the end waits for a move that an earlier run has begun. */
   private static final int LAST_POLLS_MAX = 30;
 
-  @ParentCommand private Commands commands;
+  @ParentCommand private CommandGroup commands;
 
   @Parameters(paramLabel = "CELL")
   private String slug;
@@ -128,7 +128,7 @@ final class DrainCommand implements Callable<Void> {
     if (cell.get("clusters").asLong() > 0 || hasMoves(cell)) {
       commands.print(
           result,
-          failed.isEmpty() ? "moved: " + moved : Commands.table(failed, "cluster", "error"));
+          failed.isEmpty() ? "moved: " + moved : CommandGroup.table(failed, "cluster", "error"));
       throw new CommandException(
           "cell %s is not empty (clusters: %s, unfinished moves: %s); back up every cell, and run this again"
               .formatted(slug, cell.get("clusters"), cell.get("unfinished_moves")));

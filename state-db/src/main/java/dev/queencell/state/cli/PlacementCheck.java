@@ -14,7 +14,7 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code tenant.sh cells --check}: lists where the brokers' data differs from the tenant state,
  * with the commands that mend it. Fails if a tenant is affected, or a cell could not be checked.
  */
-record PlacementCheck(Commands commands) {
+record PlacementCheck(CommandGroup commands) {
   private static final List<String> DIFFERENCES = List.of("moved", "lost", "stale", "unknown");
 
   void run() {

@@ -7,7 +7,6 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ParentCommand;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -15,9 +14,7 @@ import tools.jackson.databind.node.ObjectNode;
  * The commands of {@code tools/tenant.sh} that list, create, change and delete plans (named sets of
  * tenant limits and features).
  */
-final class PlanCommands {
-  private PlanCommands() {}
-
+final class PlanCommands extends CommandGroup {
   /** A plan's terms, with the value in force for each limit. */
   private static ObjectNode inForce(JsonNode plan) {
     var terms = (ObjectNode) plan.deepCopy();
@@ -25,107 +22,74 @@ final class PlanCommands {
   }
 
   /** Lists the main limits of all plans, or every limit of one. */
-  @Command(name = "plans")
-  static final class Plans implements Runnable {
-    @ParentCommand private Commands commands;
-
-    @Parameters(paramLabel = "CODE", arity = "0..1")
-    private String code;
-
-    @Override
-    public void run() {
-      var response = commands.plane.get("/plans");
-      if (code != null) {
-        var plan =
-            response
-                .get("plans")
-                .valueStream()
-                .filter(one -> one.get("code").asString().equals(code))
-                .findFirst()
-                .orElseThrow(() -> new CommandException("there is no plan '%s'".formatted(code)));
-        var terms = Json.mapper().createArrayNode();
-        inForce(plan)
-            .properties()
-            .forEach(
-                term -> terms.addObject().put("term", term.getKey()).set("value", term.getValue()));
-        commands.print(plan, Commands.table(terms, "term", "value"));
-        return;
-      }
-      commands.print(
-          response,
-          Commands.table(
-              response.get("plans"),
-              "code",
-              "max_req_per_sec",
-              "max_msgs_per_sec",
-              "max_queues",
-              "max_partitions_per_queue",
-              "max_payload_bytes",
-              "max_retained_bytes",
-              "monthly_msgs_quota",
-              "features",
-              "single_msgs_per_sec"));
+  @Command
+  void plans(@Parameters(paramLabel = "CODE", arity = "0..1") String code) {
+    var response = plane.get("/plans");
+    if (code != null) {
+      var plan =
+          response
+              .get("plans")
+              .valueStream()
+              .filter(one -> one.get("code").asString().equals(code))
+              .findFirst()
+              .orElseThrow(() -> new CommandException("there is no plan '%s'".formatted(code)));
+      var terms = Json.mapper().createArrayNode();
+      inForce(plan)
+          .properties()
+          .forEach(
+              term -> terms.addObject().put("term", term.getKey()).set("value", term.getValue()));
+      print(plan, table(terms, "term", "value"));
+      return;
     }
+    printTable(
+        response,
+        "plans",
+        "code",
+        "max_req_per_sec",
+        "max_msgs_per_sec",
+        "max_queues",
+        "max_partitions_per_queue",
+        "max_payload_bytes",
+        "max_retained_bytes",
+        "monthly_msgs_quota",
+        "features",
+        "single_msgs_per_sec");
   }
 
   /** Creates a plan, or changes the given limits of an existing plan and keeps the others. */
   @Command(name = "define-plan")
-  static final class Define implements Runnable {
-    @ParentCommand private Commands commands;
-
-    @Parameters(paramLabel = "CODE", index = "0")
-    private String code;
-
-    @Parameters(paramLabel = "LIMIT=VALUE", index = "1..*", arity = "0..*")
-    private List<String> changes;
-
-    @Option(names = "--like")
-    private String like;
-
-    @Option(names = "--class")
-    private String cellClass;
-
-    @Override
-    public void run() {
-      if (changes == null && like == null && cellClass == null) {
-        throw commands.wrongUse(
-            "specify a change: LIMIT=NUMBER, LIMIT=unlimited, FEATURE=on|off, --like or --class");
-      }
-      if (changes != null && changes.stream().anyMatch(change -> change.endsWith("=plan"))) {
-        throw commands.wrongUse(
-            "a plan's limit takes a number or 'unlimited', and a feature 'on' or 'off'");
-      }
-      var body = Json.object().put("like", like).put("cell_class", cellClass);
-      commands.putTerms(body, changes);
-      var response = commands.plane.put("/plans/" + part(code), body);
-      var now = inForce(response);
-      var changed = Json.mapper().createArrayNode();
-      for (var change : response.get("changes").properties()) {
-        var row = changed.addObject().put("term", change.getKey());
-        row.set("before", change.getValue().get(0)).set("now", now.get(change.getKey()));
-      }
-      var done =
-          response.get("created").asBoolean()
-              ? "made"
-              : changed.isEmpty() ? "unchanged" : "changed";
-      var table = changed.isEmpty() ? "" : "\n" + Commands.table(changed, "term", "before", "now");
-      commands.print(response, "plan %s %s%s".formatted(code, done, table));
+  void definePlan(
+      @Parameters(paramLabel = "CODE", index = "0") String code,
+      @Parameters(paramLabel = "LIMIT=VALUE", index = "1..*", arity = "0..*") List<String> changes,
+      @Option(names = "--like") String like,
+      @Option(names = "--class") String cellClass) {
+    if (changes == null && like == null && cellClass == null) {
+      throw wrongUse(
+          "specify a change: LIMIT=NUMBER, LIMIT=unlimited, FEATURE=on|off, --like or --class");
     }
+    if (changes != null && changes.stream().anyMatch(change -> change.endsWith("=plan"))) {
+      throw wrongUse("a plan's limit takes a number or 'unlimited', and a feature 'on' or 'off'");
+    }
+    var body = Json.object().put("like", like).put("cell_class", cellClass);
+    putTerms(body, changes);
+    var response = plane.put("/plans/" + part(code), body);
+    var now = inForce(response);
+    var changed = Json.mapper().createArrayNode();
+    for (var change : response.get("changes").properties()) {
+      var row = changed.addObject().put("term", change.getKey());
+      row.set("before", change.getValue().get(0)).set("now", now.get(change.getKey()));
+    }
+    var done =
+        response.get("created").asBoolean() ? "made" : changed.isEmpty() ? "unchanged" : "changed";
+    var table = changed.isEmpty() ? "" : "\n" + table(changed, "term", "before", "now");
+    print(response, "plan %s %s%s".formatted(code, done, table));
   }
 
   /** Deletes a plan that nothing uses. */
   @Command(name = "delete-plan")
-  static final class Delete implements Runnable {
-    @ParentCommand private Commands commands;
-
-    @Parameters(paramLabel = "CODE")
-    private String code;
-
-    @Override
-    public void run() {
-      var response = commands.plane.delete("/plans/" + part(code), null);
-      var text = response.get("existed").asBoolean() ? "plan %s deleted" : "there is no plan '%s'";
-      commands.print(response, text.formatted(code));
-    }
+  void deletePlan(@Parameters(paramLabel = "CODE") String code) {
+    var response = plane.delete("/plans/" + part(code), null);
+    var text = response.get("existed").asBoolean() ? "plan %s deleted" : "there is no plan '%s'";
+    print(response, text.formatted(code));
   }
 }

@@ -29,7 +29,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 @Command(name = "restore")
 final class RestoreCommand implements Runnable {
-  @ParentCommand private Commands commands;
+  @ParentCommand private CommandGroup commands;
 
   @Parameters(paramLabel = "CLUSTER")
   private String slug;

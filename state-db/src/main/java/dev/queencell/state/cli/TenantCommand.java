@@ -2,6 +2,7 @@ package dev.queencell.state.cli;
 
 import dev.queencell.platform.Numbers;
 import java.io.PrintStream;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -30,7 +31,7 @@ public final class TenantCommand {
 
   /** The same without ending the process. */
   public static int run(String[] words, PrintStream out, PrintStream err) {
-    return new CommandLine(new Commands(out, err))
+    return parser(words, out, err)
         .setExpandAtFiles(false)
         .setOverwrittenOptionsAllowed(true)
         .registerConverter(Long.class, TenantCommand::number)
@@ -52,6 +53,24 @@ public final class TenantCommand {
           throw e;
         })
         .execute(words);
+  }
+
+  /** The parser of the group that has the command; any group's can refuse an unknown command. */
+  private static CommandLine parser(String[] words, PrintStream out, PrintStream err) {
+    var parsers =
+        Stream.of(
+                new Commands(),
+                new ListCommands(),
+                new PeopleCommands(),
+                new PlanCommands(),
+                new CellCommands(),
+                new NoticeCommands())
+            .map(group -> group.parser(out, err))
+            .toList();
+    return Stream.of(words)
+        .flatMap(word -> parsers.stream().filter(one -> one.getSubcommands().containsKey(word)))
+        .findFirst()
+        .orElse(parsers.getFirst());
   }
 
   private static Long number(String text) {
