@@ -59,7 +59,7 @@ public final class TenantCommand {
   private static CommandLine parser(String[] words, PrintStream out, PrintStream err) {
     var parsers =
         Stream.of(
-                new Commands(),
+                new ClusterCommands(),
                 new ListCommands(),
                 new PeopleCommands(),
                 new PlanCommands(),

@@ -16,7 +16,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** The commands of {@code tools/tenant.sh} for one tenant, its clusters and their API keys. */
 @Command(subcommands = RestoreCommand.class)
-final class Commands extends CommandGroup {
+final class ClusterCommands extends CommandGroup {
   @Command
   void create(
       @Parameters(paramLabel = "SLUG") String slug,
