@@ -86,7 +86,8 @@ final class ClusterCommands extends CommandGroup {
   void plan(
       @Parameters(paramLabel = "CLUSTER") String cluster,
       @Parameters(paramLabel = "CODE") String code) {
-    var response = plane.put(path(cluster(cluster), "/plan"), Json.object().put("plan", code));
+    var response =
+        plane.put(path(plane.cluster(cluster), "/plan"), Json.object().put("plan", code));
     print(response, "plan %s".formatted(text(response, "plan_code")));
   }
 
@@ -99,7 +100,7 @@ final class ClusterCommands extends CommandGroup {
     if (changes == null && !clear) {
       throw wrongUse("specify a change: LIMIT=NUMBER, LIMIT=unlimited, LIMIT=plan, or --clear");
     }
-    var cluster = cluster(slug);
+    var cluster = plane.cluster(slug);
     var overrides = clear ? Json.object() : (ObjectNode) cluster.get("overrides");
     putTerms(overrides, changes);
     var response = plane.put(path(cluster, "/overrides"), overrides);
@@ -176,7 +177,7 @@ final class ClusterCommands extends CommandGroup {
   private void setClusterStatus(String slug, String status, String reason) {
     var response =
         plane.put(
-            path(cluster(slug), "/status"),
+            path(plane.cluster(slug), "/status"),
             Json.object().put("status", status).put("reason", reason));
     print(response, "%s is %s".formatted(text(response, "slug"), status));
   }
@@ -190,7 +191,7 @@ final class ClusterCommands extends CommandGroup {
     var usual = grants == null ? List.of("produce", "consume", "admin", "read") : null;
     var body =
         Json.object()
-            .put("cluster_id", text(cluster(cluster), "id"))
+            .put("cluster_id", text(plane.cluster(cluster), "id"))
             .put("name", name)
             .putPOJO("scopes", scopes == null ? usual : scopes)
             .set("grants", grants == null ? null : grantList(grants));
@@ -214,7 +215,7 @@ final class ClusterCommands extends CommandGroup {
 
   @Command
   void keys(@Parameters(paramLabel = "CLUSTER") String cluster) {
-    var response = plane.get(path(cluster(cluster), "/keys"));
+    var response = plane.get(path(plane.cluster(cluster), "/keys"));
     printTable(
         response,
         "keys",
@@ -280,7 +281,7 @@ final class ClusterCommands extends CommandGroup {
       @Parameters(paramLabel = "CLUSTER") String slug,
       @Parameters(paramLabel = "EMAIL") String email,
       @Parameters(paramLabel = "ROLE") String role) {
-    var cluster = cluster(slug);
+    var cluster = plane.cluster(slug);
     var path = path(cluster, "/members");
     var body = Json.object().put("email", email);
     boolean none = role.equals("none");
@@ -301,7 +302,7 @@ final class ClusterCommands extends CommandGroup {
 
   @Command
   void members(@Parameters(paramLabel = "CLUSTER") String cluster) {
-    var response = plane.get(path(cluster(cluster), "/members"));
+    var response = plane.get(path(plane.cluster(cluster), "/members"));
     printTable(response, "members", "email", "role", "user_id", "verified_by", "link_seen_by");
   }
 
@@ -390,10 +391,6 @@ final class ClusterCommands extends CommandGroup {
     if (!sure) {
       throw wrongUse("this removes every message of '%s'; confirm with --yes".formatted(slug));
     }
-  }
-
-  private JsonNode cluster(String slug) {
-    return plane.get("/clusters/" + part(slug));
   }
 
   private static String path(JsonNode cluster, String rest) {

@@ -34,10 +34,20 @@ final class ControlPlane {
     return call("GET", path, null);
   }
 
+  JsonNode cluster(String slug) {
+    return get("/clusters/" + part(slug));
+  }
+
+  /** The entry of a list, such as {@code cells}, that has this value in a field. */
+  Optional<JsonNode> findIn(String list, String field, String value) {
+    var entries = get("/" + list).get(list).valueStream();
+    return entries.filter(one -> one.get(field).asString().equals(value)).findFirst();
+  }
+
   /** The cluster of a slug, if there is one. */
   Optional<JsonNode> findCluster(String slug) {
     try {
-      return Optional.of(get("/clusters/" + part(slug)));
+      return Optional.of(cluster(slug));
     } catch (CommandException e) {
       if (e.code().equals("cluster_unknown")) {
         return Optional.empty();

@@ -64,11 +64,7 @@ final class DrainCommand implements Callable<Void> {
   private JsonNode cell() {
     return commands
         .plane
-        .get("/cells")
-        .get("cells")
-        .valueStream()
-        .filter(cell -> cell.get("slug").asString().equals(slug))
-        .findFirst()
+        .findIn("cells", "slug", slug)
         .orElseThrow(() -> new CommandException("there is no cell '%s'".formatted(slug)));
   }
 

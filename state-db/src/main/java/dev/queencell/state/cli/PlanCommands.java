@@ -24,14 +24,10 @@ final class PlanCommands extends CommandGroup {
   /** Lists the main limits of all plans, or every limit of one. */
   @Command
   void plans(@Parameters(paramLabel = "CODE", arity = "0..1") String code) {
-    var response = plane.get("/plans");
     if (code != null) {
       var plan =
-          response
-              .get("plans")
-              .valueStream()
-              .filter(one -> one.get("code").asString().equals(code))
-              .findFirst()
+          plane
+              .findIn("plans", "code", code)
               .orElseThrow(() -> new CommandException("there is no plan '%s'".formatted(code)));
       var terms = Json.mapper().createArrayNode();
       inForce(plan)
@@ -42,7 +38,7 @@ final class PlanCommands extends CommandGroup {
       return;
     }
     printTable(
-        response,
+        plane.get("/plans"),
         "plans",
         "code",
         "max_req_per_sec",

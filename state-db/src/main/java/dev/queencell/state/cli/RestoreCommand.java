@@ -1,7 +1,5 @@
 package dev.queencell.state.cli;
 
-import static dev.queencell.state.cli.ControlPlane.part;
-
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Rehearsal;
@@ -147,7 +145,7 @@ final class RestoreCommand implements Runnable {
 
   /** The backup of a cell whose own tenant state is unused has messages, but no record. */
   private ObjectNode presentOriginal() {
-    var cluster = (ObjectNode) commands.plane.get("/clusters/" + part(slug));
+    var cluster = (ObjectNode) commands.plane.cluster(slug);
     var original = cluster.deepCopy().retain("slug", "cell", "overrides");
     original
         .put("plan", text(cluster, "plan_code"))
@@ -164,7 +162,7 @@ final class RestoreCommand implements Runnable {
               + " another cell's backup, give one of %2$s")
           .formatted(slug, described.at("/original/cell").asString());
     }
-    var cluster = commands.plane.get("/clusters/" + part(slug));
+    var cluster = commands.plane.cluster(slug);
     var move = commands.plane.get(path(cluster, "/move"));
     var cell = text(cluster, "cell");
     var origin =
@@ -217,7 +215,7 @@ final class RestoreCommand implements Runnable {
 
   private void report(String text) {
     commands.print(
-        commands.plane.get("/clusters/" + part(newSlug)),
+        commands.plane.cluster(newSlug),
         """
         %1$s
         an API key for it:               tools/tenant.sh key %2$s
@@ -232,15 +230,7 @@ final class RestoreCommand implements Runnable {
   }
 
   private Cells.Cell cell(JsonNode cluster) {
-    var cell =
-        commands
-            .plane
-            .get("/cells")
-            .get("cells")
-            .valueStream()
-            .filter(one -> one.get("slug").equals(cluster.get("cell")))
-            .findFirst()
-            .orElseThrow();
+    var cell = commands.plane.findIn("cells", "slug", text(cluster, "cell")).orElseThrow();
     if (cell.get("out_of_reach").asBoolean()) {
       throw new CommandException(Rehearsal.refusal(text(cell, "slug")).getMessage());
     }
