@@ -2,6 +2,9 @@ package dev.queencell.state;
 
 import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.store.Database;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Polls the database for background work with a single query, and wakes the task concerned: the
@@ -11,63 +14,44 @@ import dev.queencell.state.store.Database;
  * one thread.
  */
 final class DueWork {
-  /** What wakes each task. None of them may block. */
-  record Triggers(
-      Runnable archive,
-      Runnable expireKeys,
-      Runnable purge,
-      Runnable move,
-      Runnable mail,
-      Runnable probeCells) {}
-
-  private record Found(
-      String feedPosition,
-      boolean keys,
-      boolean purges,
-      boolean moves,
-      boolean mails,
-      boolean severalCells) {}
-
   private final Database database;
   private final ChangeFeed feed;
-  private final Triggers triggers;
+  private final Runnable archive;
+  private final Map<String, Runnable> triggers = new LinkedHashMap<>();
   private String feedPosition;
 
-  DueWork(Database database, ChangeFeed feed, Triggers triggers) {
+  DueWork(Database database, ChangeFeed feed, Runnable archive) {
     this.database = database;
     this.feed = feed;
-    this.triggers = triggers;
+    this.archive = archive;
+  }
+
+  /** Adds the trigger for a column of the query. No trigger may block. */
+  DueWork when(String column, Runnable trigger) {
+    triggers.put(column, trigger);
+    return this;
   }
 
   void poll() {
-    Found found;
+    ObjectNode found;
     try {
-      found = database.transaction(tx -> tx.one("edge/due_work", Found.class)).orElseThrow();
+      found = database.transaction(tx -> tx.one("edge/due_work", ObjectNode.class)).orElseThrow();
     } catch (RuntimeException e) {
       // The feed's followers then see the database outage too, and stop reading silence as "no
       // changes".
       feed.wake();
       throw e;
     }
-    if (!found.feedPosition().equals(feedPosition)) {
-      feedPosition = found.feedPosition();
+    var position = found.get("feed_position").stringValue();
+    if (!position.equals(feedPosition)) {
+      feedPosition = position;
       feed.wake();
-      triggers.archive.run();
+      archive.run();
     }
-    if (found.keys()) {
-      triggers.expireKeys.run();
-    }
-    if (found.purges()) {
-      triggers.purge.run();
-    }
-    if (found.moves()) {
-      triggers.move.run();
-    }
-    if (found.mails()) {
-      triggers.mail.run();
-    }
-    if (found.severalCells()) {
-      triggers.probeCells.run();
+    for (var column : triggers.keySet()) {
+      if (found.get(column).booleanValue()) {
+        triggers.get(column).run();
+      }
     }
   }
 }

@@ -150,8 +150,8 @@ public final class StateMain implements AutoCloseable {
     }
     Runnable addUp = () -> RollUp.run(database, config.usage().keepDays(), Interrupts::sleep);
     thread("roll-up").every("add usage up", 0, roundMs, addUp);
-    var due = new DueWork(database, feed, triggers());
-    polling.every("look for due work", 0, POLL_INTERVAL_MS, due::poll);
+
+    polling.every("look for due work", 0, POLL_INTERVAL_MS, dueWork()::poll);
     if (config.incidentSeconds() > 0) {
       var watch = new IncidentWatch(transactions, config.incidentSeconds());
       long intervalMs = watch.intervalMs();
@@ -178,15 +178,14 @@ public final class StateMain implements AutoCloseable {
     feed.committed(awaitedChange);
   }
 
-  private DueWork.Triggers triggers() {
-    return new DueWork.Triggers(
-        archiving::changed,
-        thread("expiry")
-            .onDemand("end rotated keys", () -> transactions.change(KeyRotation::expire)),
-        thread("purge").onDemand("purge", new Purger(transactions)::run),
-        thread("moves").onDemand("move clusters", new Mover(transactions)::run),
-        mailTrigger(thread("mail")),
-        probing.onDemand("probe the cells", probes::probeAll));
+  private DueWork dueWork() {
+    Runnable expire = () -> transactions.change(KeyRotation::expire);
+    return new DueWork(database, feed, archiving::changed)
+        .when("keys", thread("expiry").onDemand("end rotated keys", expire))
+        .when("purges", thread("purge").onDemand("purge", new Purger(transactions)::run))
+        .when("moves", thread("moves").onDemand("move clusters", new Mover(transactions)::run))
+        .when("mails", mailTrigger(thread("mail")))
+        .when("several_cells", probing.onDemand("probe the cells", probes::probeAll));
   }
 
   private Runnable mailTrigger(Housekeeping mailing) {
