@@ -94,15 +94,7 @@ public final class Endpoints implements AutoCloseable {
   public record Dropped(String reason) implements Result {}
 
   /** The endpoint has responded. */
-  public static final class Response implements Result {
-    private final HttpResponse head;
-    private final byte[] body;
-
-    Response(HttpResponse head, byte[] body) {
-      this.head = head;
-      this.body = body;
-    }
-
+  public record Response(HttpResponse head, byte[] body) implements Result {
     public int status() {
       return head.getCode();
     }

@@ -25,7 +25,7 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code unavailable}. Plan limits do not apply, because these requests bypass the proxy.
  * Thread-safe.
  */
-public final class CellBroker {
+public record CellBroker(TransactionRunner transactions) {
   /** The broker that currently serves a cell (not a standby), with its metrics. */
   public record Owner(String url, ObjectNode metrics) {}
 
@@ -57,12 +57,6 @@ public final class CellBroker {
    * proxy gives up on this service, which would then get the blame.
    */
   private static final Duration LOOK_TIMEOUT = Duration.ofSeconds(6);
-
-  private final TransactionRunner transactions;
-
-  public CellBroker(TransactionRunner transactions) {
-    this.transactions = transactions;
-  }
 
   /** Sends a GET request that concerns the whole cell. */
   public Response get(String cell, String path) {

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * <p>A purge only counts as complete some time after its start, when all requests that the proxy
  * admitted before it saw the deletion have arrived. Thread-safe; several processes share the work.
  */
-public final class Purger {
+public record Purger(TransactionRunner transactions) {
   private record Job(
       UUID id,
       String slug,
@@ -50,12 +50,6 @@ public final class Purger {
    * after this time.
    */
   private static final Duration SETTLE = Duration.ofSeconds(5);
-
-  private final TransactionRunner transactions;
-
-  public Purger(TransactionRunner transactions) {
-    this.transactions = transactions;
-  }
 
   /** Does one round of everything that is due. */
   public void run() {

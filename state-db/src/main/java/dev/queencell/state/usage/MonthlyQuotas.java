@@ -18,8 +18,10 @@ import tools.jackson.databind.node.ObjectNode;
  * tenant's set of queues. A warning and a block are each mailed at most once per cluster and month,
  * rising only. Every block and release is stored, and published on the proxies' feed of changes, in
  * the transaction of the check. Thread-safe.
+ *
+ * @param warnPercent the share of a quota from which a tenant is warned
  */
-public final class MonthlyQuotas {
+public record MonthlyQuotas(TransactionRunner transactions, int warnPercent) {
   private record Standing(
       UUID id,
       String slug,
@@ -35,19 +37,6 @@ public final class MonthlyQuotas {
 
   private static final int PAGE_ROWS = 500;
   private static final UUID BEFORE_ALL = new UUID(0, 0);
-
-  private final TransactionRunner transactions;
-  private final int warnPercent;
-
-  public MonthlyQuotas(TransactionRunner transactions, int warnPercent) {
-    this.transactions = transactions;
-    this.warnPercent = warnPercent;
-  }
-
-  /** The share of a quota from which a tenant is warned. */
-  public int warnPercent() {
-    return warnPercent;
-  }
 
   /** Checks every cluster that has usage this month, and ends the blocks of past months. */
   public void judgeAll() {

@@ -25,8 +25,10 @@ import tools.jackson.databind.node.ObjectNode;
  * outcome of its mail.
  *
  * <p>Thread-safe; several processes share the work.
+ *
+ * @param smtp empty if the cell sends no mail
  */
-public final class Mailer {
+public record Mailer(TransactionRunner transactions, Optional<Smtp> smtp, Links links) {
   private record Row(UUID id, String kind, ObjectNode payload, String recipient, int attempts) {
     boolean isLink() {
       return kind.equals("link");
@@ -46,19 +48,6 @@ public final class Mailer {
 
   private static final Logger LOG = LoggerFactory.getLogger(Mailer.class);
   private static final int RETRY_HOURS_MAX = 24;
-
-  private final Links links;
-  private final TransactionRunner transactions;
-  private final Optional<Smtp> smtp;
-
-  /**
-   * @param smtp empty if the cell sends no mail
-   */
-  public Mailer(TransactionRunner transactions, Optional<Smtp> smtp, Links links) {
-    this.links = links;
-    this.transactions = transactions;
-    this.smtp = smtp;
-  }
 
   /** Makes one attempt at every row that is due. */
   public void run() {
