@@ -167,10 +167,10 @@ public record Links(String address, boolean mails) {
   void ofStranger(Mutation tx, String kind, String client, String email) throws SQLException {
     var day = day(tx, kind, email, null, client);
     if (day.ofAsker() >= DAILY_OF_CLIENT_MAX || day.ofStrangers() >= DAILY_OF_STRANGERS_MAX) {
-      throw tooMany("too many sign-up or reset links were requested in 24 hours");
+      throw Refusal.tooMany("too many sign-up or reset links were requested in 24 hours");
     }
     if (day.toMailbox() >= DAILY_TO_MAILBOX_MAX) {
-      throw tooMany(
+      throw Refusal.tooMany(
           "an email address gets at most %d links in 24 hours; use one of those, or ask again tomorrow"
               .formatted(DAILY_TO_MAILBOX_MAX));
     }
@@ -244,13 +244,13 @@ public record Links(String address, boolean mails) {
     if (issuer.userId() != null) {
       var day = day(tx, kind, email, target.tenantId(), null);
       if (day.ofAsker() >= DAILY_OF_TENANT_MAX) {
-        throw tooMany(
+        throw Refusal.tooMany(
             "a tenant can create at most %d invitation or reset links in 24 hours"
                 .formatted(DAILY_OF_TENANT_MAX));
       }
       if (day.toMailbox() >= DAILY_TO_MAILBOX_MAX
           || (invites && day.invitationsToMailbox() >= DAILY_INVITATIONS_TO_MAILBOX_MAX)) {
-        throw tooMany("too many links were created for this email address in 24 hours");
+        throw Refusal.tooMany("too many links were created for this email address in 24 hours");
       }
     }
     int days = invites ? INVITATION_DAYS : RESET_DAYS;
@@ -297,9 +297,5 @@ public record Links(String address, boolean mails) {
 
   private static String withoutTagAndDots(String email) {
     return email.replaceFirst("\\+[^@]*@", "@").replace(".", "");
-  }
-
-  private static HttpProblem tooMany(String text) {
-    return new HttpProblem(429, text, "rate_limited");
   }
 }

@@ -120,11 +120,9 @@ public final class Mutation extends Tx {
    */
   public void requireAuditCapacity(AuditSubject target) throws SQLException {
     if (actsOfPeople(target) >= ACTS_OF_PEOPLE_PER_DAY_MAX) {
-      throw new HttpProblem(
-          429,
+      throw Refusal.tooMany(
           "a tenant's users can make at most %d changes in 24 hours; requests with an API key do not count"
-              .formatted(ACTS_OF_PEOPLE_PER_DAY_MAX),
-          "rate_limited");
+              .formatted(ACTS_OF_PEOPLE_PER_DAY_MAX));
     }
   }
 

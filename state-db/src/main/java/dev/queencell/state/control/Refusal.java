@@ -46,6 +46,14 @@ public final class Refusal {
     return new HttpProblem(404, text, "not_found");
   }
 
+  public static HttpProblem tooMany(String text) {
+    return tooMany(text, 0);
+  }
+
+  public static HttpProblem tooMany(String text, int retryAfterSeconds) {
+    return new HttpProblem(429, text, "rate_limited", retryAfterSeconds);
+  }
+
   public static HttpProblem unavailable(String text) {
     return new HttpProblem(503, text, "unavailable");
   }

@@ -111,8 +111,7 @@ public final class SignUp {
       throw Refusal.forbidden("sign-up is closed");
     }
     if (tx.number("sign_up/made_in_day") >= rules.perDay()) {
-      throw new HttpProblem(
-          429, "the daily sign-up limit is reached; try again tomorrow", "rate_limited");
+      throw Refusal.tooMany("the daily sign-up limit is reached; try again tomorrow");
     }
     if (nextCell(tx).isEmpty()) {
       throw full();

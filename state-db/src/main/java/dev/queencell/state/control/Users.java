@@ -138,7 +138,7 @@ public final class Users {
               .formatted(bytes, PASSWORD_BYTES_MIN, PASSWORD_BYTES_MAX));
     }
     if (!Interrupts.await(() -> HASHING_TURNS.tryAcquire(HASHING_WAIT_SECONDS, TimeUnit.SECONDS))) {
-      throw new HttpProblem(503, "too many passwords to hash at once; try again", "unavailable");
+      throw Refusal.unavailable("too many passwords to hash at once; try again");
     }
     try {
       return LongWork.run(

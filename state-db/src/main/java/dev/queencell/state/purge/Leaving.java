@@ -20,7 +20,6 @@ import java.util.UUID;
  * their own admins.
  */
 public final class Leaving {
-
   /** Each closing mails all admins and operators. */
   private static final int DAILY_CLOSINGS_MAX = 3;
 
@@ -51,9 +50,7 @@ public final class Leaving {
   /** Closes a tenant at the request of a user who is admin of all its clusters. */
   public static Closings.Closing close(Mutation tx, String slug, UUID userId, String email)
       throws SQLException {
-    var tenant =
-        tx.one("tenants/lock", Tenants.Tenant.class, slug)
-            .orElseThrow(() -> Refusal.tenantUnknown(slug));
+    var tenant = Tenants.lock(tx, slug);
     if (!tx.holds("leaving/may_close", tenant.tenantId(), userId)) {
       throw Refusal.forbidden(
           "to close a tenant you must be an admin of all its clusters, and it must have no operator account");
@@ -76,10 +73,8 @@ public final class Leaving {
       throw Refusal.deleting("tenant %s is being deleted".formatted(tenant.slug()));
     }
     if (tx.number("closings/of_day", tenant.tenantId()) >= DAILY_CLOSINGS_MAX) {
-      throw new HttpProblem(
-          429,
-          "a tenant can be closed at most %d times in 24 hours".formatted(DAILY_CLOSINGS_MAX),
-          "rate_limited");
+      throw Refusal.tooMany(
+          "a tenant can be closed at most %d times in 24 hours".formatted(DAILY_CLOSINGS_MAX));
     }
   }
 

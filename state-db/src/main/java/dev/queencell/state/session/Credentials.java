@@ -174,8 +174,7 @@ public final class Credentials {
 
   private void admit(String client) {
     if (!clients.admit(client, clock.instant())) {
-      throw new HttpProblem(
-          429, "too many sign-in attempts; retry in a minute", "rate_limited", RETRY_AFTER_SECONDS);
+      throw Refusal.tooMany("too many sign-in attempts; retry in a minute", RETRY_AFTER_SECONDS);
     }
   }
 
@@ -190,11 +189,8 @@ public final class Credentials {
   private Outcome check(AccountThrottle.Attempt attempt, String password, String hash)
       throws InterruptedException {
     if (!checks.tryAcquire(CHECK_WAIT_SECONDS, TimeUnit.SECONDS)) {
-      throw new HttpProblem(
-          429,
-          "too many concurrent sign-in attempts; retry in a few seconds",
-          "rate_limited",
-          CHECK_WAIT_SECONDS);
+      throw Refusal.tooMany(
+          "too many concurrent sign-in attempts; retry in a few seconds", CHECK_WAIT_SECONDS);
     }
     try {
       if (!passwords.admit(attempt, System.nanoTime())) {
@@ -215,11 +211,9 @@ public final class Credentials {
   }
 
   private static HttpProblem tooManyFailures() {
-    return new HttpProblem(
-        429,
+    return Refusal.tooMany(
         "too many failed sign-ins for this account; try again later, from a network that you have"
             + " used before, or with a reset link",
-        "rate_limited",
         (int) AccountThrottle.REFILL.toSeconds());
   }
 }

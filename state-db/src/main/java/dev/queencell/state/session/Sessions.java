@@ -154,8 +154,7 @@ public final class Sessions {
   public String admitForLink(String client) {
     minting();
     if (!linkThrottle.admit(client, clock.instant())) {
-      throw new HttpProblem(
-          429, "too many attempts; wait a minute", "rate_limited", RETRY_AFTER_SECONDS);
+      throw Refusal.tooMany("too many attempts; wait a minute", RETRY_AFTER_SECONDS);
     }
     return LoginThrottle.counted(client);
   }
@@ -202,7 +201,6 @@ public final class Sessions {
   }
 
   private Optional<Person> lookUp(Tx tx, Claims claims) throws SQLException {
-
     return tx.one(
             "sessions/person",
             Profile.class,

@@ -274,11 +274,9 @@ public record ConsoleRoutes(
       } else if (tx.number("ledger/calls_of_keys", clusterId) < KEY_CALLS_PER_DAY_MAX) {
         tx.auditKey(keyId, target, "broker_called", meta);
       } else {
-        throw new HttpProblem(
-            429,
+        throw Refusal.tooMany(
             "a cluster's API keys can release a lease or dead-letter a message at most %d times in 24 hours"
-                .formatted(KEY_CALLS_PER_DAY_MAX),
-            "rate_limited");
+                .formatted(KEY_CALLS_PER_DAY_MAX));
       }
     });
     return JsonResponses.ok();
