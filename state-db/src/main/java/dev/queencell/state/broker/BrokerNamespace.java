@@ -99,15 +99,15 @@ public final class BrokerNamespace implements AutoCloseable {
   /** The first broker that responds; a standby forwards to the owner. */
   private String brokerUrl() {
     for (int i = 0; chosenUrl == null; i++) {
-      if (i == brokerUrls.size() - 1 || isHealthy(brokerUrls.get(i))) {
+      if (i == brokerUrls.size() - 1 || isHealthy(http, brokerUrls.get(i), CONNECT_TIMEOUT)) {
         chosenUrl = brokerUrls.get(i);
       }
     }
     return chosenUrl;
   }
 
-  private boolean isHealthy(String url) {
-    var health = BlockingClient.request(url + "/health", CONNECT_TIMEOUT, null);
+  static boolean isHealthy(BlockingClient http, String url, Duration timeout) {
+    var health = BlockingClient.request(url + "/health", timeout, null);
     try {
       return http.fetch(health, SMALL_RESPONSE_BYTES_MAX).statusCode() == OK;
     } catch (IOException e) {

@@ -3,7 +3,6 @@ package dev.queencell.state.broker;
 import dev.queencell.platform.BlockingClient;
 import dev.queencell.state.control.Cells.Cell;
 import dev.queencell.state.control.TransactionRunner;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -14,7 +13,6 @@ import java.util.concurrent.Executors;
  */
 public final class CellProbes implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
-  private static final int RESPONSE_BYTES_MAX = 64 * 1024;
 
   private final TransactionRunner transactions;
   private final BlockingClient http = new BlockingClient(TIMEOUT);
@@ -39,7 +37,7 @@ public final class CellProbes implements AutoCloseable {
       for (var cell : cells) {
         for (var url : cell.brokerUrls()) {
           threads.execute(() -> {
-            if (isHealthy(url)) {
+            if (BrokerNamespace.isHealthy(http, url, TIMEOUT)) {
               responding.add(cell.slug());
             }
           });
@@ -51,15 +49,6 @@ public final class CellProbes implements AutoCloseable {
       var probed = cells.stream().map(Cell::slug).toList();
       transactions.change(
           tx -> tx.change("cells/set_responding", probed, responding.stream().toList()));
-    }
-  }
-
-  private boolean isHealthy(String url) {
-    try {
-      var request = BlockingClient.request(url + "/health", TIMEOUT, null);
-      return http.fetch(request, RESPONSE_BYTES_MAX).statusCode() == 200;
-    } catch (IOException e) {
-      return false;
     }
   }
 

@@ -114,7 +114,7 @@ public final class ChangeFeed implements AutoCloseable {
     }
   }
 
-  /** {@link #after} for a proxy that has applied the feed up to that position. */
+  /** {@link #await} for a proxy that has applied the feed up to that position. */
   public Page follow(Follower follower, UUID epoch, long seq, long waitMs)
       throws InterruptedException {
     if (follower.replaces() != null) {
@@ -161,13 +161,9 @@ public final class ChangeFeed implements AutoCloseable {
    *
    * @param epoch null for a follower with an empty cache, which gets the feed's current position
    * @param waitMs at most this long, and at most {@link #WAIT_MAX_MS}
+   * @param knownProxies another number of proxies ends the wait; 0 for a caller that knows none
    */
-  public Page after(UUID epoch, long seq, long waitMs) throws InterruptedException {
-    return await(epoch, seq, waitMs, 0);
-  }
-
-  private Page await(UUID epoch, long seq, long waitMs, long knownProxies)
-      throws InterruptedException {
+  Page await(UUID epoch, long seq, long waitMs, long knownProxies) throws InterruptedException {
     long deadline =
         System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(waitMs, WAIT_MAX_MS));
     while (true) {

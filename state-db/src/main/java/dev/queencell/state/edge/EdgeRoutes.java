@@ -110,7 +110,7 @@ public record EdgeRoutes(
     long after = number(ctx, "after");
     long waitMs = number(ctx, "waitMs");
     return follower == null
-        ? feed.after(epoch, after, waitMs)
+        ? feed.await(epoch, after, waitMs, 0)
         : feed.follow(follower(ctx, follower), epoch, after, waitMs);
   }
 

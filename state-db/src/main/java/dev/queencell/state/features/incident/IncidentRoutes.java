@@ -2,7 +2,7 @@ package dev.queencell.state.features.incident;
 
 import static dev.queencell.state.http.JsonResponses.json;
 
-import dev.queencell.state.control.Clusters;
+import dev.queencell.state.api.ClusterRoutes;
 import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.features.console.ConsoleRoutes;
 import dev.queencell.state.http.Caller;
@@ -18,7 +18,7 @@ import java.util.UUID;
  */
 public record IncidentRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   private static final String OF_MEMBERS = Caller.FRONT + "/api/console/incidents";
-  private static final String OF_OPERATORS = "/api/cp/clusters/{cluster}/incidents";
+  private static final String OF_OPERATORS = "/api/cp/clusters/{ref}/incidents";
   private static final int QUEUE_CHARS_MAX = 255;
 
   public void addTo(RoutesConfig routes) {
@@ -55,7 +55,6 @@ public record IncidentRoutes(TransactionRunner transactions, ConsoleRoutes conso
   }
 
   private UUID clusterId(Context ctx) {
-    var reference = Field.path(ctx, "cluster", "cluster").reference();
-    return transactions.read(tx -> Clusters.find(tx, reference)).id();
+    return ClusterRoutes.named(transactions, ctx).id();
   }
 }

@@ -194,7 +194,7 @@ public record Placements(TransactionRunner transactions) {
   private Placement placementOf(Cluster cluster, String neededCell) {
     var namespace = cluster.brokerTenantUuid();
     var horizon = horizon();
-    var survey = Survey.ofOne(transactions, namespace);
+    var survey = Survey.ofPage(transactions, Set.of(), namespace, 1);
     if (survey.failures().containsKey(neededCell)) {
       throw Refusal.unavailable(survey.failures().get(neededCell));
     }

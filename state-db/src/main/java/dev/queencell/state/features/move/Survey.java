@@ -27,11 +27,6 @@ record Survey(Map<UUID, List<Copy>> copies, Map<String, String> failures, UUID n
   /** PostgreSQL's order. That of {@link UUID} is signed. */
   private static final Comparator<UUID> ORDER = Comparator.comparing(UUID::toString);
 
-  /** A range that includes this namespace. */
-  static Survey ofOne(TransactionRunner transactions, UUID namespace) {
-    return ofPage(transactions, Set.of(), namespace, 1);
-  }
-
   /** The range that begins at {@code from}, and ends before any cell has more than so many rows. */
   static Survey ofPage(TransactionRunner transactions, Set<String> skipped, UUID from, int rows) {
     var pages = new ConcurrentHashMap<String, List<Copy>>();

@@ -3,6 +3,7 @@ package dev.queencell.state.features.signup;
 import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.platform.Json;
+import dev.queencell.state.api.ClusterRoutes;
 import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.Account;
 import dev.queencell.state.control.Clusters;
@@ -47,7 +48,7 @@ public record LinkRoutes(
   }
 
   public void addTo(RoutesConfig routes) {
-    addMembers(routes, "/api/cp/clusters/{cluster}/members", this::operator);
+    addMembers(routes, "/api/cp/clusters/{ref}/members", this::operator);
     addMembers(routes, Caller.FRONT + "/api/console/members", this::admin);
     routes.post(Caller.FRONT + "/auth/forgot", json(this::forgot));
     routes.post(Caller.FRONT + "/auth/link/look", json(this::look));
@@ -63,8 +64,7 @@ public record LinkRoutes(
   }
 
   private Requester operator(Context ctx) {
-    var reference = Field.path(ctx, "cluster", "cluster").reference();
-    var cluster = transactions.read(tx -> Clusters.find(tx, reference));
+    var cluster = ClusterRoutes.named(transactions, ctx);
     return new Requester(
         transactions, cluster.id(), ctx.attribute(JsonResponses.OPERATOR), true, true);
   }
