@@ -55,6 +55,9 @@ public final class Storage {
       boolean overQuota)
       implements ClusterRow {}
 
+  /** What is stored of a cluster's bytes. */
+  private record State(UUID id, Long retainedBytes, boolean overQuota, Holdings holdings) {}
+
   public static final int QUEUES_MAX = 10_000;
 
   /** The most clusters in one report. */
@@ -67,61 +70,50 @@ public final class Storage {
       throws SQLException {
     tx.change("storage/take_turn");
     var clusters = tx.list("storage/clusters", Known.class, List.copyOf(seen.keySet()));
-    var changed = new ArrayList<Known>();
+    var changed = new ArrayList<State>();
     for (var known : clusters) {
-      var measuredBytes = seen.get(known.id()).retainedBytes();
-      var now = measuredBytes == null ? known : judge(tx, known, seen.get(known.id()), warnPercent);
-      if (now.overQuota() != known.overQuota()
-          || !Objects.equals(now.retainedBytes(), known.retainedBytes())
-          || (measuredBytes != null
-              && !Objects.equals(seen.get(known.id()).holdings(), Holdings.of(known.holdings())))) {
-        changed.add(now);
+      var now = seen.get(known.id());
+      if (now.retainedBytes() == null) {
+        continue;
+      }
+      boolean over = judge(tx, known, now.retainedBytes(), warnPercent);
+      if (over != known.overQuota()
+          || !now.retainedBytes().equals(known.retainedBytes())
+          || !Objects.equals(now.holdings(), Holdings.of(known.holdings()))) {
+        changed.add(new State(known.id(), now.retainedBytes(), over, now.holdings()));
       }
     }
     tx.change(
         "storage/set_states",
-        changed.stream().map(Known::id).toList(),
-        changed.stream().map(Known::retainedBytes).toList(),
-        changed.stream().map(Known::overQuota).toList(),
+        changed.stream().map(State::id).toList(),
+        changed.stream().map(State::retainedBytes).toList(),
+        changed.stream().map(State::overQuota).toList(),
         changed.stream()
-            .map(known -> seen.get(known.id()).holdings())
+            .map(State::holdings)
             .map(holdings -> holdings == null ? "null" : holdings.toJson().toString())
             .toList());
     putQueues(tx, clusters.stream().map(Known::id).toList(), seen);
   }
 
-  /** The cluster after a measurement. */
-  private static Known judge(Mutation tx, Known known, Inventory seen, int warnPercent)
+  /** Whether the cluster is over its quota after a measurement; audits and announces a change. */
+  private static boolean judge(Mutation tx, Known known, long measuredBytes, int warnPercent)
       throws SQLException {
-    long measuredBytes = seen.retainedBytes();
     var capBytes =
         EffectiveLimits.one(
             PlanLimit.MAX_RETAINED_BYTES, known.maxRetainedBytes(), known.overrides());
     boolean over = StorageQuota.over(known.overQuota(), capBytes, measuredBytes);
+    var bytes =
+        Json.object().put("retained_bytes", measuredBytes).put("max_retained_bytes", capBytes);
     if (over != known.overQuota()) {
-      tx.auditSystem(
-          AuditSubject.of(known),
-          over ? "storage_quota_blocked" : "storage_quota_released",
-          Json.object().put("retained_bytes", measuredBytes).put("max_retained_bytes", capBytes));
+      var action = over ? "storage_quota_blocked" : "storage_quota_released";
+      tx.auditSystem(AuditSubject.of(known), action, bytes);
       tx.clusterChanged(known);
     }
     if (measuredBytes > 0
         && MonthlyQuota.of(measuredBytes, capBytes, warnPercent) != MonthlyQuota.NONE) {
-      announce(
-          tx,
-          known,
-          over,
-          Json.object().put("retained_bytes", measuredBytes).put("max_retained_bytes", capBytes));
+      announce(tx, known, over, bytes);
     }
-    return new Known(
-        known.id(),
-        known.slug(),
-        known.tenantId(),
-        known.maxRetainedBytes(),
-        known.overrides(),
-        measuredBytes,
-        known.holdings(),
-        over);
+    return over;
   }
 
   /** Puts a notice of each level into the outbox once a month, however often the bytes cross it. */
