@@ -224,10 +224,7 @@ public final class ProxyMain implements AutoCloseable {
 
   private static void addAlertGauges(
       EdgeMetrics metrics, Tls tls, Directory directory, ChangeFollower follower) {
-    metrics.stateAges(follower::ages);
-    metrics.stateMail(follower::mailCount);
-    metrics.statePurges(follower::purgeAgeSeconds);
-    metrics.stateBackups(follower::backups);
+    metrics.showState(follower::figures);
     metrics.gauge(
         "change_feed_connected",
         "1 while the proxy follows the tenant-state service's change feed",

@@ -3,7 +3,6 @@ package dev.queencell.proxy.directory;
 import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
-import dev.queencell.platform.sql.DatabaseAges;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -85,10 +84,7 @@ public final class ChangeFollower implements AutoCloseable {
   private volatile boolean closed;
   private volatile boolean connected;
   private volatile long lostAtNanos = System.nanoTime();
-  private volatile DatabaseAges ages = DatabaseAges.NONE;
-  private volatile JsonNode mail = Json.object();
-  private volatile long purgeAgeSeconds;
-  private volatile JsonNode backups = Json.object();
+  private volatile JsonNode figures = Json.object();
   private Cursor loading = FIRST_PAGE;
 
   /** What the last page took. The first guess lets the clients of a restart go first. */
@@ -158,24 +154,9 @@ public final class ChangeFollower implements AutoCloseable {
     return connected || TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lostAtNanos) < ms;
   }
 
-  /** The ages in the tenant state's database, as of the feed's last response. */
-  public DatabaseAges ages() {
-    return ages;
-  }
-
-  /** One of the tenant state's counts of mails, as of the feed's last response. */
-  public long mailCount(String name) {
-    return mail.path(name).asLong(0);
-  }
-
-  /** The age of the oldest unfinished purge, as of the feed's last response. */
-  public long purgeAgeSeconds() {
-    return purgeAgeSeconds;
-  }
-
-  /** The age of each cell's last backup, and the muted clusters, as the feed last told them. */
-  public JsonNode backups() {
-    return backups;
+  /** The feed's last response, which has the tenant state's figures for the metrics. */
+  public JsonNode figures() {
+    return figures;
   }
 
   /** Stops following; the interrupt cuts the connection of a running poll. */
@@ -256,10 +237,7 @@ public final class ChangeFollower implements AutoCloseable {
   }
 
   private void take(StateClient.Feed page) {
-    ages = page.ages();
-    mail = page.mail();
-    purgeAgeSeconds = page.purgeAgeSeconds();
-    backups = page.backups();
+    figures = page.json();
     var changed = new Names();
     var endedSessions = new HashSet<String>();
     boolean all = page.reset();

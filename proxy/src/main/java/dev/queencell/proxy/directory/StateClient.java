@@ -1,7 +1,6 @@
 package dev.queencell.proxy.directory;
 
 import dev.queencell.platform.Json;
-import dev.queencell.platform.sql.DatabaseAges;
 import dev.queencell.proxy.upstream.HttpCalls;
 import java.io.IOException;
 import java.net.URI;
@@ -75,9 +74,7 @@ public final class StateClient {
    *
    * @param complete whether the service publishes every change at present
    * @param proxies the number of live proxies; 0 when the service does not know it
-   * @param ages the ages of snapshots and slots in the service's database
-   * @param mail the service's counts of sent and failed mails
-   * @param backups the age of each cell's last backup, and the muted clusters
+   * @param json the whole response, with the figures
    */
   record Feed(
       Position position,
@@ -85,10 +82,7 @@ public final class StateClient {
       JsonNode changes,
       boolean complete,
       int proxies,
-      DatabaseAges ages,
-      JsonNode mail,
-      long purgeAgeSeconds,
-      JsonNode backups) {}
+      JsonNode json) {}
 
   /** The timeout while the change feed responds: the service is then slow, not unavailable. */
   static final long PATIENT_MS = 8_000;
@@ -237,10 +231,7 @@ public final class StateClient {
           page.get("changes"),
           page.path("complete").asBoolean(false),
           page.path("proxies").intValue(0),
-          DatabaseAges.of(page.path("ages")),
-          page.path("mail"),
-          page.path("purge_age_seconds").asLong(0),
-          page.path("backups"));
+          page);
     } catch (StateUnavailableException e) {
       if (feedResponds.get()) {
         feedLostNanos.set(System.nanoTime());

@@ -23,7 +23,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import tools.jackson.databind.JsonNode;
@@ -48,7 +47,7 @@ public final class EdgeMetrics implements AutoCloseable {
   private final ConcurrentMap<String, Counter> wouldBlock = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> targetCalls = new ConcurrentHashMap<>();
   private final List<BiConsumer<SeriesText, Boolean>> ofTenants = new CopyOnWriteArrayList<>();
-  private volatile Supplier<JsonNode> backups = Json::object;
+  private volatile Supplier<JsonNode> state = Json::object;
   private final Counter clientsGone =
       Counter.builder("queencell_proxy_clients_gone")
           .description("Requests whose client disconnected before the response")
@@ -114,32 +113,31 @@ public final class EdgeMetrics implements AutoCloseable {
     tagged(BudgetUse.CAPACITY, BudgetUse.CAPACITY_HELP, () -> use.get().capacity(), "budget", name);
   }
 
-  /** Shows the ages in the tenant state's database, whose service has no page of its own. */
-  public void stateAges(Supplier<DatabaseAges> ages) {
+  /**
+   * Shows the figures of the tenant-state service, which has no page of its own: its database's
+   * ages, mails, purges and backups.
+   *
+   * @param figures the last response of its change feed
+   */
+  public void showState(Supplier<JsonNode> figures) {
+    state = figures;
     for (var age : DatabaseAges.GAUGES) {
-      tagged(
-          age.name(), age.help(), () -> age.value().applyAsLong(ages.get()), "database", "state");
+      Supplier<Number> value =
+          () -> age.value().applyAsLong(DatabaseAges.of(figures.get().path("ages")));
+      tagged(age.name(), age.help(), value, "database", "state");
     }
-  }
-
-  /** Shows the age of the tenant state's oldest unfinished purge. */
-  public void statePurges(LongSupplier ageSeconds) {
+    showMail(name -> figures.get().path("mail").path(name).asLong(0));
     tagged(
         "queencell_tenant_deletion_age_seconds",
         "Age of the oldest deletion of a tenant that may still have rows",
-        ageSeconds::getAsLong);
-  }
-
-  /** Shows the age of each cell's last backup, and the restored clusters that raise no alert. */
-  public void stateBackups(Supplier<JsonNode> backups) {
-    this.backups = backups;
+        () -> figures.get().path("purge_age_seconds").asLong(0));
   }
 
   /**
    * Without a backup or a muted cluster, a series with an empty label shows that the metric works.
    */
   private void addBackups(SeriesText series) {
-    var known = backups.get();
+    var known = state.get().path("backups");
     var ages = known.path("age_seconds");
     series.gauge(
         "queencell_backup_age_seconds",
@@ -158,7 +156,7 @@ public final class EdgeMetrics implements AutoCloseable {
   }
 
   /** Shows the tenant state's counts of mails, which the function gives by name. */
-  public void stateMail(ToLongFunction<String> counts) {
+  private void showMail(ToLongFunction<String> counts) {
     tagged(
         "queencell_mail_consecutive_failures",
         "Failed attempts to send mail since the last sent mail",
