@@ -156,18 +156,16 @@ public final class Directory {
     if (!mayBlock) {
       throw CacheMissException.INSTANCE;
     }
-    var session = liveSession(lookup);
-    if (session.isEmpty()) {
-      sessions.forget(lookup.hash());
-      session = liveSession(lookup);
+    var hash = lookup.hash();
+    var session = sessions.get(hash, _ -> service.session(lookup));
+    if (session.hasEnded()) {
+      sessions.forget(hash);
+      session = sessions.get(hash, _ -> service.session(lookup));
+      if (session.hasEnded()) {
+        throw new StateUnavailableException("the session has ended", null);
+      }
     }
-    return session.orElseThrow(() -> new StateUnavailableException("the session has ended", null));
-  }
-
-  private Optional<SessionView> liveSession(SessionLookup lookup) {
-    return sessions
-        .get(lookup.hash(), _ -> Optional.of(service.session(lookup)))
-        .filter(view -> !view.hasEnded());
+    return session;
   }
 
   /**

@@ -3,7 +3,6 @@ package dev.queencell.proxy.directory;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Ticker;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,10 +13,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * A loading cache for the tenant-state service's results about sessions. A result, also a negative
- * one, is valid for its time to live. After that one caller reloads it, and the others wait for
- * that caller. While the service is unavailable the stale result is used for a grace period, and
- * {@link StateOutage} limits the retries.
+ * A loading cache for the tenant-state service's results about sessions. A result, also a refusal,
+ * is valid for its time to live. After that one caller reloads it, and the others wait for that
+ * caller. While the service is unavailable the stale result is used for a grace period, and {@link
+ * StateOutage} limits the retries.
  *
  * <p>{@link #forget} evicts a result at once, and supersedes a lookup in flight: that lookup's
  * result reaches only the callers that already wait, and is not cached. {@link #markAllStale} marks
@@ -26,17 +25,13 @@ import java.util.function.Predicate;
  * <p>Thread-safe.
  */
 final class LookupCache<V> {
-  private record Entry<V>(Optional<V> value, long loadedAtNs) {}
-
-  /** A negative result is cached only briefly: the cluster or key may have been created since. */
-  private static final long MISSING_TTL_MS = 10_000;
+  private record Entry<V>(V value, long loadedAtNs) {}
 
   private final Directory.Times times;
   private final Ticker clock;
   private final StateOutage outage;
   private final Cache<String, Entry<V>> entries;
-  private final ConcurrentMap<String, CompletableFuture<Optional<V>>> running =
-      new ConcurrentHashMap<>();
+  private final ConcurrentMap<String, CompletableFuture<V>> running = new ConcurrentHashMap<>();
 
   /** Entries from before this time are stale. */
   private volatile long trustedSinceNs;
@@ -56,12 +51,12 @@ final class LookupCache<V> {
   }
 
   /**
-   * The value of a key, or empty if the service has none.
+   * The value of a key.
    *
    * @param source looks the key up at the service
    * @throws StateUnavailableException when the service is unavailable and nothing usable is cached
    */
-  Optional<V> get(String key, Function<String, Optional<V>> source) {
+  V get(String key, Function<String, V> source) {
     var entry = entries.getIfPresent(key);
     if (entry != null && (isFresh(entry) || (isInGrace(ageMs(entry)) && outage.leaveAlone()))) {
       return entry.value;
@@ -69,10 +64,10 @@ final class LookupCache<V> {
     return ask(key, source);
   }
 
-  /** Evicts a key; true if it was cached. */
-  boolean forget(String key) {
+  /** Evicts a key. */
+  void forget(String key) {
     running.remove(key);
-    return entries.asMap().remove(key) != null;
+    entries.invalidate(key);
   }
 
   /**
@@ -81,7 +76,7 @@ final class LookupCache<V> {
    */
   void forgetWhere(Predicate<V> condition) {
     running.keySet().forEach(this::forget);
-    entries.asMap().values().removeIf(entry -> entry.value.filter(condition).isPresent());
+    entries.asMap().values().removeIf(entry -> condition.test(entry.value));
   }
 
   /** Marks all entries as stale, so that each is reloaded before its next use. */
@@ -94,8 +89,7 @@ final class LookupCache<V> {
   }
 
   private boolean isFresh(Entry<V> entry) {
-    long ttlMs = entry.value.isPresent() ? times.ttlMs() : Math.min(times.ttlMs(), MISSING_TTL_MS);
-    return entry.loadedAtNs - trustedSinceNs >= 0 && ageMs(entry) < ttlMs;
+    return entry.loadedAtNs - trustedSinceNs >= 0 && ageMs(entry) < times.ttlMs();
   }
 
   private boolean isInGrace(long ageMs) {
@@ -107,8 +101,8 @@ final class LookupCache<V> {
   }
 
   @SuppressWarnings("ReferenceEquality") // Lookups are compared by identity.
-  private Optional<V> ask(String key, Function<String, Optional<V>> source) {
-    var mine = new CompletableFuture<Optional<V>>();
+  private V ask(String key, Function<String, V> source) {
+    var mine = new CompletableFuture<V>();
     var others = running.putIfAbsent(key, mine);
     if (others != null) {
       return await(others);
@@ -125,8 +119,7 @@ final class LookupCache<V> {
     }
   }
 
-  private Optional<V> load(
-      String key, Function<String, Optional<V>> source, BooleanSupplier isCurrent) {
+  private V load(String key, Function<String, V> source, BooleanSupplier isCurrent) {
     var known = entries.getIfPresent(key);
     if (known != null && isFresh(known)) {
       return known.value;
@@ -150,7 +143,7 @@ final class LookupCache<V> {
     }
   }
 
-  private Optional<V> await(CompletableFuture<Optional<V>> others) {
+  private V await(CompletableFuture<V> others) {
     try {
       return others.join();
     } catch (CompletionException e) {

@@ -30,7 +30,8 @@ class LookupCacheTest {
 
   private final AtomicLong nowNs = new AtomicLong(5_000_000_000L);
   private final StateOutage outage = new StateOutage(nowNs::get, 2_000);
-  private final LookupCache<String> remembered = new LookupCache<>(TIMES, 100, nowNs::get, outage);
+  private final LookupCache<Optional<String>> remembered =
+      new LookupCache<>(TIMES, 100, nowNs::get, outage);
 
   @Test
   void aResponseIsGoodForItsTimeToLive() {
@@ -45,12 +46,12 @@ class LookupCacheTest {
   }
 
   @Test
-  void thereIsNoneIsRememberedTooButForLessLong() {
+  void aRefusalIsRememberedToo() {
     assertEquals(Optional.empty(), get("k"));
     assertEquals(Optional.empty(), get("k"));
     assertEquals(1, questions.get());
     truth.put("k", "1");
-    pass(10_000);
+    pass(30_000);
     assertEquals(Optional.of("1"), get("k"));
   }
 
@@ -137,7 +138,7 @@ class LookupCacheTest {
     pass(30_000);
     assertEquals(Optional.empty(), get("k"));
     away = true;
-    pass(10_000);
+    pass(30_000);
     assertEquals(Optional.empty(), get("k"));
   }
 
@@ -240,7 +241,7 @@ class LookupCacheTest {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var asked = threads.submit(() -> get("asked"));
       Await.until("the question is asked", () -> questions.get() == 3);
-      remembered.forgetWhere("old"::equals);
+      remembered.forgetWhere(Optional.of("old")::equals);
       hold.countDown();
       asked.get(10, TimeUnit.SECONDS);
     }
