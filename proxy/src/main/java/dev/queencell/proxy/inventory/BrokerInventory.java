@@ -45,6 +45,21 @@ public final class BrokerInventory implements Inventory {
    */
   record Changes(String next, boolean reset, Set<String> tenants) {}
 
+  /**
+   * A broker's report on all queues of one cluster: their partition counts and stored bytes.
+   *
+   * @param partitionsByQueue the partitions of each queue that count against the plan: all but the
+   *     empty ones
+   * @param retainedBytes the stored bytes of all queues; null when not reported
+   * @param holdings a breakdown of the stored bytes; null when not reported
+   * @param scheduledRuns null for a cluster that never had a schedule
+   */
+  record Queues(
+      Map<String, Long> partitionsByQueue,
+      Long retainedBytes,
+      Holdings holdings,
+      ScheduledRuns scheduledRuns) {}
+
   /** Clusters of one call: few enough that it does not use up a period of the cell's CPU cap. */
   static final int BATCH_MAX = 100;
 
@@ -89,7 +104,7 @@ public final class BrokerInventory implements Inventory {
     var query = cursor == null ? "" : "?since=" + URLEncoder.encode(cursor, StandardCharsets.UTF_8);
     var response =
         callCell(cell, new HttpGet(owners.of(cell.brokers()).url(MANY + "/changes" + query)));
-    var tenants = texts(response.path("tenants"));
+    var tenants = response.path("tenants").valueStream().map(JsonNode::asString).collect(toSet());
     return response
         .path("next")
         .stringValueOpt()
@@ -154,10 +169,6 @@ public final class BrokerInventory implements Inventory {
         .map(document -> document.path("options"));
   }
 
-  private static Set<String> texts(JsonNode list) {
-    return list.valueStream().map(JsonNode::asString).collect(toSet());
-  }
-
   private static String inPath(String queue) {
     return URLEncoder.encode(queue, StandardCharsets.UTF_8).replace("+", "%20");
   }
@@ -174,12 +185,11 @@ public final class BrokerInventory implements Inventory {
     // The call for many tenants has all of these in one number.
     retained += document.path("otherBytes").asLong(0);
 
-    var empty = new HashMap<String, Long>();
     boolean known = true;
     for (var queue : list) {
       var name = queue.path("name").asString("");
-      partitions.put(name, queue.path("partitions").asLong(0));
-      empty.put(name, queue.path("emptyPartitions").asLong(0));
+      long empty = queue.path("emptyPartitions").asLong(0);
+      partitions.put(name, queue.path("partitions").asLong(0) - empty);
 
       var bytes = queue.path("retainedBytes");
       known &= bytes.isNumber();
@@ -187,7 +197,7 @@ public final class BrokerInventory implements Inventory {
     }
     var holdings = Holdings.of(document.path("holdings"));
     var runs = ScheduledRuns.of(document.path("scheduledRuns"));
-    return Optional.of(new Queues(partitions, known ? retained : null, empty, holdings, runs));
+    return Optional.of(new Queues(partitions, known ? retained : null, holdings, runs));
   }
 
   /** The document; a missing node where there is none. */

@@ -10,8 +10,8 @@ import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.QuotaUse;
 import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.directory.StateUnavailableException;
+import dev.queencell.proxy.inventory.BrokerInventory.Queues;
 import dev.queencell.proxy.limit.CellUse;
-import dev.queencell.proxy.limit.Inventory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -215,13 +215,13 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
         && (cluster.limits().has(PlanLimit.MAX_RETAINED_BYTES) || cluster.limits().capsQueues());
   }
 
-  private Map<ClusterView, Inventory.Queues> oneByOne(List<ClusterView> clusters) {
-    var found = new HashMap<ClusterView, Inventory.Queues>();
+  private Map<ClusterView, Queues> oneByOne(List<ClusterView> clusters) {
+    var found = new HashMap<ClusterView, Queues>();
     clusters.forEach(one -> inventory.ofOne(one).ifPresent(queues -> found.put(one, queues)));
     return found;
   }
 
-  private void take(Map<ClusterView, Inventory.Queues> found) {
+  private void take(Map<ClusterView, Queues> found) {
     try {
       new Reports(state).send(found);
       found.keySet().forEach(cluster -> reported.put(cluster.id(), cluster));

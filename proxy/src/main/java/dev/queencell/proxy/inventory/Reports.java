@@ -4,7 +4,7 @@ import dev.queencell.platform.Json;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.directory.StateUnavailableException;
-import dev.queencell.proxy.limit.Inventory;
+import dev.queencell.proxy.inventory.BrokerInventory.Queues;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +26,7 @@ record Reports(StateClient state) {
    *
    * @throws StateUnavailableException when some may not have arrived
    */
-  void send(Map<ClusterView, Inventory.Queues> found) {
+  void send(Map<ClusterView, Queues> found) {
     var batch = new ArrayList<ObjectNode>();
     long batchBytes = 0;
     for (var one : found.entrySet()) {
@@ -55,7 +55,7 @@ record Reports(StateClient state) {
     state.require("POST", "/api/edge/inventories", body);
   }
 
-  private static ObjectNode report(ClusterView cluster, Inventory.Queues found, int queuesMax) {
+  private static ObjectNode report(ClusterView cluster, Queues found, int queuesMax) {
     var report = Json.object().put("id", cluster.id()).put("retained_bytes", found.retainedBytes());
     report.put("complete", found.partitionsByQueue().size() <= queuesMax);
     if (found.holdings() != null) {
@@ -69,7 +69,9 @@ record Reports(StateClient state) {
         .filter(Reports::isStorable)
         .limit(queuesMax)
         .forEach(queue ->
-            list.addObject().put("name", queue).put("partitions", found.countedPartitions(queue)));
+            list.addObject()
+                .put("name", queue)
+                .put("partitions", found.partitionsByQueue().get(queue)));
     return report;
   }
 
