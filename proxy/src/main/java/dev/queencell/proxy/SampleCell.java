@@ -27,7 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Credentials {
   private static final String KEY_PREFIX = "qk_sample";
-  private static final String FIRST_HASH = sha256(KEY_PREFIX + 0);
+  private static final String FIRST_HASH = Sha256.hex(KEY_PREFIX + 0);
   static final String ID = idOf(FIRST_HASH);
   private static final DateTimeFormatter SIGNING_TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
@@ -141,13 +141,13 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
             "x-amz-target:" + target,
             "",
             signed,
-            sha256(body));
+            Sha256.hex(body));
     var key = "AWS4sample".getBytes(StandardCharsets.UTF_8);
     for (var part : scope.split("/", -1)) {
       key = Sha256.hmac(key, part);
     }
     var signature =
-        Sha256.hmac(key, String.join("\n", "AWS4-HMAC-SHA256", time, scope, sha256(request)));
+        Sha256.hmac(key, String.join("\n", "AWS4-HMAC-SHA256", time, scope, Sha256.hex(request)));
     return "X-Amz-Date: %s\r\nAuthorization: AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%s\r\n"
         .formatted(
             time,
@@ -155,10 +155,6 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
             scope,
             signed,
             HexFormat.of().formatHex(signature));
-  }
-
-  private static String sha256(String text) {
-    return HexFormat.of().formatHex(Sha256.of(text.getBytes(StandardCharsets.UTF_8)));
   }
 
   @Override

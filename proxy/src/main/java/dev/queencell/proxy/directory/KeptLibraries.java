@@ -59,10 +59,6 @@ public final class KeptLibraries implements LibraryArchive {
     if (service.outageNanos() > 0) {
       throw new StateUnavailableException("the tenant-state service is unavailable", null);
     }
-    var response = service.carry("GET", path, List.of(), new byte[0], StateClient.PATIENT_MS);
-    if (response.status() != 200) {
-      throw response.unexpected();
-    }
-    return response;
+    return service.carry("GET", path, List.of(), new byte[0], StateClient.PATIENT_MS).accepted();
   }
 }

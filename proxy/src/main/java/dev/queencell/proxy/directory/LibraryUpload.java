@@ -43,9 +43,6 @@ public final class LibraryUpload implements AutoCloseable {
 
   private void put(String name, byte[] content) {
     var path = KeptLibraries.PATH + "/" + name;
-    var response = service.carry("PUT", path, List.of(), content, StateClient.PATIENT_MS);
-    if (response.status() != 200) {
-      throw response.unexpected();
-    }
+    service.carry("PUT", path, List.of(), content, StateClient.PATIENT_MS).accepted();
   }
 }

@@ -31,12 +31,13 @@ import tools.jackson.databind.node.ObjectNode;
 public final class StateClient {
   /** An HTTP response of the tenant-state service, of any status. */
   public record Response(int status, List<Header> headers, byte[] body) {
-    public StateUnavailableException unexpected() {
+    StateUnavailableException unexpected() {
       return new StateUnavailableException(
           "the tenant-state service is unavailable: it returned " + status, null);
     }
 
-    Response accepted() {
+    /** This response; any status but 200 counts as unavailable. */
+    public Response accepted() {
       if (status != 200) {
         throw unexpected();
       }

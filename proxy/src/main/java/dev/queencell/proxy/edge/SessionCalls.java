@@ -45,9 +45,7 @@ record SessionCalls(Edge edge) {
       if (response.status() == 429) {
         throw Refusals.rateLimited(response.json().path("error").asString(""), RETRY_SECONDS);
       }
-      if (response.status() != 200) {
-        throw response.unexpected();
-      }
+      response.accepted();
     } catch (StateUnavailableException e) {
       LOG.warn(
           "not in the audit trail: somebody called {} on cluster {}",

@@ -4,12 +4,12 @@ import dev.queencell.api.targets.DueTarget;
 import dev.queencell.api.targets.TargetHeaders;
 import dev.queencell.http.TraceContext;
 import dev.queencell.platform.process.BuildIdentity;
+import dev.queencell.platform.token.Sha256;
 import dev.queencell.proxy.egress.Endpoints;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -18,8 +18,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Builds the requests that a target gets, signed by <a
@@ -31,7 +29,6 @@ record SignedCall(DueTarget target, InstantSource clock) {
 
   private static final String HEADER_PREFIX = "queen-header-";
   private static final String USER_AGENT = "QueenCell/" + BuildIdentity.read().version();
-  private static final String HMAC = "HmacSHA256";
 
   Endpoints.Request of(Job job) {
     var headers = headers(job.field("deliveryAttempt"));
@@ -95,8 +92,7 @@ record SignedCall(DueTarget target, InstantSource clock) {
   private static String signature(String secret, byte[] prefix, Endpoints.Body body) {
     var key = Base64.getDecoder().decode(secret.substring(DueTarget.SECRET_PREFIX.length()));
     try {
-      var mac = Mac.getInstance(HMAC);
-      mac.init(new SecretKeySpec(key, HMAC));
+      var mac = Sha256.mac(key);
       mac.update(prefix);
       body.writeTo(
           new OutputStream() {
@@ -111,7 +107,7 @@ record SignedCall(DueTarget target, InstantSource clock) {
             }
           });
       return Base64.getEncoder().encodeToString(mac.doFinal());
-    } catch (GeneralSecurityException | IOException e) {
+    } catch (IOException e) {
       throw new IllegalStateException("can't sign a call", e);
     }
   }
