@@ -56,10 +56,18 @@ public final class ProxyMain implements AutoCloseable {
   /** What {@link #close()} closes, last started first. */
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
 
+  private final ProxyConfig config;
+
+  /** Null for plain HTTP. */
+  private Tls tls;
+
+  private ChangeFollower follower;
   private EdgeApi tenants;
   private HttpServer admin;
 
-  private ProxyMain() {}
+  private ProxyMain(ProxyConfig config) {
+    this.config = config;
+  }
 
   /** Runs until the process is stopped. */
   @SuppressWarnings("SystemOut")
@@ -86,9 +94,9 @@ public final class ProxyMain implements AutoCloseable {
   }
 
   static ProxyMain start(ProxyConfig config) {
-    var proxy = new ProxyMain();
+    var proxy = new ProxyMain(config);
     try {
-      proxy.assemble(config);
+      proxy.assemble();
       return proxy;
     } catch (RuntimeException e) {
       proxy.close();
@@ -115,11 +123,26 @@ public final class ProxyMain implements AutoCloseable {
     }
   }
 
-  private void assemble(ProxyConfig config) {
+  private void assemble() {
     // First, so that clients see a restart as a wait, not as a refused connection.
     var socket =
         Listener.inherited().orElseGet(() -> opened(Listener.bind(config.host(), config.port())));
     var early = opened(new EarlyAcceptor(socket, config.policy().connectionsMax() / 2));
+    var edge = startCore(early);
+    BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
+    var accepted = early.finish();
+    int waitingClients = accepted.size();
+    // The features: SQS on the tenants' port, and the calls of targets.
+    tenants = opened(new EdgeApi(socket, accepted, tls, edge, new SqsFront(edge), knowsTenants));
+    if (edge.policy.targets().isOn()) {
+      opened(new Deliverer(edge, edge.policy.targets(), tenants.targetRequests()));
+    }
+    // Last, so that its health response also means that the tenants' port serves.
+    startAdminAndWarmUp(edge, waitingClients);
+  }
+
+  /** Starts what every request needs: the directory, the limits, the brokers and the meter. */
+  private Edge startCore(EarlyAcceptor early) {
     var metrics = opened(new EdgeMetrics());
     var calls = opened(new HttpCalls());
     var policy = config.policy();
@@ -131,10 +154,8 @@ public final class ProxyMain implements AutoCloseable {
     var targets = policy.targets().mode().name().toLowerCase(Locale.ROOT);
     var membership = new Membership(folder, policy.enforce(), targets);
     // With connections of its own: a revocation never queues behind other calls.
-    var follower =
-        opened(
-            new ChangeFollower(
-                new StateClient(opened(new HttpCalls()), state), directory, membership));
+    var feed = new StateClient(opened(new HttpCalls()), state);
+    follower = opened(new ChangeFollower(feed, directory, membership));
     var usedKeys = opened(new UsedKeys(state));
     opened(new LibraryUpload(new StateClient(calls, config.state(), config.edgeToken())));
     var brokers = new AsyncClient(config.links());
@@ -149,7 +170,7 @@ public final class ProxyMain implements AutoCloseable {
                 config.meterFlushMs(),
                 config.batchRows(),
                 config.drainMs()));
-    var tls = config.tlsCert() == null ? null : opened(config.openTls());
+    tls = config.tlsCert() == null ? null : opened(config.openTls());
     var edge =
         new Edge(
             tls == null ? policy : policy.within(tls.openableConnections(policy.connectionsMax())),
@@ -165,39 +186,20 @@ public final class ProxyMain implements AutoCloseable {
             metrics);
     var reconciler =
         opened(new Reconciler(state, directory, inventory, cell, config.reconcileMs()));
-    follow(follower, edge, reconciler, snapshot, early);
-    addInventoryGauges(metrics, reconciler);
-    addAlertGauges(metrics, tls, directory, follower);
-    BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
-    var accepted = early.finish();
-    int waitingClients = accepted.size();
-    tenants = opened(new EdgeApi(socket, accepted, tls, edge, new SqsFront(edge), knowsTenants));
-    if (policy.targets().isOn()) {
-      opened(new Deliverer(edge, policy.targets(), tenants.targetRequests(), owners));
-    }
-    // Last, so that its health response also means that the tenants' port serves.
-    startAdminAndWarmUp(config, metrics, tls, edge.enforcement, waitingClients);
+    follow(edge, reconciler, snapshot, early);
+    addGauges(metrics, reconciler, directory);
+    return edge;
   }
 
-  private void startAdminAndWarmUp(
-      ProxyConfig config,
-      EdgeMetrics metrics,
-      Tls tls,
-      Enforcement enforcement,
-      int waitingClients) {
+  private void startAdminAndWarmUp(Edge edge, int waitingClients) {
     var workload = new ProxyWarmUp(config, ProxyWarmUp.PLAN);
     var warmUp = opened(new WarmUp(config.warmUpMs(), workload.graceMs()));
-    var api = new AdminApi(metrics, tls, BuildIdentity.read(), warmUp, enforcement::isOn);
+    var api = new AdminApi(edge.metrics, tls, BuildIdentity.read(), warmUp, edge.enforcement::isOn);
     admin = opened(api.start(config.adminHost(), config.adminPort()));
-    warmUp.start(0, () -> waitingClients + metrics.requestCount(), () -> false, workload);
+    warmUp.start(0, () -> waitingClients + edge.metrics.requestCount(), () -> false, workload);
   }
 
-  private static void follow(
-      ChangeFollower follower,
-      Edge edge,
-      Reconciler reconciler,
-      Snapshot snapshot,
-      EarlyAcceptor early) {
+  private void follow(Edge edge, Reconciler reconciler, Snapshot snapshot, EarlyAcceptor early) {
     Runnable afterPage =
         () -> {
           snapshot.touch();
@@ -211,7 +213,7 @@ public final class ProxyMain implements AutoCloseable {
     follower.start(both, afterPage, early::hasClients);
   }
 
-  private static void addInventoryGauges(EdgeMetrics metrics, Reconciler reconciler) {
+  private void addGauges(EdgeMetrics metrics, Reconciler reconciler, Directory directory) {
     metrics.gauge(
         "reconcile_rounds",
         "Reconciliation passes over changed cluster inventories",
@@ -220,10 +222,6 @@ public final class ProxyMain implements AutoCloseable {
         "quota_used_ratio",
         "The used share of a cluster's quota",
         (series, all) -> addQuotas(series, all ? reconciler.allQuotas() : reconciler.quotas()));
-  }
-
-  private static void addAlertGauges(
-      EdgeMetrics metrics, Tls tls, Directory directory, ChangeFollower follower) {
     metrics.showState(follower::figures);
     metrics.gauge(
         "change_feed_connected",

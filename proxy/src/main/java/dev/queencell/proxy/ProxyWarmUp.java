@@ -103,7 +103,7 @@ record ProxyWarmUp(ProxyConfig config, SampleTraffic.Plan plan) implements WarmU
                     edge,
                     new SqsFront(edge),
                     () -> true);
-            var _ = deliverer(edge, api, owners)) {
+            var _ = deliverer(edge, api)) {
           return new SampleTraffic(client, api.port(), sample).run(plan, goesOn);
         }
       }
@@ -111,13 +111,13 @@ record ProxyWarmUp(ProxyConfig config, SampleTraffic.Plan plan) implements WarmU
   }
 
   /** Starts calls of the sample cell's own endpoint; null in a cell without targets. */
-  private Deliverer deliverer(Edge edge, EdgeApi api, Owners owners) {
+  private Deliverer deliverer(Edge edge, EdgeApi api) {
     if (!config.policy().targets().isOn()) {
       return null;
     }
     // The deliverer serves only the clusters that are cached.
     var _ = edge.directory.clusterById(SampleCell.ID, true);
     var onLoopback = new EgressPolicy(EgressPolicy.Mode.TRUSTED, null, null);
-    return new Deliverer(edge, onLoopback, api.targetRequests(), owners);
+    return new Deliverer(edge, onLoopback, api.targetRequests());
   }
 }

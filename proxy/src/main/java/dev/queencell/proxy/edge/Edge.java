@@ -46,7 +46,7 @@ public final class Edge implements ChangeFollower.Listener {
   public final Directory directory;
   final CellUse cell;
   final AsyncClient brokers;
-  final Owners owners;
+  public final Owners owners;
   public final Meter meter;
   public final EdgeMetrics metrics;
   public final Enforcement enforcement;

@@ -13,7 +13,6 @@ import dev.queencell.proxy.edge.TargetRequests;
 import dev.queencell.proxy.egress.EgressPolicy;
 import dev.queencell.proxy.egress.Endpoints;
 import dev.queencell.proxy.heap.ProxyHeapPlan;
-import dev.queencell.proxy.upstream.Owners;
 import java.io.IOException;
 import java.net.URI;
 import java.time.InstantSource;
@@ -69,7 +68,7 @@ public final class Deliverer implements AutoCloseable {
    *
    * @throws IllegalStateException when the operator's certificates can't be read
    */
-  public Deliverer(Edge edge, EgressPolicy policy, TargetRequests broker, Owners owners) {
+  public Deliverer(Edge edge, EgressPolicy policy, TargetRequests broker) {
     int callsMax = ProxyHeapPlan.OWN.targetCallsMax();
     this.edge = edge;
     this.policy = policy;
@@ -85,7 +84,7 @@ public final class Deliverer implements AutoCloseable {
     edge.metrics.gauge("targets_waiting", "Due targets that wait for a call", slots::queued);
     edge.metrics.gauge(
         "target_connections_opened", "Connections opened to targets", endpoints::connectionsOpened);
-    listings = new Listings(tenants, owners, slots::listed);
+    listings = new Listings(tenants, edge.owners, slots::listed);
   }
 
   private long slotsOf(UUID tenant) {
