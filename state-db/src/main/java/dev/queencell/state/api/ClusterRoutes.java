@@ -8,13 +8,14 @@ import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.broker.CellBroker;
+import dev.queencell.state.control.AuditSubject;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Clusters.Cluster;
-import dev.queencell.state.control.EdgeSettings;
 import dev.queencell.state.control.Ids;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Members;
+import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.control.TransactionRunner;
@@ -26,6 +27,7 @@ import dev.queencell.state.usage.MonthlyQuotas;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -87,11 +89,29 @@ public record ClusterRoutes(
       throw Refusal.invalid("enforce is missing; it takes true, false or null");
     }
     var enforce = body.optional("enforce").flag();
-    if (transactions.write(tx -> EdgeSettings.setEnforce(tx, enforce))) {
+    if (transactions.write(tx -> setEnforce(tx, enforce))) {
       var decided = Boolean.TRUE.equals(enforce) ? "enforced" : "shadowed";
       LOG.info("limits are now {}", enforce == null ? "up to each proxy" : decided);
     }
     return ok().put("enforce", enforce);
+  }
+
+  /**
+   * Switches all proxies between enforcing limits and only counting what would be refused.
+   *
+   * @param enforce null defers to each proxy's own setting
+   * @return whether the setting has changed
+   */
+  private static boolean setEnforce(Mutation tx, Boolean enforce) throws SQLException {
+    var was = tx.one("edge/lock_settings", Boolean.class).orElse(null);
+    if (Objects.equals(was, enforce)) {
+      return false;
+    }
+    tx.change("edge/set_enforce", enforce);
+    var meta = Json.object().put("from", was).put("to", enforce);
+    tx.audit(AuditSubject.inCell("edge"), "enforce_set", meta);
+    tx.settingsChanged();
+    return true;
   }
 
   private Object listClusters(Context ctx) {

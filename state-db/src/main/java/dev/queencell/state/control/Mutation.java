@@ -165,7 +165,7 @@ public final class Mutation extends Tx {
   }
 
   /** Makes the proxies reload their live settings. */
-  void settingsChanged() {
+  public void settingsChanged() {
     forget("settings", null, null, null, null);
   }
 

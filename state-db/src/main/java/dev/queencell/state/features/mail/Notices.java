@@ -82,7 +82,18 @@ final class Notices {
                   name + " will not be deleted",
                   "The tenant %s was reopened by %s."
                       .formatted(name, payload.path("by").asString("")));
-          default -> SecurityMails.of(kind);
+          case "password_changed" -> ofAccountChange("Your password was changed");
+          case "second_factor_added" ->
+              ofAccountChange("A second factor was added to your account");
+          case "second_factor_removed" ->
+              ofAccountChange("The second factor was removed from your account");
+          case "password_revoked" ->
+              new Mail(
+                  "Your account needs a new password",
+                  "An admin or operator who may have seen your password, invitation or reset link has"
+                      + " lost that role.\n"
+                      + "Your password no longer works. Ask for a reset link on the sign-in page.");
+          default -> null;
         });
   }
 
@@ -104,6 +115,15 @@ final class Notices {
         : new Mail(
             "Reset your password",
             text.formatted("Choose a new password here:", address, "24 hours"));
+  }
+
+  private static Mail ofAccountChange(String subject) {
+    return new Mail(
+        subject,
+        subject
+            + ", and your other sessions have ended.\n"
+            + "If you did not expect this, reset your password on the sign-in page and contact the operator.\n"
+            + "An operator resets their own password with tools/tenant.sh link.");
   }
 
   private static Mail ofStatus(String name, JsonNode payload) {

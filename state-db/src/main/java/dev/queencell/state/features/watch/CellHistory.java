@@ -2,11 +2,13 @@ package dev.queencell.state.features.watch;
 
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.process.CgroupFiles;
 import dev.queencell.state.broker.CellBroker;
 import dev.queencell.state.control.TransactionRunner;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -81,7 +83,7 @@ public final class CellHistory {
     }
     now.put("seconds", System.nanoTime() / 1e9);
     if (sources.cgroup() != null) {
-      new ControlGroup(CGROUP_MOUNT, sources.cgroup()).readInto(now);
+      readCgroup(CGROUP_MOUNT, sources.cgroup(), now);
     }
     if (sources.proxyAdminPort() > 0) {
       readProxy(now);
@@ -137,6 +139,18 @@ public final class CellHistory {
       samples.removeFirst();
     }
     samples.addLast(sample);
+  }
+
+  /** Adds the use and the caps of a control group, v1 or v2. A cap that is not set is NaN. */
+  static void readCgroup(Path mount, String name, Reading now) {
+    var files =
+        new CgroupFiles(mount, name, Files.exists(mount.resolve(name, "cgroup.controllers")));
+    now.put("periods", files.cpuStat("nr_periods"));
+    now.put("throttledPeriods", files.cpuStat("nr_throttled"));
+    now.put("cpuSeconds", files.usedCpuMicros() / 1e6);
+    now.put("capCpus", files.capCpus());
+    now.put("memoryBytes", files.memoryBytes());
+    now.put("capMemoryBytes", files.capMemoryBytes());
   }
 
   /** Adds the owner's counters; returns its address, or null when no owner responds. */

@@ -85,7 +85,7 @@ class CellHistoryTest {
   private Reading read(int seconds) {
     var reading = new Reading();
     reading.put("seconds", seconds);
-    new ControlGroup(mount, "cell").readInto(reading);
+    CellHistory.readCgroup(mount, "cell", reading);
     return reading;
   }
 
