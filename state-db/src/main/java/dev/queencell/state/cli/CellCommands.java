@@ -82,10 +82,9 @@ final class CellCommands extends CommandGroup {
   void move(
       @Parameters(paramLabel = "CLUSTER") String cluster,
       @Parameters(paramLabel = "CELL") String cell,
-      @Mixin MoveWatch.Options options)
+      @Mixin MoveWatch watch)
       throws InterruptedException {
-    var body = options.body().put("cell", cell);
-    print(MoveWatch.follow(plane, cluster, body, progress), cluster + " is on cell " + cell);
+    print(watch.follow(this, cluster, "cell", cell), cluster + " is on cell " + cell);
   }
 
   /** Assigns a cluster to the cell that has its data. */

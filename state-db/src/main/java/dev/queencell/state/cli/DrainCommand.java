@@ -30,7 +30,7 @@ final class DrainCommand implements Callable<Void> {
   @Parameters(paramLabel = "CELL")
   private String slug;
 
-  @Mixin private MoveWatch.Options options;
+  @Mixin private MoveWatch watch;
 
   /** The reason for each cluster that stays. */
   private final Map<String, String> failures = new LinkedHashMap<>();
@@ -95,10 +95,9 @@ final class DrainCommand implements Callable<Void> {
 
   /** Waits while another move or a backup uses one of the two cells. */
   private JsonNode move(String cluster) throws InterruptedException {
-    var body = options.body().put("from", slug);
     for (var obstacle = ""; ; Thread.sleep(POLL_INTERVAL_MS)) {
       try {
-        return MoveWatch.follow(commands.plane, cluster, body, commands.progress);
+        return watch.follow(commands, cluster, "from", slug);
       } catch (CommandException e) {
         if (!e.code().equals("moving")) {
           throw e;

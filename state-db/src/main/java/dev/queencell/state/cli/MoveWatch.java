@@ -1,14 +1,13 @@
 package dev.queencell.state.cli;
 
 import dev.queencell.platform.Json;
-import java.io.PrintStream;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Starts the move of a cluster to another cell (installation), and polls its progress until it
- * ends. A cluster is a tenant's set of queues.
+ * ends. A cluster is a tenant's set of queues. Its options are those of each command that moves
+ * clusters.
  */
 final class MoveWatch {
   private static final long POLL_INTERVAL_MS = 250;
@@ -18,30 +17,23 @@ final class MoveWatch {
 
   private static final int POLLS_PER_LINE = 20;
 
-  /** The options of a command that moves clusters. */
-  static final class Options {
-    @Option(names = "--max-seconds")
-    private Long maxSeconds;
+  @Option(names = "--max-seconds")
+  private Long maxSeconds;
 
-    @Option(names = "--drop-ephemeral")
-    private boolean dropEphemeral;
-
-    /** The request for a move, still without its cell. */
-    ObjectNode body() {
-      return Json.object().put("max_seconds", maxSeconds).put("drop_ephemeral", dropEphemeral);
-    }
-  }
-
-  private MoveWatch() {}
+  @Option(names = "--drop-ephemeral")
+  private boolean dropEphemeral;
 
   /**
    * Starts the move or finds the running one, and returns its final state. Throws if the move is
    * undone.
+   *
+   * @param side {@code cell} to move to the cell, {@code from} to leave it
    */
-  static JsonNode follow(ControlPlane plane, String cluster, JsonNode body, PrintStream progress)
+  JsonNode follow(CommandGroup commands, String cluster, String side, String cell)
       throws InterruptedException {
+    var body = Json.object().put("max_seconds", maxSeconds).put("drop_ephemeral", dropEphemeral);
     var path = "/clusters/" + ControlPlane.part(cluster) + "/move";
-    var move = plane.post(path, body);
+    var move = commands.plane.post(path, body.put(side, cell));
     int failing = 0;
     for (int polls = 1; !isOver(move); polls++) {
       var error = move.path("last_error").stringValue(null);
@@ -52,10 +44,10 @@ final class MoveWatch {
         throw new CommandException(line + "; the tenant-state service keeps retrying");
       }
       if (polls % POLLS_PER_LINE == 0) {
-        progress.printf("%d s: %s%n", polls * POLL_INTERVAL_MS / 1000, line);
+        commands.progress.printf("%d s: %s%n", polls * POLL_INTERVAL_MS / 1000, line);
       }
       Thread.sleep(POLL_INTERVAL_MS);
-      move = plane.get(path);
+      move = commands.plane.get(path);
     }
     if (move.hasNonNull("undone_because")) {
       throw new CommandException(
