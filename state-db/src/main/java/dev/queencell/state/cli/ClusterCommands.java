@@ -1,6 +1,7 @@
 package dev.queencell.state.cli;
 
 import static dev.queencell.state.cli.ControlPlane.part;
+import static dev.queencell.state.cli.ControlPlane.path;
 
 import dev.queencell.api.grant.Grants;
 import dev.queencell.platform.Json;
@@ -391,10 +392,6 @@ final class ClusterCommands extends CommandGroup {
     if (!sure) {
       throw wrongUse("this removes every message of '%s'; confirm with --yes".formatted(slug));
     }
-  }
-
-  private static String path(JsonNode cluster, String rest) {
-    return "/clusters/" + part(text(cluster, "id")) + rest;
   }
 
   private static String keyText(JsonNode response) {

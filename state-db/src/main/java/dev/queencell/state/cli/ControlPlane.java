@@ -68,6 +68,11 @@ final class ControlPlane {
     return call("DELETE", path, body);
   }
 
+  /** A path below a cluster, which it names by its id. */
+  static String path(JsonNode cluster, String rest) {
+    return "/clusters/" + part(cluster.get("id").asString()) + rest;
+  }
+
   /** Encodes text as one path segment or one query value. */
   static String part(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");

@@ -1,5 +1,7 @@
 package dev.queencell.state.cli;
 
+import static dev.queencell.state.cli.ControlPlane.path;
+
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Rehearsal;
@@ -254,9 +256,5 @@ final class RestoreCommand implements Runnable {
 
   private static UUID namespace(JsonNode cluster) {
     return UUID.fromString(cluster.get("broker_tenant_uuid").asString());
-  }
-
-  private static String path(JsonNode cluster, String rest) {
-    return "/clusters/" + cluster.get("id").asString() + rest;
   }
 }
