@@ -66,7 +66,6 @@ public record EdgeRoutes(
     routes.post("/api/edge/usage", json(this::usage));
     routes.post("/api/edge/inventories", json(this::inventories));
     routes.get("/api/edge/quotas", json(_ -> fullestQuotas()));
-    routes.get("/api/edge/clusters/{id}/queues", json(this::queues));
     routes.post("/api/edge/reservations", json(this::reserve));
   }
 
@@ -216,11 +215,6 @@ public record EdgeRoutes(
   private static Storage.Queue queue(Field queue) {
     var name = queue.required("name").shortText(QUEUE_NAME_CHARS_MAX);
     return new Storage.Queue(name, queue.required("partitions").number(0, Integer.MAX_VALUE));
-  }
-
-  private Object queues(Context ctx) {
-    var id = Field.path(ctx, "id", "id").uuid();
-    return JsonResponses.of("queues", transactions.rows("storage/queues", id, Storage.QUEUES_MAX));
   }
 
   private Object reserve(Context ctx) {

@@ -76,13 +76,6 @@ WHERE l.cap IS NOT NULL
 ORDER BY ratio DESC, c.slug
 LIMIT ?1;
 
--- name: queues
-SELECT name, partitions_count AS partitions
-FROM queen_proxy.queues
-WHERE cluster_id = ? AND deleted_at IS NULL
-ORDER BY name
-LIMIT ?;
-
 -- name: announce
 -- usage_months_pkey. Changes a row only when the level is the month's highest so far, and the cluster is not muted.
 INSERT INTO queen_proxy.usage_months AS m (cluster_id, month, storage_announced)

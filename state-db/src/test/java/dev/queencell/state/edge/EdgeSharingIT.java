@@ -10,6 +10,7 @@ import dev.queencell.state.StateClient;
 import dev.queencell.state.StateSchema;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +72,7 @@ class EdgeSharingIT {
   }
 
   @Test
-  void anInventoryReplacesTheQueuesThatAreKnown() {
+  void anInventoryReplacesTheQueuesThatAreKnown() throws SQLException {
     var cluster = state.tenant("acme");
     var other = state.tenant("other");
     inventory(cluster, 0L, true, "a", "b");
@@ -265,15 +266,15 @@ class EdgeSharingIT {
     return state.client().report(cluster, body);
   }
 
-  private List<String> queues(String cluster) {
-    return state
-        .client()
-        .edge("/api/edge/clusters/" + cluster + "/queues")
-        .body()
-        .get("queues")
-        .valueStream()
-        .map(queue -> queue.get("name").stringValue())
-        .toList();
+  private List<String> queues(String cluster) throws SQLException {
+    var names =
+        state.text(
+            """
+            SELECT string_agg(name, ' ' ORDER BY name) FROM queen_proxy.queues
+            WHERE cluster_id = '%s' AND deleted_at IS NULL
+            """
+                .formatted(cluster));
+    return names == null ? List.of() : List.of(names.split(" "));
   }
 
   private JsonNode ask(String cluster, long need, long want) {
