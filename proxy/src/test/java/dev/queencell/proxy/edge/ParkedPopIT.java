@@ -66,7 +66,8 @@ class ParkedPopIT extends ForwardingFixture {
       // Those that don't wait, and those of others, are not concerned.
       assertEquals(204, popNow(free).status());
       parked.removeLast().close();
-      Await.until("its slot is free", () -> broker.parked() == 49);
+      Await.until("the broker notices", () -> broker.parked() == 49);
+      Await.until("its slot is free", () -> gauge("queencell_proxy_parked_pops").equals("49.0"));
       parked.add(pop(free).open());
       Await.until("another one is parked", () -> broker.parked() == 50);
     } finally {
