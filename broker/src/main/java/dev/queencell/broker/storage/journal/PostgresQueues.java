@@ -24,10 +24,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Reads the rows for loading tenants from PostgreSQL. The reads share one transaction, because the
- * JDBC driver fetches results in batches only inside a transaction.
- */
+/** Reads the rows for loading tenants from PostgreSQL, in one transaction. */
 record PostgresQueues(Connection session, Tx tx, SegmentReader segments) implements StoredQueues {
 
   @Override

@@ -67,6 +67,7 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
 
     @Override
     public StoredQueues queues() throws SQLException {
+      // The driver fetches results in batches only inside a transaction.
       session.setAutoCommit(false);
       return new PostgresQueues(session, tx, segments);
     }

@@ -4,7 +4,8 @@ import java.util.Arrays;
 
 /**
  * The number of billable messages in a broker's response. The multiplexed connection to the proxy
- * carries this count beside the response, so that the proxy need not scan the body. Immutable.
+ * carries this count beside the response, so that the proxy need not scan the body. Nobody changes
+ * {@code starts}.
  *
  * @param starts null when the messages count however much of the response arrives
  */
