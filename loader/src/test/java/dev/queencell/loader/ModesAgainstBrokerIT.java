@@ -172,7 +172,6 @@ class ModesAgainstBrokerIT {
 
   @Test
   @ResourceLock(BROKER)
-  @Breadth
   void aStallOfTheBrokerIsSecondsInTheTailAndInTheMean() throws Exception {
     try (var loader =
         load("-mode openloop -queue stall -duration 12 -rate 200 -partitions 8 -consumers 4")) {

@@ -15,7 +15,6 @@ import dev.queencell.http.server.Listener;
 import dev.queencell.http.tls.Tls;
 import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
@@ -268,7 +267,6 @@ class TlsIT extends EdgeFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  @Breadth
   void theWarmUpRunsOverTls(boolean isNative) throws Exception {
     issue(EC);
     var config = ProxyConfig.read(new Settings(bench.environment(settings(isNative))));
@@ -295,7 +293,6 @@ class TlsIT extends EdgeFixture {
   }
 
   @Test
-  @Breadth
   void aTenantsConnectionsLeaveFileDescriptorsForAnother() throws Exception {
     int descriptors = 1_024;
     var context = trusting(issue(EC), "TLSv1.3");

@@ -35,7 +35,6 @@ class BacklogRankingTest {
   }
 
   @Test
-  @Breadth
   void tenantsWhoLeftEarlierHideNoDeadConsumer() {
     crowd("free");
     cell.pass(MINUTE_MS);

@@ -9,7 +9,6 @@ import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.storage.Slice;
 import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.RunsAlone;
 import dev.queencell.testsupport.TestDatabase;
 import java.lang.management.ManagementFactory;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Measures the heap that deduplication uses when its memory budget is full. */
 @Timeout(300)
 @RunsAlone
-@Breadth
 class DedupMemoryIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

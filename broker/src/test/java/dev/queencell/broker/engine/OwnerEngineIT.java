@@ -16,7 +16,6 @@ import dev.queencell.broker.storage.journal.CommitProbe;
 import dev.queencell.broker.storage.journal.CommitWatch;
 import dev.queencell.broker.storage.journal.PostgresStorage;
 import dev.queencell.broker.writer.calls.HistoryCalls;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -168,7 +167,6 @@ class OwnerEngineIT {
   }
 
   @Test
-  @Breadth
   void whatAMessageCostsDoesNotGrowWithThoseWhoWaitForOthers() throws Exception {
     int queues = 500;
     int consumers = 500;

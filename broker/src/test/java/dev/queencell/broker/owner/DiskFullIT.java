@@ -256,7 +256,6 @@ class DiskFullIT {
           large segments                  |  1 | 400000 |  40 | {}                        | false
           large segments in another order |  1 | 400000 |  40 | {}                        | true
           """)
-  @Breadth
   void deletingAQueueReturnsItsSpaceAndEndsTheRefusals(
       String kind, int partitions, int chars, int rounds, String options, boolean reordered) {
     var kept = new ArrayList<String>();
@@ -297,7 +296,6 @@ class DiskFullIT {
   /** The old snapshot keeps compaction from returning anything. */
   @ParameterizedTest
   @ValueSource(strings = {"deleted", "purged", "overwritten", "deleted before a restart"})
-  @Breadth
   void deadBytesAreHeldAgainstTheirTenant(String how) throws SQLException {
     fillBelowCompaction(neighbour);
     leaveFree(1_000 * MIB);
@@ -332,7 +330,6 @@ class DiskFullIT {
   }
 
   @Test
-  @Breadth
   void compactionBeginsBeforeTheFirstMarkAndCountsTheKeysThatOutliveTheirMessages() {
     large.postOk("configure", IN_RINGS);
     push(large, 10, 400_000);

@@ -13,7 +13,6 @@ import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -280,7 +279,6 @@ class SharesIT {
   }
 
   @Test
-  @Breadth
   void pagesThatAreLargerThanTheWholeBudgetAreFull() {
     var partition = buryAndTrace(42);
     var oldestFirst = IntStream.range(1, 41).mapToObj(Integer::toString).toList();

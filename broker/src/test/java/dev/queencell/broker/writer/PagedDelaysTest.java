@@ -303,7 +303,6 @@ class PagedDelaysTest extends PagingFixture {
   }
 
   @Test
-  @Breadth
   void aSecondGroupDefersTheSameJobsAndThenNothingIsRead() {
     skipMoreJobsThanMemoryHolds();
     simulation.seek(all("billing"), 0);

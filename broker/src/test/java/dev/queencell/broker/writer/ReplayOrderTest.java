@@ -9,7 +9,6 @@ import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.platform.Json;
-import dev.queencell.testsupport.Breadth;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -150,7 +149,6 @@ class ReplayOrderTest extends PagingFixture {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 2_000})
-  @Breadth
   void aPopAtTheLimitOfOpenMessagesPagesInTwoWindowsAtMost(int backlogOfOtherGroup) {
     simulation.skipInvariants();
     queue.configure("'delivery':'shared'");

@@ -17,7 +17,6 @@ import dev.queencell.proxy.EdgeClient;
 import dev.queencell.proxy.EdgeFixture;
 import dev.queencell.proxy.TenantState;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -212,7 +211,6 @@ class LinkedEdgeIT extends EdgeFixture {
   }
 
   @Test
-  @Breadth
   void aLargeResponseCrossesPieceByPieceWhileOthersAreServed() throws Exception {
     try (var socket = call("GET", POP + "large").open()) {
       var in = socket.getInputStream();

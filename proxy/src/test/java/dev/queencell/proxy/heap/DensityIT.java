@@ -7,7 +7,6 @@ import dev.queencell.proxy.EdgeBench;
 import dev.queencell.proxy.EdgeClient;
 import dev.queencell.proxy.ProxyMain;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;
 import dev.queencell.testsupport.TestDatabase;
@@ -57,7 +56,6 @@ class DensityIT {
   }
 
   @Test
-  @Breadth
   void theCallsToTheTenantStateInAnIdleMinuteDoNotGrowWithTheTenants() throws Exception {
     provision("few", 3);
     proxy = bench.proxy(QUICK);

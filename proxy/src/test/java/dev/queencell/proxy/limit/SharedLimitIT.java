@@ -9,7 +9,6 @@ import dev.queencell.proxy.ProxyMain;
 import dev.queencell.proxy.RecordingBroker;
 import dev.queencell.proxy.TenantState;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.file.Path;
@@ -165,7 +164,6 @@ class SharedLimitIT {
   }
 
   @Test
-  @Breadth
   void afterAQuietTimeTheyExceedItByAtMostAReserveEach() throws Exception {
     int burst = 240;
     int perSecond = 400;

@@ -3,7 +3,6 @@ package dev.queencell.enginebench;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.testsupport.Breadth;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.regex.Pattern;
@@ -29,7 +28,6 @@ class EngineBenchIT {
     assertVerified(workload + " --rate 2000");
   }
 
-  @Breadth
   @Test
   void itStopsWhenTheDiskIsLow() {
     assertEquals(

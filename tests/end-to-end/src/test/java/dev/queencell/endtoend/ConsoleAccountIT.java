@@ -9,7 +9,6 @@ import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.token.Sha256;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +62,6 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void aSuspendedTenantSeesTheReasonAndRevokesAKey() {
     var id = cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).get("id").asString();
     var key =
@@ -266,7 +264,6 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void aPlanWarnsADormantTenantWhichOperatorAndAdminSee() throws SQLException {
     open(OPERATOR, "tenants?tab=plans");
     press("New plan");

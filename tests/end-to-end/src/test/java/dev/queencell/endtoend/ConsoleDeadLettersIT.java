@@ -102,7 +102,6 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void aStoppedReplayLeavesEachMessageInOnePlace() {
     cluster.deadLetters("orders", 500, "out of stock");
     open(OPERATOR, "queue?queue=orders&tab=dead-letters");

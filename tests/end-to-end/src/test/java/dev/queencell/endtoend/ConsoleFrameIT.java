@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
@@ -186,7 +185,6 @@ class ConsoleFrameIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void aBrokerNeedsNoSignInUnlessItAsksForTokens() throws GeneralSecurityException {
     var queues = cell.processes.brokerUrl() + "/console/queues";
     openBrowser();

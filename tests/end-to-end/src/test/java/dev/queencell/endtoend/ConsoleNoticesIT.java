@@ -10,7 +10,6 @@ import com.icegreen.greenmail.util.ServerSetup;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +29,6 @@ class ConsoleNoticesIT extends ConsoleFixture {
   private String key;
 
   @Test
-  @Breadth
   void anAdminIsMailedAboutADeadConsumerClosesTheTenantAndGetsItBackWhole() throws Exception {
     smtp = new GreenMail(new ServerSetup(Ports.free(), "127.0.0.1", "smtp"));
     smtp.start();

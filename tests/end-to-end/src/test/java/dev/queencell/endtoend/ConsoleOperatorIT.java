@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -78,7 +77,6 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void everySwitchPausesAndResumesAtTheBroker() {
     open(OPERATOR, "cell");
     flip("pushes", "maintenance", "maintenanceMode");
@@ -168,7 +166,6 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void aRestoredClusterNamesItsBackupAndIsDeletedWithoutItsTenant() {
     open(OPERATOR, "operations");
     sees("Cell bench has never been backed up");
@@ -256,7 +253,6 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void anOperatorMovesAClusterToAnotherCell() throws SQLException {
     try (var session = cell.processes.messages.dataSource("postgres").getConnection();
         var statement = session.createStatement()) {
@@ -277,7 +273,6 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void anOperatorSwitchesTheLimitsOfAllProxies() {
     open(OPERATOR, "tenants?tab=plans");
     sees("Limits are enforced");

@@ -314,7 +314,6 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void theResetOfAGroupThatPopsByNameMovesOnlyWhatItReads() {
     List.of("eu", "eu", "asia").forEach(partition -> cluster.push("orders", partition, 1));
     cluster.get("/api/v1/pop/queue/orders/partition/eu?consumerGroup=eu&subscriptionMode=new");
@@ -326,7 +325,6 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void anAdminIsLedToTheMessageThatHoldsAGroupUp() {
     cluster.configure("orders", Map.of("retryDelay", 3_600_000));
     cluster.push("orders", "eu", "harmless");

@@ -10,7 +10,6 @@ import com.icegreen.greenmail.util.ServerSetup;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import dev.queencell.state.session.SecondFactors;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
 import java.time.Instant;
 import java.util.Map;
@@ -73,7 +72,6 @@ class ConsoleSecurityIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void removingAnAdminNamesTheAccountsAndKeysThatTheAdminMayHave() {
     open(ADMIN, "keys");
     press("New API key");

@@ -3,7 +3,6 @@ package dev.queencell.endtoend;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.testsupport.Breadth;
 import java.io.IOException;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -15,7 +14,6 @@ import org.junit.jupiter.api.Test;
 /** Tests the web console's screens for key-values, timers, ephemeral queues and streams. */
 class ConsoleStateIT extends ConsoleFixture {
   @Test
-  @Breadth
   void theCommandOfEachEmptyScreenFillsIt() throws IOException, InterruptedException {
     var scopes = List.of("produce", "consume");
     var key =

@@ -10,7 +10,6 @@ import com.microsoft.playwright.options.AriaRole;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.queencell.platform.Json;
-import dev.queencell.testsupport.Breadth;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -87,7 +86,6 @@ class ConsoleTargetsIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void theOperatorAndTheTenantSeeThatTargetsAreOff() {
     setTarget();
     cell.processes.restartProxy(ConsoleCell.proxySettings("off"));
@@ -246,7 +244,6 @@ class ConsoleTargetsIT extends ConsoleFixture {
   }
 
   @Test
-  @Breadth
   void anOperatorSeesTheHostsOfAClusterAndTurnsItsTargetsOff() {
     setTarget();
     var other = cell.newCluster();

@@ -9,7 +9,6 @@ import com.sun.net.httpserver.HttpServer;
 import dev.queencell.broker.storage.QueueCount;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import java.io.IOException;
@@ -414,7 +413,6 @@ class MoveIT {
   }
 
   @Test
-  @Breadth
   void deferredJobsOfPagedOutPartitionsComeAlong() {
     int jobs = 1_300;
     var tenant = cell.newTenant("reminders", "left");
@@ -680,7 +678,6 @@ class MoveIT {
   }
 
   @Test
-  @Breadth
   void aQueueKeyHoldsBackOnlyTheClustersThatUseIt() throws Exception {
     int port = Ports.free();
     sql("postgres", "CREATE DATABASE keyed");

@@ -2,7 +2,6 @@ package dev.queencell.endtoend;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.file.Path;
@@ -15,7 +14,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests starting a service on a database that a later release has migrated. */
-@Breadth
 class NewerDatabaseIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
   private static final Duration DEADLINE = Duration.ofMinutes(2);

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -22,7 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * lifetime of its cached tenants, the retry backoff, the flush of usage to disk, and finally the
  * grace period.
  */
-@Breadth
 class StateOutageIT {
   private static final int RETRY_MS = 100;
   private static final int FLUSH_MS = 100;

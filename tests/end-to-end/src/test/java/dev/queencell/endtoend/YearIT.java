@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
 import dev.queencell.testsupport.TestSeed;
 import java.sql.SQLException;
@@ -34,7 +33,6 @@ import tools.jackson.databind.node.ObjectNode;
  * <p>A report covers a minute, an hour or six hours, whichever fills the tables that will hold it
  * at the year's end. A table counts with the largest size that it had in the year.
  */
-@Breadth
 class YearIT {
   private static final int TENANTS = Integer.getInteger("queencell.year.tenants", 4);
 

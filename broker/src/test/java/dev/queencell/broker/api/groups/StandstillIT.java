@@ -13,7 +13,6 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Message;
 import java.time.Duration;
 import java.time.Instant;
@@ -148,7 +147,6 @@ class StandstillIT extends BrokerCase {
   }
 
   @Test
-  @Breadth
   void theSeriesCarryThePlanThatARequestOrAnInventoryNamedLast() {
     client.pop("q", "consumerGroup=g");
     var push = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";

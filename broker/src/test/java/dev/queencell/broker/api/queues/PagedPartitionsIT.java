@@ -14,7 +14,6 @@ import dev.queencell.broker.writer.calls.HistoryCalls;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Message;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -186,7 +185,6 @@ class PagedPartitionsIT extends SkippingBrokerCase {
   }
 
   @Test
-  @Breadth
   void changesBesideSeveralReplaysLeaveExactTotals() {
     var groups = "/api/v1/consumer-groups/";
     var seeks = new LinkedHashMap<String, ObjectNode>();

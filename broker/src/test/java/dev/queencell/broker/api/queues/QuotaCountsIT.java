@@ -10,7 +10,6 @@ import dev.queencell.broker.StateCase;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Message;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -187,7 +186,6 @@ class QuotaCountsIT extends StateCase {
 
   @ParameterizedTest
   @CsvSource({"push, 1000, 1", "push, 50, 100", "kv, 20, 100", "timers, 20, 100"})
-  @Breadth
   void smallThingsCountWhatTheyTakeInPostgres(String what, int calls, int each) throws Exception {
     long before = tableBytes();
     for (int i = 0; i < calls; i++) {

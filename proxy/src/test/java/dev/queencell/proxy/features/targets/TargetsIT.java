@@ -19,7 +19,6 @@ import dev.queencell.proxy.EdgeFixture;
 import dev.queencell.proxy.TenantState;
 import dev.queencell.proxy.egress.TestEndpoint;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;
 import java.io.IOException;
@@ -498,7 +497,6 @@ class TargetsIT extends EdgeFixture {
   }
 
   @Test
-  @Breadth
   void theScriptsTestWaitsForItsOutcomeAtTheRequestLimit(@TempDir Path folder) throws Exception {
     restart(settings("trusted"));
     setTarget("q", "");
