@@ -52,7 +52,8 @@ class MigrationsIT {
   private static final UUID ON_A_PLAN = new UUID(7, 7);
 
   /** The last migration of each release. */
-  private static final List<String> RELEASED = List.of("8", "19", "36", "45", "74", "75", "77");
+  private static final List<String> RELEASED =
+      List.of("8", "19", "36", "45", "74", "75", "77", "78");
 
   private static final String LAST_OF_RELEASE_0_7 = "75";
 
@@ -175,7 +176,7 @@ class MigrationsIT {
       }
       // The neighbour goes on where it was, and is checked at the end.
       now.neighbour = cell.neighbour.at(() -> now.engine);
-      assertSame(now);
+      assertSame(now, Integer.parseInt(version));
       assertEquals(
           Integer.parseInt(version) < 76,
           now.engine.queue(TENANT, KEPT, null).orElseThrow().options().upgradedAtMicros() > 0,
@@ -212,13 +213,13 @@ class MigrationsIT {
   }
 
   /** Checks what the queues' documents report. */
-  private static void assertSame(EngineFixture now) {
+  private static void assertSame(EngineFixture now, int version) {
     for (var tenant : List.of(TENANT, Neighbour.TENANT)) {
       for (var queue : List.of(KEPT, AGED, "dead")) {
         var before = cell.engine.queue(tenant, queue, null).orElseThrow();
         var after = now.engine.queue(tenant, queue, null).orElseThrow();
         assertEquals(
-            withFormerRetries(before.options()), OptionsJson.upgraded(after.options(), 0), queue);
+            migrated(before.options(), version), OptionsJson.upgraded(after.options(), 0), queue);
         assertEquals(before.createdAt(), after.createdAt(), queue);
         assertEquals(before.retained(), after.retained(), queue);
         assertEquals(before.segments(), after.segments(), queue);
@@ -230,10 +231,10 @@ class MigrationsIT {
   }
 
   /** Copied options are not those of an earlier push, so they keep the earlier retries and mode. */
-  private static QueueOptions withFormerRetries(QueueOptions options) {
+  private static QueueOptions migrated(QueueOptions options, int version) {
     var stored = (ObjectNode) Json.mapper().readTree(OptionsJson.write(options));
     return OptionsJson.read(
-        stored.put("hasFormerRetries", true).put("chosenDelivery", "span").toString());
+        stored.put("hasFormerRetries", version < 78).put("chosenDelivery", "span").toString());
   }
 
   private static void assertLeasesAndCursors(EngineFixture now) throws Exception {
