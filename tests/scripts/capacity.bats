@@ -47,7 +47,6 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
   grep -q 'data-figure="neighbours-1"' "$FOLDER/neighbours/report.html"
 }
 
-# bats test_tags=breadth
 @test "a p99 above the limit fails the run, and an unknown kind is refused" {
   run "$ROOT/tests/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/strict" --seconds 1 --p99-ms 1 none 3>&-
   exits 3

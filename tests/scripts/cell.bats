@@ -228,7 +228,6 @@ teardown() {
   [[ ! -e $CELL_HOME/run/broker.tmp/left && -e $CELL_HOME/run/proxy.tmp/left ]]
 }
 
-# bats test_tags=breadth
 @test "a client that connects while the proxy is stopped or killed is answered by the next proxy" {
   for signal in TERM KILL; do
     before=$(pid_of proxy)
@@ -240,7 +239,6 @@ teardown() {
   done
 }
 
-# bats test_tags=breadth
 @test "a process that fails again and again waits longer each time, and status tells how long and how it ended" {
   local -a waits=()
   # Each look at it kills it anew, until it is met while it waits. A supervisor is frozen meanwhile, since status takes
@@ -266,7 +264,6 @@ teardown() {
   pid_changed proxy "$first"
 }
 
-# bats test_tags=breadth
 @test "a killed supervisor and its process are started again by up, the others stay" {
   if [[ $(setting QUEENCELL_CAP) == systemd ]]; then skip 'systemd supervises'; fi
   broker=$(pid_of broker) state=$(pid_of state)
@@ -373,7 +370,6 @@ begin_point() {
   eventually 30 all_well
 }
 
-# bats test_tags=breadth
 @test "down and a changing up refuse while a measured point runs, unless forced" {
   begin_point
   run kit down
@@ -423,7 +419,6 @@ begin_point() {
   kit psql <<<'DROP DATABASE elsewhere WITH (FORCE);' >/dev/null
 }
 
-# bats test_tags=breadth
 @test "no command on a copy of the home reaches the original" {
   OWN_HOME=$FOLDER/copy
   mkdir -p "$OWN_HOME"/{pg,statepg}

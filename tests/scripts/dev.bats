@@ -163,7 +163,6 @@ http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Application).handle_requ
   left_nothing
 }
 
-# bats test_tags=breadth
 @test "two runs at once have their own ports and the same SQS pair, and SIGTERM ends a run with its command" {
   for run in first second; do
     "$ROOT/vm-cell.sh" dev --no-build -- bash -c 'env | grep -E "^(AWS_[AS].*KEY|QUEEN_URL)" | sort >"$0"; sleep 600 & echo $! >"$0.pid"; wait' "$run" 3>&- &

@@ -24,7 +24,6 @@ in_cell() { kit_shell "resolve_home '$CELL_HOME'; load_cell_env; adopt_cell; $1"
 why_live() { in_cell "${1:-:}"'; why_live "$QUEENCELL_HOME"'; }
 as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE_TMPDIR/key")" "$(setting QUEENCELL_PROXY_URL)/api/v1/$1" "${@:2}"; }
 
-# bats test_tags=breadth
 @test "of the queues without a tenant, the operator's make a cell live, and the loader's do not" {
   "$ROOT/loader.sh" --home "$CELL_HOME" -mode order -queue any-name -messages 1 -out "$BATS_TEST_TMPDIR"
   run why_live
@@ -63,7 +62,6 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
   done
 }
 
-# bats test_tags=breadth
 @test "a series gets a scratch cell with the live cell's caps and plans, and removes it" {
   kit psql statepg <<<"UPDATE queen_proxy.plans SET max_retained_bytes = 7654321 WHERE code = 'free';"
   broker=$(pid_of broker)
@@ -96,7 +94,6 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
   eventually 60 all_well
 }
 
-# bats test_tags=breadth
 @test "a memory cap below the planned memory restarts the cell with smaller heaps, behind an open port" {
   if ! capped; then skip 'there is no cap here to change'; fi
   run kit up --cell-mem 1

@@ -152,7 +152,6 @@ END
   done
 }
 
-# bats test_tags=breadth
 @test "a point that never began leaves nothing, keeps its message and status, and can be taken again" {
   # Exit status 2: the loader refused its options. Status 1: it ended before the load.
   for status_wanted in 2 1; do
@@ -176,7 +175,6 @@ END
   [[ -e $RECORD/p1.summary.json ]]
 }
 
-# bats test_tags=breadth
 @test "a load that was broken off without a record keeps what there is" {
   mkdir -- "$RECORD"
   loader <<<"printf 'seconds\\n' >'$RECORD/p1-interval.csv'; exit 1"
@@ -247,7 +245,6 @@ start_point() {
   eventually 120 test -s "$RECORD/p1.stdout"
 }
 
-# bats test_tags=breadth
 @test "one point at a time; what a killed one left is taken over" {
   loader <<<"echo runs; until [[ -e $BATS_TEST_TMPDIR/end ]]; do sleep 0.05; done"
   start_point
@@ -283,7 +280,6 @@ start_point() {
   [[ ! -e $CELL/run/point.lock ]]
 }
 
-# bats test_tags=breadth
 @test "Ctrl-C before the loader listens is an interruption, too" {
   loader <<<'echo runs; while :; do sleep 0.05; done'
   start_point
@@ -295,7 +291,6 @@ start_point() {
   has 'the point never began'
 }
 
-# bats test_tags=breadth
 @test "a sampler that dies in the middle is told and does not end the run" {
   loader < <(
     record_line
@@ -314,7 +309,6 @@ start_point() {
   [[ -e $RECORD/p1.summary.json ]]
 }
 
-# bats test_tags=breadth
 @test "a script that is killed takes its sampler along" {
   loader <<<"echo runs; until [[ -e $BATS_TEST_TMPDIR/end ]]; do sleep 0.05; done"
   start_point
@@ -348,7 +342,6 @@ start_point() {
   has "nothing of 'p1' is left"
 }
 
-# bats test_tags=breadth
 @test "beside a point of another cell it refuses" {
   loader <<<"echo runs; until [[ -e $BATS_TEST_TMPDIR/end ]]; do sleep 0.05; done"
   start_point

@@ -207,7 +207,6 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   [[ -s $OUT/ladder.csv && -s $OUT/ladder.json ]]
 }
 
-# bats test_tags=breadth
 @test "a cell that is up with these caps is measured as it is and stays up" {
   cell_up 1 4
   tool ceiling --cell-cpus 1.0 --cell-mem 4 --rates 500 --warmup 0
@@ -270,7 +269,6 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   [[ $(points) == rate-500 ]]
 }
 
-# bats test_tags=breadth
 @test "a verdict that is no PASS stops the ladder" {
   cell_up 1 4
   : >"$BATS_TEST_TMPDIR/losing"
@@ -311,7 +309,6 @@ END
   has 'force is 1'
 }
 
-# bats test_tags=breadth
 @test "a point that the loader refuses ends the ladder with the reason" {
   cell_up 1 4
   : >"$BATS_TEST_TMPDIR/refusing"
@@ -320,7 +317,6 @@ END
   has 'no such option'
 }
 
-# bats test_tags=breadth
 @test "Ctrl-C asks the point to end, leaves what is finished, and puts the cell back" {
   ceiling_at 5000
   tool ceiling --rates 500,1000 --warmup 0 --keep-up
@@ -397,7 +393,6 @@ END
   has "the cell in $CELL-2 is down"
 }
 
-# bats test_tags=breadth
 @test "a comparison whose verdicts are no PASS counts nothing" {
   cell_up 1 4
   : >"$BATS_TEST_TMPDIR/losing"

@@ -88,7 +88,6 @@ teardown() {
   exits 0
 }
 
-# bats test_tags=breadth
 @test "a training run that is broken off leaves neither process nor half a cache" {
   OWN_HOME=$FOLDER/training
   copy_home "$OWN_HOME"
@@ -103,7 +102,6 @@ teardown() {
   [[ -z $(find "$OWN_HOME/lib" -name '*.aot*') ]]
 }
 
-# bats test_tags=breadth
 @test "the next up finishes one that was killed, on a data folder that was there before; an up beside it says who is at it" {
   OWN_HOME=$FOLDER/killed
   mkdir -p "$OWN_HOME/pg/lost+found"
