@@ -18,7 +18,8 @@ JOBS_OF_CHANGED_SERVICE=3
 TIDY_CLASSES='/(tidy|growth)/'
 CONSOLE_CLASSES=/endtoend/Console
 
-WAITING_SCRIPT_TESTS=(tests/scripts/{libraries,sqs}.bats)
+# Their steps run one after the other, or wait for much of their time.
+LONG_SCRIPT_TESTS=(tests/scripts/{restore,libraries,sqs}.bats)
 
 # reached_classes MODULE: without the classes that run alone as a whole.
 reached_classes() {
@@ -126,12 +127,12 @@ if is_reached spotless; then start_spotless_job "${CHANGED_JAVA[@]}"; fi
 if is_reached lint; then start_job lint tests/lint/shell.sh; fi
 if is_reached languages; then start_job languages tests/lint/languages.sh; fi
 await_job seed
+start_reached_scripts "${LONG_SCRIPT_TESTS[@]}"
 start_classes_job browser tests/end-to-end < <(reached_classes tests/end-to-end | grep -E "$CONSOLE_CLASSES")
 for module in "${SLOW_MODULES[@]}"; do start_module_jobs "$module"; done
-start_reached_scripts "${WAITING_SCRIPT_TESTS[@]}"
 if [[ ${1:-} == @(|--gate) ]]; then start_check_jobs; fi
 for file in "${SLOW_SCRIPT_TESTS[@]}"; do
-  if [[ " ${WAITING_SCRIPT_TESTS[*]} " != *" $file "* ]]; then start_reached_scripts "$file"; fi
+  if [[ " ${LONG_SCRIPT_TESTS[*]} " != *" $file "* ]]; then start_reached_scripts "$file"; fi
 done
 # The conformance tests once more, on a broker that keeps nothing idle in memory.
 JAVA_TOOL_OPTIONS="${JAVA_TOOL_OPTIONS:-} -Dqueencell.pageOutAtOnce=true -Dqueencell.unloadAtOnce=true" \
