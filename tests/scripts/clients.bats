@@ -102,7 +102,6 @@ families() {
 # tenant_key SLUG PLAN: makes a tenant, and prints its key.
 tenant_key() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" create "$1" --plan "$2" | sed -n 's/^key  *\(qk_.*\)/\1/p'; }
 
-# bats test_tags=breadth
 @test "state, locks, timers, ephemeral queues and streams of the published library work where they are granted" {
   local key proxy
   proxy=$(setting QUEENCELL_PROXY_URL)
@@ -288,14 +287,12 @@ patterns_under_refusals() {
   pattern 'Order for each entity' | sed '/ack[( ].*first/p' | stops_with lease
 }
 
-# bats test_tags=breadth
 @test "a pattern stops at any other refusal, and completes no message whose work was refused" {
   ephemeral_enabled false
   in_every_language patterns_under_refusals
   ephemeral_enabled true
 }
 
-# bats test_tags=breadth
 @test "consumers of the published library go on by themselves through every restart, and nothing is lost" {
   local version proxy
   proxy=$(setting QUEENCELL_PROXY_URL)

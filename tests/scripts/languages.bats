@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # tests/lint/languages.sh in a small repository of the test's own.
-# bats file_tags=breadth
 
 load kit
 

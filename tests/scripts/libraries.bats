@@ -164,7 +164,6 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 @test "the FastAPI example passes its tests, and serves a job's result" { fastapi_example; }
 @test "the Django example passes its tests, and survives dropped database connections" { django_example; }
 @test "the Express example passes its tests and a type check, and writes a mail" { express_example; }
-# bats test_tags=breadth
 @test "the Spring Boot example is built from the cell's URL, passes its test, and sends each order once through a kill" { spring_boot_example; }
 
 @test "the calls of the Python library" { python python_calls.py; }
@@ -204,7 +203,6 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 @test "near the rate limit, complete waits for its turn beyond a job's time limit and lease, until a stop" { scenario completes_take_turns; }
 @test "a hung job fails at its time limit" { scenario time_limit; }
 @test "a worker goes on beside as many overdue handlers as its concurrency, and no more" { scenario overdue_handlers; }
-# bats test_tags=breadth
 @test "if none may be overdue, a handler that does not return keeps its place and its partition, and fails the health check" { scenario stuck_handlers ordered span; }
 @test "if none may be overdue, a handler that hangs after it has completed its job keeps its place" { scenario stuck_after_completing ordered span; }
 @test "a hung job is given back at the time limit of a stop" { scenario stop_limit; }

@@ -91,7 +91,6 @@ start_tasks_and_kill_the_broker() {
   eventually 60 all_well
 }
 
-# bats test_tags=breadth
 @test "the AWS CLI works with the lines that tenant.sh prints, and with those of the page" {
   # The CLI and boto3 need different versions of botocore.
   PATH=$(installed with_pip awscli==1.46.3)/bin:$PATH
@@ -112,7 +111,6 @@ start_tasks_and_kill_the_broker() {
   "$CELERY/bin/python" "$FILES/boto3_calls.py"
 }
 
-# bats test_tags=breadth
 @test "the page's Celery task is done, also after the port was closed for a moment" {
   local port
   port=$(free_port_base)
@@ -138,7 +136,6 @@ start_tasks_and_kill_the_broker() {
   timeout 120 node consumer.mjs
 }
 
-# bats test_tags=breadth
 @test "the page's Spring listener gets its message" {
   local jdk
   jdk=$(setting QUEENCELL_JDK)
