@@ -15,6 +15,13 @@ if [[ -e $CELL_HOME/seeded ]]; then exit 0; fi
 tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@"; }
 call() { curl -fsS --noproxy '*' -H 'Host: seed.localhost' -H "Authorization: Bearer $key" "$(setting QUEENCELL_PROXY_URL)/api/v1/$1" "${@:2}"; }
 
+# weaken_password pg|statepg: every command and service logs in, and a random password needs no slow hash.
+weaken_password() {
+  local file=$CELL_HOME/secrets/$1-password
+  "$JAVA_HOME/bin/java" -XX:+UseSerialGC -jar "$ROOT/cell/target/cell.jar" sql --jdbc-url "$(setting "QUEENCELL_${1^^}_JDBC_URL")" \
+    --user queencell --password-file "$file" <<<"SET scram_iterations = 1; ALTER ROLE queencell PASSWORD '$(<"$file")';"
+}
+
 trap 'kit down --purge' EXIT
 list_classes
 QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=0 kit up --port-base "$(free_port_base)" --cap none --enforce 1
@@ -24,6 +31,8 @@ call push -d '{"items":[{"queue":"q","payload":1},{"queue":"q","payload":2}]}'
 call ack -d "$(call 'pop/queue/q?batch=2' | jq '.messages[0] | {transactionId, partitionId, status: "completed"}')"
 call resources/queues
 tenant delete seed --yes
+weaken_password pg
+weaken_password statepg
 kit down
 link_listed_classes
 trap - EXIT
