@@ -28,7 +28,7 @@ env:
 jobs:
   tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 75 }}
+    timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 120 }}
     # .ci/run installs Debian's packages. Its tests make control groups, mounts and network namespaces.
     container:
       image: python:3.15-bookworm

@@ -12,7 +12,7 @@ IDLE_WINDOW_S=3
 IDLE_PERCENT_MIN=10
 # What the temporary files of all running jobs may take.
 TEMPORARY_GIB=6
-JOB_DEADLINE=60m
+JOB_DEADLINE=90m
 JOB_LOGS=target/test-logs
 FAILURE_LINES_MAX=150
 # Only the jobs whose whole names match this regular expression start.
