@@ -18,8 +18,8 @@ JOBS_OF_CHANGED_SERVICE=3
 TIDY_CLASSES='/(tidy|growth)/'
 CONSOLE_CLASSES=/endtoend/Console
 
-# Their steps run one after the other, or wait for much of their time.
-LONG_SCRIPT_TESTS=(tests/scripts/{restore,libraries,sqs}.bats)
+# These start first, since they have many steps in a row, or wait for much of their time.
+LONG_SCRIPT_TESTS=(tests/scripts/{backup-restore,libraries,sqs}.bats)
 
 # reached_classes MODULE: without the classes that run alone as a whole.
 reached_classes() {

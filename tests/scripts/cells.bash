@@ -61,8 +61,6 @@ commands_of() {
   done
 }
 
-by_hand_backup() { cat "$ROOT/tests/scripts/by-hand-backup.txt"; }
-
 pid_of() { head -n 1 "${2:-$CELL_HOME}/run/$1.pid"; }
 pid_changed() { local pid && pid=$(pid_of "$1" 2>/dev/null) && [[ -n $pid && $pid != "$2" ]]; }
 

@@ -1,5 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# The commands and questions of restore.bats. Loaded after cells.bash.
+# The commands and questions of backup-restore.bats. Loaded after cells.bash.
+
+has_programs() { [[ $(pg_verifybackup --version) == *') 18.'* ]]; }
 
 tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@" 3>&-; }
 key_in() { grep -om 1 'qk_[A-Za-z0-9_-]*'; }
@@ -9,7 +11,7 @@ api() { at_proxy "/api/v1/$1" -H "Host: ${CLUSTER:-acme}.localhost" -H "Authoriz
 encrypt() { api configure -d "{\"queue\":\"$1\",\"options\":{\"encryptionEnabled\":true,\"dedupWindowSeconds\":3600}}"; }
 
 # push QUEUE TEXT: the text is also the message's id.
-push() { api push -d "{\"items\":[{\"queue\":\"$1\",\"transactionId\":\"$2\",\"payload\":\"$2\"}]}"; }
+push() { api push --fail-with-body -d "{\"items\":[{\"queue\":\"$1\",\"transactionId\":\"$2\",\"payload\":\"$2\"}]}"; }
 
 # take QUEUE [COUNT]
 take() { api "pop/queue/$1?autoAck=true&batch=${2:-10}" | jq -r '[.messages[].data] | join(" ")'; }
@@ -75,14 +77,21 @@ archive_now() {
 
 # await_archive_timeout: the present WAL files are far from full, so only the timeout ends them.
 await_archive_timeout() {
-  local name
-  for name in pg statepg; do eventually 60 is_archived "$name" "$(last_wal "$name")"; done
+  local name file
+  for name in pg statepg; do
+    file=$(last_wal "$name")
+    sql "SELECT pg_logical_emit_message(true, 'a', 'b')" "$name"
+    eventually 60 is_archived "$name" "$file"
+  done
 }
 
-# prolong_archive_timeout: a file every two seconds, to be compressed and replayed, would double the journey's CPU time.
+# prolong_archive_timeout: a file every two seconds, to be compressed and replayed, would cost the other steps much CPU time.
 prolong_archive_timeout() {
   local name
-  for name in pg statepg; do sql 'ALTER SYSTEM SET archive_timeout = 600' "$name" && sql 'SELECT pg_reload_conf()' "$name"; done
+  for name in pg statepg; do
+    sql 'ALTER SYSTEM SET archive_timeout = 600' "$name"
+    sql 'SELECT pg_reload_conf()' "$name"
+  done
 }
 
 # copy_backup dumps|by-hand: sets BACKUP to a copy that the step may damage, and MADE to the backup in it.

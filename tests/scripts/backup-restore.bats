@@ -1,20 +1,21 @@
 #!/usr/bin/env bats
-# One cell's journey through the manual's commands for backups, restores and leaked secrets. It begins with `up --archive`,
-# and later gets TLS, addresses, a key and an archive of the operator's own. The steps run in order. Needs PostgreSQL 18's
-# programs on PATH or in QUEENCELL_PG_PROGRAMS. With an older version's in QUEENCELL_OLD_PG_PROGRAMS, the cell begins on that one.
-# shellcheck disable=SC2030,SC2031,SC2034 # a step chooses its cluster, backup and home by variables that restore.bash reads
+# One cell's journey through the commands of docs/operators/backup.md, docs/operators/restore.md, docs/operators/trouble.md and
+# docs/operators/upgrading.md. It begins with `up --archive`, and later gets TLS, addresses, a key and an archive of the
+# operator's own. The steps run in order. Needs PostgreSQL 18's programs on PATH or in QUEENCELL_PG_PROGRAMS.
+# For `-f 'major upgrade'`, QUEENCELL_OLD_PG_PROGRAMS may name those of an older version, on which the cell then begins.
+# shellcheck disable=SC2030,SC2031,SC2034 # a step chooses its cluster, backup and home by variables that the helpers read
 
 load kit
 load cells
 load quick-java
-load restore
+load backup-restore
 
 setup_file() {
   need_jars_built
   BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
   export FOLDER CELL_HOME="$FOLDER/a cell" SHARE="$FOLDER/a share" OWN_WAL=$FOLDER/wal OWN_HOME=$FOLDER/new REHEARSAL=$FOLDER/rehearsal
-  export BACKUP=$FOLDER/none KEY QUEENCELL_AOT=0 PATH=${QUEENCELL_PG_PROGRAMS:+$QUEENCELL_PG_PROGRAMS:}$PATH
-  if [[ $(pg_verifybackup --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi
+  export KEY QUEENCELL_AOT=0 PATH=${QUEENCELL_PG_PROGRAMS:+$QUEENCELL_PG_PROGRAMS:}$PATH
+  if ! has_programs; then return 0; fi
   openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=cell -addext subjectAltName=IP:127.0.0.2 -keyout "$FOLDER/key.pem" -out "$FOLDER/cert.pem"
   chmod a+r "$FOLDER/key.pem"
   mkdir -p "$CELL_HOME/conf"
@@ -24,7 +25,7 @@ setup_file() {
     PATH=$QUEENCELL_OLD_PG_PROGRAMS:$PATH QUEENCELL_POSTGRES_FOLDER=/nonexistent switch_archive_on "${options[@]}" --pg system
   else
     switch_archive_on "${options[@]}"
-  fi 2>&1 | tee "$FOLDER/first-up"
+  fi >"$FOLDER/first-up" 2>&1 || { cat "$FOLDER/first-up" && return 1; }
   KEY=$(tenant create acme --plan bench --email ann@acme.test | key_in)
 }
 
@@ -32,7 +33,10 @@ teardown_file() {
   for CELL_HOME in "$REHEARSAL" "$CELL_HOME"; do kit down --purge >/dev/null 2>&1 || true; done
 }
 
-setup() { BACKUP=$FOLDER/backups/$BATS_TEST_NUMBER; }
+setup() {
+  if ! has_programs; then skip 'needs the programs of PostgreSQL 18'; fi
+  BACKUP=$FOLDER/backups/$BATS_TEST_NUMBER
+}
 
 teardown() {
   OWN_HOME=$FOLDER/new
@@ -57,24 +61,20 @@ teardown() {
   has 'the cell could be recovered up to 2'
 }
 
-@test "archive: a missing share or file is refused, and the time that the refusal names accepts the loss, also after a move of the archive" {
-  push log between && archive_now
+@test "archive: a missing share or a damaged file is refused, and the time that the refusal names accepts the loss, also after a move of the archive" {
+  push log between
+  archive_now
   push log lost
   file=$(archive_folder pg)/$(last_wal pg).gz
   archive_now
-  push log after && archive_now
+  push log after
+  archive_now
 
   mv "$SHARE/wal" "$SHARE/away"
   run recover
   mv "$SHARE/away" "$SHARE/wal"
   exits 1
   has 'Is the share mounted'
-
-  mv "$file" "$FOLDER/taken"
-  run recover
-  mv "$FOLDER/taken" "$file"
-  exits 1
-  has "${file%.gz} is missing or damaged"
 
   # The archivers go on renaming their unfinished files.
   mkdir "$SHARE/moved"
@@ -104,7 +104,7 @@ teardown() {
   push orders early
   until=$(sql 'SELECT now()')
   push orders late
-  api resources/queues/orders -X DELETE
+  api resources/queues/orders -fX DELETE
   tenant restore mall "$SHARE/weekly" --until "$until"
   CLUSTER=mall-restored KEY=$(tenant key mall-restored | key_in)
   [[ $(take orders) == early ]]
@@ -131,8 +131,7 @@ teardown() {
   has 'are newer; restore that backup with --until backup'
 
   mv "$SHARE/away" "$SHARE/wal"
-  # The archiver would try again only after a minute.
-  sql 'SELECT pg_reload_conf()' && archive_now
+  archive_now
   [[ $(archive_folder pg) == "$former" ]]
 }
 
@@ -154,15 +153,18 @@ teardown() {
   archive_now
   # Only the threshold is made up: every disk is nearly full.
   command=$(sql 'SHOW archive_command' | sed -E "s/ pg [0-9]+ / pg $((1 << 40)) /; s/'/''/g")
-  sql "ALTER SYSTEM SET archive_command = '$command'" && sql 'SELECT pg_reload_conf()'
+  sql "ALTER SYSTEM SET archive_command = '$command'"
+  sql 'SELECT pg_reload_conf()'
   mv "$SHARE/wal" "$SHARE/away"
   push log given-up
   lost=$(last_wal pg)
   for _ in {1..19}; do sql "SELECT pg_logical_emit_message(true, 'a', 'b'), pg_switch_wal()"; done
   eventually 120 test -e "$CELL_HOME/pg/pg_wal/archive_status/given-up.ready"
   mv "$SHARE/away" "$SHARE/wal"
-  sql 'ALTER SYSTEM RESET archive_command' && sql 'SELECT pg_reload_conf()'
-  push log beyond && archive_now
+  sql 'ALTER SYSTEM RESET archive_command'
+  sql 'SELECT pg_reload_conf()'
+  push log beyond
+  archive_now
   [[ ! -e $(archive_folder pg)/$lost.gz ]]
 
   run kit status
@@ -191,6 +193,15 @@ teardown() {
   done
 }
 
+@test "secrets: a database's password alone counts as a change since the last backup" {
+  digest() { kit_shell "QUEENCELL_HOME='$CELL_HOME'; load_cell_env; secrets_digest"; }
+  [[ $(<"$CELL_HOME/conf/archive.unit.backup.json") == *"\"$(digest)\""* ]]
+  openssl rand -hex 32 >"$CELL_HOME/secrets/pg-password"
+  changed=$(digest)
+  cp -p "$FOLDER/leaked/pg-password" "$CELL_HOME/secrets/"
+  [[ $changed != "$(digest)" ]]
+}
+
 @test "secrets: all nine can be replaced, which asks for a backup" {
   sign_in() { at_proxy /auth/login -o /dev/null -w '%{http_code}' -c "$FOLDER/cookies" -d email=operator@localhost --data-urlencode "password@$1"; }
   session() { at_proxy /auth/security -o /dev/null -w '%{http_code}' -b "$FOLDER/cookies"; }
@@ -210,18 +221,29 @@ teardown() {
   [[ $(scram_iterations) == 4096 ]]
 }
 
-@test "archive: a recovery has all that was archived, also across changed secrets; after it took over by mistake, the next is refused" {
-  push log last && archive_now
+@test "archive: once a missing file is back, a recovery has all that was archived, across changed secrets; after a mistaken take-over, the next is refused" {
+  push log missing
+  file=$(archive_folder pg)/$(last_wal pg).gz
+  archive_now
+  push log last
+  archive_now
+  mv "$file" "$FOLDER/taken"
+  run recover
+  mv "$FOLDER/taken" "$file"
+  exits 1
+  has "${file%.gz} is missing or damaged"
+
   run recover
   exits 0
   [[ $(grep -cE "replay the WAL of (state)?pg: .*; the archive's newest file is of 2[-0-9]+T[:.0-9]+Z$" <<<"$output") == 2 ]]
-  [[ $(restored take log 20) == 'before between lost after weekly unarchived meanwhile given-up beyond last' ]]
+  [[ $(restored take log 20) == 'before between lost after weekly unarchived meanwhile given-up beyond missing last' ]]
   [[ $(restored sql 'SHOW archive_mode') == on && $(restored archive_folder pg) == "$SHARE"/wal/pg-* ]]
   [[ $(restored archive_folder pg) != "$(archive_folder pg)" ]]
 
   own backup "$SHARE/backups" --keep 1
   own down --purge
-  push log original && archive_now
+  push log original
+  archive_now
   run recover
   exits 1
   has 'may be a rehearsal'
@@ -270,7 +292,8 @@ teardown() {
 
 @test "a major upgrade of PostgreSQL keeps every message" {
   encrypt carried
-  push carried read && push carried unread
+  push carried read
+  push carried unread
   [[ $(take carried 1) == read ]]
   follow "$(commands_of upgrading.md 'A major version of PostgreSQL')"
   [[ $(sql 'SHOW server_version') == 18.* && $(setting QUEENCELL_LISTEN) == 127.0.0.1 && $(setting QUEENCELL_TARGETS) == trusted ]]
@@ -292,7 +315,7 @@ teardown() {
   [[ $(scram_iterations) == 4096 ]]
 }
 
-# Before a base backup, whose checkpoint would start the timeout too.
+# After the major upgrade, which has dropped the prolonged timeout, and before a base backup, whose checkpoint would start it too.
 @test "own archive: the timeout counts from the start, and after a crash" {
   push replayed before
   await_archive_timeout
@@ -310,7 +333,8 @@ teardown() {
   CLUSTER=shop KEY=$(<"$FOLDER/shop.key") push orders one
   for queue in orders dumped copied; do
     encrypt "$queue"
-    push "$queue" read && push "$queue" unread
+    push "$queue" read
+    push "$queue" unread
     [[ $(take "$queue" 1) == read ]]
   done
   push jobs bad
@@ -320,28 +344,26 @@ teardown() {
   api timers -d '{"operations":[{"op":"schedule","queue":"reports","timerKey":"often","cron":"* * * * *","payload":"MQ=="}]}'
 
   BACKUP=$FOLDER/backups/dumps follow "$(commands_of backup.md 'Back up')"
-  BACKUP=$FOLDER/backups/by-hand follow "$(by_hand_backup)"
-  push dumped later && push copied later
+  BACKUP=$FOLDER/backups/by-hand follow "$(<"$ROOT/tests/scripts/by-hand-backup.txt")"
+  push dumped later
+  push copied later
   [[ $(cd "$FOLDER"/backups/dumps/*/secrets && echo *) == 'queue-key sqs-secret' ]]
 }
 
-@test "own archive: a base backup that is cut short is refused, and so is an archive that can't be read" {
-  copy_backup by-hand
-  refuses_cut_short pg/global/pg_control
-  run recover_by_hand "$FOLDER/unmounted" ''
-  exits 1
-  has 'has restored no file from the archive'
-  has 'to restore the base backup alone'
-}
-
-@test "own archive: both servers are recovered to a point in time" {
+@test "own archive: one that can't be read is refused, and then both servers are recovered to a point in time" {
+  BACKUP=$FOLDER/backups/by-hand
   push replayed between
   tenant delete gone --yes
   until=$(sql 'SELECT now()')
   push replayed after
   late=$(tenant create late | key_in)
   archive_now
-  BACKUP=$FOLDER/backups/by-hand run recover_by_hand "$OWN_WAL" "recovery_target_time='$until'"
+  run recover_by_hand "$FOLDER/unmounted" ''
+  exits 1
+  has 'has restored no file from the archive'
+  has 'to restore the base backup alone'
+
+  run recover_by_hand "$OWN_WAL" "recovery_target_time='$until'"
   exits 0
   [[ $(grep -cE 'replay the WAL of (state)?pg: .* last replayed commit is of 2[-0-9]+T[:.0-9]+Z$' <<<"$output") == 2 ]]
   CELL_HOME=$OWN_HOME
@@ -350,14 +372,15 @@ teardown() {
   [[ $(sql "SELECT count(*) FROM queen_proxy.tenants WHERE slug IN ('gone', 'late') AND status = 'active'" statepg) == 0 ]]
 }
 
-# bats test_tags=breadth
-@test "own archive: a base backup alone is restored into a rehearsal, as it is for one cluster" {
-  BACKUP=$FOLDER/backups/by-hand run rehearse
+@test "own archive: a base backup alone is restored into a rehearsal, unless it is cut short" {
+  copy_backup by-hand
+  refuses_cut_short pg/global/pg_control
+  run rehearse
   is_rehearsal_with copied
 }
 
 @test "cluster: a deleted queue comes back in a new cluster beside its original, whose data stays" {
-  api resources/queues/orders -X DELETE
+  api resources/queues/orders -fX DELETE
   api kv/shop/colour -X PUT -d '{"value":"later","forever":true}'
   # What a run that was killed leaves.
   mkdir -p "$CELL_HOME"/scratch-restore/{secrets,pg/base}
@@ -638,4 +661,12 @@ teardown() {
   for name in PROXY_URL BROKER_URL TARGETS; do [[ $(restored setting "QUEENCELL_$name") == "$(setting "QUEENCELL_$name")" ]]; done
   restored push dumped replaced
   [[ $(restored take dumped) == replaced ]]
+}
+
+@test "the original starts again without an option, and has its TLS and its addresses" {
+  OWN_HOME=$REHEARSAL own down
+  kit up
+  [[ $(setting QUEENCELL_PROXY_URL) == https://127.0.0.2:* && $(setting QUEENCELL_BROKER_URL) == http://127.0.0.3:* ]]
+  at_proxy /healthz -f
+  at_broker /health
 }
