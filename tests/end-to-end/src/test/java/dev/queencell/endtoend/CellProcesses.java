@@ -126,11 +126,20 @@ final class CellProcesses implements AutoCloseable {
     startState(Map.of());
   }
 
-  /** Stops the tenant-state service, and starts it with settings beside the cell's own. */
+  /**
+   * Stops the tenant-state service, and starts it with settings beside the cell's own. Until the
+   * proxy follows it again, a lookup has a timeout that a cold service misses on a busy machine.
+   */
   void restartState(Map<String, String> further) {
     state.terminate();
     state.exitCode(DEADLINE);
+    Await.until("the proxy has lost the service", DEADLINE, () -> !isFollowingState());
     startState(further);
+    Await.until("the proxy follows the service", DEADLINE, this::isFollowingState);
+  }
+
+  private boolean isFollowingState() {
+    return proxyMetric("change_feed_connected") == 1;
   }
 
   private void startState(Map<String, String> further) {
