@@ -357,16 +357,16 @@ def spare_requests(trial):
 def completes_take_turns(trial):
     """The relay shows an empty bucket, so a call starts each second: for longer than the time limits and the lease."""
     trial.configure(delivery="shared")
-    trial.push(*["chain"] * 24)
+    trial.push(*["chain"] * 32)
     relay = Relay()
     relay.replaced_headers["ratelimit"] = '"requests";r=0;t=1'
-    worker = trial.start("work", 24, 6, 6, 12, url=relay.url)
-    eventually(lambda: len(worker.jobs("end")) >= 8, "eight jobs have had their turns")
-    eighth = [each for each in relay.requests if "transaction" in each.line][7]
-    assert eighth.came - relay.requests[0].came >= 6.9, "the calls took no turns"
+    worker = trial.start("work", 32, 15, 15, 12, url=relay.url)
+    eventually(lambda: len(worker.jobs("end")) >= 17, "seventeen jobs have had their turns")
+    seventeenth = [each for each in relay.requests if "transaction" in each.line][16]
+    assert seventeenth.came - relay.requests[0].came >= 15.9, "the calls took no turns"
     worker.terminate()
     worker.ends()
-    equal((len(worker.jobs("start")), worker.logged("exceeded"), trial.stored("results")), (24, 0, ["chain"] * 24))
+    equal((len(worker.jobs("start")), worker.logged("exceeded"), trial.stored("results")), (32, 0, ["chain"] * 32))
 
 
 def time_limit(trial):
