@@ -3,9 +3,6 @@
 
 has_programs() { [[ $(pg_verifybackup --version) == *') 18.'* ]]; }
 
-tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@" 3>&-; }
-key_in() { grep -om 1 'qk_[A-Za-z0-9_-]*'; }
-
 at_proxy() { curl -sS --noproxy '*' --cacert "$FOLDER/cert.pem" "$(setting QUEENCELL_PROXY_URL)$1" "${@:2}"; }
 api() { at_proxy "/api/v1/$1" -H "Host: ${CLUSTER:-acme}.localhost" -H "Authorization: Bearer $KEY" "${@:2}"; }
 encrypt() { api configure -d "{\"queue\":\"$1\",\"options\":{\"encryptionEnabled\":true,\"dedupWindowSeconds\":3600}}"; }

@@ -315,7 +315,8 @@ teardown() {
   [[ $(scram_iterations) == 4096 ]]
 }
 
-# After the major upgrade, which has dropped the prolonged timeout, and before a base backup, whose checkpoint would start it too.
+# Keep this step after the major upgrade, which resets archive_timeout to 2 s, and before the next base backup,
+# whose checkpoint would start the timeout and so hide the fault.
 @test "own archive: the timeout counts from the start, and after a crash" {
   push replayed before
   await_archive_timeout

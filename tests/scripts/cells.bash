@@ -38,6 +38,9 @@ own() {
   QUEENCELL_AOT=${OWN_AOT:-0} "$ROOT/vm-cell.sh" "$command" --home "$OWN_HOME" "$@" 3>&-
 }
 
+tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@" 3>&-; }
+key_in() { grep -om 1 'qk_[A-Za-z0-9_-]*'; }
+
 # free_port_base: the first of 12 free ports that no other test of this run gets. They lie above those
 # of the Java tests and below those that Linux gives out.
 free_port_base() {

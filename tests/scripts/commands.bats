@@ -28,7 +28,6 @@ teardown_file() {
   kit down --purge >/dev/null 2>&1 || true
 }
 
-tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@"; }
 queue() { "$ROOT/tools/queue.sh" --home "$CELL_HOME" "$@"; }
 acme() { queue --cluster acme --key-file "$KEY_FILE" "$@"; }
 

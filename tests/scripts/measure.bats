@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
-# One cell's journey through the measuring tools: a ladder starts it, it gets TLS and neighbours, and then a customer, whom
-# measuring, a plain kill and a lower memory cap cost nothing. The steps run in order. The limits of latency are wide: what a
-# shared machine does to a short point is no matter here.
+# The measuring tools, as steps in order on one cell. A ladder creates the cell, which then gets TLS, neighbours and a
+# customer. The customer's message must survive measurements, a kill of PostgreSQL and a lower memory cap.
+# The latency limits are wide, since short runs on a shared machine are noisy.
 # shellcheck disable=SC2016 # text for other shells: $ is meant literally
 
 load kit
@@ -20,6 +20,9 @@ teardown_file() {
   local home
   for home in "$CELL_HOME"/scratch-* "$CELL_HOME"; do "$ROOT/vm-cell.sh" down --purge --force --home "$home" >/dev/null 2>&1 || true; done
 }
+
+# neighbours OUT-FOLDER WORD…
+neighbours() { "$ROOT/tests/neighbours.sh" --home "$CELL_HOME" --no-build --out "$FOLDER/$1" "${@:2}" 3>&-; }
 
 in_cell() { kit_shell "resolve_home '$CELL_HOME'; load_cell_env; adopt_cell; $1" 3>&-; }
 why_live() { in_cell "${1:-:}"'; why_live "$QUEENCELL_HOME"'; }
@@ -71,7 +74,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
 }
 
 @test "a neighbour that is refused or reconnects leaves the quiet tenants without an error" {
-  run "$ROOT/tests/neighbours.sh" --home "$CELL_HOME" --no-build --out "$FOLDER/neighbours" --seconds 2 --p99-ms 60000 ignores-429 reconnects 3>&-
+  run neighbours neighbours --seconds 2 --p99-ms 60000 ignores-429 reconnects
   exits 0
   has 'VERDICT: PASS'
   jq -e '.kinds[0].worstP99Ms > 0 and .kinds[1].worstNewConnectionMs > 0 and .kinds[1].neighbourAnswers["201"] > 0' "$FOLDER/neighbours/neighbours.json"
@@ -79,10 +82,10 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
 }
 
 @test "a p99 above the limit fails the run, and an unknown kind is refused" {
-  run "$ROOT/tests/neighbours.sh" --home "$CELL_HOME" --no-build --out "$FOLDER/strict" --seconds 1 --p99-ms 1 none 3>&-
+  run neighbours strict --seconds 1 --p99-ms 1 none
   exits 3
   has 'not beside none'
-  run "$ROOT/tests/neighbours.sh" --home "$CELL_HOME" --no-build --out "$FOLDER/unknown" noisy 3>&-
+  run neighbours unknown noisy
   exits 2
   has "'noisy'"
 }
@@ -92,7 +95,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
   run "$ROOT/loader.sh" --home "$CELL_HOME" -mode cloud -calls-per-tenant 4 -partitions 4 -rate 20 -duration 2 -drain 60 -out "$FOLDER/calls" 3>&-
   exits 0
   has 'VERDICT: PASS'
-  run "$ROOT/tests/neighbours.sh" --home "$CELL_HOME" --no-build --out "$FOLDER/hanging" --seconds 4 --p99-ms 60000 hanging-targets 3>&-
+  run neighbours hanging --seconds 4 --p99-ms 60000 hanging-targets
   exits 0
   jq -e '.kinds[0].neighbourAnswers["call that hangs"] > 0' "$FOLDER/hanging/neighbours.json"
 }
@@ -111,7 +114,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
   "$ROOT/loader.sh" --home "$CELL_HOME" -mode provision -tenants 2 -plan free
   run why_live
   [[ $status == 0 && -z $output ]]
-  "$ROOT/tools/tenant.sh" --home "$CELL_HOME" --json create acme --plan free | grep -om 1 'qk_[A-Za-z0-9_-]*' >"$BATS_FILE_TMPDIR/key"
+  tenant --json create acme --plan free | key_in >"$BATS_FILE_TMPDIR/key"
   eventually 30 as_customer push -d '{"items":[{"queue":"orders","payload":"paid"}]}'
   [[ -z $(why_live OPT_DESTROY_DATA=1) ]]
   run "$ROOT/tests/chaos.sh" --home "$CELL_HOME" --out "$BATS_TEST_TMPDIR/out" --faults kill-broker

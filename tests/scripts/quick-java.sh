@@ -3,7 +3,7 @@
 # the optimising compiler, and takes its classes from an archive: a linked one for the programs that
 # seed-home.sh has run, and else one that an earlier JVM of the test run has left.
 jdk=${0%/bin/java}
-# Much of a start's code would be compiled just as it has run for the last time.
+# Most start-up code never runs again, so compiling it early wastes CPU time.
 flags=(-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5)
 
 # An archive fits one jar in one place, so a jar with the bytes of a built one runs from the JDK's copy of that

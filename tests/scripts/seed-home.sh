@@ -12,7 +12,6 @@ exec 7>"$CELL_HOME.lock"
 flock 7
 if [[ -e $CELL_HOME/seeded ]]; then exit 0; fi
 
-tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@"; }
 call() { curl -fsS --noproxy '*' -H 'Host: seed.localhost' -H "Authorization: Bearer $key" "$(setting QUEENCELL_PROXY_URL)/api/v1/$1" "${@:2}"; }
 
 # weaken_password pg|statepg: every command and service logs in, and a random password needs no slow hash.

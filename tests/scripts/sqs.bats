@@ -39,8 +39,6 @@ teardown() {
   for group in ${CLIENT:-} ${RELAY:-}; do kill -s KILL -- "-$group" 2>/dev/null || true; done
 }
 
-tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@"; }
-
 # become SLUG: makes a tenant, and exports its pair with the lines that were printed.
 become() {
   tenant create "$1" --plan bench >printed
