@@ -109,7 +109,8 @@ public final class FixtureEngine implements Engine {
         new PopResult.Run(
             0, 1_767_323_045_123_456L, frames.toBytes(), 0, items.size(), 1, 0, false, false);
     var claim =
-        new PopResult.Claim("q", items.getFirst().partition(), PARTITION, null, List.of(run));
+        new PopResult.Claim(
+            "q", items.getFirst().partition(), PARTITION, null, false, List.of(run));
     return new PopResult(request.autoAck() ? null : LEASE, List.of(claim));
   }
 

@@ -65,9 +65,15 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
    * The messages that a pop has taken from one partition.
    *
    * @param delivery the option of a queue with a lease for each message; null for a span
+   * @param allowsPrefetch whether a worker may hold such messages before it can start them
    */
   public record Claim(
-      String queue, String partition, UUID partitionId, String delivery, List<Run> runs) {}
+      String queue,
+      String partition,
+      UUID partitionId,
+      String delivery,
+      boolean allowsPrefetch,
+      List<Run> runs) {}
 
   /**
    * Consecutive messages of one stored segment: {@code count} frames after the first {@code skip}

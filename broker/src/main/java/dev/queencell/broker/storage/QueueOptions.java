@@ -303,6 +303,11 @@ public record QueueOptions(
     return ownRetryLimitCounts.equals(COUNTS_DELIVERIES);
   }
 
+  /** Whether a delivery uses up a limit even if no handler starts, which rules out prefetching. */
+  public boolean limitsDeliveries() {
+    return partitionRate > 0 || partitionConcurrency > 0 || countsDeliveries();
+  }
+
   /**
    * How many leases of a message may expire in a row, unacknowledged, before the message becomes a
    * dead letter; 0 for any number. The bound is twice the attempts, and applies to a queue that

@@ -133,6 +133,10 @@ final class PopResponse {
       }
     }
     out.raw(']');
+    if (result.leaseId() != null
+        && result.claims().stream().allMatch(PopResult.Claim::allowsPrefetch)) {
+      out.field("prefetch").bool(true);
+    }
     if (result.policy().conflation()) {
       out.field("conflation").bool(true);
     }

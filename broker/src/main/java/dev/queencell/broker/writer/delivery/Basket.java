@@ -166,8 +166,16 @@ public final class Basket {
   /** One partition's part of the response; it names the way of delivery unless that is a span. */
   public static Claim claimOf(GroupCursor cursor, List<Run> runs) {
     var partition = cursor.partition;
-    var delivery = cursor.options().leasesSpans() ? null : cursor.options().delivery();
-    return new Claim(partition.queue.key.name(), partition.name, partition.uuid(), delivery, runs);
+    var options = cursor.options();
+    var delivery = options.leasesSpans() ? null : options.delivery();
+    boolean allowsPrefetch = delivery != null && !options.limitsDeliveries();
+    return new Claim(
+        partition.queue.key.name(),
+        partition.name,
+        partition.uuid(),
+        delivery,
+        allowsPrefetch,
+        runs);
   }
 
   public long leaseSeconds(GroupCursor cursor) {

@@ -177,7 +177,7 @@ class PopResponseTest {
 
   private static Claim claim(String partition, int attempt, Run... runs) {
     var delivered = Stream.of(runs).map(run -> run.delivered(attempt, 0, false, false)).toList();
-    return new Claim("q", partition, PARTITION, null, delivered);
+    return new Claim("q", partition, PARTITION, null, false, delivered);
   }
 
   private static JsonNode read(PopResult result, String queue, String group) {
