@@ -91,7 +91,7 @@ fault_begin() {
       else
         FAULT_PID=$pid FAULT_NOTE="kill -9 of process $pid" signal=KILL
         if [[ $1 == stop-pg ]]; then FAULT_NOTE="immediate stop of process $pid" signal=QUIT; fi
-        kill -s "$signal" "$pid"
+        send_signal "$signal" "$pid"
       fi
       ;;
     delay) hold_relay "delay $FAULT_DELAY_MS" "$FAULT_DELAY_MS ms between broker and PostgreSQL, each way" ;;

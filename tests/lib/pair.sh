@@ -55,7 +55,7 @@ pair_start() {
 
 # pair_freeze SERVER: the postmaster first, which could start another child.
 pair_freeze() {
-  kill -s STOP "$(pair_pid "$1")"
+  send_signal STOP "$(pair_pid "$1")"
   signal_tree STOP "$(pair_pid "$1")"
 }
 

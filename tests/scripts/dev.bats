@@ -19,7 +19,8 @@ setup() {
   export TMPDIR=$FOLDER/tmp QUEENCELL_AOT=0 QUEEN_KEY
 }
 
-teardown() { if [[ -n ${DEV:-} ]]; then stop_dev 2>/dev/null || true; fi; }
+DEV=''
+teardown() { if [[ -n $DEV ]]; then stop_dev 2>/dev/null || true; fi; }
 
 dev() { "$ROOT/vm-cell.sh" dev --no-build "$@" 3>&-; }
 

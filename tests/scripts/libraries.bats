@@ -55,8 +55,9 @@ teardown_file() { kit down --purge; }
 
 setup() { cd "$APP" || return; }
 
+WORKER=''
 teardown() {
-  if [[ -n ${WORKER:-} ]]; then kill -s KILL "$WORKER" 2>/dev/null || true; fi
+  if [[ -n $WORKER ]]; then kill -s KILL "$WORKER" 2>/dev/null || true; fi
   end_examples
 }
 

@@ -27,8 +27,9 @@ END
   : >"$CELL/up"
 }
 
+POINT=''
 teardown() {
-  if [[ -z ${POINT:-} ]]; then return 0; fi
+  if [[ -z $POINT ]]; then return 0; fi
   # The third signal ends a loader that does not listen.
   for _ in 1 2 3; do
     kill -TERM "$POINT" 2>/dev/null || return 0

@@ -34,9 +34,10 @@ teardown_file() {
 
 setup() { cd "$BATS_TEST_TMPDIR" || return; }
 
+CLIENT='' RELAY=''
 teardown() {
   local group
-  for group in ${CLIENT:-} ${RELAY:-}; do kill -s KILL -- "-$group" 2>/dev/null || true; done
+  for group in $CLIENT $RELAY; do kill -s KILL -- "-$group" 2>/dev/null || true; done
 }
 
 # become SLUG: makes a tenant, and exports its pair with the lines that were printed.

@@ -4,7 +4,8 @@
 
 load kit
 
-teardown() { if [[ -n ${REPLAY:-} ]]; then kill "$REPLAY"; fi; }
+REPLAY=''
+teardown() { if [[ -n $REPLAY ]]; then kill "$REPLAY"; fi; }
 
 # start_with_progress_until CHECKS: a unit that is ready at the 30th check.
 start_with_progress_until() {

@@ -150,12 +150,12 @@ pid_of() { cat "$HOME_FOLDER/run/$1.pid"; }
   [[ ! -e $HOME_FOLDER/run/one.supervisor ]]
 }
 
-@test "what is left in a unit's group is ours, unless it stands in another home" {
+@test "what is left in a unit's group is ours only if it is known to stand in this home" {
   cp -r -- "$HOME_FOLDER" "$FOLDER/other"
   chmod 0777 "$FOLDER/other/run"
   as_up 'start_sleep one'
   as_up "QUEENCELL_HOME='$FOLDER/other'; start_sleep one"
-  printf '%s\n' "$(pid_of one)" "$(<"$FOLDER/other/run/one.pid")" >"$FOLDER/group"
+  printf '%s\n' 0 1 $$ "$(pid_of one)" "$(<"$FOLDER/other/run/one.pid")" >"$FOLDER/group"
   echo "one $FOLDER/group" >"$HOME_FOLDER/conf/cgroup.join"
   run as_up 'QUEENCELL_CAP=cgroup; cgroup_pids one'
   as_up "QUEENCELL_HOME='$FOLDER/other' UNIT_STOP_STEPS='TERM:2 KILL:2'; supervised_stop one"

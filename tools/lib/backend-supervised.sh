@@ -149,9 +149,11 @@ launch_settled() { recorded "$1" supervisor || [[ ! -d /proc/$2 ]]; }
 
 process_gone() { ! process_is "$1" "$2"; }
 
+# cgroup_emptied NAME: kills what is ours. An exiting process has no working directory, and may still hold its ports.
 cgroup_emptied() {
-  local -a pids
+  local -a pids members
   mapfile -t pids < <(cgroup_pids "$1")
   send_signal KILL "${pids[@]}"
-  ((${#pids[@]} == 0))
+  mapfile -t members < <(cgroup_members "$1")
+  ((${#pids[@]} == 0)) && ! any is_exiting "${members[@]}"
 }

@@ -33,17 +33,19 @@ cgroup_weigh() {
   done < <(cgroup_procs_files "$1")
 }
 
-# cgroup_pids UNIT: who sits in the unit's group. Another home on the same ports has groups of the same
-# names; its processes stand there and are none of ours. One that is ending stands nowhere.
-cgroup_pids() {
-  local home pid place
-  local -a files pids
+# cgroup_members UNIT: the pids in the unit's group. Version 2 lists a process of another pid namespace as 0.
+cgroup_members() {
+  local -a files
   mapfile -t files < <(cgroup_procs_files "$1")
-  if ((${#files[@]} == 0)); then return 0; fi
-  home=$(cd -- "$QUEENCELL_HOME" && pwd -P)
-  mapfile -t pids < <(cat -- "${files[@]}" 2>/dev/null | sort -un)
-  for pid in "${pids[@]}"; do
-    place=$(as_account readlink -- "/proc/$pid/cwd" 2>/dev/null) || true
-    if [[ -z $place || $place/ == "$home"/* ]]; then printf '%s\n' "$pid"; fi
+  if ((${#files[@]} > 0)); then cat -- "${files[@]}" 2>/dev/null | sort -un || true; fi
+}
+
+# cgroup_pids UNIT: the members that are known to be ours, by a working directory in this home. Another home on the
+# same ports has groups of the same names.
+cgroup_pids() {
+  local home='' pid place
+  for pid in $(cgroup_members "$1"); do
+    home=${home:-$(cd -- "$QUEENCELL_HOME" && pwd -P)}
+    if place=$(as_account readlink -- "/proc/$pid/cwd" 2>/dev/null) && [[ $place/ == "$home"/* ]]; then printf '%s\n' "$pid"; fi
   done
 }

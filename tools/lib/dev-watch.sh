@@ -3,6 +3,9 @@
 # It shows when a target begins to fail or recovers. If dev is killed instead, which frees the home's lock, it takes
 # the cell down and deletes dev's temporary FOLDER.
 
+# shellcheck source=/dev/null # checked on its own
+source "${0%/*}/process.sh"
+
 show_targets() {
   local line
   while IFS= read -r line; do
@@ -13,7 +16,7 @@ show_targets() {
 tail -n 0 -F -- "$1/log/broker.log" 2>/dev/null | show_targets >&2 &
 exec &>/dev/null
 flock "$1/.lock" true
-if read -r group <"$2/command-group"; then kill -s KILL -- "-$group"; fi
+if read -r group <"$2/command-group"; then send_signal KILL "-$group"; fi
 "${0%/*}/../../vm-cell.sh" down --home "$1" "${@:3}"
 rm -rf -- "$2"
-kill -s KILL 0
+send_signal KILL "-$$"

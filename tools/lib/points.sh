@@ -211,7 +211,7 @@ end_points() {
   trap '' INT TERM HUP
   set +e
   SAY_STEP=''
-  if [[ -n $CHILD ]]; then kill -TERM -- "-$CHILD" 2>/dev/null; fi
+  send_signal TERM "-$CHILD"
   if [[ -n $PUT_BACK && -z $OPT_KEEP_UP ]]; then put_back_cell; fi
   if [[ -n $SCRATCH_HOME ]]; then remove_scratch_cell; fi
   rm -rf -- "$WORK"

@@ -47,6 +47,9 @@ read_process_stat() {
   read -r -a PROCESS_STAT <<<"${stat##*) }"
 }
 
+# is_exiting PID: whether the kernel has begun to take the process apart (PF_EXITING).
+is_exiting() { read_process_stat "$1" && ((PROCESS_STAT[6] & 4)); }
+
 # process_tree PID: it and all its descendants, one a line.
 process_tree() {
   local child
@@ -56,8 +59,14 @@ process_tree() {
   for child in "${children[@]}"; do process_tree "$child"; done
 }
 
-# send_signal SIGNAL PID…: -PID is a process group. An empty PID, or one that is gone, is no failure.
-send_signal() { kill -s "$1" -- "${@:2}" 2>/dev/null || true; }
+# send_signal SIGNAL PID…: -PID is a process group. An empty PID, or one that is gone, is no failure. 0 and -1 stand
+# for many processes, so they get no signal; nor does init, unless this script is a container's first process.
+send_signal() {
+  local target
+  for target in "${@:2}"; do
+    if [[ $target =~ ^-?([2-9]|[1-9][0-9]+)$ || $target == "$$" ]]; then kill -s "$1" -- "$target" 2>/dev/null || true; fi
+  done
+}
 
 # await_status PID: sets STATUS to the child's. A signal ends `wait` early; its trap sets SIGNALLED.
 await_status() {

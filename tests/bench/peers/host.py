@@ -78,7 +78,9 @@ def cgroup_folders(group):
 
 
 def processes(group):
-    return [int(pid) for file in cgroup_folders(group)[0].rglob("cgroup.procs") for pid in file.read_text().split()]
+    pids = [int(pid) for file in cgroup_folders(group)[0].rglob("cgroup.procs") for pid in file.read_text().split()]
+    # Version 2 lists a process of another pid namespace as 0.
+    return [pid for pid in pids if pid > 1]
 
 
 def cpu_seconds(group):
