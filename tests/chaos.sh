@@ -128,6 +128,7 @@ prepare_out() {
 # bring_up_own_cell: with a relay on the way to PostgreSQL or on two servers, and its home on a disk of its own.
 bring_up_own_cell() {
   local home=$OPT_HOME
+  unset QUEENCELL_PG QUEENCELL_STATE_PG
   if [[ -z $home ]]; then
     MADE_HOME=$(mktemp -d)
     chmod 0755 -- "$MADE_HOME"
@@ -146,7 +147,6 @@ bring_up_own_cell() {
   chmod 0755 -- "$QUEENCELL_HOME" "$QUEENCELL_HOME"/{log,conf}
   : >"$QUEENCELL_HOME/.lock"
   step 'build the jars' need_jars
-  if [[ -z $OPT_STANDBY ]]; then refuse_live "$QUEENCELL_HOME"; fi
   if [[ -n $OPT_STANDBY ]]; then
     find_account
     step "start a primary and its standby ($OPT_STANDBY)" pair_up "$((OPT_PORT_BASE + RELAY_PORT_OFFSET))" "$OPT_STANDBY"

@@ -20,6 +20,7 @@ from urllib.parse import urlsplit
 RATES = ("max_req_per_sec", "req_burst", "max_msgs_per_sec", "msgs_burst", "max_bytes_per_sec")
 PATIENCE_SECONDS = 300
 OVERRIDE_SECONDS = 3
+WITHOUT_SETTINGS = Path(__file__).resolve().parents[1] / "runner/environment.sh"
 
 
 class BenchError(Exception):
@@ -128,7 +129,7 @@ def new_cell(checkout: Path, port_base: int, memory_gib: int = 2) -> Iterator[Ce
     script, home = checkout.resolve() / "vm-cell.sh", folder / "cell"
     size = ("--cell-cpus", "1", "--cell-mem", str(memory_gib), "--enforce", "1")
     try:
-        run(script, "up", "--no-build", "--home", home, "--port-base", str(port_base), *size)
+        run(WITHOUT_SETTINGS, script, "up", "--no-build", "--home", home, "--port-base", str(port_base), *size)
         yield Cell(home)
     finally:
         run(script, "down", "--purge", "--home", home)

@@ -2,6 +2,8 @@
 # Maven builds once and writes each module's class path; JUnit's console launcher runs the built classes.
 # Sourced in the repository's top folder; the functions that start jobs need jobs.sh.
 
+source tests/runner/environment.sh
+
 # Huge pages save compiler and tests about a tenth of their CPU time. A JVM goes without where Linux has none.
 HUGE_PAGES='-XX:+UseTransparentHugePages -Xlog:pagesize=off'
 CLASS_PATH_FILE=target/test-class-path

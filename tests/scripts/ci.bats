@@ -27,6 +27,7 @@ setup() {
   file jdk/bin/java '#!/bin/sh
     echo "$*" | grep -o "class=[^ ]*" >>"$BATS_TEST_TMPDIR/classes"
     echo "$TEST_BREADTH $*" >>"$BATS_TEST_TMPDIR/calls"
+    env >"$BATS_TEST_TMPDIR/java.env"
     echo "[ 1 tests successful ]"
     case $* in *UnitTest*) printf "%b\n" "${UNIT_SAYS:-}" ;; esac'
   fake mvn <<<'exit "${BUILD_STATUS:-0}"'
@@ -67,6 +68,13 @@ setup() {
   rm classes
   tests/check.sh --quick
   [[ $(ran) == 'TidyTest UnitTest' && $(grep -xE 'package|test-compile' "$FAKES/mvn.calls" | xargs) == 'package test-compile' ]]
+}
+
+@test "no job gets the caller's settings for a cell" {
+  TEST_ENVIRONMENT_CLEARED='' QUEENCELL_PG=theirs QUEEN_URL=theirs PG_HOST=theirs QUEENCELL_TEST_SEED=7 tests/check.sh
+  run grep -E '^(QUEEN|PG)' java.env
+  has QUEENCELL_TEST_SEED=7
+  lacks theirs
 }
 
 @test "--only repeats the named jobs, and refuses a name that no job has" {

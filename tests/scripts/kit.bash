@@ -2,6 +2,8 @@
 # What the kit's tests share. Loaded by every .bats file here.
 
 ROOT=$(cd -- "${BATS_TEST_DIRNAME}/../.." && pwd -P)
+# shellcheck source=/dev/null # checked on its own
+source "$ROOT/tests/runner/environment.sh"
 
 # What else this machine does is no matter of the tests but of those that look at it.
 export QUEENCELL_FORCE_POINT=1
@@ -11,16 +13,28 @@ export QUEENCELL_WARM_UP_MS=0
 # Only toolchain.bats installs a JDK, from its own server.
 export QUEENCELL_INSTALL=0
 
-# A folder of this test that the services' user can enter and write to, whoever runs the tests.
+# A folder of this test that the services' user can enter and write to, whoever runs the tests. It opens only the
+# folders that bats has made: the one above them may be private.
 open_folder() {
   FOLDER=$BATS_TEST_TMPDIR/open
   mkdir -p -- "$FOLDER"
   chmod 0777 -- "$FOLDER"
   local place=$FOLDER
-  while [[ $place != / ]]; do
-    if [[ -O $place ]]; then chmod a+x -- "$place" || true; fi
-    place=$(dirname -- "$place")
+  while [[ $place/ == "$BATS_RUN_TMPDIR"/* ]]; do
+    chmod a+x -- "$place"
+    place=${place%/*}
   done
+}
+
+# kill: refuses 0, 1 and their groups. systemd gives 0 as the pid of a unit that is down, and 0 means the caller's group.
+kill() {
+  local targets=$*
+  if [[ $1 == -* ]]; then targets=${*:2}; fi
+  if [[ " $targets " == *\ ?(-)[01]\ * ]]; then
+    printf 'refused: kill %s\n' "$*" >&2
+    return 1
+  fi
+  builtin kill "$@"
 }
 
 # eventually SECONDS COMMAND…: waits until it is true; fails the test when it never is.

@@ -64,7 +64,8 @@ class Cell:
         # A load would end the warm-up. A used cell gets it from the reset.
         warm = ["--warm"] if "--warm" in script.read_text() and not is_used else []
         try:
-            host.run(script, "up", "--home", self.home, "--port-base", self.port, "--no-build",
+            host.run(ROOT / "tests/runner/environment.sh",
+                     script, "up", "--home", self.home, "--port-base", self.port, "--no-build",
                      "--cell-cpus", host.CPUS, "--cell-mem", host.GIB, *opened, *warm)
             group = re.search("QUEENCELL_CGROUP='(.*)'", (self.home / "cell.env").read_text())[1]
             if not group:

@@ -37,6 +37,12 @@ public final class JavaProcess implements AutoCloseable {
   /** A service's jar grants native access in its manifest; a class path needs this flag. */
   private static final String NATIVE_ACCESS = "--enable-native-access=ALL-UNNAMED";
 
+  /** No other variable is inherited, since it may be a setting that names a real database. */
+  private static final Pattern INHERITED =
+      Pattern.compile(
+          "PATH|HOME|USER|LANG|LC_.*|TZ|TMPDIR|LD_LIBRARY_PATH|XDG_.*|JAVA_TOOL_OPTIONS|TEST_.*"
+              + "|QUEENCELL_(TEST_.*|CACHE|USER|TRACE)");
+
   private final Process process;
   private final OutputLines output;
 
@@ -175,6 +181,7 @@ public final class JavaProcess implements AutoCloseable {
       command.addAll(program);
       command.addAll(arguments);
       var builder = new ProcessBuilder(command).redirectErrorStream(true);
+      builder.environment().keySet().removeIf(INHERITED.asMatchPredicate().negate());
       builder.environment().putAll(environment);
       try {
         return new JavaProcess(builder.start());

@@ -26,6 +26,25 @@ class JavaProcessIT {
   }
 
   @Test
+  void aProcessInheritsNoSettingOfItsParent() {
+    try (var parent = JavaProcess.ofClass(Parent.class.getName()).env("GREETING", "x").start()) {
+      var outcome = parent.awaitLine(Pattern.compile("^child: "), DEADLINE.multipliedBy(2));
+      assertEquals("child: GREETING is not set", outcome);
+    }
+  }
+
+  static final class Parent {
+    private Parent() {}
+
+    public static void main(String[] args) {
+      try (var child = JavaProcess.ofClass(GREETER).start()) {
+        System.out.println(
+            "child: " + child.awaitLine(Pattern.compile("GREETING|ready"), DEADLINE));
+      }
+    }
+  }
+
+  @Test
   void aFrozenProcessDoesNotRespondUntilItGoesOn() throws Exception {
     try (var greeter = JavaProcess.ofClass(GREETER).env("GREETING", "x").start()) {
       var url = greeter.awaitReady();
