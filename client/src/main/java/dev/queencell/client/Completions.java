@@ -38,10 +38,26 @@ final class Completions implements PopOrigin.Completer {
     try {
       awaitTurn(job);
       commit(body);
+    } catch (QueenClientException e) {
+      e.markIncurable(e.outcomeUnknown() ? null : cureOf(e));
+      throw e;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new QueenTransportException("complete", QueenTransportException.Failure.INTERRUPTED, e);
     }
+  }
+
+  /** Null if a retry may succeed. {@code invalid_request} is about HTTP, such as a cut body. */
+  private static String cureOf(QueenClientException refusal) {
+    var correct = "correct its follow-ups or key-value operations";
+    return switch (refusal) {
+      case QueenStatusException e when e.status() == 413 ->
+          "shrink its follow-ups, or send them in pages with sendAll, with fixed transaction ids";
+      case QueenStatusException e when e.status() == 400 ->
+          e.code().equals(Codes.INVALID_REQUEST) ? null : correct;
+      case RolledBackException e when e.reason().equals(Codes.BAD_REQUEST) -> correct;
+      default -> null;
+    };
   }
 
   private void awaitTurn(PoppedMessage job) throws InterruptedException {

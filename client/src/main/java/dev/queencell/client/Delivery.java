@@ -133,6 +133,15 @@ final class Delivery {
     return failure == null;
   }
 
+  /** After a batch has failed, each of its messages gets a call of its own. */
+  private boolean isFinal(List<PoppedMessage> some, Throwable failure) {
+    var first = some.getFirst();
+    return leased
+        && some.size() == 1
+        && !first.isCompleted()
+        && (failure instanceof PermanentFailureException || first.lastAttempt());
+  }
+
   private void report(PoppedMessage message, AckStatus status, Throwable error) {
     verdicts.accept(new HandlerVerdict(message, status, error));
   }
@@ -146,8 +155,12 @@ final class Delivery {
       return e;
     } catch (Throwable e) {
       var thrown = HandlerVerdict.unwrapped(e);
+      if (thrown instanceof QueenClientException refusal && refusal.isIncurable()) {
+        thrown = new PermanentFailureException(refusal);
+      }
       if (!(leased && thrown instanceof PostponeException)) {
-        onFailure.accept(new JobFailedException(some, PermanentFailureException.unwrapped(thrown)));
+        var cause = PermanentFailureException.unwrapped(thrown);
+        onFailure.accept(new JobFailedException(some, cause, isFinal(some, thrown)));
       }
       return thrown;
     } finally {

@@ -13,19 +13,31 @@ public final class JobFailedException extends IllegalStateException {
   private final String queue;
   private final String transactionId;
   private final int attempt;
+  private final boolean isFinal;
 
-  JobFailedException(List<PoppedMessage> jobs, Throwable cause) {
-    this(jobs.getFirst(), jobs.size() == 1 ? "" : " and %d more".formatted(jobs.size() - 1), cause);
-  }
-
-  private JobFailedException(PoppedMessage job, String others, Throwable cause) {
+  /**
+   * @param isFinal whether the failure makes the job a dead letter
+   */
+  JobFailedException(List<PoppedMessage> jobs, Throwable cause, boolean isFinal) {
     super(
-        "job %s%s of queue %s failed on attempt %d: %s"
-            .formatted(job.transactionId(), others, job.queue(), job.deliveryAttempt(), cause),
+        "job %s%s of queue %s failed on attempt %d%s: %s"
+            .formatted(
+                jobs.getFirst().transactionId(),
+                jobs.size() == 1 ? "" : " and %d more".formatted(jobs.size() - 1),
+                jobs.getFirst().queue(),
+                jobs.getFirst().deliveryAttempt(),
+                isFinal ? " and becomes a dead letter" : "",
+                cause),
         cause);
+    var job = jobs.getFirst();
+    this.isFinal = isFinal;
     queue = job.queue();
     transactionId = job.transactionId();
     attempt = job.deliveryAttempt();
+  }
+
+  boolean isFinal() {
+    return isFinal;
   }
 
   public String queue() {

@@ -12,6 +12,9 @@ public abstract sealed class QueenClientException extends RuntimeException
     permits QueenException, RolledBackException, SendException {
   @Serial private static final long serialVersionUID = 1;
 
+  /** What to do about a refused {@code complete} that every retry would meet again; else null. */
+  private String cure;
+
   /** Keeps its stack trace: Java 25's launcher of source files hides an exception that has none. */
   QueenClientException(String message, Throwable cause) {
     super(message, cause, false, true);
@@ -39,5 +42,19 @@ public abstract sealed class QueenClientException extends RuntimeException
       Arrays.stream(type.getPermittedSubclasses())
           .forEach(QueenClientException::initialiseSubclasses);
     }
+  }
+
+  @Override
+  public String getMessage() {
+    return super.getMessage() + (cure == null ? "" : "; no retry can complete this job: " + cure);
+  }
+
+  /** Makes the job a dead letter at once if this exception ends its handler. */
+  void markIncurable(String whatToDo) {
+    cure = whatToDo;
+  }
+
+  boolean isIncurable() {
+    return cure != null;
   }
 }

@@ -206,6 +206,16 @@ class WorkerIT {
   }
 
   @Test
+  void aCompleteThatNoRetryCanCureFailsOnceAndSaysWhatToDo() {
+    orders(DeliveryMode.JOBS, 1);
+    queen.configure("log", QueueOptions.UNCHANGED.delivery(DeliveryMode.SPAN));
+    workOff(queen, job -> job.complete(NewMessage.of("log", "later").delay(Duration.ofHours(1))));
+    assertEquals(List.of(0), ran);
+    var error = failures.getFirst().getMessage();
+    assertTrue(error.matches(".*becomes a dead letter.*correct its follow-ups.*"), error);
+  }
+
+  @Test
   void encryptionIsTurnedOffByAnExplicitFalse() {
     for (boolean on : new boolean[] {true, false}) {
       queen.configure("orders", QueueOptions.UNCHANGED.with("encryptionEnabled", on));
