@@ -19,13 +19,9 @@ public record AckAndPopResult(
   /** The acks were sent alone, because this pop can't be combined with them. */
   public static final String NOT_SENT = "not_sent";
 
-  private static final byte[][] FIELDS = Rows.columns("acknowledged", "popRefused");
-  private static final int ACKNOWLEDGED = 0;
-  private static final int POP_REFUSED = 1;
-
   static AckAndPopResult parse(byte[] body, int expected, PopOrigin origin) {
-    var rows = new Rows("pop", body, PoppedMessage.COLUMNS, FIELDS);
-    var acknowledged = rows.field(ACKNOWLEDGED);
+    var rows = new Rows("pop", body, PoppedMessage.COLUMNS, PopResult.FIELDS);
+    var acknowledged = rows.field(PopResult.ACKNOWLEDGED);
     var refused = new ArrayList<AckResult.Refused>();
     for (var each : acknowledged.path("refused")) {
       refused.add(
@@ -43,6 +39,6 @@ public record AckAndPopResult(
         new AckResult(succeeded, acknowledged.path("deadLettered").asInt(0), List.copyOf(refused)),
         acknowledged.path("repeated").asBoolean(false),
         new PopResult(rows, origin),
-        rows.field(POP_REFUSED).asString(""));
+        rows.field(PopResult.POP_REFUSED).asString(""));
   }
 }

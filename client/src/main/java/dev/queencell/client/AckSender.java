@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -7,44 +8,115 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 
 /**
- * Batches and sends the acks of a consume loop, one request at a time and in the order in which
- * they were added. A single ack is sent at once, and acks that arrive during a request share the
- * next one. Near the rate limit, acks are collected first, and may be piggybacked on a pop. The
- * sender's thread starts with the first ack. Thread-safe.
+ * Holds a worker's acks for its next pop, and sends them alone if no pop takes them soon.
+ *
+ * <p>While all pollers are in long polls no pop will come, so an ack leaves at once, and those that
+ * arrive during its request share the next one. Near the rate limit they are collected first. The
+ * acks of a partition arrive in order, so that a crash repeats no job without the jobs after it.
+ * The sender's thread starts with the first ack. Thread-safe.
  */
 final class AckSender {
   /** Handlers wait at this bound, and so stop taking messages that they can't ack. */
   private static final int WAITING_MAX = 500;
 
+  private static final long LINGER_MS = 50;
+
   /**
    * Acks of one lease that are sent in the same request.
    *
    * @param settles how many messages of the lease need no renewal after that request
-   * @param isIndependent whether they may be reordered with all other acks
+   * @param hasSuccessors whether acks of the same partition may follow
    */
-  record Acks(List<HandlerVerdict> verdicts, Renewal lease, int settles, boolean isIndependent) {}
+  record Acks(List<HandlerVerdict> verdicts, Renewal lease, int settles, boolean hasSuccessors) {}
+
+  /** The acks of one request. */
+  final class Load {
+    final AckBatch batch = new AckBatch(group);
+    private final List<Acks> taken = new ArrayList<>();
+    private final List<Renewal> leaseByIndex = new ArrayList<>();
+    private boolean hasSuccessors;
+
+    /** False, and nothing added, if the request would grow beyond this size. */
+    private boolean add(Acks acks, int bytesMax) {
+      if (!batch.addWithin(bytesMax, () -> HandlerVerdict.addAll(acks.verdicts, batch))) {
+        return false;
+      }
+      taken.add(acks);
+      leaseByIndex.addAll(Collections.nCopies(batch.size() - leaseByIndex.size(), acks.lease));
+      hasSuccessors |= acks.hasSuccessors;
+      return true;
+    }
+
+    /** Reports the acks that the cell has refused. */
+    void check(AckResult result) {
+      result.refused().forEach(each -> leaseByIndex.get(each.index()).ackRefused());
+      retries.reportRefusal(result);
+    }
+
+    /**
+     * @param mayBeDone an earlier request may have applied them, so a refusal means nothing
+     */
+    void sendAlone(boolean mayBeDone) {
+      if (mayBeDone) {
+        retries.send(batch, true);
+      } else {
+        retries.send(batch, false, index -> leaseByIndex.get(index).ackRefused());
+      }
+    }
+
+    private void end() {
+      taken.forEach(each -> each.lease.settled(each.settles));
+      lock.lock();
+      try {
+        isBlocked &= !hasSuccessors;
+        if (!waiting.isEmpty()) {
+          due.signal();
+        }
+        left.signalAll();
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  /** A pop, and the acks that it carries, which may be none. */
+  record Ride(PopRequest pop, Load acks) {}
 
   private final String group;
   private final AckRetries retries;
   private final ThreadFactory threads;
-  private final LongSupplier gatherMs;
+  private final LongSupplier pauseMs;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
-  private List<Acks> waiting = new ArrayList<>();
+  private final Condition due = lock.newCondition();
+  private final Condition left = lock.newCondition();
+  private final ArrayDeque<Acks> waiting = new ArrayDeque<>();
+  private long waitingSinceNanos;
+
+  /** The pollers that can carry acks, and are not in a long poll. */
+  private int carriers;
+
+  /** A request is in flight that no later one may overtake. */
+  private boolean isBlocked;
+
+  private boolean isUrgent;
   private boolean running;
   private boolean sending;
   private boolean finishing;
 
-  AckSender(String group, AckRetries retries, ThreadFactory threads, LongSupplier gatherMs) {
-    this.gatherMs = gatherMs;
+  /**
+   * @param carriers how many pollers call {@link #board}; 0 if their pops can't carry acks
+   * @param pauseMs how long acks are collected for the sake of the rate limit
+   */
+  AckSender(
+      String group, AckRetries retries, int carriers, ThreadFactory threads, LongSupplier pauseMs) {
     this.group = group;
     this.retries = retries;
+    this.carriers = carriers;
     this.threads = threads;
+    this.pauseMs = pauseMs;
   }
 
   /** Like {@link #add}, but first waits while the queue of acks is full. */
@@ -52,7 +124,7 @@ final class AckSender {
     lock.lock();
     try {
       while (waiting.size() >= WAITING_MAX) {
-        changed.awaitUninterruptibly();
+        left.awaitUninterruptibly();
       }
       add(acks);
     } finally {
@@ -69,69 +141,68 @@ final class AckSender {
         running = true;
       }
       waiting.add(acks);
-      changed.signalAll();
+      if (waiting.size() == 1) {
+        waitingSinceNanos = System.nanoTime();
+        due.signal();
+      } else if (waiting.size() >= WAITING_MAX) {
+        due.signal();
+      }
     } finally {
       lock.unlock();
     }
   }
 
-  /**
-   * Adds the waiting independent acks to those of a pop, if all of them fit.
-   *
-   * @param own the acks that the pop has; null for none
-   * @return the acks that the pop has now
-   */
-  AckBatch joinedWith(AckBatch own, Predicate<AckBatch> fits) {
+  /** Sends the waiting acks without waiting for a pop. */
+  void flush() {
     lock.lock();
     try {
-      var taken = waiting.stream().filter(Acks::isIndependent).toList();
-      if (taken.isEmpty()) {
-        return own;
+      if (!waiting.isEmpty()) {
+        isUrgent = true;
+        due.signal();
       }
-      var all = new AckBatch(group);
-      if (own != null) {
-        all.addAll(own);
-      }
-      taken.forEach(each -> HandlerVerdict.addAll(each.verdicts, all));
-      if (!fits.test(all)) {
-        return own;
-      }
-      waiting.removeIf(Acks::isIndependent);
-      taken.forEach(each -> each.lease.settled(each.settles));
-      changed.signalAll();
-      return all;
     } finally {
       lock.unlock();
     }
   }
 
-  /** Whether no ack is waiting or in flight, so that an ack sent on another path overtakes none. */
-  boolean isIdle() {
+  /** Gives a pop the waiting acks that fit. Call {@link #arrived} when its request has ended. */
+  Ride board(PopRequest pop) {
     lock.lock();
     try {
-      return !sending && waiting.isEmpty();
+      var load = take(pop.carriesAcks() ? PopRequest.BODY_BYTES_MAX : 0);
+      flush();
+      boolean mayWait =
+          !load.hasSuccessors && load.batch.sizeBytes() <= PopRequest.WAITING_BODY_BYTES_MAX;
+      var sent = mayWait ? pop : pop.withoutWait();
+      carriers -= sent.waitMs() > 0 ? 1 : 0;
+      return new Ride(sent, load);
     } finally {
       lock.unlock();
     }
   }
 
-  /** Waits at most {@code nanos} until no ack is waiting or in flight. */
+  void arrived(Ride ride) {
+    lock.lock();
+    try {
+      carriers += ride.pop.waitMs() > 0 ? 1 : 0;
+    } finally {
+      lock.unlock();
+    }
+    ride.acks.end();
+  }
+
+  /** Sends the waiting acks, and waits at most {@code nanos} until that has ended. */
   void awaitIdle(long nanos) {
     lock.lock();
     try {
-      awaitWhile(() -> !isIdle(), nanos);
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private void awaitWhile(BooleanSupplier condition, long nanos) {
-    try {
-      for (long left = nanos; left > 0 && condition.getAsBoolean(); ) {
-        left = changed.awaitNanos(left);
+      flush();
+      for (long rest = nanos; rest > 0 && (sending || !waiting.isEmpty()); ) {
+        rest = left.awaitNanos(rest);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -140,9 +211,9 @@ final class AckSender {
     lock.lock();
     try {
       finishing = true;
-      changed.signalAll();
+      due.signal();
       while (running) {
-        changed.awaitUninterruptibly();
+        left.awaitUninterruptibly();
       }
     } finally {
       lock.unlock();
@@ -150,44 +221,54 @@ final class AckSender {
   }
 
   private void run() {
-    var acks = new AckBatch(group);
-    for (var taken = take(); !taken.isEmpty(); taken = take()) {
-      send(taken, acks.clear());
+    for (var load = awaitLoad(); load != null; load = awaitLoad()) {
+      load.sendAlone(false);
+      load.end();
     }
   }
 
-  private void send(List<Acks> taken, AckBatch acks) {
-    var leases = new ArrayList<Renewal>();
-    for (var each : taken) {
-      HandlerVerdict.addAll(each.verdicts, acks);
-      leases.addAll(Collections.nCopies(acks.size() - leases.size(), each.lease));
-    }
-    retries.send(acks, false, index -> leases.get(index).ackRefused());
-    taken.forEach(each -> each.lease.settled(each.settles));
-  }
-
-  /** Waits for acks; empty when the sender is finished. */
-  private List<Acks> take() {
+  /** Waits until acks must leave alone; null when the sender is finished. */
+  private Load awaitLoad() {
     lock.lock();
     try {
       sending = false;
-      changed.signalAll();
-      do {
-        while (waiting.isEmpty() && !finishing) {
-          changed.awaitUninterruptibly();
+      left.signalAll();
+      while (!(finishing && waiting.isEmpty())) {
+        long nanos = waiting.isEmpty() || isBlocked ? Long.MAX_VALUE : lingerLeftNanos();
+        if (nanos <= 0) {
+          sending = true;
+          return take(Integer.MAX_VALUE);
         }
-        awaitWhile(
-            () -> !finishing && !waiting.isEmpty() && waiting.size() < WAITING_MAX,
-            TimeUnit.MILLISECONDS.toNanos(gatherMs.getAsLong()));
-      } while (waiting.isEmpty() && !finishing);
-      var taken = waiting;
-      waiting = new ArrayList<>();
-      running = !taken.isEmpty();
-      sending = running;
-      changed.signalAll();
-      return taken;
+        try {
+          var ignored = due.awaitNanos(nanos);
+        } catch (InterruptedException e) {
+          isUrgent = true;
+        }
+      }
+      running = false;
+      left.signalAll();
+      return null;
     } finally {
       lock.unlock();
     }
+  }
+
+  private long lingerLeftNanos() {
+    if (finishing || waiting.size() >= WAITING_MAX) {
+      return 0;
+    }
+    long ms = Math.max(pauseMs.getAsLong(), carriers > 0 && !isUrgent ? LINGER_MS : 0);
+    return waitingSinceNanos + TimeUnit.MILLISECONDS.toNanos(ms) - System.nanoTime();
+  }
+
+  private Load take(int bytesMax) {
+    var load = new Load();
+    while (!isBlocked && !waiting.isEmpty() && load.add(waiting.element(), bytesMax)) {
+      waiting.remove();
+    }
+    isBlocked |= load.hasSuccessors;
+    isUrgent &= !waiting.isEmpty();
+    left.signalAll();
+    return load;
   }
 }

@@ -51,13 +51,17 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
     return json;
   }
 
-  /** Adds the items of another batch of the same kind. */
-  final void addAll(Batch other) {
-    if (other.size > 0) {
-      int from = other.opening.length;
-      next().raw(other.json.buffer(), from, other.json.length() - from);
-      size += other.size - 1;
+  /** Runs code that adds items, and takes them back if the document then exceeds a size. */
+  final boolean addWithin(int bytesMax, Runnable adding) {
+    int lengthBefore = json.length();
+    int sizeBefore = size;
+    adding.run();
+    if (sizeBytes() <= bytesMax) {
+      return true;
     }
+    json.truncate(lengthBefore);
+    size = sizeBefore;
+    return false;
   }
 
   /** Ends a pushed item whose queue and partition have been written. */

@@ -1,39 +1,29 @@
 package dev.queencell.client;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
- * A running consume loop: each of its threads pops with a long poll, passes the messages to the
- * handler (see {@link Delivery}), and acks them. Meanwhile their lease is renewed every third of
- * its length, so that a slow handler keeps its messages and a dead process loses them.
+ * A running consume loop: it pops with a long poll, passes the messages to the handler on its
+ * threads, and acks them. Meanwhile their lease is renewed every third of its length, so that a
+ * slow handler keeps its messages and a dead process loses them.
  *
- * <p>A handler of single messages gets the messages of a pop in parallel: the {@link JobScheduler}
- * spreads them over the threads. Where each message has its own lease (any {@link DeliveryMode} but
- * {@code span}), each is acked as soon as it is done. Where a whole partition is leased ({@code
- * span}), a thread's acks are sent together, or at a stop.
- *
- * <p>A thread whose next step is a pop sends its acks in that pop's request, where they share the
- * pop's commit. They are resent alone if the request fails. Acks and pops are only delayed near the
- * rate limit, see {@link RatePace}.
+ * <p>A handler of single messages gets the messages of a pop in parallel. If its jobs are short,
+ * the loop prefetches about 20 ms of work for each thread, and gives back a job that has waited 100
+ * ms; see {@link Settings#withBatch}. Acks go with the next pop, or alone if none leaves soon.
  *
  * <p>Handlers and renewals run on platform threads. Nothing preempts a virtual thread, so CPU-bound
  * handlers would starve the renewals, and each other.
@@ -45,9 +35,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A handler or codec that throws, even an {@code Error}, fails its message; the error text has
  * up to five stack frames, and the root cause. A message that may have crashed its last worker runs
- * alone, after a wait of up to one lease time for running handlers. When an ack or a renewal is
- * refused, or the lease expires, the pop's unstarted messages are given back. Without a time limit,
- * a handler's call is logged after five lease times.
+ * alone, after a wait of up to one lease time for running handlers, and a process runs one such
+ * message at a time. When an ack or a renewal is refused, or the lease expires, the pop's unstarted
+ * messages are given back. Without a time limit, a handler's call is logged after five lease times.
  *
  * <p>A handler that ignores its time limit is overdue. It holds its partition in this loop for a
  * while, though not in other processes, and too many such handlers cost the loop its threads; see
@@ -57,10 +47,6 @@ public final class Consumption implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
   private static final long WAIT_MS = 20_000;
   private static final int LEASE_SECONDS = 60;
-  private static final long POP_PAUSE_MS_MAX = 4_000;
-  private static final long ACK_PAUSE_MS = 1_000;
-  private static final long GIVE_BACK_DELAY_MS = 5_000;
-  private static final long LONG_JOB_LEASES = 5;
 
   /** How long interrupted handlers get to end, and their messages to go back. */
   private static final Duration CANCEL_TIME = Duration.ofSeconds(5);
@@ -114,8 +100,10 @@ public final class Consumption implements AutoCloseable {
 
     /** What a handler threw comes with its stack trace; a failed request needs none. */
     private static void log(String queue, RuntimeException e) {
-      if (e instanceof JobFailedException) {
-        LOG.warn("{}", e.getMessage(), e.getCause());
+      if (e instanceof JobFailedException failed) {
+        LOG.atLevel(failed.isFinal() ? Level.ERROR : Level.WARN)
+            .setCause(e.getCause())
+            .log("{}", e.getMessage());
       } else if (!QueenException.isRateLimit(e)) { // The loop logs that once.
         LOG.warn(
             "consuming queue {} failed: {}",
@@ -139,9 +127,10 @@ public final class Consumption implements AutoCloseable {
     }
 
     /**
-     * The most messages that one pop takes. On a {@code span} queue their acks are sent together,
-     * so a crash repeats up to this many. For a handler of single messages the default is 10, or
-     * one for each idle thread if those are more. For a handler of batches it is 200.
+     * The most messages that one pop takes; 1 turns prefetching off. On a {@code span} queue their
+     * acks are sent together, so a crash repeats up to this many. By default a handler of batches
+     * gets 200, and a pop takes 10 messages of a partition that keeps order, or more if they are
+     * short jobs.
      */
     public Settings withBatch(int messages) {
       return new Settings(
@@ -175,58 +164,59 @@ public final class Consumption implements AutoCloseable {
     void handle(List<PoppedMessage> batch) throws Exception;
   }
 
-  private final QueenClient client;
-  private final Settings settings;
-  private final String group;
-  private final TimedHandler handler;
-  private final boolean oneByOne;
-  private final boolean splitsPops;
-  private final JobScheduler dispatcher;
-  private final AckRetries acks;
-  private final AckSender ackSender;
-  private final HeldAcks heldAcks;
-  private final OverdueCalls overdue;
-  private final List<Worker> workers;
+  private final WorkerParts worker;
+  private final List<Poller> pollers;
+  private final List<LoopThread> handlerThreads;
   private final AtomicInteger looping;
-  private final ScheduledThreadPoolExecutor renewals;
   private final CountDownLatch working;
   private final AtomicBoolean keptAlive = new AtomicBoolean();
-  private final CountDownLatch stopped = new CountDownLatch(1);
-  private volatile RuntimeException pollFailure;
-
-  /** When the last pop ended. */
-  private volatile long poppedNanos = System.nanoTime();
 
   Consumption(QueenClient client, Settings settings, Handler handler, boolean oneByOne) {
-    this.client = client;
-    this.settings = settings;
-    this.group = settings.request().groupName();
-    int maxOverdue = Objects.requireNonNullElse(settings.maxOverdue(), settings.threads());
-    this.handler =
-        new TimedHandler(
-            handler, settings.timeLimit(), maxOverdue, task -> new LoopThread(task, "queen-job"));
-    overdue = this.handler.overdue;
-    this.oneByOne = oneByOne;
-    var request = settings.request().ofWorker(settings.leaseSeconds());
-    splitsPops = oneByOne && !request.isAutoAck();
-    int batch = oneByOne ? JobScheduler.BATCH : JobScheduler.BATCH_OF_BATCH_HANDLER;
-    dispatcher =
-        new JobScheduler(splitsPops ? request : request.withDefaultBatch(batch), splitsPops);
-    acks = new AckRetries(client::ack, settings.leaseSeconds(), stopped, this::report);
-    ackSender =
-        new AckSender(group, acks, task -> new LoopThread(task, "queen-acks"), this::ackPauseMs);
-    heldAcks = new HeldAcks(ackSender);
-    looping = new AtomicInteger(settings.threads());
-    renewals =
-        new ScheduledThreadPoolExecutor(
-            settings.threads(), task -> new LoopThread(task, "queen-lease-renewal"));
-    renewals.setRemoveOnCancelPolicy(true);
-    long lease = settings.leaseSeconds();
-    Runnable logLongJobs = () -> this.handler.logLongCalls(LONG_JOB_LEASES * lease);
-    var ignored = renewals.scheduleWithFixedDelay(logLongJobs, lease, lease, TimeUnit.SECONDS);
-    working = new CountDownLatch(settings.threads());
-    workers = IntStream.range(0, settings.threads()).mapToObj(Worker::new).toList();
-    workers.forEach(worker -> worker.thread.start());
+    worker = new WorkerParts(client, settings, handler, oneByOne);
+    var lanes = new Lanes(worker, oneByOne);
+    pollers = Stream.generate(() -> new Poller(worker, lanes)).limit(worker.pollers).toList();
+    looping = new AtomicInteger(settings.threads() + pollers.size());
+    working = new CountDownLatch(looping.get());
+    handlerThreads =
+        IntStream.range(0, settings.threads())
+            .mapToObj(number -> thread(this::handleLanes, "queen-consumer-" + number))
+            .toList();
+    handlerThreads.forEach(Thread::start);
+    pollers.forEach(poller -> thread(poller::run, "queen-poller").start());
+  }
+
+  /** The thread that ends last sends the remaining acks. */
+  private LoopThread thread(Runnable loop, String name) {
+    Runnable counted =
+        () -> {
+          try {
+            loop.run();
+          } finally {
+            if (looping.decrementAndGet() == 0) {
+              worker.ackSender.finish();
+              worker.timers.shutdown();
+            }
+            working.countDown();
+          }
+        };
+    return new LoopThread(counted, name);
+  }
+
+  private void handleLanes() {
+    var overdue = worker.handler.overdue;
+    for (var lane = worker.scheduler.next(); lane != null; lane = worker.scheduler.next()) {
+      try {
+        worker.scheduler.run(lane);
+      } catch (RuntimeException | Error e) {
+        worker.report(e);
+      } finally {
+        ((LoopThread) Thread.currentThread()).delivery = null;
+      }
+      if (overdue.holdsCallingThread()) {
+        overdue.standstill(handlerThreads.size()).ifPresent(e -> LOG.error("{}", e.getMessage()));
+      }
+      overdue.awaitPlace();
+    }
   }
 
   /** True until the loop has been closed and its last handler has ended. */
@@ -239,7 +229,11 @@ public final class Consumption implements AutoCloseable {
    * hang beyond their time limit. Empty again once a pop succeeds, or a handler ends.
    */
   public Optional<RuntimeException> pollFailure() {
-    return overdue.standstill(settings.threads()).or(() -> Optional.ofNullable(pollFailure));
+    return worker
+        .handler
+        .overdue
+        .standstill(handlerThreads.size())
+        .or(() -> pollers.stream().map(Poller::failure).filter(Objects::nonNull).findFirst());
   }
 
   /** Waits until the loop has been closed and has ended. */
@@ -257,7 +251,7 @@ public final class Consumption implements AutoCloseable {
    * handlers get one lease's time to finish.
    */
   public Consumption keepAlive() {
-    return keepAlive(Duration.ofSeconds(settings.leaseSeconds()));
+    return keepAlive(Duration.ofSeconds(worker.settings.leaseSeconds()));
   }
 
   /** The same with another time for the handlers, as in {@link #close(Duration)}. */
@@ -294,15 +288,8 @@ public final class Consumption implements AutoCloseable {
    * finish, and the messages that no handler has begun go back to the broker.
    */
   public void stop() {
-    stopped.countDown();
-    heldAcks.flush();
-    dispatcher.close();
-    overdue.stop();
-    workers.forEach(worker -> worker.hangup.request());
-  }
-
-  private boolean isStopped() {
-    return stopped.getCount() == 0;
+    worker.stop();
+    pollers.forEach(Poller::hangUp);
   }
 
   /**
@@ -319,7 +306,7 @@ public final class Consumption implements AutoCloseable {
         await();
       } catch (InterruptedException e) {
         interrupted = true;
-        handler.cancel();
+        worker.handler.cancel();
       }
     }
     if (interrupted) {
@@ -339,9 +326,9 @@ public final class Consumption implements AutoCloseable {
     if (await(timeout)) {
       return true;
     }
-    handler.cancel();
+    worker.handler.cancel();
     boolean hasEnded = await(CANCEL_TIME);
-    renewals.shutdown();
+    worker.timers.shutdown();
     if (!hasEnded) {
       giveBackUnfinished();
     }
@@ -350,382 +337,17 @@ public final class Consumption implements AutoCloseable {
 
   /** Left to expire, their leases would count as a crash of the worker. */
   private void giveBackUnfinished() throws InterruptedException {
-    var batch = new AckBatch(group);
-    workers.forEach(worker -> worker.giveBackTo(batch));
-    if (batch.size() > 0) {
-      var sending = new LoopThread(() -> acks.send(batch, false), "queen-acks");
-      sending.start();
-      sending.join(CANCEL_TIME);
-    }
-  }
-
-  /** A thread that runs handlers or listeners of any consume loop. */
-  private static final class LoopThread extends Thread {
-    /** What this thread passes to the handler during its turn; null between turns. */
-    volatile Delivery delivery;
-
-    LoopThread(Runnable task, String name) {
-      super(task, name);
-      setDaemon(true);
-    }
-  }
-
-  /** One thread of the consume loop, which alternates between pops and handler calls. */
-  private final class Worker {
-    private final LoopThread thread;
-    private final Hangup hangup = new Hangup();
-    private final Backoff backoff = new Backoff(stopped);
-
-    Worker(int number) {
-      thread = new LoopThread(this::run, "queen-consumer-" + number);
-    }
-
-    private void run() {
-      try {
-        for (var turn = dispatcher.next(); turn != null; turn = dispatcher.next()) {
-          take(turn);
-          if (overdue.holdsCallingThread()) {
-            overdue.standstill(settings.threads()).ifPresent(e -> LOG.error("{}", e.getMessage()));
-          }
-          overdue.awaitPlace();
-        }
-      } finally {
-        if (looping.decrementAndGet() == 0) {
-          ackSender.finish();
-          renewals.shutdown();
-        }
-        working.countDown();
-      }
-    }
-
-    private void take(JobScheduler.Turn turn) {
-      try {
-        var pop =
-            turn instanceof JobScheduler.Job job ? dispatcher.run(job) : (JobScheduler.Pop) turn;
-        if (pop != null) {
-          popJobs(withWaitingAcks(paced(pop)));
-        }
-      } catch (RuntimeException | Error e) {
-        report(e);
-      } finally {
-        thread.delivery = null;
-      }
-    }
-
-    void giveBackTo(AckBatch batch) {
+    var batch = new AckBatch(worker.group());
+    for (var thread : handlerThreads) {
       var delivery = thread.delivery;
       if (delivery != null) {
         delivery.giveBackRestTo(batch);
       }
     }
-
-    private void popJobs(JobScheduler.Pop pop) {
-      DeliveryMode mode = null;
-      List<JobScheduler.Job> jobs = List.of();
-      try {
-        long sentNanos = System.nanoTime();
-        var popped = pop.acks() == null ? poll(pop.request()) : ackAndPoll(pop);
-        poppedNanos = System.nanoTime();
-        backoff.reset();
-        if (!popped.isEmpty()) {
-          mode = splitsPops ? modeOf(popped) : DeliveryMode.SPAN;
-          jobs =
-              jobsOf(
-                  popped.handledBy(client.completions, Consumption.this::isStopped),
-                  mode,
-                  renew(popped, sentNanos));
-        }
-      } catch (RuntimeException | Error e) {
-        if (!isStopped()) {
-          report(e);
-          backoff.await();
-        }
-      } finally {
-        dispatcher.popped(pop, jobs.isEmpty() ? null : mode, jobs);
-      }
-    }
-
-    private PopResult poll(PopRequest request) {
-      if (!hangup.begin()) {
-        return PopResult.EMPTY;
-      }
-      try {
-        var popped = client.pop(request, hangup);
-        pollFailure = null;
-        return popped;
-      } catch (RuntimeException e) {
-        pollFailure = isStopped() ? pollFailure : e;
-        throw e;
-      } finally {
-        hangup.end();
-      }
-    }
-
-    /** If the pop fails, the next {@link #poll} meets the same error and reports it. */
-    private PopResult ackAndPoll(JobScheduler.Pop pop) {
-      Throwable failure = null;
-      AckAndPopResult result = null;
-      try {
-        result = hangup.begin() ? client.ackAndPop(pop.acks(), pop.request(), hangup) : null;
-      } catch (RuntimeException | Error e) {
-        failure = e;
-      } finally {
-        hangup.end();
-      }
-      if (result != null) {
-        if (!result.repeated()) {
-          acks.reportRefusal(result.acked());
-        }
-        return result.popped();
-      }
-      if (failure != null && !isStopped()) {
-        report(failure);
-      }
-      acks.send(pop.acks(), failure instanceof QueenException e && e.outcomeUnknown());
-      return PopResult.EMPTY;
-    }
-  }
-
-  /**
-   * Near the rate limit a pop waits, so that it takes more messages and leaves requests to
-   * producers.
-   */
-  private JobScheduler.Pop paced(JobScheduler.Pop pop) {
-    long pauseMs = withinLease(Math.min(POP_PAUSE_MS_MAX, client.pace.shortfallMs()));
-    if (pauseMs == 0) {
-      return pop;
-    }
-    long sinceMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - poppedNanos);
-    Backoff.pause(stopped, pauseMs - sinceMs);
-    return dispatcher.resized(pop);
-  }
-
-  private JobScheduler.Pop withWaitingAcks(JobScheduler.Pop pop) {
-    var all = ackSender.joinedWith(pop.acks(), batch -> client.combines(batch, pop.request()));
-    return new JobScheduler.Pop(pop.request(), pop.forAllIdle(), all);
-  }
-
-  private long ackPauseMs() {
-    return client.pace.shortfallMs() == 0 ? 0 : withinLease(ACK_PAUSE_MS);
-  }
-
-  private long withinLease(long pauseMs) {
-    return Math.min(pauseMs, settings.leaseSeconds() * 1000L / 4);
-  }
-
-  private List<JobScheduler.Job> jobsOf(PopResult popped, DeliveryMode mode, Renewal lease) {
-    boolean isLeased = !popped.leaseId().isEmpty();
-    var messages = isLeased ? withoutOverduePartitions(popped, lease) : popped.messages();
-    if (messages.isEmpty()) {
-      return List.of();
-    }
-    boolean hasSuspect = messages.stream().anyMatch(PoppedMessage::isSuspect);
-    if (isLeased && (hasSuspect || dispatcher.isIsolating())) {
-      return isolated(messages, lease);
-    }
-    if (mode == DeliveryMode.SPAN) {
-      return dispatcher.deal(messages).stream()
-          .map(part -> new JobScheduler.Job(() -> workAndAckTogether(part, lease)))
-          .toList();
-    }
-    return JobScheduler.independentParts(messages).stream()
-        .map(part -> new JobScheduler.Job(() -> workAndAckEach(part, lease)))
-        .toList();
-  }
-
-  private List<PoppedMessage> withoutOverduePartitions(PopResult popped, Renewal lease) {
-    var free = new ArrayList<PoppedMessage>(popped.size());
-    for (var part : JobScheduler.independentParts(popped.messages())) {
-      var release = overdue.releaseOf(part.getFirst());
-      if (release == null) {
-        free.addAll(part);
-      } else {
-        giveBackLater(part, lease, release);
-      }
-    }
-    return free.size() == popped.size() ? popped.messages() : free;
-  }
-
-  /**
-   * Keeps messages leased until an overdue call releases their partition, or for a few seconds.
-   * Given back at once, they would come again with every pop.
-   */
-  private void giveBackLater(
-      List<PoppedMessage> part, Renewal lease, CompletableFuture<Void> release) {
-    var hold = heldAcks.begin(lease);
-    delivery(part, hold::add).oneByOne(() -> true);
-    lease.judged(part);
-    lease.settled(part.size());
-    if (isStopped()) {
-      hold.release();
-      return;
-    }
-    var limit =
-        new CompletableFuture<Void>()
-            .completeOnTimeout(null, withinLease(GIVE_BACK_DELAY_MS), TimeUnit.MILLISECONDS);
-    var ignored = CompletableFuture.anyOf(release, limit).thenRun(hold::release);
-  }
-
-  /**
-   * A job that runs a pop's first suspect (a message that may have crashed a worker) while the loop
-   * holds no other message, so that a crash counts against that one alone. The rest is given back,
-   * and so is all that arrives meanwhile.
-   */
-  private List<JobScheduler.Job> isolated(List<PoppedMessage> messages, Renewal lease) {
-    var suspect = messages.stream().filter(PoppedMessage::isSuspect).findFirst();
-    var parts =
-        messages.stream()
-            .collect(
-                Collectors.partitioningBy(each -> suspect.filter(each::samePartition).isPresent()));
-    long leaseNanos = TimeUnit.SECONDS.toNanos(settings.leaseSeconds());
-    boolean isAlone = false;
-    try {
-      lease.judged(parts.get(false));
-      handleAndAck(parts.get(false), () -> true);
-      isAlone = suspect.isPresent() && dispatcher.isolate(leaseNanos);
-      if (!isAlone) {
-        handleAndAck(parts.get(true), () -> true);
-        return List.of();
-      }
-      return List.of(new JobScheduler.Job(() -> workAlone(parts.get(true), lease)));
-    } finally {
-      if (!isAlone) {
-        lease.close();
-      }
-    }
-  }
-
-  /** A long job ends its isolation early, so that a hung one does not stop the other threads. */
-  private JobScheduler.Pop workAlone(List<PoppedMessage> suspects, Renewal lease) {
-    LOG.warn(
-        "job {} of queue {} runs alone, because it may have crashed a worker",
-        suspects.getFirst().transactionId(),
-        suspects.getFirst().queue());
-    long seconds = settings.leaseSeconds();
-    var isolation = new CompletableFuture<Void>();
-    var ignored =
-        isolation
-            .completeOnTimeout(null, LONG_JOB_LEASES * seconds, TimeUnit.SECONDS)
-            .thenRun(dispatcher::endIsolation);
-    try (lease) {
-      ackSender.awaitIdle(TimeUnit.SECONDS.toNanos(seconds));
-      handleAndAck(suspects, endOfWork(lease));
-      return null;
-    } finally {
-      isolation.complete(null);
-    }
-  }
-
-  private void handleAndAck(List<PoppedMessage> messages, BooleanSupplier givesBack) {
-    var verdicts = new ArrayList<HandlerVerdict>();
-    if (!messages.isEmpty()) {
-      delivery(messages, verdicts::add).oneByOne(givesBack);
-    }
-    var batch = HandlerVerdict.acksOf(group, verdicts);
     if (batch.size() > 0) {
-      acks.send(batch, false);
-    }
-  }
-
-  /** A pop may mix modes. With a span among them, a thread sends its acks together. */
-  private static DeliveryMode modeOf(PopResult popped) {
-    var modes = popped.messages().stream().map(PoppedMessage::delivery).distinct().toList();
-    if (modes.contains(DeliveryMode.SPAN)) {
-      return DeliveryMode.SPAN;
-    }
-    return modes.contains(DeliveryMode.SHARED) ? DeliveryMode.SHARED : DeliveryMode.ORDERED;
-  }
-
-  /** Handles whole partitions of a pop; returns the pop that carries their acks, or null. */
-  private JobScheduler.Pop workAndAckTogether(List<PoppedMessage> part, Renewal lease) {
-    var hold = heldAcks.begin(lease);
-    var ends = endOfWork(lease);
-    if (oneByOne) {
-      delivery(part, hold::add).oneByOne(ends);
-    } else {
-      delivery(part, hold::add)
-          .together(() -> ends.getAsBoolean() || overdue.holdsPartitionOfAny(part));
-    }
-    var verdicts = hold.end();
-    lease.judged(part);
-    lease.settled(part.size());
-    if (verdicts.isEmpty() || part.getFirst().leaseId().isEmpty()) {
-      return null;
-    }
-    var batch = new AckBatch(group);
-    HandlerVerdict.addAll(verdicts, batch);
-    var next = popWith(batch);
-    if (next == null && (splitsPops || isStopped())) {
-      // At a stop, earlier acks of this part may be in flight.
-      ackSender.put(new AckSender.Acks(verdicts, lease, 0, !isStopped()));
-    } else if (next == null) {
-      acks.send(batch, false);
-    }
-    return next;
-  }
-
-  /** Handles a part of a pop; returns the pop that carries the last message's ack, or null. */
-  private JobScheduler.Pop workAndAckEach(List<PoppedMessage> part, Renewal lease) {
-    var next = new AtomicReference<JobScheduler.Pop>();
-    Consumer<HandlerVerdict> ack =
-        verdict -> {
-          lease.messageJudged();
-          if (!verdict.needsAck()) {
-            lease.settled(1);
-            return;
-          }
-          if (verdict.message().equals(part.getLast())) {
-            var batch = new AckBatch(group);
-            verdict.addTo(batch);
-            next.set(popWith(batch));
-          }
-          if (next.get() == null) {
-            ackSender.put(new AckSender.Acks(List.of(verdict), lease, 1, part.size() == 1));
-          } else {
-            lease.settled(1);
-          }
-        };
-    delivery(part, ack).oneByOne(endOfWork(lease));
-    return next.get();
-  }
-
-  private Delivery delivery(List<PoppedMessage> messages, Consumer<HandlerVerdict> verdicts) {
-    var delivery = new Delivery(messages, handler, this::report, verdicts);
-    ((LoopThread) Thread.currentThread()).delivery = delivery;
-    return delivery;
-  }
-
-  /** The calling thread's next pop with these acks; null when they must be sent alone. */
-  private JobScheduler.Pop popWith(AckBatch batch) {
-    boolean mayCombine =
-        client.combines(batch, settings.request())
-            && ackSender.isIdle()
-            && !overdue.holdsCallingThread();
-    return mayCombine ? dispatcher.popWith(batch) : null;
-  }
-
-  private Renewal renew(PopResult popped, long sentNanos) {
-    int seconds = settings.leaseSeconds();
-    IntSupplier extend = () -> client.extendLease(popped.leaseId(), seconds);
-    return new Renewal(
-        extend, popped, sentNanos, seconds, renewals, System::nanoTime, this::report);
-  }
-
-  private BooleanSupplier endOfWork(Renewal lease) {
-    return () -> isStopped() || lease.isLost() || overdue.holdsCallingThread();
-  }
-
-  /** A listener's exception does not end the loop. */
-  private void report(Throwable failure) {
-    if (QueenException.isRateLimit(failure)) {
-      client.warnings.rateLimited();
-    }
-    try {
-      settings
-          .onFailure()
-          .accept(failure instanceof RuntimeException e ? e : new IllegalStateException(failure));
-    } catch (Throwable e) {
-      LOG.warn("the listener failed on: {}", failure.getMessage(), e);
+      var sending = new LoopThread(() -> worker.acks.send(batch, false), "queen-acks");
+      sending.start();
+      sending.join(CANCEL_TIME);
     }
   }
 }

@@ -58,7 +58,7 @@ final class HeldAcks {
     private synchronized void flush() {
       var taken = take();
       if (!taken.isEmpty()) {
-        sender.add(new AckSender.Acks(taken, lease, 0, false));
+        sender.add(new AckSender.Acks(taken, lease, 0, true));
       }
     }
 

@@ -1,191 +1,273 @@
 package dev.queencell.client;
 
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.LinkedHashMap;
+import dev.queencell.client.JobBuffer.Lane;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Supplier;
+import java.util.function.LongConsumer;
 
 /**
- * Assigns each thread of a consume loop its next step: handle popped messages (a job), or pop.
+ * Passes lanes from a worker's {@link Poller} to its handler threads, and decides when the next pop
+ * leaves and how much it takes.
  *
- * <p>With a handler of batches, or with auto-ack, each thread pops for itself. Otherwise one thread
- * pops on behalf of all idle threads, and takes no more jobs than they can start at once, so that
- * no message waits here while another process is free. Whether the queue leases whole partitions or
- * single messages is only known from a pop's response; until then, a pop takes one message. No pop
- * starts while a message that may have crashed a worker runs {@linkplain #isolate in isolation}.
- * Thread-safe.
+ * <p>A pop takes what the idle threads can start, and what {@link Prefetch} allows beyond that. So
+ * no job waits here for long while another process is free. Whether the queue leases whole
+ * partitions or single messages is only known from a response; until then, a pop takes one message.
+ * No pop starts while a suspect runs {@linkplain #isolate in isolation}. Thread-safe.
  */
 final class JobScheduler {
   /**
-   * The default size of a pop whose messages are handled one by one, unless more threads are idle.
-   * A crash repeats that many, and other partitions wait for them.
+   * The default size of a pop of ordered messages that are handled one by one, unless more threads
+   * are idle or the jobs are short. A crash repeats that many, and other partitions wait for them.
    */
   static final int BATCH = 10;
 
   static final int BATCH_OF_BATCH_HANDLER = 200;
 
-  /** The next step of a consume loop's thread: a pop or a job. */
-  sealed interface Turn {}
-
-  /**
-   * A step in which the thread sends this pop, and then calls {@link #popped}, also after a
-   * failure.
-   *
-   * @param acks the acks of the thread's last job, which are sent with the pop; null for none
-   */
-  record Pop(PopRequest request, boolean forAllIdle, AckBatch acks) implements Turn {}
-
-  /**
-   * A step in which one thread handles popped messages. It is queued until a thread is idle.
-   *
-   * @param work returns the next pop {@linkplain #popWith with the job's acks}, or null when the
-   *     acks are sent separately
-   */
-  record Job(Supplier<Pop> work) implements Turn {}
-
   private final PopRequest request;
   private final boolean splitsPops;
+  private final Prefetch prefetch;
+  private final LongConsumer timer;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition turnReady = lock.newCondition();
-  private final Condition jobEnded = lock.newCondition();
-  private final ArrayDeque<Job> jobs = new ArrayDeque<>();
+  private final Condition laneReady = lock.newCondition();
+  private final Condition popReady = lock.newCondition();
+  private final Condition laneEnded = lock.newCondition();
+  private final JobBuffer buffer = new JobBuffer();
 
   /** The mode of the last messages; null before the first ones, and after a suspect. */
   private DeliveryMode mode;
 
   private int idleThreads;
+  private int runningLanes;
+
+  /** The jobs of the running lanes, but for the first of each. */
+  private int followingJobs;
+
+  private int popsInFlight;
+  private boolean wasPopFull;
 
   /**
-   * An idle thread has been signalled, and will signal the next if turns are left. So short jobs do
+   * An idle thread has been signalled, and will signal the next if lanes are left. So short jobs do
    * not each wake a thread, which would cost more than they do.
    */
   private boolean waking;
 
-  private boolean poppingForAllIdle;
+  private boolean isTimerSet;
   private boolean closed;
   private volatile boolean isolating;
 
-  /** Jobs that wait or run. */
-  private int openJobs;
-
   /**
-   * @param splitsPops false where each thread pops for itself, as for a handler of batches
+   * @param splitsPops false where each thread has pops of its own, as for a handler of batches
+   * @param timer calls {@link #takeLate} after this many nanoseconds
    */
-  JobScheduler(PopRequest request, boolean splitsPops) {
+  JobScheduler(PopRequest request, boolean splitsPops, Prefetch prefetch, LongConsumer timer) {
     this.request = request;
     this.splitsPops = splitsPops;
+    this.prefetch = prefetch;
+    this.timer = timer;
     this.mode = splitsPops ? null : DeliveryMode.SPAN;
   }
 
-  /**
-   * The parts of a work queue's pop that may run in parallel: each {@code shared} message, and each
-   * partition of {@code ordered} ones.
-   */
-  static Collection<List<PoppedMessage>> independentParts(List<PoppedMessage> messages) {
-    var parts = new LinkedHashMap<Object, List<PoppedMessage>>();
-    for (var message : messages) {
-      Object key = message.delivery() == DeliveryMode.SHARED ? message : message.partitionId();
-      parts.computeIfAbsent(key, first -> new ArrayList<>()).add(message);
-    }
-    return parts.values();
-  }
+  // The handler threads' side.
 
-  /**
-   * Distributes the partitions of a {@code span} queue's pop to the idle threads and the calling
-   * one. A thread gets several only if the request has named more partitions than that.
-   */
-  Collection<List<PoppedMessage>> deal(List<PoppedMessage> messages) {
-    int threads;
-    lock.lock();
-    try {
-      threads = splitsPops ? idleThreads + 1 : 1;
-    } finally {
-      lock.unlock();
-    }
-    if (threads == 1) {
-      return List.of(messages);
-    }
-    var hands = new LinkedHashMap<Integer, List<PoppedMessage>>();
-    int dealt = 0;
-    for (var part : independentParts(messages)) {
-      hands.computeIfAbsent(dealt++ % threads, first -> new ArrayList<>()).addAll(part);
-    }
-    return hands.values();
-  }
-
-  /** Waits for a turn; null once the dispatcher is closed and has no job left. */
-  Turn next() {
+  /** Waits for a lane; null once the scheduler is closed, and no lane can follow. */
+  Lane next() {
     lock.lock();
     try {
       idleThreads++;
-      while (jobs.isEmpty() && !mayPop() && !closed) {
-        turnReady.awaitUninterruptibly();
+      signalPop();
+      while (buffer.lanes() == 0 && !(closed && popsInFlight == 0)) {
+        laneReady.awaitUninterruptibly();
         waking = false;
       }
-      Turn turn = !jobs.isEmpty() ? jobs.remove() : closed ? null : pop(idleThreads, null);
       idleThreads--;
-      if (idleThreads > 0 && !waking && (!jobs.isEmpty() || mayPop())) {
-        waking = true;
-        turnReady.signal();
+      if (buffer.lanes() == 0) {
+        return null;
       }
-      return turn;
+      var lane = buffer.take();
+      runningLanes++;
+      followingJobs += lane.jobs() - 1;
+      signalLane();
+      signalPop();
+      return lane;
     } finally {
       lock.unlock();
     }
   }
 
-  /**
-   * The next turn of a thread that has finished a job, if that turn is a pop which can be sent at
-   * once; else null, so that no ack waits for another job or another thread's pop.
-   */
-  Pop popWith(AckBatch acks) {
+  /** Runs a lane that {@link #next} has handed out. */
+  void run(Lane lane) {
+    try {
+      lane.work().run();
+    } finally {
+      lock.lock();
+      try {
+        runningLanes--;
+        followingJobs -= lane.jobs() - 1;
+        laneEnded.signal();
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  private void signalLane() {
+    if (closed) {
+      laneReady.signalAll();
+    } else if (idleThreads > 0 && buffer.lanes() > 0 && !waking) {
+      waking = true;
+      laneReady.signal();
+    }
+  }
+
+  // The poller's side.
+
+  /** Waits until a pop may leave; null once closed. Call {@link #popped} after it, in any case. */
+  PopRequest nextPop() {
     lock.lock();
     try {
-      return jobs.isEmpty() && mayPop() && !closed ? pop(idleThreads + 1, acks) : null;
+      while (!mayPop() && !closed) {
+        popReady.awaitUninterruptibly();
+      }
+      if (closed) {
+        return null;
+      }
+      var pop = sized(freeThreads());
+      popsInFlight++;
+      signalPop();
+      return pop;
     } finally {
       lock.unlock();
+    }
+  }
+
+  private void signalPop() {
+    if (mayPop()) {
+      popReady.signal();
     }
   }
 
   private boolean mayPop() {
-    return !poppingForAllIdle && !isolating;
+    if (isolating || (popsInFlight > 0 && (splitsPops || mode == null))) {
+      return false;
+    }
+    // After a short pop the queue is empty, and a pop ahead would only cost a request.
+    return freeThreads() > popsInFlight
+        || (wasPopFull && freeThreads() < 0 && unstartedJobs() <= prefetch.limit() / 2);
   }
 
-  /** A pop that has paused, for the threads that are idle by now. */
-  Pop resized(Pop pop) {
+  /** The idle threads for which no lane waits; negative if lanes wait for threads. */
+  private int freeThreads() {
+    return idleThreads - buffer.lanes();
+  }
+
+  private int unstartedJobs() {
+    return buffer.jobs() + followingJobs;
+  }
+
+  private PopRequest sized(int free) {
+    if (mode == null) {
+      return request.atMost("batch", 1);
+    }
+    if (!splitsPops) {
+      return request;
+    }
+    var ofPartitions = request.withDefaultBatch(Math.max(free, BATCH));
+    if (mode == DeliveryMode.SPAN) {
+      return ofPartitions.atLeast("partitions", free);
+    }
+    int room = idleThreads + prefetch.limit() - unstartedJobs();
+    int wanted = Math.max(Math.max(1, free), Math.min(Prefetch.POP_JOBS_MAX, room));
+    if (mode == DeliveryMode.ORDERED && free > 0 && wanted < ofPartitions.batchSize()) {
+      return ofPartitions.atMost("partitions", free);
+    }
+    var pop = request.atMost("partitions", wanted).atMost("batch", wanted);
+    // A long poll could bring a job much later, when all threads are in long ones.
+    return free > 0 ? pop : pop.withoutWait();
+  }
+
+  /** Among how many threads the partitions of a {@code span} pop may be dealt out. */
+  int threadsForSpans() {
     lock.lock();
     try {
-      boolean isSized = pop.forAllIdle() && (splitsPops || mode == null);
-      return isSized ? pop(Math.max(1, idleThreads + 1 - jobs.size()), pop.acks()) : pop;
+      return splitsPops ? Math.max(1, freeThreads()) : 1;
     } finally {
       lock.unlock();
     }
   }
 
-  /**
-   * Stops the pops, and waits at most {@code nanos} for the open jobs. False at once when another
-   * thread has done so; after true, call {@link #endIsolation}.
-   */
-  boolean isolate(long nanos) {
+  /** Ends a pop, and queues the lanes that were made of its result. */
+  void popped(PopRequest pop, PopResult result, List<Lane> lanes) {
+    var seen = lanes.isEmpty() ? null : splitsPops ? result.mode() : DeliveryMode.SPAN;
+    boolean isAllowed = splitsPops && !isolating && !lanes.isEmpty() && result.allowsPrefetch();
     lock.lock();
     try {
-      if (isolating) {
-        return false;
+      popsInFlight--;
+      // A queue with both kinds could fill the batch of an ordered pop with jobs for other workers.
+      boolean hasBothKinds = mode == DeliveryMode.SHARED && seen == DeliveryMode.ORDERED;
+      mode = seen == null || hasBothKinds ? mode : seen;
+      prefetch.popped(pop.fullSize(), result.size(), result.sizeBytes(), isAllowed);
+      wasPopFull = result.size() >= pop.fullSize();
+      long nowNanos = System.nanoTime();
+      lanes.forEach(lane -> buffer.add(lane, nowNanos));
+      signalLane();
+      signalPop();
+      if (freeThreads() < 0 && !isTimerSet && !closed) {
+        isTimerSet = true;
+        timer.accept(Prefetch.WAIT_NANOS_MAX);
       }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  // Jobs that go back to the cell.
+
+  /** The same as {@link #takeWaiting} if a lane has waited too long, and else none. */
+  List<Lane> takeLate() {
+    lock.lock();
+    try {
+      var deadline = buffer.deadlineNanos();
+      long leftNanos = deadline.orElse(0) - System.nanoTime();
+      boolean hasWaiting = deadline.isPresent() && freeThreads() < 0 && !closed;
+      isTimerSet = hasWaiting && leftNanos > 0;
+      if (isTimerSet) {
+        timer.accept(leftNanos);
+      }
+      return hasWaiting && !isTimerSet ? takeWaiting() : List.of();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Removes the waiting lanes that can be given back, and restarts prefetching from none. */
+  List<Lane> takeWaiting() {
+    lock.lock();
+    try {
+      prefetch.reset();
+      var lanes = buffer.takeReturnable();
+      signalPop();
+      return lanes;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  // Suspects.
+
+  /** Stops the pops until {@link #endIsolation}, and waits at most {@code nanos} for all lanes. */
+  void isolate(long nanos) {
+    lock.lock();
+    try {
       isolating = true;
-      for (long left = nanos; left > 0 && openJobs > 0 && !closed; ) {
-        left = jobEnded.awaitNanos(left);
+      for (long left = nanos; left > 0 && runningLanes + buffer.lanes() > 0 && !closed; ) {
+        left = laneEnded.awaitNanos(left);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
       lock.unlock();
     }
-    return true;
   }
 
   boolean isIsolating() {
@@ -198,71 +280,20 @@ final class JobScheduler {
     try {
       isolating = false;
       mode = null;
-      turnReady.signal();
+      signalPop();
     } finally {
       lock.unlock();
     }
   }
 
-  /** Runs a job that {@link #next} has handed out. */
-  Pop run(Job job) {
-    try {
-      return job.work().get();
-    } finally {
-      lock.lock();
-      try {
-        openJobs--;
-        jobEnded.signal();
-      } finally {
-        lock.unlock();
-      }
-    }
-  }
-
-  private Pop pop(int threads, AckBatch acks) {
-    if (!splitsPops && mode != null) {
-      return new Pop(request, false, acks);
-    }
-    poppingForAllIdle = true;
-    if (mode == null) {
-      return new Pop(request.atMost("batch", 1), true, acks);
-    }
-    var sized =
-        mode != DeliveryMode.SHARED ? request.withDefaultBatch(Math.max(threads, BATCH)) : request;
-    if (mode == DeliveryMode.SPAN) {
-      return new Pop(sized.atLeast("partitions", threads), true, acks);
-    }
-    var narrowed = sized.atMost("partitions", threads);
-    return new Pop(
-        mode == DeliveryMode.SHARED ? narrowed.atMost("batch", threads) : narrowed, true, acks);
-  }
-
-  /**
-   * Ends a pop. Its thread calls {@link #next} right away, which wakes the others.
-   *
-   * @param seen the mode to pop for from now on; null when the pop brought no job
-   */
-  void popped(Pop pop, DeliveryMode seen, List<Job> brought) {
-    lock.lock();
-    try {
-      poppingForAllIdle &= !pop.forAllIdle();
-      // A queue with both kinds could fill the batch of an ordered pop with jobs for other workers.
-      boolean hasBothKinds = mode == DeliveryMode.SHARED && seen == DeliveryMode.ORDERED;
-      mode = seen == null || hasBothKinds ? mode : seen;
-      jobs.addAll(brought);
-      openJobs += brought.size();
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** Hands out no further pop. */
+  /** Lets no further pop leave. */
   void close() {
     lock.lock();
     try {
       closed = true;
-      turnReady.signalAll();
-      jobEnded.signal();
+      laneReady.signalAll();
+      popReady.signalAll();
+      laneEnded.signal();
     } finally {
       lock.unlock();
     }

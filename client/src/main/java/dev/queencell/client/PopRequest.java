@@ -9,6 +9,12 @@ import java.nio.charset.StandardCharsets;
  * ({@link #discover}). Build it once and send it often: the request line is made once. Immutable.
  */
 public final class PopRequest {
+  /** The server's bound on the acks in the body of a pop. */
+  static final int BODY_BYTES_MAX = 64 * 1024;
+
+  /** A proxy keeps a waiting pop's body up to this size, to repeat it after a broker's crash. */
+  static final int WAITING_BODY_BYTES_MAX = 2 * 1024;
+
   private static final String ROOT = "/api/v1/pop";
 
   private final String target;
@@ -107,6 +113,23 @@ public final class PopRequest {
     return "true".equals(value("autoAck"));
   }
 
+  boolean carriesAcks() {
+    return !queue.isEmpty() && !isAutoAck();
+  }
+
+  int batchSize() {
+    return number("batch", 1);
+  }
+
+  /** With this many messages it is full, since each partition may have only one. */
+  int fullSize() {
+    return Math.min(batchSize(), number("partitions", 1));
+  }
+
+  PopRequest withoutWait() {
+    return new PopRequest(target.replace("wait=true", "wait=false"), queue, group, 0);
+  }
+
   /** A worker's pop, which makes the queue {@code jobs} if nobody has chosen its mode. */
   PopRequest ofWorker(int leaseSeconds) {
     return leaseSeconds(leaseSeconds).with("defaultDelivery", DeliveryMode.JOBS.word());
@@ -119,14 +142,18 @@ public final class PopRequest {
 
   /** The same pop with a number lowered to a bound, or set to it where the pop has none. */
   PopRequest atMost(String name, int bound) {
-    int own = value(name) == null ? 0 : Integer.parseInt(value(name));
+    int own = number(name, 0);
     return own > 0 && own <= bound ? this : with(name, Integer.toString(bound));
   }
 
   /** The same pop with a number raised to a bound, where a pop without the number has 1. */
   PopRequest atLeast(String name, int bound) {
-    int own = value(name) == null ? 1 : Integer.parseInt(value(name));
-    return own >= bound ? this : with(name, Integer.toString(bound));
+    return number(name, 1) >= bound ? this : with(name, Integer.toString(bound));
+  }
+
+  private int number(String name, int absent) {
+    var value = value(name);
+    return value == null ? absent : Integer.parseInt(value);
   }
 
   /** A parameter's last value, which is the one that the broker takes; null when it has none. */

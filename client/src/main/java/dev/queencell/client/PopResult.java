@@ -9,6 +9,13 @@ import java.util.function.BooleanSupplier;
  * value is decoded only when it is accessed. Immutable.
  */
 public final class PopResult {
+  /** The wanted fields beside the messages. */
+  static final byte[][] FIELDS = Rows.columns("prefetch", "acknowledged", "popRefused");
+
+  static final int ACKNOWLEDGED = 1;
+  static final int POP_REFUSED = 2;
+  private static final int PREFETCH = 0;
+
   /** Nothing popped. */
   public static final PopResult EMPTY = parse(JsonBytes.ascii("{}"));
 
@@ -26,8 +33,7 @@ public final class PopResult {
   }
 
   static PopResult parse(byte[] body, PopOrigin origin) {
-    return new PopResult(
-        new Rows("pop", body, Rows.Shape.UNDER_MESSAGES, PoppedMessage.COLUMNS), origin);
+    return new PopResult(new Rows("pop", body, PoppedMessage.COLUMNS, FIELDS), origin);
   }
 
   /**
@@ -35,6 +41,25 @@ public final class PopResult {
    */
   PopResult handledBy(PopOrigin.Completer completer, BooleanSupplier stopping) {
     return new PopResult(rows, origin.handledBy(completer, stopping));
+  }
+
+  /** Whether a worker may hold the queue's jobs before it can start them. */
+  boolean allowsPrefetch() {
+    return rows.field(PREFETCH).asBoolean(false);
+  }
+
+  int sizeBytes() {
+    return rows.bytes.length;
+  }
+
+  /** A pop may mix modes: {@code SPAN} if any message has it, else {@code SHARED} if any has. */
+  DeliveryMode mode() {
+    var mode = DeliveryMode.ORDERED;
+    for (int i = 0; i < size() && mode != DeliveryMode.SPAN; i++) {
+      var own = message(i).delivery();
+      mode = own == DeliveryMode.ORDERED ? mode : own;
+    }
+    return mode;
   }
 
   public int size() {

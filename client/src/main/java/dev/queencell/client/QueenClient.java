@@ -42,12 +42,6 @@ public final class QueenClient implements Sender, JobStates {
   /** Stands for the queue in the observation of a batch, which may name many. */
   private static final String ANY_QUEUES = "(batch)";
 
-  /** The server's bound on the acks in the body of a pop. */
-  private static final int POP_BODY_BYTES_MAX = 64 * 1024;
-
-  /** A proxy keeps a waiting pop's body up to this size, to repeat it after a broker's crash. */
-  private static final int WAITING_POP_BODY_BYTES_MAX = 2 * 1024;
-
   /** One push at a time, so that the sends that come meanwhile share the next. */
   private static final ProducerOptions TIMED_SENDS =
       ProducerOptions.DEFAULTS.withLingerMs(0).withPushesMax(1);
@@ -391,7 +385,9 @@ public final class QueenClient implements Sender, JobStates {
   }
 
   AckAndPopResult ackAndPop(AckBatch acks, PopRequest next, Hangup hangup) {
-    if (!combines(acks, next)) {
+    int bytesMax =
+        next.waitMs() > 0 ? PopRequest.WAITING_BODY_BYTES_MAX : PopRequest.BODY_BYTES_MAX;
+    if (acks.size() == 0 || acks.sizeBytes() > bytesMax || !next.carriesAcks()) {
       return new AckAndPopResult(ack(acks), false, PopResult.EMPTY, AckAndPopResult.NOT_SENT);
     }
     long waitMs = timeoutMs(next.waitMs());
@@ -400,14 +396,6 @@ public final class QueenClient implements Sender, JobStates {
             call("POST", next.target(), headers, body.buffer(), body.length(), waitMs, hangup)
                 .body();
     return AckAndPopResult.parse(acks.send(post), acks.size(), next.origin());
-  }
-
-  /** Whether {@link #ackAndPop} would send the pop. */
-  boolean combines(AckBatch acks, PopRequest next) {
-    return acks.size() > 0
-        && acks.sizeBytes() <= (next.waitMs() > 0 ? WAITING_POP_BODY_BYTES_MAX : POP_BODY_BYTES_MAX)
-        && !next.queue().isEmpty()
-        && !next.isAutoAck();
   }
 
   /** Acks one message, for the consumer group that has popped it. A refusal is in the result. */

@@ -7,9 +7,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +28,7 @@ final class TimedHandler implements Consumption.Handler {
 
   private final Consumption.Handler handler;
   private final Duration limit;
-  private final ThreadFactory threads;
+  private final LongConsumer onEnd;
 
   /** By the loop's thread. */
   private final Map<Thread, Call> running = new ConcurrentHashMap<>();
@@ -37,19 +37,23 @@ final class TimedHandler implements Consumption.Handler {
 
   private record Call(PoppedMessage first, long sinceNanos, boolean isLogged) {}
 
-  /** Takes a null limit for none. */
-  TimedHandler(Consumption.Handler handler, Duration limit, int maxOverdue, ThreadFactory threads) {
+  /**
+   * @param limit null for none
+   * @param onEnd gets the nanoseconds that each call has taken
+   */
+  TimedHandler(Consumption.Handler handler, Duration limit, int maxOverdue, LongConsumer onEnd) {
     this.handler = handler;
     this.limit = limit;
     this.overdue = new OverdueCalls(maxOverdue);
-    this.threads = threads;
+    this.onEnd = onEnd;
   }
 
   @Override
   public void handle(List<PoppedMessage> batch) throws Exception {
     // Messages without a lease can't be given back, so they wait here.
     overdue.awaitPlace();
-    running.put(Thread.currentThread(), new Call(batch.getFirst(), System.nanoTime(), false));
+    long sinceNanos = System.nanoTime();
+    running.put(Thread.currentThread(), new Call(batch.getFirst(), sinceNanos, false));
     try {
       if (cancelled) {
         throw new InterruptedException();
@@ -66,6 +70,7 @@ final class TimedHandler implements Consumption.Handler {
       throw cancelled ? new Delivery.CancelledException() : e;
     } finally {
       running.remove(Thread.currentThread());
+      onEnd.accept(System.nanoTime() - sinceNanos);
     }
   }
 
@@ -76,11 +81,12 @@ final class TimedHandler implements Consumption.Handler {
           return null;
         });
     var end = new CompletableFuture<Void>();
-    var thread =
-        threads.newThread(() -> {
+    Runnable task =
+        () -> {
           call.run();
           end.complete(null);
-        });
+        };
+    var thread = new LoopThread(task, "queen-job");
     thread.start();
     try {
       awaitInTime(call, batch.getFirst());

@@ -2,7 +2,6 @@ package dev.queencell.client;
 
 import dev.queencell.testsupport.Await;
 import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.Phaser;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -13,7 +12,8 @@ class JobSchedulerTest {
   private static final int THREADS = 8;
   private static final int POPS = 50;
 
-  private final JobScheduler scheduler = new JobScheduler(PopRequest.fromQueue("q"), true);
+  private final JobScheduler scheduler =
+      new JobScheduler(PopRequest.fromQueue("q"), true, new Prefetch(THREADS, 1), _ -> {});
   private final Phaser running = new Phaser(THREADS);
 
   /** Each job ends only when all jobs of its pop run. */
@@ -23,6 +23,7 @@ class JobSchedulerTest {
         Stream.generate(() -> Thread.ofPlatform().daemon().start(this::loop))
             .limit(THREADS)
             .toList();
+    Thread.ofPlatform().daemon().start(this::poll);
     try {
       Await.until("the jobs of each pop have met", () -> running.getPhase() >= POPS);
     } finally {
@@ -35,17 +36,16 @@ class JobSchedulerTest {
   }
 
   private void loop() {
-    List<JobScheduler.Job> jobs = Collections.nCopies(THREADS, new JobScheduler.Job(this::meet));
-    for (var turn = scheduler.next(); turn != null; turn = scheduler.next()) {
-      switch (turn) {
-        case JobScheduler.Job job -> scheduler.run(job);
-        case JobScheduler.Pop pop -> scheduler.popped(pop, DeliveryMode.SHARED, jobs);
-      }
+    for (var lane = scheduler.next(); lane != null; lane = scheduler.next()) {
+      scheduler.run(lane);
     }
   }
 
-  private JobScheduler.Pop meet() {
-    running.arriveAndAwaitAdvance();
-    return null;
+  private void poll() {
+    var lanes =
+        Collections.nCopies(THREADS, new JobBuffer.Lane(1, running::arriveAndAwaitAdvance, null));
+    for (var pop = scheduler.nextPop(); pop != null; pop = scheduler.nextPop()) {
+      scheduler.popped(pop, PopResult.EMPTY, lanes);
+    }
   }
 }

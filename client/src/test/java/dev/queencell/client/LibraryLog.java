@@ -15,7 +15,7 @@ final class LibraryLog implements AutoCloseable {
       new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent event) {
-          lines.add(event.getFormattedMessage());
+          lines.add(event.getLevel() + " " + event.getFormattedMessage());
         }
       };
 

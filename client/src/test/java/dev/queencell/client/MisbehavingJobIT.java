@@ -39,8 +39,8 @@ class MisbehavingJobIT {
   private static final Duration LONG = Duration.ofHours(1);
 
   private final QueenTransport transport = new QueenTransport(BROKER.get().awaitReady());
-  private final QueenClient queen =
-      transport.client(Caller.withTenant(UUID.randomUUID().toString()));
+  private final Caller tenant = Caller.withTenant(UUID.randomUUID().toString());
+  private final QueenClient queen = transport.client(tenant);
   private final Consumption.Settings settings =
       Consumption.Settings.of(POP, 600).withOnFailure(_ -> {});
   private final Semaphore never = new Semaphore(0);
@@ -60,12 +60,16 @@ class MisbehavingJobIT {
 
   /** Lets the lease of each partition's one job expire twice. */
   private void crashTwiceWith(String... partitions) {
+    crashTwiceIn("q", partitions);
+  }
+
+  private void crashTwiceIn(String queue, String... partitions) {
     for (int crashes = 0; crashes < 2; crashes++) {
       for (var partition : partitions) {
-        var pop = PopRequest.fromPartition("q", partition).leaseSeconds(1).waitUpTo(20_000);
+        var pop = PopRequest.fromPartition(queue, partition).leaseSeconds(1).waitUpTo(20_000);
         assertEquals(1, queen.pop(pop).size());
       }
-      Await.until("the leases have expired", () -> queen.depth("q", "").processing() == 0);
+      Await.until("the leases have expired", () -> queen.depth(queue, "").processing() == 0);
     }
   }
 
@@ -341,6 +345,63 @@ class MisbehavingJobIT {
       assertEquals(List.of(), errorsAtTheEnd());
     }
     assertEquals(List.of(1, 1, 1, 1), together);
+  }
+
+  @Test
+  void aProcessRunsOneSuspectAtATimeWhileQueuesWithoutOneGoOn() {
+    for (var queue : List.of("q", "second")) {
+      queen.configure(queue, SHARED);
+      queen.send(NewMessage.of(queue, queue).partition("p"));
+      crashTwiceIn(queue, "p");
+    }
+    queen.send(NewMessage.of("healthy", "healthy"));
+    var begun = new CopyOnWriteArrayList<String>();
+    Message.Handler<String> handler =
+        job -> {
+          begun.add(job.payload() + " " + job.attempt());
+          never.acquire(job.payload().equals("q") ? 1 : 0);
+        };
+    var second = Consumption.Settings.of(PopRequest.fromQueue("second").waitUpTo(20_000), 600);
+    try (var way = new CountingRelay(BROKER.get().awaitReady());
+        var counted = new QueenTransport(way.url());
+        var _ = queen.consume(settings, Codec.TEXT, handler)) {
+      Await.until("the first suspect runs", never::hasQueuedThreads);
+      try (var _ = counted.client(tenant).consume(second, Codec.TEXT, handler);
+          var _ = queen.work("healthy", "g", String.class, handler)) {
+        Await.until("the second is given back", () -> way.count("\"giveBack\":true") == 1);
+        Await.until("the healthy job has run", () -> begun.size() == 2);
+        assertEquals(1, way.count("/api/v1/pop/"), "the second worker pauses");
+        never.release();
+        Await.until("the second suspect runs", () -> begun.size() == 3);
+      } finally {
+        never.release();
+      }
+    }
+    assertEquals(List.of("q 3", "healthy 1", "second 3"), begun);
+  }
+
+  @Test
+  void onlyAFailureThatMakesADeadLetterIsLoggedAsAnError() {
+    queue(SHARED.retryLimit(1).retryDelayMs(0));
+    List.of("retried", "permanent")
+        .forEach(job -> queen.send(NewMessage.of("q", job).transactionId(job)));
+    Message.Handler<String> handler =
+        job -> {
+          throw job.payload().equals("permanent")
+              ? new PermanentFailureException("no card")
+              : new IllegalStateException("no card");
+        };
+    try (var log = new LibraryLog();
+        var _ = queen.consume(Consumption.Settings.of(POP, 600), Codec.TEXT, handler)) {
+      assertEquals(2, errorsAtTheEnd().size());
+      for (var line :
+          List.of(
+              "WARN job retried of queue q failed on attempt 1: ",
+              "ERROR job retried of queue q failed on attempt 2 and becomes a dead letter",
+              "ERROR job permanent of queue q failed on attempt 1 and becomes a dead letter")) {
+        assertEquals(1, log.count(line), line);
+      }
+    }
   }
 
   @Test

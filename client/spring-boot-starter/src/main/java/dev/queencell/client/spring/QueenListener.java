@@ -35,9 +35,8 @@ public @interface QueenListener {
   String threads() default "1";
 
   /**
-   * The most messages that one pop takes. On a {@code span} queue their acks are sent together, so
-   * a crash repeats up to this many. With 0 it takes 10, or one for each idle thread if those are
-   * more.
+   * The most messages that one pop takes; 1 turns prefetching off. With 0 the listener chooses, as
+   * {@link dev.queencell.client.Consumption.Settings#withBatch} describes.
    */
   int batch() default 0;
 

@@ -1,0 +1,120 @@
+package dev.queencell.client;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A worker's thread that pops whenever the {@link JobScheduler} allows it.
+ *
+ * <p>A pop carries the waiting acks, which then share its commit. They are resent alone if the
+ * request fails. Near the rate limit a pop waits, so that it takes more messages and leaves
+ * requests to producers; see {@link RatePace}.
+ */
+final class Poller {
+  private static final long PAUSE_MS_MAX = 4_000;
+
+  private final WorkerParts worker;
+  private final Lanes lanes;
+  private final Hangup hangup = new Hangup();
+  private final Backoff backoff;
+  private long poppedNanos = System.nanoTime();
+  private volatile RuntimeException failure;
+
+  Poller(WorkerParts worker, Lanes lanes) {
+    this.worker = worker;
+    this.lanes = lanes;
+    this.backoff = new Backoff(worker.stopped);
+  }
+
+  /** Pops until the worker stops. */
+  void run() {
+    for (var pop = nextPop(); pop != null; pop = nextPop()) {
+      var popped = PopResult.EMPTY;
+      List<JobBuffer.Lane> brought = List.of();
+      try {
+        long sentNanos = System.nanoTime();
+        popped = send(pop);
+        poppedNanos = System.nanoTime();
+        backoff.reset();
+        brought = popped.isEmpty() ? brought : lanes.of(popped, sentNanos);
+      } catch (RuntimeException | Error e) {
+        if (!worker.isStopped()) {
+          worker.report(e);
+          backoff.await();
+        }
+      } finally {
+        worker.scheduler.popped(pop, popped, brought);
+      }
+    }
+    worker.giveBack(worker.scheduler.takeWaiting());
+  }
+
+  /** Ends the pop in flight, and prevents all later ones. */
+  void hangUp() {
+    hangup.request();
+  }
+
+  /** Why the last pop has failed; null if it has not. */
+  RuntimeException failure() {
+    return failure;
+  }
+
+  private PopRequest nextPop() {
+    long pauseMs = worker.withinLease(Math.min(PAUSE_MS_MAX, worker.client.pace.shortfallMs()));
+    if (pauseMs > 0) {
+      long sinceMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - poppedNanos);
+      Backoff.pause(worker.stopped, pauseMs - sinceMs);
+    }
+    return worker.scheduler.nextPop();
+  }
+
+  private PopResult send(PopRequest pop) {
+    var ride = worker.ackSender.board(pop);
+    try {
+      return ride.acks().batch.size() == 0 ? poll(ride.pop()) : ackAndPoll(ride.acks(), ride.pop());
+    } finally {
+      worker.ackSender.arrived(ride);
+    }
+  }
+
+  private PopResult poll(PopRequest pop) {
+    if (!hangup.begin()) {
+      return PopResult.EMPTY;
+    }
+    try {
+      var popped = worker.client.pop(pop, hangup);
+      failure = null;
+      return popped;
+    } catch (RuntimeException e) {
+      failure = worker.isStopped() ? failure : e;
+      throw e;
+    } finally {
+      hangup.end();
+    }
+  }
+
+  /** If the pop fails, the next {@link #poll} meets the same error and reports it. */
+  private PopResult ackAndPoll(AckSender.Load acks, PopRequest pop) {
+    Throwable thrown = null;
+    AckAndPopResult result = null;
+    try {
+      result = hangup.begin() ? worker.client.ackAndPop(acks.batch, pop, hangup) : null;
+    } catch (RuntimeException | Error e) {
+      thrown = e;
+    } finally {
+      hangup.end();
+    }
+    if (result != null) {
+      if (!result.repeated()) {
+        acks.check(result.acked());
+      }
+      failure = result.popRefused().isEmpty() ? null : failure;
+      return result.popped();
+    }
+    if (thrown != null && !worker.isStopped()) {
+      worker.report(thrown);
+    }
+    acks.sendAlone(thrown instanceof QueenException e && e.outcomeUnknown());
+    return PopResult.EMPTY;
+  }
+}

@@ -1,0 +1,119 @@
+package dev.queencell.client;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What the threads of one {@link Consumption} share. Thread-safe. */
+final class WorkerParts {
+  static final long LONG_JOB_LEASES = 5;
+
+  private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
+  private static final long ACK_PAUSE_MS = 1_000;
+
+  final QueenClient client;
+  final Consumption.Settings settings;
+
+  /** One for all handler threads; with a handler of batches, or with auto-ack, one for each. */
+  final int pollers;
+
+  final CountDownLatch stopped = new CountDownLatch(1);
+  final CompletableFuture<Void> stop = new CompletableFuture<>();
+  final TimedHandler handler;
+  final JobScheduler scheduler;
+  final AckRetries acks;
+  final AckSender ackSender;
+  final HeldAcks heldAcks;
+  final ScheduledThreadPoolExecutor timers;
+
+  WorkerParts(
+      QueenClient client,
+      Consumption.Settings settings,
+      Consumption.Handler calls,
+      boolean oneByOne) {
+    this.client = client;
+    this.settings = settings;
+    int threads = settings.threads();
+    int leaseSeconds = settings.leaseSeconds();
+    var request = settings.request().ofWorker(leaseSeconds);
+    boolean splitsPops = oneByOne && !request.isAutoAck();
+    pollers = splitsPops ? 1 : threads;
+
+    var prefetch = new Prefetch(threads, request.withDefaultBatch(Integer.MAX_VALUE).batchSize());
+    int batch = oneByOne ? JobScheduler.BATCH : JobScheduler.BATCH_OF_BATCH_HANDLER;
+    var pop = splitsPops ? request : request.withDefaultBatch(batch);
+    scheduler = new JobScheduler(pop, splitsPops, prefetch, this::giveBackLateAfter);
+    int maxOverdue = Objects.requireNonNullElse(settings.maxOverdue(), threads);
+    handler = new TimedHandler(calls, settings.timeLimit(), maxOverdue, prefetch::jobEnded);
+
+    acks = new AckRetries(client::ack, leaseSeconds, stopped, this::report);
+    ackSender =
+        new AckSender(
+            request.groupName(),
+            acks,
+            request.carriesAcks() ? pollers : 0,
+            task -> new LoopThread(task, "queen-acks"),
+            () -> client.pace.shortfallMs() == 0 ? 0 : withinLease(ACK_PAUSE_MS));
+    heldAcks = new HeldAcks(ackSender);
+
+    // A renewal holds its thread for a request, so the buffer's timer needs one more.
+    timers =
+        new ScheduledThreadPoolExecutor(threads + 1, task -> new LoopThread(task, "queen-timer"));
+    timers.setRemoveOnCancelPolicy(true);
+    Runnable logLongJobs = () -> handler.logLongCalls(LONG_JOB_LEASES * leaseSeconds);
+    var ignored =
+        timers.scheduleWithFixedDelay(logLongJobs, leaseSeconds, leaseSeconds, TimeUnit.SECONDS);
+  }
+
+  String group() {
+    return settings.request().groupName();
+  }
+
+  boolean isStopped() {
+    return stopped.getCount() == 0;
+  }
+
+  void stop() {
+    stopped.countDown();
+    stop.complete(null);
+    scheduler.close();
+    heldAcks.flush();
+    ackSender.flush();
+    handler.overdue.stop();
+  }
+
+  long withinLease(long pauseMs) {
+    return Math.min(pauseMs, settings.leaseSeconds() * 1000L / 4);
+  }
+
+  void giveBack(List<JobBuffer.Lane> lanes) {
+    if (!lanes.isEmpty()) {
+      lanes.forEach(lane -> lane.giveBack().run());
+      ackSender.flush();
+    }
+  }
+
+  private void giveBackLateAfter(long nanos) {
+    var ignored =
+        timers.schedule(() -> giveBack(scheduler.takeLate()), nanos, TimeUnit.NANOSECONDS);
+  }
+
+  /** A listener's exception does not end the loop. */
+  void report(Throwable failure) {
+    if (QueenException.isRateLimit(failure)) {
+      client.warnings.rateLimited();
+    }
+    try {
+      settings
+          .onFailure()
+          .accept(failure instanceof RuntimeException e ? e : new IllegalStateException(failure));
+    } catch (Throwable e) {
+      LOG.warn("the listener failed on: {}", failure.getMessage(), e);
+    }
+  }
+}
