@@ -9,6 +9,7 @@ import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.token.Sha256;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
  */
 class ConsoleAccountIT extends ConsoleFixture {
   @Test
+  @Breadth
   void aViewerSeesHowNearTheQuotaIsAndNoScreenOfAdmins() {
     var id = cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).get("id").asString();
     cell.control(
@@ -62,6 +64,7 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aSuspendedTenantSeesTheReasonAndRevokesAKey() {
     var id = cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).get("id").asString();
     var key =
@@ -98,6 +101,7 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void refusalsShowInTheUsageAndToTheOperator() {
     var id = cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).get("id").asString();
     cell.control("PUT", "/clusters/" + id + "/overrides", Map.of("max_queues", 0));
@@ -118,6 +122,7 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anAdminMakesAKeyForNamedQueues() {
     open(ADMIN, "keys");
     press("New API key");
@@ -162,6 +167,7 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anAdminChangesMembersAndFindsItInTheLog() {
     cluster.configure("orders", Map.of("retryLimit", 5));
     // A member of the tenant's other cluster gets a role without an invitation.
@@ -195,6 +201,7 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void theMenuWaitsForThePlanAndListsFollowChangesThatThePageDidNotSee() {
     openBrowser();
     var held = new ArrayList<Route>();
@@ -235,6 +242,7 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aPersonChangesThePasswordAndTheProxyDropsTheFormerSession() {
     var email = "member@" + cluster.slug() + ".example";
     cell.control(
@@ -264,6 +272,7 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aPlanWarnsADormantTenantWhichOperatorAndAdminSee() throws SQLException {
     open(OPERATOR, "tenants?tab=plans");
     press("New plan");

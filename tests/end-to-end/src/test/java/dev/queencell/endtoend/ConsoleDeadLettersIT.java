@@ -102,6 +102,7 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aStoppedReplayLeavesEachMessageInOnePlace() {
     cluster.deadLetters("orders", 500, "out of stock");
     open(OPERATOR, "queue?queue=orders&tab=dead-letters");
@@ -119,6 +120,7 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anExportHasEveryLetterAndItsCsvNoFormula() throws IOException {
     cluster.deadLetters("orders", 520, "out of stock");
     cluster.push("orders", "@SUM(1)", -9_007_199_254_740_993L);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.Breadth;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -17,6 +18,7 @@ class ConsoleFormsIT extends ConsoleFixture {
   private static final Duration CLOCK_ERROR = Duration.ofMinutes(10);
 
   @Test
+  @Breadth
   void aFormSendsOnlyItsChangesAndFollowsThoseOfOthers() {
     cell.control("PUT", "/sign-up", Map.of("mode", "open", "terms", "old terms", "per_day", 50));
     open(OPERATOR, "sign-ups");
@@ -51,6 +53,7 @@ class ConsoleFormsIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aFormNoticesANewerScheduleAndKeepsTimesWhateverTheBrowsersClock() {
     openBrowser();
     page.clock().setSystemTime(Instant.now().minus(CLOCK_ERROR).toEpochMilli());
@@ -95,6 +98,7 @@ class ConsoleFormsIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anErrorNamesItsFieldByItsLabel() {
     expectRefusal(400);
     cluster.configure("orders", Map.of("retentionEnabled", true, "retentionSeconds", 60));

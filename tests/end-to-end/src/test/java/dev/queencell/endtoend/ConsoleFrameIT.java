@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
@@ -60,6 +61,7 @@ class ConsoleFrameIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void theFirstViewIsSmallAndAPollKeepsTheFocus() {
     cluster.push("orders", "eu", 1);
     open(OPERATOR, "");
@@ -116,6 +118,7 @@ class ConsoleFrameIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anOperatorsMenuBeginsWithTheCellAndStockPartitionsReadAsNoLimit() {
     var id =
         cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).findValue("id").stringValue();
@@ -130,6 +133,7 @@ class ConsoleFrameIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void blockedPushesAreAnnounced() {
     var id =
         cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).findValue("id").stringValue();
@@ -185,6 +189,7 @@ class ConsoleFrameIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aBrokerNeedsNoSignInUnlessItAsksForTokens() throws GeneralSecurityException {
     var queues = cell.processes.brokerUrl() + "/console/queues";
     openBrowser();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.Breadth;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -14,6 +15,7 @@ import tools.jackson.databind.JsonNode;
 /** Tests pushing and viewing messages and their traces in the web console. */
 class ConsoleMessagesIT extends ConsoleFixture {
   @Test
+  @Breadth
   void aMessageShowsItsHeadersAndACopyKeepsThem() {
     var headers = "{\"type\":\"<b>paid</b>\"}";
     open(ADMIN, "messages");
@@ -31,6 +33,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aPushSaysWhatBecameOfItAndThePayloadKeepsItsText() {
     var payload =
         "{\"20\": 1.10,\"10\":\"O'Neil\",\"id\":12345678901234567890123,\"id\":[{\"data\":\"]\\\"\"}]}";
@@ -90,6 +93,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aMessageIsFoundByStatusAndIdAndHasAnAddress() {
     cluster.push("orders", "eu", "done");
     cluster.ack("billing", cluster.pop("orders", "billing"), "completed", null);
@@ -132,6 +136,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aMessageWhoseIdNoPathCanHoldIsOpenedAndItsDeadLetterDeleted() {
     for (var id : List.of("./in/a.csv", "..")) {
       var item = Map.of("queue", "files", "transactionId", id, "payload", "file " + id);
@@ -149,6 +154,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aPartitionIsReadByOffset() {
     List.of("first", "second", "third").forEach(word -> cluster.push("orders", "eu", word));
     open(ADMIN, "queue?queue=orders&tab=partitions");
@@ -165,6 +171,7 @@ class ConsoleMessagesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aTraceShowsItsStepsOverQueues() {
     var queues = new String[] {"orders", "payments", "parcels"};
     for (var queue : queues) {

@@ -10,6 +10,7 @@ import com.icegreen.greenmail.util.ServerSetup;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +30,7 @@ class ConsoleNoticesIT extends ConsoleFixture {
   private String key;
 
   @Test
+  @Breadth
   void anAdminIsMailedAboutADeadConsumerClosesTheTenantAndGetsItBackWhole() throws Exception {
     smtp = new GreenMail(new ServerSetup(Ports.free(), "127.0.0.1", "smtp"));
     smtp.start();
@@ -75,6 +77,7 @@ class ConsoleNoticesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aBrowserAtTheBareUrlFindsTheSignUpAndTheTutorial() {
     cell.control(
         "PUT",
@@ -107,6 +110,7 @@ class ConsoleNoticesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anOperatorDeletesAnUnusedPlan() {
     cell.control("PUT", "/plans/fre", Map.of("like", "free"));
     open(OPERATOR, "tenants?tab=plans");

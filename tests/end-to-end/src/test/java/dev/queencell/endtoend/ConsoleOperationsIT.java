@@ -7,6 +7,7 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ class ConsoleOperationsIT extends ConsoleFixture {
   private static final String POPS = "/cells/bench/broker/system/maintenance/pop";
 
   @Test
+  @Breadth
   void anOpenScreenShowsThatProcessesHaveDied() {
     open(OPERATOR, "cell");
     assertThat(health("broker")).hasText("healthy");
@@ -61,6 +63,7 @@ class ConsoleOperationsIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void operationsNamesWhatWaitsAndASignUpRequestStaysUntilItIsDecided() {
     var email = "waiting@%s.example".formatted(cluster.slug());
     cell.control("PUT", "/sign-up", Map.of("mode", "open"));
@@ -106,6 +109,7 @@ class ConsoleOperationsIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aTenantsPageShowsWhatIsInForceAndItsDialogsKeepWhatWasThere() {
     cell.control("PUT", "/plans/bursty", Map.of("like", "free", "req_burst", 40));
     cell.control("PUT", "/plans/bursty", Map.of("max_req_per_sec", 8, "traces", true));

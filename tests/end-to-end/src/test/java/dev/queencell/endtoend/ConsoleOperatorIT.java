@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,6 +25,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
   private static final String SWITCHES = "/cells/bench/broker/system/";
 
   @Test
+  @Breadth
   void theCellShowsItsTrafficAndLeavesUnknownNumbersOpen() {
     Await.until(
         "a sample has pushes",
@@ -47,6 +49,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anOperatorBeginsWithTheTenantsInTroubleAndFindsAnyCluster() {
     cluster.configure("orders", Map.of("retryDelay", 3_600_000));
     cluster.deadLetters("orders", 3, "declined");
@@ -77,6 +80,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void everySwitchPausesAndResumesAtTheBroker() {
     open(OPERATOR, "cell");
     flip("pushes", "maintenance", "maintenanceMode");
@@ -146,6 +150,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void theCellSaysUpToWhenItCouldBeRecovered() throws IOException {
     var home = cell.folder.resolve("home");
     var running = Files.createDirectories(home.resolve("conf")).resolve("archive.unit.json");
@@ -166,6 +171,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aRestoredClusterNamesItsBackupAndIsDeletedWithoutItsTenant() {
     open(OPERATOR, "operations");
     sees("Cell bench has never been backed up");
@@ -253,6 +259,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anOperatorMovesAClusterToAnotherCell() throws SQLException {
     try (var session = cell.processes.messages.dataSource("postgres").getConnection();
         var statement = session.createStatement()) {
@@ -273,6 +280,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anOperatorSwitchesTheLimitsOfAllProxies() {
     open(OPERATOR, "tenants?tab=plans");
     sees("Limits are enforced");

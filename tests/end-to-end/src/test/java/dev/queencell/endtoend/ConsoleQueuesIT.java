@@ -55,6 +55,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void theFirstConsumerChoosesTheModeWhichAnAdminChangesLater() {
     var mode = "Delivery mode (FIFO or work queue)";
     open(ADMIN, "queues");
@@ -85,6 +86,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void stateAndButtonFollowTheJobThatKeepsFailingBehindALongOne() {
     cluster.configure("jobs", Map.of("delivery", "shared", "retryDelay", 0, "leaseTime", 3_600));
     cluster.push("jobs", "acme", "long");
@@ -117,6 +119,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aViewerLearnsWhyEachConsumerStandsStill() {
     cluster.configure("orders", Map.of("retryDelay", 3_600_000, "leaseTime", 3_600));
     cluster.configure("reminders", Map.of("delayedProcessing", 3_600));
@@ -178,6 +181,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anAdminTakesAQueueWithAnOddNameThroughItsLife() {
     var name = "Grüße an/alle?#50%+<b>";
     var path = "Gr%C3%BC%C3%9Fe%20an%2Falle%3F%2350%25%2B%3Cb%3E";
@@ -238,6 +242,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aDialogDoesNotRecreateAQueueThatWasDeletedMeanwhile() {
     // The deletion may overtake a dialog's look at the queue.
     expectRefusal(404);
@@ -283,6 +288,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anOperatorMovesAndDeletesAGroup() {
     List.of("eu", "eu", "asia").forEach(partition -> cluster.push("orders", partition, 1));
     cluster.ack("billing", cluster.pop("orders", "billing"), "completed", null);
@@ -314,6 +320,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void theResetOfAGroupThatPopsByNameMovesOnlyWhatItReads() {
     List.of("eu", "eu", "asia").forEach(partition -> cluster.push("orders", partition, 1));
     cluster.get("/api/v1/pop/queue/orders/partition/eu?consumerGroup=eu&subscriptionMode=new");
@@ -325,6 +332,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anAdminIsLedToTheMessageThatHoldsAGroupUp() {
     cluster.configure("orders", Map.of("retryDelay", 3_600_000));
     cluster.push("orders", "eu", "harmless");
@@ -362,6 +370,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void theHistoryOfTheBacklogCountsTheQueuesAskedForAndNoNeighbour() {
     List.of("orders", "orders", "mails").forEach(queue -> cluster.push(queue, "eu", 1));
     cell.newCluster().push("orders", "eu", 1);

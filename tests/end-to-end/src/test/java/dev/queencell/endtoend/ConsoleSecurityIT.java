@@ -10,6 +10,7 @@ import com.icegreen.greenmail.util.ServerSetup;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import dev.queencell.state.session.SecondFactors;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.Ports;
 import java.time.Instant;
 import java.util.Map;
@@ -25,6 +26,7 @@ class ConsoleSecurityIT extends ConsoleFixture {
   private static final String MAILBOX = "uta@xn--gre-6ka8i.example";
 
   @Test
+  @Breadth
   void aPersonJoinsASecondTenantAndSignsInWithASecondFactor() throws Exception {
     int port = Ports.free();
     var smtp = new GreenMail(new ServerSetup(port, "127.0.0.1", "smtp"));
@@ -72,6 +74,7 @@ class ConsoleSecurityIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void removingAnAdminNamesTheAccountsAndKeysThatTheAdminMayHave() {
     open(ADMIN, "keys");
     press("New API key");

@@ -9,6 +9,7 @@ import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
  */
 class ConsoleSqsIT extends ConsoleFixture {
   @Test
+  @Breadth
   void anAdminMakesSqsQueuesWhoseJobsRaiseNoAlarmOnTheirOrdinaryWay() {
     for (var target : List.of("", "failed")) {
       open(ADMIN, "queues");
@@ -56,6 +58,7 @@ class ConsoleSqsIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void messagesThatRanOutOfReceivesAreCountedListedAndRedriven() {
     var sqs = failThreeInvoices();
     open(VIEWER, "queues");

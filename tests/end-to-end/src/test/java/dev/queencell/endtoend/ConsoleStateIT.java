@@ -3,6 +3,7 @@ package dev.queencell.endtoend;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.testsupport.Breadth;
 import java.io.IOException;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -36,6 +37,7 @@ class ConsoleStateIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void pairsAreFoundPagedEditedAndDeleted() {
     put(List.of("cart/1", "cart/2"), Map.of("id", Long.MAX_VALUE));
     put(IntStream.rangeClosed(100, 200).mapToObj(n -> "session/" + n).toList(), 1);
@@ -93,6 +95,7 @@ class ConsoleStateIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aTimerIsSetLookedAtAndCancelledAloneOrWithItsQueue() {
     cluster.configure("mails", Map.of());
     open(ADMIN, "timers");
@@ -127,6 +130,7 @@ class ConsoleStateIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aScheduleIsSetEditedAndCancelled() {
     open(VIEWER, "timers");
     sees("No queue has timers");
@@ -186,6 +190,7 @@ class ConsoleStateIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anEphemeralQueueShowsItsPartitions() {
     cluster.post(
         "/api/v1/ephemeral/push",

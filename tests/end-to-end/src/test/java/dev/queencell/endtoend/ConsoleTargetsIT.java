@@ -10,6 +10,7 @@ import com.microsoft.playwright.options.AriaRole;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.Breadth;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -86,6 +87,7 @@ class ConsoleTargetsIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void theOperatorAndTheTenantSeeThatTargetsAreOff() {
     setTarget();
     cell.processes.restartProxy(ConsoleCell.proxySettings("off"));
@@ -152,6 +154,7 @@ class ConsoleTargetsIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aTestMessageThatIsNotDeliveredSaysWhy() {
     status = 500;
     cluster.configure(
@@ -184,6 +187,7 @@ class ConsoleTargetsIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aTestMessageThatAResetSkipsWasNotDeliveredAndItsTargetIsFailing() {
     status = 500;
     cluster.configure("mails", Map.of("retryDelay", 3_600_000));
@@ -216,6 +220,7 @@ class ConsoleTargetsIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void aFailingOrStoppedTargetIsNamedAsTheCauseOfItsBacklog() {
     status = 502;
     setTarget();
@@ -244,6 +249,7 @@ class ConsoleTargetsIT extends ConsoleFixture {
   }
 
   @Test
+  @Breadth
   void anOperatorSeesTheHostsOfAClusterAndTurnsItsTargetsOff() {
     setTarget();
     var other = cell.newCluster();

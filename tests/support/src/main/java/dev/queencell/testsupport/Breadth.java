@@ -7,8 +7,8 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Marks a slow test that adds a further case for a feature that another test already covers. The CI
- * run before a merge ({@code .ci/run}) skips it; {@code tests/all.sh} and Maven run it.
+ * Marks a slow test that adds a further case, or leaves the main path of a journey. The CI run
+ * before a merge ({@code .ci/run}) skips it; {@code tests/all.sh} and Maven run it.
  */
 @Tag("breadth")
 @Retention(RetentionPolicy.RUNTIME)
