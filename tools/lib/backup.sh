@@ -9,6 +9,7 @@ MOVE_WAIT_S=3600
 
 cmd_backup() {
   local with_base='' BACKUPS BACKUP_ORIGIN BACKUP_AT DATABASE_BYTES DRAFT_SECRETS LAST_MOVE
+  local -A DATABASE_FACTS
   local -A pruned made
   if ((${#WORDS[@]} != 1)); then wrong_use 'backup takes the folder for the backups'; fi
   if [[ -n $OPT_KEEP ]]; then check_whole --keep "$OPT_KEEP" 1 "$BACKUPS_KEPT_MAX"; fi
@@ -51,9 +52,10 @@ prune_backups() {
   if [[ -n ${pruned[REPORT]:-} ]]; then say "${pruned[REPORT]}"; fi
 }
 
-# open_backups DIR: sets BACKUPS, BACKUP_ORIGIN and DRAFT. Each home has one draft, so the next backup removes that of a killed one.
+# open_backups DIR: sets BACKUPS, BACKUP_ORIGIN, DRAFT, LAST_MOVE and DATABASE_FACTS. Each home has one draft, so the next
+# backup removes that of a killed one.
 open_backups() {
-  local mark id born
+  local mark id born answers
   BACKUPS=$(realpath -m -- "$1")
   refuse_part_of_cell "$BACKUPS"
   if ! (umask 077 && mkdir -p -- "$BACKUPS") 2>/dev/null || [[ ! -w $BACKUPS ]]; then die "can't write in $BACKUPS"; fi
@@ -67,20 +69,19 @@ open_backups() {
   # Without a birth time from the file system, the age of a secret serves; it is never greater than the home's.
   born=$(stat -c %W -- "$QUEENCELL_HOME/.lock" 2>/dev/null) || true
   if [[ $born != [1-9]* ]]; then born=$(stat -L -c %Y -- "$(secret_file admin-token)"); fi
-  id=$(must_query_database STATEPG cell-id)
+  answers=$(must_query_database STATEPG cell-id,last-move,database-facts)
+  IFS=, read -r id LAST_MOVE 'DATABASE_FACTS[STATEPG]' <<<"$answers"
+  DATABASE_FACTS[PG]=$(must_query_database PG database-facts)
   mark=$(secret_text "$(home_mark_file)")
   BACKUP_ORIGIN=("--cell-id=$id" "--home-mark=$mark" "--home-born=$born") DRAFT=$BACKUPS/.unfinished-${mark:0:16}
 }
 
-# has_no_move: sets LAST_MOVE.
-has_no_move() {
-  LAST_MOVE=$(must_query_database STATEPG last-move) || exit 1
-  [[ $LAST_MOVE != *' '* ]]
-}
+read_last_move() { LAST_MOVE=$(must_query_database STATEPG last-move) || exit 1; }
+is_moving() { [[ $LAST_MOVE == *' '* ]]; }
 
 await_moves() {
   local deadline=$((SECONDS + MOVE_WAIT_S))
-  until has_no_move; do
+  while read_last_move && is_moving; do
     if ((SECONDS > deadline)); then die "the cluster ${LAST_MOVE#* } is still moving after $MOVE_WAIT_S s"; fi
     sleep 2
   done
@@ -88,9 +89,9 @@ await_moves() {
 
 # write_draft_between_moves: a cluster that moves between the two dumps may be in neither cell's backup.
 write_draft_between_moves() {
-  local tries=0
+  local tries=0 before
   write_draft
-  while [[ $(must_query_database STATEPG last-move) != "$LAST_MOVE" ]]; do
+  while before=$LAST_MOVE && read_last_move && [[ $LAST_MOVE != "$before" ]]; do
     if ((++tries == BACKUP_TRIES)); then die "clusters have moved during each of $BACKUP_TRIES attempts; run this again when the moves are done"; fi
     say 'a move has begun during the backup, which begins again'
     write_draft
@@ -103,11 +104,11 @@ write_draft() {
   DATABASE_BYTES=0
   rm -rf -- "$DRAFT"
   for key in PG STATEPG; do
-    facts=$(must_query_database "$key" database-facts)
+    facts=${DATABASE_FACTS[$key]}
     provide_pg_tool pg_dump "${facts% *}"
     tool[$key]=$PG_TOOL DATABASE_BYTES=$((DATABASE_BYTES + ${facts#* }))
   done
-  if ! has_no_move; then step "wait for the move of ${LAST_MOVE#* }" await_moves; fi
+  if is_moving; then step "wait for the move of ${LAST_MOVE#* }" await_moves; fi
   BACKUP_AT=$EPOCHSECONDS
   make_private_draft
   copy_settings

@@ -196,18 +196,22 @@ add_pg_setting() {
   return 1
 }
 
-# query_database KEY NAME [FIRST-STATEMENT]: runs sql/NAME.sql, and prints its rows.
+# query_database KEY NAME,… [FIRST-STATEMENT]: runs each sql/NAME.sql in one JVM, and prints the rows.
 query_database() {
-  tools_jar sql --jdbc-url "$(pg_get "$1" JDBC_URL)" --user "$(pg_get "$1" USER)" --password-file "$(pg_get "$1" PASSWORD_FILE)" \
-    <<<"${3:-}$(<"$QUEENCELL_ROOT/tools/lib/sql/$2.sql")"
+  local name sql=${3:-}
+  for name in ${2//,/ }; do sql+=$(<"$QUEENCELL_ROOT/tools/lib/sql/$name.sql")$'\n'; done
+  tools_jar sql --jdbc-url "$(pg_get "$1" JDBC_URL)" --user "$(pg_get "$1" USER)" --password-file "$(pg_get "$1" PASSWORD_FILE)" <<<"$sql"
 }
 
-# must_query_database KEY NAME [SQL BEFORE]: what sql/NAME.sql prints between << and >>.
+# must_query_database KEY NAME,… [SQL BEFORE]: what each sql/NAME.sql prints between << and >>, joined by commas.
 must_query_database() {
-  local said selected='<<([^>%]*)>>'
+  local said answers='' selected='<<([^>%]*)>>(.*)'
   said=$(query_database "$1" "$2" "SET queencell.cell = '$QUEENCELL_CELL_SLUG';${3:-}" 2>&1 9>&-) || true
-  if [[ ! $said =~ $selected ]]; then die "can't ask ${1,,}: ${said%%$'\n'*}" "$(cell_command status)"; fi
-  printf '%s' "${BASH_REMATCH[1]}"
+  for _ in ${2//,/ }; do
+    if [[ ! $said =~ $selected ]]; then die "can't ask ${1,,}: ${said%%$'\n'*}" "$(cell_command status)"; fi
+    answers+=,${BASH_REMATCH[1]} said=${BASH_REMATCH[2]}
+  done
+  printf '%s' "${answers#,}"
 }
 
 # run_single_user KEY < SQL: on a stopped server, in PostgreSQL's single-user mode, which opens no port. The owner's settings

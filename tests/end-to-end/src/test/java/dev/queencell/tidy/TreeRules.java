@@ -23,7 +23,7 @@ final class TreeRules {
   private static final Pattern STATEMENT = Pattern.compile("(?m)^-- name: (\\w+)$");
   private static final Pattern NAME = Pattern.compile("[\"/]([\\w./-]++)(?=\")");
   private static final Pattern SCRIPT_QUERY =
-      Pattern.compile("(?:query|read)_database \\S+ ([\\w-]+)");
+      Pattern.compile("(?:query|read)_database \\S+ ([\\w,-]+)");
   private static final Pattern MIGRATION = Pattern.compile("[VR][0-9_.]*__\\w+\\.sql");
   private static final Pattern LINK = Pattern.compile("\\[[^\\]]*\\]\\(([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("^#{1,6} +(.*)$");
@@ -83,7 +83,10 @@ final class TreeRules {
     var names = new HashSet<String>();
     for (var file : files) {
       if (file.path().endsWith(".sh") && module(file).equals(module)) {
-        SCRIPT_QUERY.matcher(file.text()).results().forEach(call -> names.add(call.group(1)));
+        SCRIPT_QUERY
+            .matcher(file.text())
+            .results()
+            .forEach(call -> names.addAll(List.of(call.group(1).split(",", -1))));
       }
       if (file.isJava() && module(file).equals(module)) {
         for (var text = NAME.matcher(file.text()); text.find(); ) {
