@@ -28,7 +28,7 @@ env:
 jobs:
   tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 120 }}
+    timeout-minutes: ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && 180 || 120 }}
     # .ci/run installs Debian's packages. Its tests make control groups, mounts and network namespaces.
     container:
       image: python:3.15-bookworm
@@ -51,8 +51,8 @@ jobs:
           distribution: temurin
           java-version: 25
       - run: git config --system --add safe.directory "$PWD"
-      # The nightly run is the whole of tests/all.sh.
-      - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
+      # The nightly run and a release run the whole of tests/all.sh.
+      - run: .ci/run ${{ (github.event_name == 'schedule' || github.ref_type == 'tag') && '--all' || '' }}
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

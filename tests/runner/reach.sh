@@ -7,13 +7,22 @@
 #   a service's core   its own tests, and commands.bats
 #   a feature          its tests and those of the features that import it, the service's *Test, and commands.bats
 #                      In both cases also the tests of other modules, and the bats files, whose paths name the changed
-#                      folder: features/move reaches MoveIT. An .sql file reaches the folder growth.
+#                      folder: features/move reaches MoveIT. JOURNEYS adds those that go by other names. An .sql file
+#                      reaches the folder growth.
 #   another module     its tests, those of the modules that depend on it, and the bats files that start JVMs
 #   scripts, packaging, or what the bats files share: all bats files
 #   a document: nothing more; any other file: everything
 
 CHECKS=(lint languages spotless error-prone)
 SERVICES=(broker proxy state-db)
+# By a service's folder: the journeys whose steps outside the gate test it, though their names don't tell.
+declare -A JOURNEYS=(
+  [backup]=cells.bats [broker]=backup-restore.bats [cli]='backup-restore.bats cells.bats' [crypto]=backup-restore.bats
+  [move]='backup-restore.bats cells.bats ConsoleOperatorIT.java' [targets]='dev.bats measure.bats'
+  [edge]='cell.bats clients.bats' [groups]=ConsoleQueuesIT.java [browse]=ConsoleMessagesIT.java [traces]=ConsoleMessagesIT.java
+  [kv]=ConsoleStateIT.java [timers]=ConsoleStateIT.java [ephemeral]=ConsoleStateIT.java [session]=ConsoleSecurityIT.java
+  [signup]=ConsoleSelfServiceIT.java [mail]=ConsoleNoticesIT.java [watch]=ConsoleOperationsIT.java
+)
 
 # The reached tests, and the services whose code has changed.
 declare -A REACHED=() CHANGED_SERVICES=()
@@ -79,7 +88,7 @@ with_importers() {
 # reach_folder SERVICE FOLDER: for a change in that folder of its main code. Following the classes would leave out no
 # test, since nearly all start a whole service.
 reach_folder() {
-  local test feature name=${2##*/} own=.
+  local test feature name=${2##*/} own=. journeys=${JOURNEYS[${2##*/}]:-}
   CHANGED_SERVICES[$1]=1
   if [[ $2 =~ /features/([a-z]+) ]]; then
     own='Test\.java$'
@@ -88,6 +97,7 @@ reach_folder() {
   # The service's top package is no subject.
   if [[ $2 != */dev/queencell/*/* ]]; then name=commands.bats; fi
   for test in $(users_of "$1"); do
+    if [[ " $journeys " == *" ${test##*/} "* ]]; then reach "$test"; fi
     case ${test,,} in
       "$1"/*) if [[ $test =~ $own ]]; then reach "$test"; fi ;;
       */commands.bats | */dev/queencell/*/*"$name"* | tests/scripts/*"$name"*) reach "$test" ;;

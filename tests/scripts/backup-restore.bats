@@ -1,7 +1,8 @@
 #!/usr/bin/env bats
 # One cell's journey through the commands of docs/operators/backup.md, docs/operators/restore.md, docs/operators/trouble.md and
 # docs/operators/upgrading.md. It begins with `up --archive`, and later gets TLS, addresses, a key and an archive of the
-# operator's own. The steps run in order. Needs PostgreSQL 18's programs on PATH or in QUEENCELL_PG_PROGRAMS.
+# operator's own. The steps run in order, and those of the gate rely on none that is tagged breadth.
+# Needs PostgreSQL 18's programs on PATH or in QUEENCELL_PG_PROGRAMS.
 # For `-f 'major upgrade'`, QUEENCELL_OLD_PG_PROGRAMS may name those of an older version, on which the cell then begins.
 # shellcheck disable=SC2030,SC2031,SC2034 # a step chooses its cluster, backup and home by variables that the helpers read
 
@@ -61,6 +62,14 @@ teardown() {
   has 'the cell could be recovered up to 2'
 }
 
+@test "archive: a recovery has what was pushed after the backup" {
+  push recent archived
+  archive_now
+  recover
+  [[ $(restored take recent) == archived ]]
+}
+
+# bats test_tags=breadth
 @test "archive: a missing share or a damaged file is refused, and the time that the refusal names accepts the loss, also after a move of the archive" {
   push log between
   archive_now
@@ -88,6 +97,7 @@ teardown() {
   [[ $(restored take log) == 'before between' ]]
 }
 
+# bats test_tags=breadth
 @test "archive: a second folder of backups keeps its WAL, and a time before a folder's backups is refused" {
   kit backup "$SHARE/weekly" --keep 1
   until=$(sql 'SELECT now()')
@@ -99,6 +109,7 @@ teardown() {
   has 'has no backup with a base backup that had ended by'
 }
 
+# bats test_tags=breadth
 @test "archive: one cluster comes back as it was a moment before its queue was deleted, also from the older folder" {
   CLUSTER=mall KEY=$(tenant create mall | key_in)
   push orders early
@@ -110,6 +121,7 @@ teardown() {
   [[ $(take orders) == early ]]
 }
 
+# bats test_tags=breadth
 @test "archive: without its share the cell restarts and serves, and a backup has its dumps, deletes nothing and fails" {
   former=$(archive_folder pg)
   mv "$SHARE/wal" "$SHARE/away"
@@ -135,12 +147,14 @@ teardown() {
   [[ $(archive_folder pg) == "$former" ]]
 }
 
+# bats test_tags=breadth
 @test "archive: a restore that would leave out the archive's WAL must say so" {
   run own up --port-base "$(free_port_base)" --restore "$SHARE/weekly"
   exits 2
   has 'add --until latest'
 }
 
+# bats test_tags=breadth
 @test "archive: a damaged base backup is left out, and failed backups displace no good one" {
   fake pg_basebackup <<<"$(command -v pg_basebackup) \"\$@\" || exit; for one in \"\$@\"; do if [[ \$one == *.base ]]; then truncate -s -9000 \"\$one/base.tar.gz\"; fi; done"
   run kit backup "$SHARE/weekly" --keep 1
@@ -149,6 +163,7 @@ teardown() {
   [[ $(find "$SHARE/weekly" -name pg.base | wc -l) == 1 && $(find "$SHARE/weekly" -name pg.dump | wc -l) == 3 ]]
 }
 
+# bats test_tags=breadth
 @test "archive: WAL that was given up leaves the cell serving and unhealthy, and no replay crosses the gap, until the next backup" {
   archive_now
   # Only the threshold is made up: every disk is nearly full.
@@ -179,6 +194,7 @@ teardown() {
   kit status
 }
 
+# bats test_tags=breadth
 @test "secrets: up refuses to go on without one that data depends on" {
   encrypt sealed
   push sealed before
@@ -193,6 +209,7 @@ teardown() {
   done
 }
 
+# bats test_tags=breadth
 @test "secrets: a database's password alone counts as a change since the last backup" {
   digest() { kit_shell "QUEENCELL_HOME='$CELL_HOME'; load_cell_env; secrets_digest"; }
   [[ $(<"$CELL_HOME/conf/archive.unit.backup.json") == *"\"$(digest)\""* ]]
@@ -202,6 +219,7 @@ teardown() {
   [[ $changed != "$(digest)" ]]
 }
 
+# bats test_tags=breadth
 @test "secrets: all nine can be replaced, which asks for a backup" {
   sign_in() { at_proxy /auth/login -o /dev/null -w '%{http_code}' -c "$FOLDER/cookies" -d email=operator@localhost --data-urlencode "password@$1"; }
   session() { at_proxy /auth/security -o /dev/null -w '%{http_code}' -b "$FOLDER/cookies"; }
@@ -221,6 +239,7 @@ teardown() {
   [[ $(scram_iterations) == 4096 ]]
 }
 
+# bats test_tags=breadth
 @test "archive: once a missing file is back, a recovery has all that was archived, across changed secrets; after a mistaken take-over, the next is refused" {
   push log missing
   file=$(archive_folder pg)/$(last_wal pg).gz
@@ -249,6 +268,7 @@ teardown() {
   has 'may be a rehearsal'
 }
 
+# bats test_tags=breadth
 @test "secrets: the former key and the new one open a queue's messages" {
   push sealed after
   [[ $(take sealed) == 'before after' ]]
@@ -262,6 +282,7 @@ teardown() {
   has "--archive can't work beside archive_command"
 }
 
+# bats test_tags=breadth
 @test "archive: a copy of the home, and a rollback, leave the folder" {
   former=$(archive_folder pg)
   kit down
@@ -280,6 +301,7 @@ teardown() {
   [[ $(archive_folder pg) != "$former" ]]
 }
 
+# bats test_tags=breadth
 @test "archive: switching off and on leaves the folder, which goes with its last backup" {
   former=$(archive_folder pg)
   kit backup "$SHARE/last" --keep 1
@@ -290,6 +312,7 @@ teardown() {
   [[ $(markers | wc -l) == 1 && ! -e $former ]]
 }
 
+# bats test_tags=breadth
 @test "a major upgrade of PostgreSQL keeps every message" {
   encrypt carried
   push carried read
@@ -317,6 +340,7 @@ teardown() {
 
 # Keep this step after the major upgrade, which resets archive_timeout to 2 s, and before the next base backup,
 # whose checkpoint would start the timeout and so hide the fault.
+# bats test_tags=breadth
 @test "own archive: the timeout counts from the start, and after a crash" {
   push replayed before
   await_archive_timeout
@@ -332,7 +356,7 @@ teardown() {
   tenant create shop --email bob@shop.test | key_in >"$FOLDER/shop.key"
   tenant create gone | key_in >"$FOLDER/gone.key"
   CLUSTER=shop KEY=$(<"$FOLDER/shop.key") push orders one
-  for queue in orders dumped copied; do
+  for queue in orders rehearsed dumped copied; do
     encrypt "$queue"
     push "$queue" read
     push "$queue" unread
@@ -346,11 +370,11 @@ teardown() {
 
   BACKUP=$FOLDER/backups/dumps follow "$(commands_of backup.md 'Back up')"
   BACKUP=$FOLDER/backups/by-hand follow "$(<"$ROOT/tests/scripts/by-hand-backup.txt")"
-  push dumped later
-  push copied later
+  for queue in rehearsed dumped copied; do push "$queue" later; done
   [[ $(cd "$FOLDER"/backups/dumps/*/secrets && echo *) == 'queue-key sqs-secret' ]]
 }
 
+# bats test_tags=breadth
 @test "own archive: one that can't be read is refused, and then both servers are recovered to a point in time" {
   BACKUP=$FOLDER/backups/by-hand
   push replayed between
@@ -373,6 +397,7 @@ teardown() {
   [[ $(sql "SELECT count(*) FROM queen_proxy.tenants WHERE slug IN ('gone', 'late') AND status = 'active'" statepg) == 0 ]]
 }
 
+# bats test_tags=breadth
 @test "own archive: a base backup alone is restored into a rehearsal, unless it is cut short" {
   copy_backup by-hand
   refuses_cut_short pg/global/pg_control
@@ -405,6 +430,7 @@ teardown() {
   [[ $(tenant members acme-restored) == *ann@acme.test*admin* ]]
 }
 
+# bats test_tags=breadth
 @test "cluster: a deleted tenant comes back with the ages of the backup's time, and its cluster can be deleted" {
   CLUSTER=shop KEY=$(<"$FOLDER/shop.key")
   tenant delete shop --yes
@@ -424,6 +450,7 @@ teardown() {
   [[ $(tenant show shop --json | jq '.clusters | length') == 0 && $(api resources/queues) != *orders* ]]
 }
 
+# bats test_tags=breadth
 @test "cluster: a restore from a base backup overwrites nothing, and goes on where another was cut off" {
   BACKUP=$FOLDER/backups/by-hand
   other=$(tenant create acme --cluster other --plan bench | key_in)
@@ -444,6 +471,7 @@ teardown() {
   has 'was restored before'
 }
 
+# bats test_tags=breadth
 @test "backup: a failed one leaves nothing; a good one dumps the messages first, is quiet, and prunes only this home's backups" {
   mkdir -p "$BACKUP/2000-03-03T000000Z"
   fake pg_dump <<<"if [[ \$* == *queen_proxy* ]]; then echo 'the connection broke'; exit 1; fi; exec $(command -v pg_dump) \"\$@\""
@@ -473,6 +501,7 @@ teardown() {
   eventually 30 has_age
 }
 
+# bats test_tags=breadth
 @test "backup: it waits for a move, and begins again after one that comes between its dumps" {
   psql=(psql -XqU queencell -d "$(setting QUEENCELL_STATEPG_JDBC_URL | cut -d : -f 2-)")
   PGPASSWORD=$(<"$CELL_HOME/secrets/statepg-password") && export PGPASSWORD
@@ -497,6 +526,12 @@ teardown() {
   eventually 10 gone "$(<"$FOLDER/disk/begun")"
 }
 
+@test "dumps: a rehearsal has the data of the backup's time" {
+  BACKUP=$FOLDER/backups/dumps run rehearse
+  is_rehearsal_with rehearsed
+}
+
+# bats test_tags=breadth
 @test "dumps: a restore into one's own PostgreSQL is refused without the keys, and by the page has all as it was" {
   pair=$(api sqs/credentials -X POST)
   copy_backup dumps
@@ -532,6 +567,7 @@ teardown() {
   [[ $(kit_shell "QUEENCELL_HOME='$OWN_HOME'; load_cell_env; find_jdk; require_keys_of_former_home; echo \"\$STEP_NOTE\"") == *'another broker serves it' ]]
 }
 
+# bats test_tags=breadth
 @test "dumps: a rehearsal is refused on a disk that is too small, and stopped and undone on one that it fills" {
   copy_backup dumps
   sed -i "s/^DATABASE_BYTES=.*/DATABASE_BYTES=$((1 << 50))/" "$MADE/backup.env"
@@ -549,6 +585,7 @@ teardown() {
   [[ -z $(ls -A "$OWN_HOME/pg") && ! -e $OWN_HOME/up ]]
 }
 
+# bats test_tags=breadth
 @test "dumps: one that is cut short, or lacks the schema or its key, is refused, and the next up finishes a restore that was killed" {
   OWN_HOME=$REHEARSAL
   mkdir -p "$OWN_HOME/secrets"
@@ -580,6 +617,7 @@ teardown() {
   [[ $kept == 'queue-key session-secret sqs-secret' ]]
 }
 
+# bats test_tags=breadth
 @test "dumps: a rehearsal takes no backup, calls no target, archives nothing, and does not take over beside its original" {
   OWN_HOME=$REHEARSAL
   for words in "backup $FOLDER/none" 'up --targets trusted' "up --archive $FOLDER/none" 'up --take-over'; do
@@ -613,6 +651,7 @@ teardown() {
   has '; Secure'
 }
 
+# bats test_tags=breadth
 @test "TLS: the loader trusts the home's certificate, and records its machine" {
   "$ROOT/loader.sh" --home "$CELL_HOME" -mode provision -tenants 1
   run "$ROOT/loader.sh" --home "$CELL_HOME" -mode cloud -rate 50 -duration 3 -out "$FOLDER" -run-id tls
@@ -651,6 +690,7 @@ teardown() {
   all_well
 }
 
+# bats test_tags=breadth
 @test "dumps: a rehearsal takes over once its original has stopped, with that one's addresses" {
   OWN_HOME=$REHEARSAL
   kit down
@@ -664,6 +704,7 @@ teardown() {
   [[ $(restored take dumped) == replaced ]]
 }
 
+# bats test_tags=breadth
 @test "the original starts again without an option, and has its TLS and its addresses" {
   OWN_HOME=$REHEARSAL own down
   kit up

@@ -144,6 +144,7 @@ teardown() {
   [[ $(pid_of broker) == "$broker" ]]
 }
 
+# bats test_tags=breadth
 @test "--capacity limits the home's own cell, and restarts nothing" {
   proxy=$(pid_of proxy)
   kit up --capacity 1
@@ -169,6 +170,7 @@ teardown() {
   exits 0
 }
 
+# bats test_tags=breadth
 @test "caps, --enforce and settings, a wrong one too, restart only what they must, and a tenant that pushes meets no failure" {
   broker=$(pid_of broker) proxy=$(pid_of proxy) state=$(pid_of state)
   begin_sending "$CELL_HOME"
@@ -228,6 +230,7 @@ teardown() {
   [[ ! -e $CELL_HOME/run/broker.tmp/left && -e $CELL_HOME/run/proxy.tmp/left ]]
 }
 
+# bats test_tags=breadth
 @test "a client that connects while the proxy is stopped or killed is answered by the next proxy" {
   for signal in TERM KILL; do
     before=$(pid_of proxy)
@@ -239,6 +242,7 @@ teardown() {
   done
 }
 
+# bats test_tags=breadth
 @test "a process that fails again and again waits longer each time, and status tells how long and how it ended" {
   local -a waits=()
   # Each look at it kills it anew, until it is met while it waits. A supervisor is frozen meanwhile, since status takes
@@ -264,6 +268,7 @@ teardown() {
   pid_changed proxy "$first"
 }
 
+# bats test_tags=breadth
 @test "a killed supervisor and its process are started again by up, the others stay" {
   if [[ $(setting QUEENCELL_CAP) == systemd ]]; then skip 'systemd supervises'; fi
   broker=$(pid_of broker) state=$(pid_of state)
@@ -355,6 +360,7 @@ begin_point() {
   echo "$point" >"$CELL_HOME/run/point.lock"
 }
 
+# bats test_tags=breadth
 @test "reset refuses while a measured point runs, unless forced; --with-proxy restarts the proxy too, and waits until both have warmed up" {
   proxy=$(pid_of proxy)
   begin_point
@@ -370,6 +376,7 @@ begin_point() {
   eventually 30 all_well
 }
 
+# bats test_tags=breadth
 @test "down and a changing up refuse while a measured point runs, unless forced" {
   begin_point
   run kit down
@@ -395,6 +402,7 @@ begin_point() {
   all_well
 }
 
+# bats test_tags=breadth
 @test "a second cell lives beside the first, with an existing server for its messages" {
   OWN_HOME=$FOLDER/second
   # The first cell's server is the second one's existing one.
@@ -419,6 +427,7 @@ begin_point() {
   kit psql <<<'DROP DATABASE elsewhere WITH (FORCE);' >/dev/null
 }
 
+# bats test_tags=breadth
 @test "no command on a copy of the home reaches the original" {
   OWN_HOME=$FOLDER/copy
   mkdir -p "$OWN_HOME"/{pg,statepg}

@@ -102,6 +102,7 @@ register_as_image() (
   has 'still has clusters, such as acme'
 }
 
+# bats test_tags=breadth
 @test "shared state: a drain waits for the cell's backup" {
   # This backup lasts until the drain has waited for it.
   fake pg_dump <<<"if [[ \$* == *queen_proxy* ]]; then touch '$FOLDER/dumping'; until grep -qs waiting '$FOLDER/drain'; do sleep 0.2; done; fi; exec $(command -v pg_dump) \"\$@\""
@@ -117,6 +118,7 @@ register_as_image() (
   has 'back up every cell, and stop this one'
 }
 
+# bats test_tags=breadth
 @test "shared state: the drained cell is removed and stays removed, and no message is lost" {
   on "$SECOND" './vm-cell.sh down'
   on "$FIRST" "$(page 'Remove a cell')"
@@ -140,6 +142,7 @@ register_as_image() (
   [[ $(take) == old ]]
 }
 
+# bats test_tags=breadth
 @test "mere broker: its refusal of the proxy's token is no fault of the tenant's API key" {
   local register="tools/tenant.sh cell second http://127.0.0.1:$((PORTS[$SECOND] + 3)) --capacity 200 --secret-file"
   on "$FIRST" "$register $FIRST/secrets/broker-token"
@@ -149,6 +152,7 @@ register_as_image() (
   push new
 }
 
+# bats test_tags=breadth
 @test "mere broker: its backup is recorded, and the cluster is restored from it" {
   back_up "$SECOND"
   on "$FIRST" "$(page "Record a broker's backup")"
@@ -159,6 +163,7 @@ register_as_image() (
   has '2 messages'
 }
 
+# bats test_tags=breadth
 @test "mere broker: the cluster is found after the first cell's loss" {
   kit down --purge
   run on "$FIRST" "./vm-cell.sh up --restore '$FIRST-backups' --take-over"

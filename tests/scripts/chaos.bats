@@ -87,6 +87,7 @@ wrong() {
   nothing_runs "$FOLDER/home"
 }
 
+# bats test_tags=breadth
 @test "a cell on a primary and its synchronous standby loses nothing when the primary is killed" {
   need_jars_built
   open_folder

@@ -293,6 +293,7 @@ patterns_under_refusals() {
   ephemeral_enabled true
 }
 
+# bats test_tags=breadth
 @test "consumers of the published library go on by themselves through every restart, and nothing is lost" {
   local version proxy
   proxy=$(setting QUEENCELL_PROXY_URL)

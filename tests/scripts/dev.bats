@@ -107,6 +107,7 @@ left_nothing() { nothing_runs "$TMPDIR" 2>/dev/null && [[ -z $(ls -A "$TMPDIR") 
   python3 "$BATS_TEST_DIRNAME/dev_signals.py" "$ROOT"
 }
 
+# bats test_tags=breadth
 @test "a starting dev never refuses its key, and tells when a target fails and recovers" {
   port=$(free_port_base) base=$(free_port_base)
   QUEEN_URL=http://127.0.0.1:$((base + 4))
@@ -164,6 +165,7 @@ http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Application).handle_requ
   left_nothing
 }
 
+# bats test_tags=breadth
 @test "two runs at once have their own ports and the same SQS pair, and SIGTERM ends a run with its command" {
   for run in first second; do
     "$ROOT/vm-cell.sh" dev --no-build -- bash -c 'env | grep -E "^(AWS_[AS].*KEY|QUEEN_URL)" | sort >"$0"; sleep 600 & echo $! >"$0.pid"; wait' "$run" 3>&- &
@@ -177,6 +179,7 @@ http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Application).handle_requ
   left_nothing
 }
 
+# bats test_tags=breadth
 @test "a kept home keeps its messages and its random key, and another key replaces the former, also back again" {
   given=$QUEEN_KEY
   QUEEN_KEY='' start_dev --home kept --plan free
@@ -195,6 +198,7 @@ http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Application).handle_requ
   nothing_runs "$FOLDER/kept"
 }
 
+# bats test_tags=breadth
 @test "a start leaves class archives that the next one maps, and a killed dev leaves neither a process nor a file" {
   export JAVA_HOME=$QUICK_JDK/real QUEENCELL_AOT=1 QUEENCELL_CACHE=$FOLDER/cache
   dev --prepare

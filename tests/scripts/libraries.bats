@@ -154,6 +154,7 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
   timeout 300 node manual.mjs 2>&1 | without_rate_warning | diff expected -
 }
 
+# bats test_tags=breadth
 @test "generated clients of both languages configure, push and pop" {
   echo 'post_hooks: []' >generator.yml
   "$PYTHON_GENERATOR/openapi-python-client" generate --path openapi.json --meta none --config generator.yml --fail-on-warning
@@ -163,8 +164,10 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 }
 
 @test "the FastAPI example passes its tests, and serves a job's result" { fastapi_example; }
+# bats test_tags=breadth
 @test "the Django example passes its tests, and survives dropped database connections" { django_example; }
 @test "the Express example passes its tests and a type check, and writes a mail" { express_example; }
+# bats test_tags=breadth
 @test "the Spring Boot example is built from the cell's URL, passes its test, and sends each order once through a kill" { spring_boot_example; }
 
 @test "the calls of the Python library" { python python_calls.py; }
@@ -180,6 +183,7 @@ without_rate_warning() { grep -vF "the plan's rate limit is reached"; }
 @test "the calls of the TypeScript library" { new_tenant && timeout 900 node typescript-calls.mjs; }
 
 @test "the receivers in FastAPI, Django and Hono answer signed calls, and get the jobs of a target" { call_receivers; }
+# bats test_tags=breadth
 @test "the requests of a Cloudflare Worker share one client" { new_tenant && timeout 900 node "$ROOT/tests/scripts/libraries/workers.mjs"; }
 
 @test "in a queue that nobody has declared, only the jobs of a named partition wait for each other" { scenario undeclared_queue; }

@@ -52,6 +52,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
   has 'URL         https://127.0.0.1:'
 }
 
+# bats test_tags=breadth
 @test "a capacity run of one step ends in a sentence, a table of costs and a report" {
   run "$ROOT/tools/capacity.sh" --home "$CELL_HOME" --no-build --out "$FOLDER/capacity" --force --tenants 12 \
     --mix silent=25,idle=25,active=50 --seconds 2 --warmup 1 --drain 60 --p99-ms 60000 --price 6 --disk 500 3>&-
@@ -64,6 +65,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
   grep -q 'data-figure="capacity-1"' "$FOLDER/capacity/report.html"
 }
 
+# bats test_tags=breadth
 @test "a quick search says how many tenants fit, and nothing of their costs" {
   run "$ROOT/tools/capacity.sh" --home "$CELL_HOME" --no-build --out "$FOLDER/quick" --force --quick --tenants 4 \
     --mix active=100 --seconds 2 --warmup 1 --drain 60 --p99-ms 60000 3>&-
@@ -73,6 +75,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
   [[ $(jq '.tenants | length' "$FOLDER/quick/proxy-4.json") == 4 ]]
 }
 
+# bats test_tags=breadth
 @test "a neighbour that is refused or reconnects leaves the quiet tenants without an error" {
   run neighbours neighbours --seconds 2 --p99-ms 60000 ignores-429 reconnects
   exits 0
@@ -81,6 +84,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
   grep -q 'data-figure="neighbours-1"' "$FOLDER/neighbours/report.html"
 }
 
+# bats test_tags=breadth
 @test "a p99 above the limit fails the run, and an unknown kind is refused" {
   run neighbours strict --seconds 1 --p99-ms 1 none
   exits 3
@@ -90,6 +94,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
   has "'noisy'"
 }
 
+# bats test_tags=breadth
 @test "a load is received by targets, and hanging targets are called" {
   "$ROOT/loader.sh" --home "$CELL_HOME" -mode provision -tenants 2
   run "$ROOT/loader.sh" --home "$CELL_HOME" -mode cloud -calls-per-tenant 4 -partitions 4 -rate 20 -duration 2 -drain 60 -out "$FOLDER/calls" 3>&-
@@ -100,6 +105,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
   jq -e '.kinds[0].neighbourAnswers["call that hangs"] > 0' "$FOLDER/hanging/neighbours.json"
 }
 
+# bats test_tags=breadth
 @test "of the queues without a tenant, the operator's make a cell live, and the loader's do not" {
   "$ROOT/loader.sh" --home "$CELL_HOME" -mode order -queue any-name -messages 1 -out "$BATS_TEST_TMPDIR"
   run why_live
@@ -126,6 +132,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
   [[ $(as_customer resources/queues) == *orders* ]]
 }
 
+# bats test_tags=breadth
 @test "a series refuses a live cell as its second side, and a live cell's database for a new home" {
   series=("$ROOT/tools/compare.sh" --no-build --home "$BATS_TEST_TMPDIR/new" --out "$BATS_TEST_TMPDIR/out" --port-base "$(free_port_base)")
   url=postgres://queencell:$(<"$CELL_HOME/secrets/pg-password")@127.0.0.1:$(setting QUEENCELL_PORT_PG)/queencell
@@ -138,6 +145,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
   done
 }
 
+# bats test_tags=breadth
 @test "a series gets a scratch cell with the live cell's caps, certificate and plans, and removes it" {
   kit psql statepg <<<"UPDATE queen_proxy.plans SET max_retained_bytes = 7654321 WHERE code = 'free';"
   broker=$(pid_of broker)
@@ -149,6 +157,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
   [[ -z $(compgen -G "$CELL_HOME/scratch-*") && $(pid_of broker) == "$broker" ]]
 }
 
+# bats test_tags=breadth
 @test "a running migration makes progress, and one that waits for a lock does not" {
   session() { kit psql <<<"SET application_name = '$1'; BEGIN; SELECT pg_advisory_xact_lock(56); SELECT pg_sleep(600);"; }
   # shellcheck disable=SC2317 # called by name
@@ -170,6 +179,7 @@ as_customer() { curl -fsSk --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FIL
   eventually 60 all_well
 }
 
+# bats test_tags=breadth
 @test "a memory cap below the planned memory restarts the cell with smaller heaps, behind an open port" {
   if ! capped; then skip 'there is no cap here to change'; fi
   run kit up --cell-mem 1

@@ -62,6 +62,19 @@ runs() {
   runs 'broker (1), commands.bats, tests/end-to-end (3)'
 }
 
+@test "a folder of a service reaches the journeys that test it under another name" {
+  file tests/scripts/cells.bats 'load cells'
+  commit
+  file state-db/src/main/java/dev/queencell/state/features/move/New.java
+  runs 'cells.bats, commands.bats, error-prone, spotless, tests/end-to-end (1)'
+}
+
+@test "every listed journey exists" {
+  # shellcheck disable=SC2016 # text for another shell
+  for name in $(bash -c 'source tests/runner/reach.sh && echo "${JOURNEYS[*]}"'); do find "$ROOT/tests" -name "$name" | grep .; done
+  [[ -n $name ]]
+}
+
 @test "a library reaches the modules that depend on it, however far" {
   file lib/platform/src/main/resources/text
   commit

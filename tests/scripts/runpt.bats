@@ -71,6 +71,7 @@ summary() { tr -d ' \n' <"$RECORD/p1.summary.json"; }
   [[ $(grep -c '^Example: ' <<<"$output") == 1 ]]
 }
 
+# bats test_tags=breadth
 @test "the load begins only after the cell's warm-up, whose progress is shown; a bound of 0 waits for none" {
   cd "$BATS_TEST_TMPDIR"
   echo '{"warming":true,"warmUpPercent":40}' >live
@@ -105,6 +106,7 @@ summary() { tr -d ' \n' <"$RECORD/p1.summary.json"; }
   done
 }
 
+# bats test_tags=breadth
 @test "a crossed threshold ends a point that passed with 4, and a shape brings its options and tenants" {
   loader <<END
 if [[ \$* == *provision* ]]; then exec echo "made \${*: -1} tenants"; fi
@@ -153,6 +155,7 @@ END
   done
 }
 
+# bats test_tags=breadth
 @test "a point that never began leaves nothing, keeps its message and status, and can be taken again" {
   # Exit status 2: the loader refused its options. Status 1: it ended before the load.
   for status_wanted in 2 1; do
@@ -176,6 +179,7 @@ END
   [[ -e $RECORD/p1.summary.json ]]
 }
 
+# bats test_tags=breadth
 @test "a load that was broken off without a record keeps what there is" {
   mkdir -- "$RECORD"
   loader <<<"printf 'seconds\\n' >'$RECORD/p1-interval.csv'; exit 1"
@@ -206,6 +210,7 @@ END
   [[ $(<"$RECORD/p1.sample.json") == *'database'*'refused'* ]]
 }
 
+# bats test_tags=breadth
 @test "the screen gets only what the table does not tell, and the file all that the loader printed" {
   local counts='duplicate 0 extra 0 cross 0 order 0 refused 0 failed 0 shed 0 PASS'
   local -a kept=(
@@ -246,6 +251,7 @@ start_point() {
   eventually 120 test -s "$RECORD/p1.stdout"
 }
 
+# bats test_tags=breadth
 @test "one point at a time; what a killed one left is taken over" {
   loader <<<"echo runs; until [[ -e $BATS_TEST_TMPDIR/end ]]; do sleep 0.05; done"
   start_point
@@ -264,6 +270,7 @@ start_point() {
   done
 }
 
+# bats test_tags=breadth
 @test "Ctrl-C lets the loader finish its partial record, and leaves what there is" {
   loader < <(
     printf 'trap %q TERM\necho runs\n' "$(record_line ',"partial":true'); exit 130"
@@ -281,6 +288,7 @@ start_point() {
   [[ ! -e $CELL/run/point.lock ]]
 }
 
+# bats test_tags=breadth
 @test "Ctrl-C before the loader listens is an interruption, too" {
   loader <<<'echo runs; while :; do sleep 0.05; done'
   start_point
@@ -292,6 +300,7 @@ start_point() {
   has 'the point never began'
 }
 
+# bats test_tags=breadth
 @test "a sampler that dies in the middle is told and does not end the run" {
   loader < <(
     record_line
@@ -310,6 +319,7 @@ start_point() {
   [[ -e $RECORD/p1.summary.json ]]
 }
 
+# bats test_tags=breadth
 @test "a script that is killed takes its sampler along" {
   loader <<<"echo runs; until [[ -e $BATS_TEST_TMPDIR/end ]]; do sleep 0.05; done"
   start_point
@@ -319,6 +329,7 @@ start_point() {
   : >"$BATS_TEST_TMPDIR/end"
 }
 
+# bats test_tags=breadth
 @test "beside busy processes it refuses; with --force the record says so" {
   loader < <(record_line)
   # One hog takes a CPU; a tenth of a larger machine takes more of them.
@@ -343,6 +354,7 @@ start_point() {
   has "nothing of 'p1' is left"
 }
 
+# bats test_tags=breadth
 @test "beside a point of another cell it refuses" {
   loader <<<"echo runs; until [[ -e $BATS_TEST_TMPDIR/end ]]; do sleep 0.05; done"
   start_point
@@ -357,6 +369,7 @@ start_point() {
   wait "$POINT"
 }
 
+# bats test_tags=breadth
 @test "a sampler that can't start is told and does not end the run" {
   rm -- "$RUNPT_ROOT/tools/measure/target/measure.jar"
   : >"$RUNPT_ROOT/tools/measure/target/measure.jar"

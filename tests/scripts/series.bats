@@ -166,6 +166,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   done
 }
 
+# bats test_tags=breadth
 @test "what only the plan can tell is refused before a cell is touched" {
   tool ceiling --from 10 --to 5
   exits 2
@@ -207,6 +208,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   [[ -s $OUT/ladder.csv && -s $OUT/ladder.json ]]
 }
 
+# bats test_tags=breadth
 @test "a cell that is up with these caps is measured as it is and stays up" {
   cell_up 1 4
   tool ceiling --cell-cpus 1.0 --cell-mem 4 --rates 500 --warmup 0
@@ -216,6 +218,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   has 'and no higher rate was tried'
 }
 
+# bats test_tags=breadth
 @test "a cell that is up with other caps gets them back" {
   cell_up 2 8
   tool ceiling --cell-cpus 1 --cell-mem 4 --rates 500
@@ -224,12 +227,14 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   [[ $(grep '^vm-cell' "$CALLS" | tail -n 1) == *'--cell-cpus 2 --cell-mem 8' ]]
 }
 
+# bats test_tags=breadth
 @test "--keep-up leaves the cell as it was measured" {
   tool ceiling --rates 500 --keep-up
   exits 0
   [[ $(calls '^vm-cell.sh down') == 0 ]]
 }
 
+# bats test_tags=breadth
 @test "a cell that does not come up ends it with the reason" {
   : >"$CELL.broken"
   tool ceiling --rates 500
@@ -237,6 +242,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   has 'no port is free'
 }
 
+# bats test_tags=breadth
 @test "--target broker takes the shape s2, and the loader's options win" {
   cell_up 1 4
   tool ceiling --target broker --rates 500 -- -tenants 2 -payload 1024
@@ -245,6 +251,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   grep -q -- '-target broker -tenants 2 -payload 1024 -rate 500 ' "$CALLS"
 }
 
+# bats test_tags=breadth
 @test "the pipeline has its own option for the rate and needs no tenants" {
   cell_up 1 4
   tool ceiling --shape s5 --rates 100 --warmup 3 --seconds 9
@@ -253,6 +260,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   [[ $(calls '^loader.sh') == 0 ]]
 }
 
+# bats test_tags=breadth
 @test "--shape none takes the loader's options alone" {
   cell_up 1 4
   tool ceiling --shape none --rates 100 --warmup 0 -- -mode openloop -verify
@@ -260,6 +268,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   grep -q -- " -- -mode openloop -verify -rate 100 -duration 45 -drain 45$" "$CALLS"
 }
 
+# bats test_tags=breadth
 @test "where no rate passes it ends with 3 and still shows the table" {
   cell_up 1 4
   ceiling_at 1
@@ -269,6 +278,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   [[ $(points) == rate-500 ]]
 }
 
+# bats test_tags=breadth
 @test "a verdict that is no PASS stops the ladder" {
   cell_up 1 4
   : >"$BATS_TEST_TMPDIR/losing"
@@ -277,6 +287,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   has 'limited by verdict'
 }
 
+# bats test_tags=breadth
 @test "--resume keeps the points that are there; without it a ladder is not written over" {
   cell_up 1 4
   tool ceiling --rates 500,1000 --warmup 0
@@ -293,6 +304,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   has "can't be resumed with other options: its rates is"
 }
 
+# bats test_tags=breadth
 @test "a machine that is not quiet yet is waited for, and --force goes to the points" {
   cell_up 1 4
   : >"$BATS_TEST_TMPDIR/noisy"
@@ -309,6 +321,7 @@ END
   has 'force is 1'
 }
 
+# bats test_tags=breadth
 @test "a point that the loader refuses ends the ladder with the reason" {
   cell_up 1 4
   : >"$BATS_TEST_TMPDIR/refusing"
@@ -317,6 +330,7 @@ END
   has 'no such option'
 }
 
+# bats test_tags=breadth
 @test "Ctrl-C asks the point to end, leaves what is finished, and puts the cell back" {
   ceiling_at 5000
   tool ceiling --rates 500,1000 --warmup 0 --keep-up
@@ -358,6 +372,7 @@ END
   [[ $(points) == broker-500-2 ]]
 }
 
+# bats test_tags=breadth
 @test "a paired comparison is one run on the cell as it is, and ends in a sentence and a report" {
   cell_up 1 4
   script runpt.sh <<'END'
@@ -372,6 +387,7 @@ END
   grep -q 'no difference found in CPU' "$OUT/report.html"
 }
 
+# bats test_tags=breadth
 @test "two sets of the loader's options can be compared, also on two cells" {
   cell_up 1 4
   tool compare --rates 500 --rounds 1 --warmup 0 --a '-pop-batch 10' --b '-pop-batch 500 -payload 64' --a-name small --b-name large -- -lease-time 9
@@ -393,6 +409,7 @@ END
   has "the cell in $CELL-2 is down"
 }
 
+# bats test_tags=breadth
 @test "a comparison whose verdicts are no PASS counts nothing" {
   cell_up 1 4
   : >"$BATS_TEST_TMPDIR/losing"

@@ -135,6 +135,7 @@ start_tasks_and_kill_the_broker() {
   timeout 120 node consumer.mjs
 }
 
+# bats test_tags=breadth
 @test "the page's Spring listener gets its message" {
   local jdk
   jdk=$(setting QUEENCELL_JDK)

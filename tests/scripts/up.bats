@@ -88,6 +88,7 @@ teardown() {
   exits 0
 }
 
+# bats test_tags=breadth
 @test "a training run that is broken off leaves neither process nor half a cache" {
   OWN_HOME=$FOLDER/training
   copy_home "$OWN_HOME"
@@ -102,6 +103,7 @@ teardown() {
   [[ -z $(find "$OWN_HOME/lib" -name '*.aot*') ]]
 }
 
+# bats test_tags=breadth
 @test "the next up finishes one that was killed, on a data folder that was there before; an up beside it says who is at it" {
   OWN_HOME=$FOLDER/killed
   mkdir -p "$OWN_HOME/pg/lost+found"
@@ -212,6 +214,7 @@ teardown() {
   has "can't create the home"
 }
 
+# bats test_tags=breadth
 @test "a new jar or JDK asks for training, which also works for a service that has a cache" {
   mkdir -p "$FOLDER/one-new"/{lib,log,run,conf}
   run kit_shell "QUEENCELL_HOME='$FOLDER/one-new' QUEENCELL_AOT=1"'
