@@ -112,8 +112,10 @@
     <postgresql.version>42.7.15</postgresql.version>
     <roaringbitmap.version>2.0.0</roaringbitmap.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <!-- The version that Spring Boot manages. -->
+    <!-- The versions that Spring Boot manages. -->
     <spring.version>7.1.1</spring.version>
+    <hibernate.version>7.4.18.Final</hibernate.version>
+    <jakarta-persistence.version>3.2.0</jakarta-persistence.version>
     <spring-boot.version>4.2.1</spring-boot.version>
     <!-- For tests: the receivers are held to this library's signatures. -->
     <standardwebhooks.version>1.3.0</standardwebhooks.version>

@@ -43,6 +43,19 @@
       <version>${spring-boot.version}</version>
       <scope>provided</scope>
     </dependency>
+    <!-- The connection of a web request's entity manager, in applications that have JPA. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-orm</artifactId>
+      <version>${spring.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>jakarta.persistence</groupId>
+      <artifactId>jakarta.persistence-api</artifactId>
+      <version>${jakarta-persistence.version}</version>
+      <scope>provided</scope>
+    </dependency>
     <!-- The outbox's gauges, in applications that have metrics. -->
     <dependency>
       <groupId>io.micrometer</groupId>
@@ -156,6 +169,12 @@
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-jdbc</artifactId>
           <version>${spring-boot.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.hibernate.orm</groupId>
+          <artifactId>hibernate-core</artifactId>
+          <version>${hibernate.version}</version>
           <scope>test</scope>
         </dependency>
         <dependency>

@@ -1,12 +1,21 @@
 package dev.queencell.client.spring;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
+
 import dev.queencell.client.NewMessage;
 import dev.queencell.client.QueenClient;
 import dev.queencell.client.Sender;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.Ordered;
@@ -22,23 +31,50 @@ final class Outbox implements SmartLifecycle {
   /** The outbox stops after the listeners, the web server and the executors, which all send. */
   private static final int PHASE = 0;
 
+  private record Partition(String queue, String name) {
+    Partition(NewMessage message) {
+      this(message.queue(), Objects.requireNonNullElse(message.partition(), ""));
+    }
+
+    /** PostgreSQL can't be asked for U+0000, and the cell refuses it. */
+    boolean isNamed() {
+      return !name.isEmpty() && !(queue + name).contains("\0");
+    }
+  }
+
   private final OutboxTable table;
+  private final TransactionTracker transactions;
+  private final BacklogWatch watch;
   private final ApplicationContext context;
   private final String application;
   private final QueenClient client;
   private final Map<String, Relay> relays = new HashMap<>();
   private volatile boolean running;
+  private volatile boolean hasStopped;
 
   Outbox(
       OutboxTable table,
+      TransactionTracker transactions,
       ApplicationContext context,
       QueenClient client,
       Declarations declarations) {
     this.table = table;
     this.context = context;
     this.client = client;
-    application = context.getEnvironment().getProperty("spring.application.name", "application");
-    relays.put(application, new Relay(table, application, client, declarations.done()));
+    this.transactions = transactions;
+    application = context.getEnvironment().getProperty("spring.application.name", "");
+    if (application.isBlank()) {
+      throw new IllegalStateException(
+          """
+          the outbox needs spring.application.name, since each application sends only the rows of \
+          queen_outbox that have its name. Rows that were written without a name belong to "%1$s": \
+          to keep them, set spring.application.name=%1$s, and rename the application only once the \
+          table is empty. To go without the outbox, set queen.outbox-enabled=false\
+          """
+              .formatted(OutboxTable.UNNAMED));
+    }
+    watch = new BacklogWatch(application);
+    relays.put(application, new Relay(table, application, client, declarations.done(), watch));
   }
 
   /**
@@ -50,9 +86,7 @@ final class Outbox implements SmartLifecycle {
    */
   boolean add(String template, Sender sender, List<NewMessage> messages, Runnable sendNow) {
     boolean isOpen = TransactionSynchronizationManager.isSynchronizationActive();
-    // A callback after the end commits by itself, on the connection that its thread still holds:
-    // threads that each wait for a second one can exhaust the pool.
-    if (!(isOpen ? table.isInTransaction() : table.hasIdleConnection())) {
+    if (!(isOpen ? isInTransaction() : hasIdleConnection())) {
       return false;
     }
     var name = nameOf(template, sender);
@@ -67,6 +101,66 @@ final class Outbox implements SmartLifecycle {
     return true;
   }
 
+  private boolean isInTransaction() {
+    return transactions.isOpenOn(table.source()) && table.awaitsCommit();
+  }
+
+  /**
+   * A callback after a transaction's end commits by itself, on the connection that its thread still
+   * holds: threads that each wait for a second one can exhaust the pool.
+   */
+  private boolean hasIdleConnection() {
+    return !transactions.isBoundBySuspended(table.source()) && table.hasIdleConnection();
+  }
+
+  /**
+   * Stores those messages of a send outside a transaction that would overtake waiting rows of their
+   * partitions, and commits. It stores none if the thread may hold a connection, for the pool's
+   * sake, or after the stop, when the pool may be closed.
+   *
+   * @return for each message what was stored, or null if it is still to be sent
+   */
+  List<@Nullable NewMessage> addBehindWaiting(
+      String template, Sender sender, List<NewMessage> messages) {
+    var named = messages.stream().map(Partition::new).filter(Partition::isNamed).toList();
+    if (named.isEmpty()
+        || hasStopped
+        || TransactionSynchronizationManager.isActualTransactionActive()
+        || transactions.holdsConnectionOf(table.source())) {
+      return Collections.nCopies(messages.size(), null);
+    }
+    var name = nameOf(template, sender);
+    var stored =
+        table.separately(own -> {
+          var waiting = waitingOf(own, name, named);
+          var behind =
+              messages.stream()
+                  .map(each ->
+                      waiting.contains(new Partition(each)) ? each.identified().checked() : null)
+                  .toList();
+          if (!waiting.isEmpty()) {
+            own.insert(name, behind.stream().filter(Objects::nonNull).map(sender::traced).toList());
+          }
+          return behind;
+        });
+    if (stored.stream().anyMatch(Objects::nonNull)) {
+      relayOf(name, sender).wake();
+    }
+    return stored;
+  }
+
+  private static Set<Partition> waitingOf(OutboxTable table, String sender, List<Partition> named) {
+    var waiting = new HashSet<Partition>();
+    named.stream()
+        .distinct()
+        .collect(groupingBy(Partition::queue, mapping(Partition::name, toList())))
+        .forEach((queue, names) ->
+            table
+                .waitingPartitions(sender, queue, names)
+                .forEach(each -> waiting.add(new Partition(queue, each))));
+    return waiting;
+  }
+
   /** All templates of the application's client share a relay, and so keep a common order. */
   private String nameOf(String template, Sender sender) {
     return sender.equals(client) ? application : application + "/" + template;
@@ -75,15 +169,16 @@ final class Outbox implements SmartLifecycle {
   private synchronized Relay relayOf(String name, Sender sender) {
     var relay =
         relays.computeIfAbsent(
-            name, _ -> new Relay(table, name, sender, CompletableFuture.completedFuture(null)));
+            name,
+            _ -> new Relay(table, name, sender, CompletableFuture.completedFuture(null), null));
     if (running) {
       relay.start();
     }
     return relay;
   }
 
-  OutboxTable.Backlog backlog() {
-    return table.backlog();
+  BacklogWatch watch() {
+    return watch;
   }
 
   @Override
@@ -107,6 +202,7 @@ final class Outbox implements SmartLifecycle {
 
   private synchronized List<Relay> setRunning(boolean value) {
     running = value;
+    hasStopped = !value;
     return List.copyOf(relays.values());
   }
 

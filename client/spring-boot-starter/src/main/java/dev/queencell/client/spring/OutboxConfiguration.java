@@ -1,12 +1,16 @@
 package dev.queencell.client.spring;
 
 import dev.queencell.client.QueenClient;
+import dev.queencell.client.spring.OutboxTable.Backlog;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.sql.SQLException;
+import java.util.function.Supplier;
+import java.util.function.ToDoubleFunction;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -16,7 +20,9 @@ import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitializat
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Role;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 
 /**
  * Defines the {@link Outbox}, its health and its metrics. Only a connection tells whether the
@@ -30,20 +36,40 @@ class OutboxConfiguration {
   @DependsOnDatabaseInitialization
   @Nullable Outbox queenOutbox(
       ObjectProvider<DataSource> sources,
+      TransactionTracker transactions,
       ApplicationContext context,
       QueenClient client,
       Declarations declarations,
-      QueenProperties properties)
-      throws SQLException {
+      QueenProperties properties) {
     var source = properties.outboxEnabled() ? sources.getIfUnique() : null;
-    var table = source == null ? null : OutboxTable.open(source);
-    return table == null ? null : new Outbox(table, context, client, declarations);
+    var table = source == null ? null : open(source);
+    return table == null ? null : new Outbox(table, transactions, context, client, declarations);
+  }
+
+  private static @Nullable OutboxTable open(DataSource source) {
+    try {
+      return OutboxTable.open(source);
+    } catch (OutboxSchema.Refusal e) {
+      throw e;
+    } catch (SQLException | RuntimeException e) {
+      throw new IllegalStateException(
+          "the outbox can't be opened; to start without it, set queen.outbox-enabled=false: " + e,
+          e);
+    }
+  }
+
+  @Bean
+  @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+  static TransactionTracker queenTransactionTracker() {
+    return new TransactionTracker();
   }
 
   /** Only a singleton's name stands for its sender after a restart. */
   @Bean
   static BeanPostProcessor queenOutboxUsers(
-      ConfigurableListableBeanFactory beans, ObjectProvider<Outbox> outbox) {
+      ConfigurableListableBeanFactory beans,
+      ObjectProvider<Outbox> outbox,
+      TransactionTracker transactions) {
     return new BeanPostProcessor() {
       @Override
       public Object postProcessBeforeInitialization(Object bean, String name) {
@@ -51,6 +77,9 @@ class OutboxConfiguration {
             && beans.containsBean(name)
             && beans.isSingleton(name)) {
           template.use(outbox, name);
+        }
+        if (bean instanceof AbstractPlatformTransactionManager manager) {
+          transactions.track(manager);
         }
         return bean;
       }
@@ -63,7 +92,7 @@ class OutboxConfiguration {
   static class Monitoring {
     @Bean
     @Nullable HealthContributor queenOutboxHealthIndicator(@Nullable Outbox outbox) {
-      return outbox == null ? null : new OutboxHealth(outbox);
+      return outbox == null ? null : new OutboxHealth(outbox.watch());
     }
   }
 
@@ -74,17 +103,24 @@ class OutboxConfiguration {
     MeterBinder queenOutboxMetrics(ObjectProvider<Outbox> outboxes) {
       return registry ->
           outboxes.ifAvailable(outbox -> {
-            Gauge.builder("queen.outbox.waiting", () -> outbox.backlog().waiting())
+            Gauge.builder("queen.outbox.waiting", lastRead(outbox, Backlog::waiting))
                 .description("Jobs that are committed, and not yet sent")
                 .register(registry);
-            Gauge.builder("queen.outbox.age", () -> outbox.backlog().ageSeconds())
+            Gauge.builder("queen.outbox.age", lastRead(outbox, Backlog::ageSeconds))
                 .description("How long the oldest of the waiting jobs has waited")
                 .baseUnit("seconds")
                 .register(registry);
-            Gauge.builder("queen.outbox.set.aside", () -> outbox.backlog().setAside())
+            Gauge.builder("queen.outbox.set.aside", lastRead(outbox, Backlog::setAside))
                 .description("Jobs that the cell refuses until they are changed")
                 .register(registry);
           });
+    }
+
+    private static Supplier<Number> lastRead(Outbox outbox, ToDoubleFunction<Backlog> figure) {
+      return () -> {
+        var read = outbox.watch().backlog();
+        return read == null ? Double.NaN : figure.applyAsDouble(read);
+      };
     }
   }
 }

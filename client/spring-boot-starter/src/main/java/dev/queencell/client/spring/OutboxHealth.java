@@ -8,17 +8,16 @@ import org.springframework.boot.health.contributor.HealthIndicator;
  * {@code DOWN} for those: all instances share the table, so one oversized order would take them all
  * out of their load balancer.
  */
-record OutboxHealth(Outbox outbox) implements HealthIndicator {
+record OutboxHealth(BacklogWatch watch) implements HealthIndicator {
   /** Covers rows without an error, such as those whose sender no instance has. */
   private static final long LATE_SECONDS = 60;
 
   @Override
   public Health health() {
-    OutboxTable.Backlog backlog;
-    try {
-      backlog = outbox.backlog();
-    } catch (RuntimeException e) {
-      return Health.down(e).build();
+    var backlog = watch.backlog();
+    if (backlog == null) {
+      var failure = watch.failure();
+      return (failure == null ? Health.unknown() : Health.down(failure)).build();
     }
     boolean isWell = backlog.error() == null && backlog.ageSeconds() < LATE_SECONDS;
     var health = isWell ? Health.up() : Health.status("DEGRADED");

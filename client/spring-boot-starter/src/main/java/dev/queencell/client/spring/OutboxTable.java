@@ -1,55 +1,58 @@
 package dev.queencell.client.spring;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.queencell.client.Codec;
 import dev.queencell.client.NewMessage;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.io.ClassPathResource;
-import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
-import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.ClassUtils;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The table {@code queen_outbox} in the application's PostgreSQL. It holds all of a relay's state,
- * so any instance can take over at any time. Statements run in the caller's transaction.
- * Thread-safe.
+ * so any instance can take over at any time. Statements run in the caller's transaction, unless
+ * their method says otherwise. Thread-safe.
  */
 final class OutboxTable {
+  /** The sender of the rows that an application without a name has written. */
+  static final String UNNAMED = "application";
+
   /** A batch fits the burst of every plan, also while its workers take messages. */
   private static final int BATCH_ROWS_MAX = 50;
 
   private static final int BATCH_BYTES_MAX = 512 << 10;
   private static final TypeReference<Map<String, String>> HEADERS = new TypeReference<>() {};
+  private static final boolean HAS_JPA =
+      ClassUtils.isPresent(
+          "org.springframework.orm.jpa.EntityManagerHolder", OutboxTable.class.getClassLoader());
 
-  private static final String CREATE = statement("create");
-  private static final String LOCK_CREATION = statement("lock-creation");
-  private static final String INSPECT = statement("inspect");
-  private static final String HAS_WRITTEN = statement("has-written");
-  private static final String INSERT = statement("insert");
-  private static final String DUE_QUEUES = statement("due-queues");
-  private static final String LOCK_RELAY = statement("lock-relay");
-  private static final String NEXT_BATCH = statement("next-batch");
-  private static final String DELETE = statement("delete");
-  private static final String SET_ASIDE = statement("set-aside");
-  private static final String HOLD = statement("hold");
-  private static final String BACKLOG = statement("backlog");
+  private static final String READ_COMMITTED = OutboxSql.read("read-committed");
+  private static final String WAITING_PARTITIONS = OutboxSql.read("waiting-partitions");
+  private static final String HAS_WRITTEN = OutboxSql.read("has-written");
+  private static final String INSERT = OutboxSql.read("insert");
+  private static final String DUE_QUEUES = OutboxSql.read("due-queues");
+  private static final String LOCK_RELAY = OutboxSql.read("lock-relay");
+  private static final String NEXT_BATCH = OutboxSql.read("next-batch");
+  private static final String DELETE = OutboxSql.read("delete");
+  private static final String SET_ASIDE = OutboxSql.read("set-aside");
+  private static final String HOLD = OutboxSql.read("hold");
+  private static final String POSTPONE = OutboxSql.read("postpone");
+  private static final String RESUME_DUE = OutboxSql.read("resume-due");
+  private static final String BACKLOG = OutboxSql.read("backlog");
 
   /** A waiting message, whose delay is what remains until its due time. */
   record Row(long id, NewMessage message) {}
@@ -57,12 +60,12 @@ final class OutboxTable {
   /**
    * What the table holds.
    *
+   * @param unnamed waiting rows that an application without a name has left
    * @param ageSeconds of the oldest waiting row
    * @param error why a queue is held back, or else why a row was set aside
    */
-  record Backlog(long waiting, long setAside, long ageSeconds, @Nullable String error) {}
-
-  private record Access(String login, @Nullable Boolean mayUse) {}
+  record Backlog(
+      long waiting, long setAside, long unnamed, long ageSeconds, @Nullable String error) {}
 
   private final DataSource source;
   private final JdbcTemplate template;
@@ -74,8 +77,10 @@ final class OutboxTable {
     template = new JdbcTemplate(source);
     database = JdbcClient.create(template);
     ownTransaction = new TransactionTemplate(new JdbcTransactionManager(source));
-    // What is read after a lock must be newer than the lock.
-    ownTransaction.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
+  }
+
+  private static OutboxTable on(Connection connection) {
+    return new OutboxTable(new SingleConnectionDataSource(connection, true));
   }
 
   /**
@@ -84,48 +89,63 @@ final class OutboxTable {
    * @return null if the database is no PostgreSQL
    * @throws IllegalStateException with the SQL to run, if this user may not create or use the table
    */
-  static @Nullable OutboxTable open(DataSource source) throws SQLException {
+  static @Nullable OutboxTable open(DataSource bean) throws SQLException {
+    var source = DataSources.targetOf(bean);
     // On a connection of its own, since the first send of a starting application may be the caller.
     try (var connection = source.getConnection()) {
       if (!connection.getMetaData().getDatabaseProductName().equals("PostgreSQL")) {
         return null;
       }
-      var starting = new OutboxTable(new SingleConnectionDataSource(connection, true));
-      starting.ownTransaction.executeWithoutResult(_ -> starting.createIfMissing());
+      var starting = on(connection);
+      starting.inOwnTransaction(() -> {
+        OutboxSchema.createIfMissing(starting.template);
+        return starting;
+      });
     }
     return new OutboxTable(source);
   }
 
-  private void createIfMissing() {
-    template.execute(LOCK_CREATION);
-    var access = database.sql(INSPECT).query(Access.class).single();
-    var grant = "GRANT SELECT, INSERT, UPDATE, DELETE ON queen_outbox TO " + access.login() + ";";
-    if (access.mayUse() == null) {
-      try {
-        template.execute(CREATE);
-      } catch (DataAccessException e) {
-        throw refusal("create", CREATE + grant, e);
-      }
-    } else if (!access.mayUse()) {
-      throw refusal("use", grant, null);
+  DataSource source() {
+    return source;
+  }
+
+  /**
+   * What is read after a lock must be newer than the lock, and serializable reads would make the
+   * application's transactions fail.
+   */
+  private <T> T inOwnTransaction(Supplier<T> work) {
+    return ownTransaction.execute(_ -> {
+      template.execute(READ_COMMITTED);
+      return work.get();
+    });
+  }
+
+  /** Runs the work in a transaction of its own, for a thread that has no connection bound. */
+  <T> T separately(Function<OutboxTable, T> work) {
+    var open = HAS_JPA ? OpenEntityManager.ofThread(source) : null;
+    if (open != null) {
+      return open.onConnection(connection -> {
+        var borrowed = on(connection);
+        return borrowed.inOwnTransaction(() -> work.apply(borrowed));
+      });
     }
+    return inOwnTransaction(() -> work.apply(this));
   }
 
-  private static IllegalStateException refusal(String verb, String sql, @Nullable Throwable cause) {
-    return new IllegalStateException(
-        """
-        the application can't %s the table queen_outbox; run this SQL in its database, or set \
-        queen.outbox-enabled=false:
-        %s\
-        """
-            .formatted(verb, sql),
-        cause);
+  /** Whether the connection that is bound to the thread waits for a commit. */
+  boolean awaitsCommit() {
+    return Boolean.FALSE.equals(template.execute(Connection::getAutoCommit));
   }
 
-  /** Whether the thread's transaction is one of this database. */
-  boolean isInTransaction() {
-    return TransactionSynchronizationManager.hasResource(source)
-        && Boolean.FALSE.equals(template.execute(Connection::getAutoCommit));
+  /** Those of a queue's partitions that have waiting rows. */
+  List<String> waitingPartitions(String sender, String queue, List<String> partitions) {
+    return database
+        .sql(WAITING_PARTITIONS)
+        .param("sender", sender)
+        .param("queue", queue)
+        .param("partitions", partitions.toArray(String[]::new))
+        .query((row, _) -> row.getString(1))
+        .list();
   }
 
   void insert(String sender, List<NewMessage> messages) {
@@ -162,18 +182,15 @@ final class OutboxTable {
     });
   }
 
-  /** The queues that have waiting rows, and are not held back. */
+  /** The queues that have waiting rows, and are not held back; in a transaction of its own. */
   List<String> dueQueues(String sender) {
-    return database
-        .sql(DUE_QUEUES)
-        .param("sender", sender)
-        .query((row, _) -> row.getString(1))
-        .list();
+    return inOwnTransaction(
+        database.sql(DUE_QUEUES).param("sender", sender).query((row, _) -> row.getString(1))::list);
   }
 
   /** Runs the work in a transaction, under the sender's lock; false if another relay has that. */
   boolean tryExclusively(String sender, Runnable work) {
-    return ownTransaction.execute(_ -> {
+    return inOwnTransaction(() -> {
       boolean isMine =
           database.sql(LOCK_RELAY).param("sender", sender).query(Boolean.class).single();
       if (isMine) {
@@ -221,16 +238,24 @@ final class OutboxTable {
     database.sql(statement).param("id", row.id()).param("error", error.replace('\0', ' ')).update();
   }
 
-  Backlog backlog() {
-    return database.sql(BACKLOG).query(Backlog.class).single();
+  /** Takes a row out of its queue until it is due, with the rows there that are due later. */
+  void postpone(String sender, Row row) {
+    database
+        .sql(POSTPONE)
+        .param("sender", sender)
+        .param("queue", row.message().queue())
+        .param("id", row.id())
+        .update();
   }
 
-  private static String statement(String name) {
-    try {
-      return new ClassPathResource("outbox/" + name + ".sql", OutboxTable.class)
-          .getContentAsString(UTF_8);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  /** Puts back the postponed rows that are due; in a transaction of its own. */
+  void resumeDue(String sender) {
+    inOwnTransaction(database.sql(RESUME_DUE).param("sender", sender)::update);
+  }
+
+  /** In a transaction of its own. */
+  Backlog backlog() {
+    return inOwnTransaction(
+        database.sql(BACKLOG).param("unnamed", UNNAMED).query(Backlog.class)::single);
   }
 }

@@ -10,7 +10,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanCreationNotAllowedException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -23,6 +25,9 @@ import org.springframework.util.function.SingletonSupplier;
  * receipt is {@link PushStatus#DEFERRED}. On PostgreSQL a template that is a bean stores it in the
  * transaction, in an outbox. Otherwise the commit sends it, and throws a {@link SendException} with
  * the unsent messages if that fails.
+ *
+ * <p>Outside a transaction, a message joins the outbox if earlier ones of its named partition wait
+ * there, and is deferred too. So such a send throws if the outbox can't be read.
  */
 public class QueenTemplate {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -95,7 +100,7 @@ public class QueenTemplate {
   private List<Receipt> sendOrDefer(List<NewMessage> messages, Immediately now) {
     var encoded = messages.stream().map(message -> message.encoded(codecs::of)).toList();
     if (!Transactions.isWriting()) {
-      return now.send(encoded);
+      return sendInOrder(encoded, now);
     }
     var checked = encoded.stream().map(message -> message.identified().checked()).toList();
     var store = outbox.get();
@@ -105,9 +110,26 @@ public class QueenTemplate {
       }
       AfterCommit.current().add(checked, now::send);
     }
-    return checked.stream()
-        .map(message -> new Receipt(message.transactionId(), PushStatus.DEFERRED))
-        .toList();
+    return checked.stream().map(QueenTemplate::deferred).toList();
+  }
+
+  private List<Receipt> sendInOrder(List<NewMessage> messages, Immediately now) {
+    var store = messages.stream().anyMatch(each -> each.partition() != null) ? outbox.get() : null;
+    if (store == null) {
+      return now.send(messages);
+    }
+    var stored = store.addBehindWaiting(name, client, messages);
+    var rest =
+        IntStream.range(0, messages.size())
+            .filter(i -> stored.get(i) == null)
+            .mapToObj(messages::get)
+            .toList();
+    var receipts = (rest.isEmpty() ? List.<Receipt>of() : now.send(rest)).iterator();
+    return stored.stream().map(each -> each == null ? receipts.next() : deferred(each)).toList();
+  }
+
+  private static Receipt deferred(NewMessage message) {
+    return new Receipt(message.transactionId(), PushStatus.DEFERRED);
   }
 
   /**
@@ -116,7 +138,15 @@ public class QueenTemplate {
    */
   void use(ObjectProvider<Outbox> provider, String beanName) {
     name = beanName;
-    outbox = SingletonSupplier.ofNullable(provider::getIfAvailable);
+    outbox =
+        SingletonSupplier.ofNullable(() -> {
+          try {
+            return provider.getIfAvailable();
+          } catch (BeanCreationNotAllowedException closing) {
+            // A send of a @PreDestroy method leaves at once.
+            return null;
+          }
+        });
   }
 
   Sender sender() {

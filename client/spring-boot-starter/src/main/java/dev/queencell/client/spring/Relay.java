@@ -1,10 +1,12 @@
 package dev.queencell.client.spring;
 
+import dev.queencell.client.QueenStatusException;
 import dev.queencell.client.SendException;
 import dev.queencell.client.Sender;
 import dev.queencell.client.spring.OutboxTable.Row;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
@@ -20,6 +22,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>A confirmed row is deleted. After a crash it is sent again, with the same id.
+ *   <li>A row whose delay is refused, and which names no partition, is postponed until it is due.
  *   <li>A row that is at fault itself is set aside, and later ones pass it.
  *   <li>Any other failure holds back the row's queue, and no other.
  * </ul>
@@ -29,6 +32,12 @@ final class Relay {
 
   /** A commit wakes the relay. Polling finds retries, and the rows of dead instances. */
   private static final long POLL_MS = 1_000;
+
+  /** A survey scans rows, so the next one waits this many times as long as it took. */
+  private static final int SURVEY_PAUSE_FACTOR = 10;
+
+  private static final Duration SURVEY_PAUSE_MIN = Duration.ofMillis(POLL_MS);
+  private static final Duration SURVEY_PAUSE_MAX = Duration.ofSeconds(10);
 
   private static final long LOCK_RETRY_MS = 100;
 
@@ -41,6 +50,7 @@ final class Relay {
   private final String name;
   private final Sender sender;
   private final CompletableFuture<?> mayBegin;
+  private final @Nullable BacklogWatch watch;
   private final Semaphore commits = new Semaphore(0);
 
   /** A thread that is not this one ends after its round. */
@@ -48,12 +58,24 @@ final class Relay {
 
   private volatile boolean isDraining;
 
-  /** Takes the name that marks the sender's rows. */
-  Relay(OutboxTable table, String name, Sender sender, CompletableFuture<?> mayBegin) {
+  private volatile long nextSurveyNanos = System.nanoTime();
+
+  /**
+   * Takes the name that marks the sender's rows.
+   *
+   * @param watch of the whole table, which one relay of an application feeds
+   */
+  Relay(
+      OutboxTable table,
+      String name,
+      Sender sender,
+      CompletableFuture<?> mayBegin,
+      @Nullable BacklogWatch watch) {
     this.table = table;
     this.name = name;
     this.sender = sender;
     this.mayBegin = mayBegin;
+    this.watch = watch;
   }
 
   void wake() {
@@ -92,12 +114,13 @@ final class Relay {
         boolean isLast = isDraining;
         commits.drainPermits();
         try {
+          surveyIfDue();
           boolean foundRows = mayBegin.isDone() && round();
           isFailing = false;
           if (foundRows) {
             continue;
           }
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
           if (!isFailing) {
             LOG.warn("the relay can't work on queen_outbox, and keeps trying", e);
           }
@@ -110,6 +133,26 @@ final class Relay {
       }
     } catch (InterruptedException e) {
       LOG.debug("the relay was interrupted");
+    }
+  }
+
+  /** Counts the backlog, and resumes the postponed rows that are due. */
+  private void surveyIfDue() {
+    long sinceNanos = System.nanoTime();
+    if (sinceNanos - nextSurveyNanos < 0) {
+      return;
+    }
+    try {
+      if (watch != null) {
+        watch.read(table);
+      }
+    } finally {
+      // A table that is too large to count must still be drained.
+      long nowNanos = System.nanoTime();
+      long pauseNanos = (nowNanos - sinceNanos) * SURVEY_PAUSE_FACTOR;
+      nextSurveyNanos =
+          nowNanos + Math.clamp(pauseNanos, SURVEY_PAUSE_MIN.toNanos(), SURVEY_PAUSE_MAX.toNanos());
+      table.resumeDue(name);
     }
   }
 
@@ -140,6 +183,10 @@ final class Relay {
         continue;
       }
       var failure = (SendException) results.get(i).exceptionNow();
+      if (isRefusedDelay(row, failure)) {
+        table.postpone(name, row);
+        continue;
+      }
       if (failure.reason() == SendException.Reason.INVALID) {
         LOG.error("row {} of queen_outbox is set aside: {}", row.id(), failure.getMessage());
         table.setAside(row, failure.getMessage());
@@ -153,5 +200,14 @@ final class Relay {
       isFirstToWait = false;
     }
     table.delete(confirmed);
+  }
+
+  /** A row that has another fault than its size as well is set aside once it is due. */
+  private static boolean isRefusedDelay(Row row, SendException failure) {
+    var partition = row.message().partition();
+    return failure.reason() == SendException.Reason.INVALID
+        && row.message().delay().isPositive()
+        && (partition == null || List.of("", "Default").contains(partition))
+        && !(failure.getCause() instanceof QueenStatusException e && e.status() == 413);
   }
 }

@@ -11,14 +11,17 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import javax.sql.DataSource;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
@@ -40,13 +43,18 @@ final class Application implements AutoCloseable {
   final Map<String, Object> properties = new HashMap<>();
   final QueenClient cell;
 
+  /** The bean that stands for the pool. */
+  DataSource source = pool;
+
+  PlatformTransactionManager manager = new JdbcTransactionManager(pool);
+
   private final TestDatabase database;
-  private final JdbcTransactionManager manager = new JdbcTransactionManager(pool);
 
   Application(TestDatabase database, TestTenant tenant) {
     this.database = database;
     cell = tenant.client();
     tenant.properties((name, value) -> properties.put(name, value.get()));
+    properties.put("spring.application.name", "shop");
     pool.setJdbcUrl(database.jdbcUrl());
     pool.setUsername(database.user());
     pool.setPassword(database.password());
@@ -60,8 +68,8 @@ final class Application implements AutoCloseable {
         .getEnvironment()
         .getPropertySources()
         .addFirst(new MapPropertySource("test", properties));
-    context.registerBean(HikariDataSource.class, () -> pool);
-    context.registerBean(JdbcTransactionManager.class, () -> manager);
+    context.registerBean(DataSource.class, () -> source);
+    context.registerBean(PlatformTransactionManager.class, () -> manager);
     context.register(Events.class);
     List.of(beans).forEach(context::register);
     context.register(QueenAutoConfiguration.class);
@@ -86,6 +94,18 @@ final class Application implements AutoCloseable {
   /** Runs the work in a {@link TransactionalEventListener}. */
   void afterCommit(Runnable work) {
     context.publishEvent(work);
+  }
+
+  /** Runs the work while no relay can send. */
+  void withRelayLocked(Runnable work) {
+    try (var connection = database.dataSource().getConnection();
+        var lock = connection.createStatement()) {
+      lock.execute("SELECT pg_advisory_lock('queen_outbox'::regclass::oid::int, hashtext('shop'))");
+      work.run();
+      lock.execute("SELECT pg_advisory_unlock_all()");
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   void pausePushes(String queue, boolean isPaused) {

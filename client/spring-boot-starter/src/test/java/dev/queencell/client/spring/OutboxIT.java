@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.queencell.client.Codec;
 import dev.queencell.client.DeliveryMode;
 import dev.queencell.client.JobQuery;
@@ -29,8 +32,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -41,6 +48,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
@@ -48,6 +56,7 @@ import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Tests the outbox's table and its relay, on a real PostgreSQL and the real broker. */
 @Timeout(120)
@@ -92,6 +101,10 @@ class OutboxIT {
     return shop.context.getBean("queenOutboxHealthIndicator", OutboxHealth.class).health();
   }
 
+  private static void awaitStatus(Application shop, String status) {
+    Await.value("health follows", () -> health(shop).getStatus().getCode(), status::equals);
+  }
+
   private static void awaitError(Application shop, String text) {
     var health =
         Await.value(
@@ -101,17 +114,17 @@ class OutboxIT {
     assertEquals("DEGRADED", health.getStatus().getCode());
   }
 
-  private static double gauge(Application shop, String name) {
+  private static void awaitGauge(Application shop, String name, Double value) {
     var registry = new SimpleMeterRegistry();
     shop.context.getBean(MeterBinder.class).bindTo(registry);
-    return registry.get(name).gauge().value();
+    Await.value(name, registry.get(name).gauge()::value, value::equals);
   }
 
-  /** Counts the sends that the cell's deduplication would hide. */
-  private record Counting(Sender cell, AtomicInteger sends) implements Sender {
+  /** Reports each send, also those that the cell's deduplication would hide. */
+  private record Watched(Sender cell, Runnable beforeSend) implements Sender {
     @Override
     public Receipt send(NewMessage message) {
-      sends.incrementAndGet();
+      beforeSend.run();
       return cell.send(message);
     }
 
@@ -123,7 +136,8 @@ class OutboxIT {
 
   @Test
   void twoInstancesSendEachJobOnceAndInItsPartitionsOrder() {
-    var sender = new Counting(tenant.client(), new AtomicInteger());
+    var sends = new AtomicInteger();
+    var sender = new Watched(tenant.client(), sends::incrementAndGet);
     var both = List.of(shop(), shop());
     for (var shop : both) {
       shop.context.registerBean(QueenTemplate.class, () -> new QueenTemplate(sender, Codec::json));
@@ -134,8 +148,8 @@ class OutboxIT {
       commit(both.get(i % 2), NewMessage.of("orders", texts.get(i)).partition("ann"));
     }
     assertEquals(texts, both.getFirst().relayed("orders"));
-    assertEquals(texts.size(), sender.sends().get());
-    assertEquals("UP", health(both.getFirst()).getStatus().getCode());
+    assertEquals(texts.size(), sends.get());
+    awaitStatus(both.getFirst(), "UP");
   }
 
   @Test
@@ -146,18 +160,80 @@ class OutboxIT {
     commit(
         shop,
         NewMessage.of("orders", "before"),
-        NewMessage.of("orders", "too late").delay(Duration.ofDays(1)),
+        NewMessage.of("orders", "too late").partition("ann").delay(Duration.ofDays(1)),
         NewMessage.of("orders", "after"));
     assertEquals(List.of("before", "after"), shop.relayed("orders"));
     awaitError(shop, "delaySeconds");
-    assertEquals(1, gauge(shop, "queen.outbox.set.aside"));
+    awaitGauge(shop, "queen.outbox.set.aside", 1.0);
 
     var page = Files.readString(Path.of("../../docs/developers/java-client.md"));
     var resend = Pattern.compile("UPDATE queen_outbox [^;]*;").matcher(page).results();
     DATABASE.execute(
         "UPDATE queen_outbox SET due_at = NULL", resend.findFirst().orElseThrow().group());
     assertEquals(List.of("too late"), shop.relayed("orders"));
-    assertEquals("UP", health(shop).getStatus().getCode());
+    awaitStatus(shop, "UP");
+  }
+
+  @Test
+  void aDelayThatItsQueueRefusesIsWaitedForInTheTableAndHoldsBackNothing() {
+    var shop = shop().start();
+    shop.cell.configure("orders", QueueOptions.UNCHANGED.delivery(DeliveryMode.SPAN));
+    var reminder = NewMessage.of("orders", "remind").delay(Duration.ofDays(1));
+    shop.withRelayLocked(() -> {
+      commit(shop, Collections.nCopies(60, reminder).toArray(NewMessage[]::new));
+      DATABASE.execute("UPDATE queen_outbox SET created_at = created_at - interval '1 hour'");
+      commit(shop, NewMessage.of("orders", "at once"));
+    });
+    Await.until("one is sent", () -> DATABASE.number("SELECT count(*) FROM queen_outbox") == 60);
+    awaitGauge(shop, "queen.outbox.waiting", 60.0);
+    assertEquals(List.of("at once"), shop.take("orders").stream().map(Message::payload).toList());
+    awaitGauge(shop, "queen.outbox.age", 0.0);
+    awaitStatus(shop, "UP");
+
+    DATABASE.execute("UPDATE queen_outbox SET due_at = now()");
+    assertEquals(Collections.nCopies(60, "remind"), shop.relayed("orders"));
+  }
+
+  @Test
+  void gaugesAndHealthDoNotWaitForTheDatabase() {
+    var shop = shop();
+    shop.pool.setMaximumPoolSize(1);
+    shop.pool.setConnectionTimeout(Duration.ofHours(1).toMillis());
+    awaitStatus(shop.start(), "UP");
+    shop.inTransaction(_ ->
+        CompletableFuture.runAsync(
+                () -> {
+                  awaitGauge(shop, "queen.outbox.waiting", 0.0);
+                  awaitStatus(shop, "UP");
+                })
+            .orTimeout(1, TimeUnit.MINUTES)
+            .join());
+    DATABASE.execute("DROP TABLE queen_outbox");
+    awaitGauge(shop, "queen.outbox.waiting", Double.NaN);
+    awaitStatus(shop, "DOWN");
+  }
+
+  @Test
+  void theRelayOutlivesAnErrorAndReadsCommittedWithoutChangingItsSession() {
+    var levels = new CopyOnWriteArrayList<String>();
+    var shop = shop();
+    shop.pool.setTransactionIsolation("TRANSACTION_SERIALIZABLE");
+    var both =
+        "SELECT current_setting('transaction_isolation') || ', then ' ||"
+            + " current_setting('default_transaction_isolation')";
+    var sender =
+        new Watched(
+            shop.cell,
+            () -> {
+              levels.add(new JdbcTemplate(shop.pool).queryForObject(both, String.class));
+              if (levels.size() == 1) {
+                throw new StackOverflowError("in the sender");
+              }
+            });
+    shop.context.registerBean(QueenTemplate.class, () -> new QueenTemplate(sender, Codec::json));
+    commit(shop.start(), NewMessage.of("orders", "job"));
+    assertEquals(List.of("job"), shop.relayed("orders"));
+    assertEquals(Collections.nCopies(2, "read committed, then serializable"), levels);
   }
 
   @Test
@@ -173,13 +249,13 @@ class OutboxIT {
     }
     assertEquals(texts, shop.relayed("open"));
     awaitError(shop, "paused");
-    assertEquals(239, gauge(shop, "queen.outbox.waiting"));
+    awaitGauge(shop, "queen.outbox.waiting", 239.0);
 
     shop.pausePushes("a-paused", false);
     shop.cell.configure("b-full", QueueOptions.UNCHANGED.with("maxSize", 1_000));
     assertEquals(texts, shop.relayed("a-paused"));
     assertEquals(texts, shop.relayed("b-full"));
-    assertEquals(0, gauge(shop, "queen.outbox.set.aside"));
+    assertEquals(0, DATABASE.number("SELECT count(*) FROM queen_outbox"));
   }
 
   @Test
@@ -283,6 +359,47 @@ class OutboxIT {
     assertEquals(List.of("neighbour"), DATABASE.rows("SELECT sender FROM queen_outbox"));
   }
 
+  @Test
+  void anApplicationNeedsANameAndAdoptsNoRowsWithoutOne() {
+    var unnamed = shop();
+    unnamed.properties.remove("spring.application.name");
+    assertTrue(refusedStart(unnamed).contains("spring.application.name=application"));
+    DATABASE.execute(
+        """
+        INSERT INTO queen_outbox (sender, queue, transaction_id, payload, headers, created_at)
+        VALUES ('application', 'orders', 'left', '"left"', '{}', now() - interval '1 hour')
+        """);
+
+    var log = new ListAppender<ILoggingEvent>();
+    log.list = new CopyOnWriteArrayList<>();
+    log.start();
+    var logger = (Logger) LoggerFactory.getLogger(BacklogWatch.class);
+    logger.addAppender(log);
+    try (var named = shop().start()) {
+      Await.until("it warns", () -> log.list.toString().contains("1 jobs of an application"));
+      assertEquals(List.of(), named.take("orders"));
+    } finally {
+      logger.detachAppender(log);
+    }
+
+    var heir = shop();
+    heir.properties.put("spring.application.name", "application");
+    assertEquals(List.of("left"), heir.start().relayed("orders"));
+  }
+
+  @Test
+  void aDatabaseThatIsAwayFailsTheStartWithTheWayOut() {
+    var shop = shop();
+    shop.pool.setJdbcUrl("jdbc:postgresql://127.0.0.1:%d/shop".formatted(Ports.free()));
+    refusedStart(shop);
+  }
+
+  private static String refusedStart(Application shop) {
+    var text = assertThrows(BeanCreationException.class, shop::start).getMessage();
+    assertTrue(text.contains("queen.outbox-enabled=false"), text);
+    return text;
+  }
+
   static class Migrations extends DataSourceScriptDatabaseInitializer {
     long tablesBefore = -1;
 
@@ -312,7 +429,8 @@ class OutboxIT {
   @Test
   void aUserWhoMayNotCreateOrUseTheTableGetsTheSqlToRun() {
     DATABASE.execute("CREATE ROLE clerk LOGIN PASSWORD '%s'".formatted(DATABASE.password()));
-    DATABASE.execute(sqlOfRefusedStart());
+    var migration = sqlOfRefusedStart();
+    DATABASE.execute("BEGIN; SET LOCAL search_path = '';" + migration + "COMMIT", migration);
     DATABASE.execute("REVOKE DELETE ON queen_outbox FROM clerk");
     DATABASE.execute(sqlOfRefusedStart());
     var shop = asClerk().start();
@@ -327,7 +445,7 @@ class OutboxIT {
   }
 
   private String sqlOfRefusedStart() {
-    var text = assertThrows(BeanCreationException.class, asClerk()::start).getMessage();
+    var text = refusedStart(asClerk());
     assertTrue(text.contains("run this SQL"), text);
     return text.substring(text.indexOf('\n'));
   }

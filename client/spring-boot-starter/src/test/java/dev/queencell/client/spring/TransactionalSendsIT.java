@@ -170,14 +170,35 @@ class TransactionalSendsIT {
   void aTransactionOfAnotherDatabaseSendsAtItsCommit() {
     var other = new TransactionTemplate(new JdbcTransactionManager(DATABASE.dataSource()));
     for (boolean commits : List.of(false, true)) {
-      other.executeWithoutResult(transaction -> {
-        queen.send("orders", "commits: " + commits);
-        if (!commits) {
-          transaction.setRollbackOnly();
+      Consumer<TransactionStatus> work =
+          transaction -> {
+            new JdbcTemplate(shop.pool).execute("SELECT 1");
+            queen.send("orders", "commits: " + commits);
+            if (!commits) {
+              transaction.setRollbackOnly();
+            }
+          };
+      other.executeWithoutResult(work);
+      shop.inTransaction(outer -> {
+        other.executeWithoutResult(work);
+        if (commits) {
+          outer.setRollbackOnly();
         }
       });
     }
-    assertEquals(List.of("commits: true"), shop.relayed("orders"));
+    assertEquals(List.of("commits: true", "commits: true"), shop.relayed("orders"));
+  }
+
+  @Test
+  void aCallbackOfAnotherDatabasesTransactionDoesNotCommitTheOuterOne() {
+    var other = new TransactionTemplate(new JdbcTransactionManager(DATABASE.dataSource()));
+    var database = new JdbcTemplate(shop.pool);
+    shop.inTransaction(_ -> {
+      var began = database.queryForObject("SELECT now()", String.class);
+      other.executeWithoutResult(_ -> shop.afterCommit(() -> queen.send("orders", "late")));
+      assertEquals(began, database.queryForObject("SELECT now()", String.class));
+    });
+    assertEquals(List.of("late"), shop.relayed("orders"));
   }
 
   @Test
